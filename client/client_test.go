@@ -110,7 +110,7 @@ func TestCallsLeaveAServerThatStops(t *testing.T) {
 
 // With RepeatFor, a call is retried if the server breaks the connection or has not started yet,
 // unless executing the call twice could have a different effect.
-func TestCallsAreRepeatedWithPatience(t *testing.T) {
+func TestCallsAreRepeatedUntilTimeout(t *testing.T) {
 	f := &fakeServer{retry: func(string) (*pb.Transfer, error) { return nil, abortConnection() }}
 	f.create = func(r *pb.CreateTransferRequest) (*pb.Transfer, error) {
 		if f.callCount("create") < 3 {

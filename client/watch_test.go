@@ -119,7 +119,7 @@ func TestWatchEndsWithThePermanentError(t *testing.T) {
 	}
 }
 
-func TestWatchLosesPatience(t *testing.T) {
+func TestWatchGivesUpAfterTimeout(t *testing.T) {
 	c, err := client.New(client.Config{Servers: []string{unusedURL(t)}, ReconnectFor: time.Nanosecond})
 	if err != nil {
 		t.Fatal(err)

@@ -93,7 +93,7 @@ func TestAdviceOfErrorCodesFitsTheCommand(t *testing.T) {
 	}
 }
 
-func TestHabitsOfOtherPrograms(t *testing.T) {
+func TestFlagsOfOtherPrograms(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	root := newRoot(&cli.App{})

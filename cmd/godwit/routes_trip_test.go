@@ -119,15 +119,15 @@ func (p *trip) godwit(args ...string) (int, string) {
 
 var printedCode = regexp.MustCompile(`"code": ?"([a-z_]+\.[a-z_]+)"|\[([a-z_]+\.[a-z_]+)\]`)
 
-// setback matches the warning of a sync that waits and tries again. Its code is not the outcome.
-var setback = regexp.MustCompile(`(?m)^godwit: warning: .* will be retried: .*$`)
+// retryWarning matches the warning of a sync that waits and tries again. Its code is not the outcome.
+var retryWarning = regexp.MustCompile(`(?m)^godwit: warning: .* will be retried: .*$`)
 
 // codeOfCommand returns the error code of a command, or "" if it has succeeded.
 func codeOfCommand(exit int, output string) errcode.Code {
 	if exit == 0 {
 		return ""
 	}
-	if m := printedCode.FindStringSubmatch(setback.ReplaceAllString(output, "")); m != nil {
+	if m := printedCode.FindStringSubmatch(retryWarning.ReplaceAllString(output, "")); m != nil {
 		return errcode.Code(m[1] + m[2])
 	}
 	return errcode.Code(fmt.Sprint("exit code ", exit))

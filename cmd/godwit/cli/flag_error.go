@@ -45,7 +45,7 @@ func (a *App) FlagError(cmd *cobra.Command, err error) error {
 			message = "unknown flag: -" + name // the rest of the argument may be a secret
 			more = a.groupAdvice(unknown.GetSpecifiedShortnames())
 		}
-		advice = cmp.Or(a.habitAdvice(name), advice)
+		advice = cmp.Or(a.foreignFlagAdvice(name), advice)
 	}
 	return &Error{Code: CodeUsage, Message: message + "; " + advice, Advice: more}
 }

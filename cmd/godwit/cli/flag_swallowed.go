@@ -84,8 +84,8 @@ func (a *App) isOwnFlag(arg string) bool {
 
 func (a *App) swallowedError(s swallowed, isOwn bool) error {
 	advice := s.remedy()
-	if habit := a.lookalikeError(func(flag string, _ bool) bool { return flag == s.flag.Name }); habit != nil {
-		advice = habit.Error() + ", or " + advice
+	if lookalike := a.lookalikeError(func(flag string, _ bool) bool { return flag == s.flag.Name }); lookalike != nil {
+		advice = lookalike.Error() + ", or " + advice
 	}
 	return Usagef("%s; %s", s.cause(isOwn), advice)
 }

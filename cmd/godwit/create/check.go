@@ -124,7 +124,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 }
 
 // missingDestination converts the error of listing DST, which has the code of a missing source.
-func (c *checkCommand) missingDestination(err error, to end, arg string) error {
+func (c *checkCommand) missingDestination(err error, to operand, arg string) error {
 	e := &cli.Error{
 		Code:    string(errcode.DestMissing),
 		Message: "destination: " + to.shown() + ": " + cli.Describe(err).GetMessage(),

@@ -124,7 +124,7 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 		steps = append(steps, func() error { return c.files.copy(ctx, s, r, all.files) })
 	}
 	for _, want := range all.folders {
-		steps = append(steps, func() error { return submit.RunSyncOnce(ctx, &c.Job, s, want) })
+		steps = append(steps, func() error { return submit.RunSyncOnce(ctx, &c.Runner, s, want) })
 	}
 	if len(steps) == 0 {
 		return &cli.Error{Code: string(errcode.SourceMissing), Message: "no regular file outside DST matches"}
@@ -242,7 +242,7 @@ func (c *copyCommand) copyToStore(f *file) error {
 		return err
 	}
 	if f.to.remote == "" {
-		f.to = endAt(c.stdout.redirect(f.to.URL()))
+		f.to = operandAt(c.stdout.redirect(f.to.URL()))
 	}
 	f.entry.Mirrors = c.mirrors
 	f.entry.Checksums = sums

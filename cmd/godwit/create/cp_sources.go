@@ -25,7 +25,7 @@ const (
 
 // sources is what the arguments of cp or mv stand for.
 type sources struct {
-	to end
+	to operand
 	// several reports that there are several arguments or a wildcard, so that DST must be a folder.
 	several bool
 	files   []*file
@@ -91,7 +91,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 
 // isFolder reports whether a source of -r is a folder. One that is missing counts as a folder if it is the
 // only source.
-func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *sources, from end) (bool, error) {
+func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *sources, from operand) (bool, error) {
 	if from.IsFolder() || from.Scheme().TakesHTTPOptions() {
 		return true, nil
 	}
@@ -175,7 +175,7 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 }
 
 // pathInside returns the path of the destination below a folder, with a final slash; "" if it is not there.
-func (sf *sourceFinder) pathInside(folder, to end) string {
+func (sf *sourceFinder) pathInside(folder, to operand) string {
 	to, err := sf.locator.locateFolder(to.typed, "DST")
 	outer := place.Of(urlIn(folder.URL(), ""))
 	inner := place.Of(urlIn(to.URL(), ""))
@@ -270,7 +270,7 @@ func (t targets) add(path string, from origin) (repeated bool, err error) {
 	switch {
 	case repeated && first != from:
 		return false, cli.Usagef("%s and %s have the same destination %s; copy one of them under another name",
-			endAt(first.url).shown(), endAt(from.url).shown(), cli.ShownPath(path))
+			operandAt(first.url).shown(), operandAt(from.url).shown(), cli.ShownPath(path))
 	case len(t) >= maxTargets:
 		return false, cli.Usagef("the sources have more than %d files; copy one folder at a time with 'godwit cp -r'", maxTargets)
 	}

@@ -50,7 +50,7 @@ func (dl *downloader) prepare(f *file, folder address.Folder) error {
 		if err != nil {
 			return err
 		}
-		f.to = endAt(path)
+		f.to = operandAt(path)
 	}
 	dest := f.to.URL()
 	url, err := folder.Resolve(dest, f.from.URL())

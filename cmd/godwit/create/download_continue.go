@@ -27,7 +27,7 @@ func (dl *downloader) continueFrom(all []*file) error {
 	if !info.Mode().IsRegular() {
 		return cli.Usagef("--continue-from: %s is not a regular file", cli.Printable(dl.partial))
 	}
-	if warning := submit.Gaps(dl.partial); warning != "" {
+	if warning := submit.SegmentsWarning(dl.partial); warning != "" {
 		dl.warn("%s", warning)
 		return nil
 	}

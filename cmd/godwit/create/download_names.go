@@ -21,7 +21,7 @@ const maxNumberedStem = 200
 
 // asksServerForName reports whether a download without an explicit name gets its file name from the
 // server.
-func (dl *downloader) asksServerForName(from end) bool {
+func (dl *downloader) asksServerForName(from operand) bool {
 	return (from.Scheme().HasHost() && place.Nameless(from.URL())) || (dl.contentDisposition && from.Scheme().OverHTTP())
 }
 
@@ -75,7 +75,7 @@ func (dl *downloader) separateNameless(all []*file) error {
 		f.nameless = false
 	}
 	for _, f := range colliding(all) {
-		if !f.askedName || !dl.asksServerForName(endAt(f.transfer.GetSource().GetUrl())) {
+		if !f.askedName || !dl.asksServerForName(operandAt(f.transfer.GetSource().GetUrl())) {
 			continue
 		}
 		name := f.name()

@@ -12,7 +12,7 @@ import (
 
 // file is one copy that a command asks for.
 type file struct {
-	from, to end
+	from, to operand
 	// transfer is the request, once it is made.
 	transfer *pb.Transfer
 
@@ -85,9 +85,9 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	case c.stdout.chosen:
 		return c.ToStdout(ctx, s, transfers[0])
 	case len(all) != 1, r == downloads && c.input != "":
-		return c.Many(ctx, s, transfers)
+		return c.RunAll(ctx, s, transfers)
 	case r == downloads:
-		if err := c.One(ctx, s, transfers[0]); err != nil {
+		if err := c.RunOne(ctx, s, transfers[0]); err != nil {
 			return adviseOfFolder(ctx, s, transfers[0], err)
 		}
 		c.downloader.warnOfIndex(ctx, s, transfers[0])
@@ -99,5 +99,5 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 			return err
 		}
 	}
-	return c.uploader.adviseLocalFile(all[0].from, c.One(ctx, s, transfers[0]))
+	return c.uploader.adviseLocalFile(all[0].from, c.RunOne(ctx, s, transfers[0]))
 }

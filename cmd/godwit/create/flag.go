@@ -198,7 +198,7 @@ func (c *invocation) checkStandardInput() error {
 }
 
 // checkSide refuses a flag for one end that has no effect on that end.
-func (c *invocation) checkSide(s *side, at end) error {
+func (c *invocation) checkSide(s *side, at operand) error {
 	for _, f := range c.givenFlags() {
 		switch {
 		case f.side != s:

@@ -127,7 +127,7 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 
 // folderBeside returns the URL for the value of a flag that names a folder on the server of an end, or ""
 // if the value is empty.
-func (b *syncBuilder) folderBeside(e end, endName, value, flag string) (string, error) {
+func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (string, error) {
 	if value == "" {
 		return "", nil
 	}

@@ -35,7 +35,7 @@ func (c *getCommand) getFolder(ctx context.Context, args []string) error {
 		}
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		if w := c.locator.wildcardOf(source); w != nil && c.wildcards.expands(ctx, s, w, end{}) {
+		if w := c.locator.wildcardOf(source); w != nil && c.wildcards.expands(ctx, s, w, operand{}) {
 			return c.runSync(ctx, s, w.Folder, c.folderArgument(args, "."), w)
 		}
 		bare, _ := place.CutLogin(source)
@@ -72,7 +72,7 @@ func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, 
 	if w == nil || (!isSource(w.Folder) && !c.places.Names(w.Folder)) {
 		return false, nil
 	}
-	if s, err := c.Target.Session(ctx, c.App); err != nil || !c.wildcards.expands(ctx, s, w, end{}) {
+	if s, err := c.Target.Session(ctx, c.App); err != nil || !c.wildcards.expands(ctx, s, w, operand{}) {
 		return err != nil, err
 	}
 	return true, c.Target.With(ctx, c.App, func(s *session.Session) error {
@@ -91,5 +91,5 @@ func (c *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 	if err != nil {
 		return err
 	}
-	return submit.RunSync(ctx, &c.Job, s, want)
+	return submit.RunSync(ctx, &c.Runner, s, want)
 }

@@ -78,7 +78,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	if err != nil {
 		return nil, err
 	}
-	template, err := r.downloader.request(&file{from: input, to: endAt(place.FileURL("/list"))})
+	template, err := r.downloader.request(&file{from: input, to: operandAt(place.FileURL("/list"))})
 	if err != nil {
 		return nil, err
 	}

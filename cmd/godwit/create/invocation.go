@@ -53,7 +53,7 @@ const (
 
 // invocation is what all parts of a command share: its flags, its output, and where its work runs.
 type invocation struct {
-	submit.Job
+	submit.Runner
 	options
 	// flagSet has the flags of the command, and rows their rows of the table, by name.
 	flagSet *pflag.FlagSet
@@ -138,7 +138,7 @@ type options struct {
 }
 
 func newInvocation(a *cli.App) *invocation {
-	c := &invocation{Job: submit.Job{App: a}, warned: map[string]bool{}}
+	c := &invocation{Runner: submit.Runner{App: a}, warned: map[string]bool{}}
 	c.source = side{prefix: "source-", noun: "source"}
 	c.destination = side{prefix: "dest-", noun: "destination"}
 	c.retries = request.DefaultRetries

@@ -154,20 +154,20 @@ func (c *lsCommand) listWildcard(ctx context.Context, s *session.Session, req *p
 	}
 }
 
-// locateListing returns the end for PLACE, which as in get may be a web address without a scheme.
-func (c *lsCommand) locateListing(arg string) (end, error) {
+// locateListing returns the operand for PLACE, which as in get may be a web address without a scheme.
+func (c *lsCommand) locateListing(arg string) (operand, error) {
 	e, err := c.locator.resolve(arg)
 	switch {
 	case err != nil:
-		return end{}, err
+		return operand{}, err
 	case e.IsAllBuckets():
 		return e, nil
 	case e.remote == "":
 		url, err := placeURL(arg)
 		if err != nil {
-			return end{}, err
+			return operand{}, err
 		}
-		e = endAt(url)
+		e = operandAt(url)
 	}
 	if e.Scheme().IsLocal() { // HOST:PORT is the address of a web server
 		return e, c.places.Check(arg)

@@ -13,44 +13,44 @@ import (
 	"godwit/transfer/place"
 )
 
-// standardStream stands for standard input or standard output in place of an end.
+// standardStream stands for standard input or standard output in place of an operand.
 const standardStream = "-"
 
-// end is the source or the destination of a copy. The zero end is the source of a form.
-type end struct {
+// operand is the source or the destination of a copy. The zero operand is the source of a form.
+type operand struct {
 	// Place has no scheme for a path as it was typed. locateFolder, storedSource and downloader.prepare
 	// convert such a path to a URL.
 	place.Place
-	// typed is the text from which the end was resolved; for a remote that is NAME:PATH.
+	// typed is the text from which the operand was resolved; for a remote that is NAME:PATH.
 	typed string
 	// remote is the name of the remote that has the place, and s3 are the settings of that remote.
 	remote string
 	s3     *pb.S3Settings
 }
 
-// endAt returns the end with a URL or a path that names no remote.
-func endAt(url string) end { return end{Place: place.Of(url), typed: url} }
+// operandAt returns the operand with a URL or a path that names no remote.
+func operandAt(url string) operand { return operand{Place: place.Of(url), typed: url} }
 
-// at returns the end with another URL in the same remote.
-func (e end) at(url string) end {
-	e.Place = place.Of(url)
-	return e
+// at returns the operand with another URL in the same remote.
+func (op operand) at(url string) operand {
+	op.Place = place.Of(url)
+	return op
 }
 
-// isStream reports whether the end is standard input or standard output.
-func (e end) isStream() bool { return e.URL() == standardStream }
+// isStream reports whether the operand is standard input or standard output.
+func (op operand) isStream() bool { return op.URL() == standardStream }
 
 // shown returns the place for messages, without its secrets.
-func (e end) shown() string {
-	if !e.Scheme().Known() {
-		return cli.Printable(e.URL())
+func (op operand) shown() string {
+	if !op.Scheme().Known() {
+		return cli.Printable(op.URL())
 	}
-	return cli.ShownPlace(e.Shown())
+	return cli.ShownPlace(op.Shown())
 }
 
-// endpoint returns a new message for the end.
-func (e end) endpoint() *pb.Endpoint {
-	return &pb.Endpoint{Url: e.URL(), Remote: e.remote, S3: proto.CloneOf(e.s3)}
+// endpoint returns a new message for the operand.
+func (op operand) endpoint() *pb.Endpoint {
+	return &pb.Endpoint{Url: op.URL(), Remote: op.remote, S3: proto.CloneOf(op.s3)}
 }
 
 // locator reads the arguments of a command as operands.
@@ -58,59 +58,59 @@ type locator struct {
 	*invocation
 }
 
-// resolve returns the end for a URL, a path or REMOTE:PATH. It takes the text as it is.
-func (l *locator) resolve(text string) (end, error) {
+// resolve returns the operand for a URL, a path or REMOTE:PATH. It takes the text as it is.
+func (l *locator) resolve(text string) (operand, error) {
 	m, err := l.places.Resolve(text)
 	if err != nil {
-		return end{}, err
+		return operand{}, err
 	}
-	e := endAt(text).at(m.GetUrl())
-	e.remote = m.GetRemote()
-	e.s3 = m.GetS3()
-	return e, nil
+	op := operandAt(text).at(m.GetUrl())
+	op.remote = m.GetRemote()
+	op.s3 = m.GetS3()
+	return op, nil
 }
 
 // resolveChecked is like resolve, but refuses a path that looks like a mistyped remote.
-func (l *locator) resolveChecked(text string) (end, error) {
+func (l *locator) resolveChecked(text string) (operand, error) {
 	if err := l.places.Check(text); err != nil {
-		return end{}, err
+		return operand{}, err
 	}
 	return l.resolve(text)
 }
 
-// locate returns the end for an argument: a URL, a path, REMOTE:PATH, or an address in the syntax of
+// locate returns the operand for an argument: a URL, a path, REMOTE:PATH, or an address in the syntax of
 // scp. A relative path such as example.com/a is never a web address.
-func (l *locator) locate(arg string) (end, error) {
-	e, err := l.resolveChecked(l.expandHost(arg))
-	if err != nil || e.remote != "" {
-		return e, err
+func (l *locator) locate(arg string) (operand, error) {
+	op, err := l.resolveChecked(l.expandHost(arg))
+	if err != nil || op.remote != "" {
+		return op, err
 	}
-	url := address.CompleteExact(e.URL())
-	if e.Scheme().Known() || place.SchemeOf(url).SSH {
-		return endAt(url), nil
+	url := address.CompleteExact(op.URL())
+	if op.Scheme().Known() || place.SchemeOf(url).SSH {
+		return operandAt(url), nil
 	}
-	return e, nil
+	return op, nil
 }
 
 // locateFolder is like locate for a folder, whose path it makes absolute. Spaces around a URL are
 // removed. The name of the argument is for errors.
-func (l *locator) locateFolder(arg, name string) (end, error) {
-	e, err := l.resolveChecked(l.expandHost(arg))
-	if err != nil || e.remote != "" {
-		return e, err
+func (l *locator) locateFolder(arg, name string) (operand, error) {
+	op, err := l.resolveChecked(l.expandHost(arg))
+	if err != nil || op.remote != "" {
+		return op, err
 	}
-	url := address.Complete(e.URL())
+	url := address.Complete(op.URL())
 	switch {
-	case strings.Contains(e.URL(), "://") || place.SchemeOf(url).SSH:
-		return endAt(url), nil
-	case arg == "" || e.isStream():
-		return end{}, cli.Usagef("%s must be a folder; the current folder is written as a dot", name)
+	case strings.Contains(op.URL(), "://") || place.SchemeOf(url).SSH:
+		return operandAt(url), nil
+	case arg == "" || op.isStream():
+		return operand{}, cli.Usagef("%s must be a folder; the current folder is written as a dot", name)
 	}
 	path, err := address.Abs(arg)
 	if err != nil {
-		return end{}, cli.Unreadable("the current folder", err)
+		return operand{}, cli.Unreadable("the current folder", err)
 	}
-	return endAt(place.FileURL(path)), nil
+	return operandAt(place.FileURL(path)), nil
 }
 
 // expandHost converts HOST:PATH to a URL if the SSH configuration names the host and no remote or
@@ -133,12 +133,12 @@ func (l *locator) expandHost(arg string) string {
 }
 
 // storedSource returns a source in a folder or a bucket with its URL; see sourceURL.
-func (l *locator) storedSource(e end) (end, error) {
-	url, err := sourceURL(e.URL(), l.local())
-	if e.remote == "" {
-		return endAt(url), err
+func (l *locator) storedSource(op operand) (operand, error) {
+	url, err := sourceURL(op.URL(), l.local())
+	if op.remote == "" {
+		return operandAt(url), err
 	}
-	return e.at(url), err
+	return op.at(url), err
 }
 
 // sourceURL converts a source to a URL; relative paths start at the current folder. If local is
@@ -203,15 +203,15 @@ func checkSource(path string) error {
 
 // fileName returns the exact name that a source has in a folder. Only a file of a web server gets a
 // name that is derived from its URL.
-func (e end) fileName() (string, error) {
-	url, _ := place.CutLogin(e.URL())
+func (op operand) fileName() (string, error) {
+	url, _ := place.CutLogin(op.URL())
 	at, invalid := place.Parse(url, "source")
 	switch {
 	case invalid != nil:
 		return "", invalid
 	case at.IsFolder():
 		return "", cli.Usagef("the source has no file name; name the file in DST")
-	case e.Scheme().TakesHTTPOptions():
+	case op.Scheme().TakesHTTPOptions():
 		return place.FileName(url), nil
 	}
 	name := at.Path()[strings.LastIndexByte(at.Path(), '/')+1:]

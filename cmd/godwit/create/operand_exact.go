@@ -11,22 +11,22 @@ import (
 )
 
 // locateExactly is like locate, but converts a path to a URL. Spaces and a final slash are kept.
-func (l *locator) locateExactly(arg string) (end, error) {
-	e, err := l.locate(arg)
+func (l *locator) locateExactly(arg string) (operand, error) {
+	op, err := l.locate(arg)
 	switch {
 	case err != nil:
-		return e, err
-	case e.remote == "" && !strings.Contains(e.URL(), "://"):
+		return op, err
+	case op.remote == "" && !strings.Contains(op.URL(), "://"):
 		url, err := exactPathURL(arg)
 		if err != nil {
-			return e, err
+			return op, err
 		}
-		e = endAt(url)
+		op = operandAt(url)
 	}
-	if !utf8.ValidString(e.URL()) {
-		return e, cli.Usagef("%s is not UTF-8; use a pattern that has ? for each other byte", cli.ShownPath(e.Shown()))
+	if !utf8.ValidString(op.URL()) {
+		return op, cli.Usagef("%s is not UTF-8; use a pattern that has ? for each other byte", cli.ShownPath(op.Shown()))
 	}
-	return e, nil
+	return op, nil
 }
 
 // exactPathURL is like pathURL, but a name before ".." must be a folder, and a path that ends in "." or ".."

@@ -127,9 +127,9 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	return nil
 }
 
-// listing returns the request that lists a source. The destination, which may be the zero end, decides
+// listing returns the request that lists a source. The destination, which may be the zero operand, decides
 // which flags are meant for the source.
-func (b *requestBuilder) listing(from, to end, recursive bool) (*pb.ListEntriesRequest, error) {
+func (b *requestBuilder) listing(from, to operand, recursive bool) (*pb.ListEntriesRequest, error) {
 	template, err := b.build(folders, &file{from: from, to: to})
 	if err != nil {
 		return nil, err

@@ -126,7 +126,7 @@ func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets 
 		if err != nil {
 			return nil, err
 		}
-		listing, err := c.requests.listing(at, end{}, c.recursive)
+		listing, err := c.requests.listing(at, operand{}, c.recursive)
 		if err != nil {
 			return nil, err
 		}

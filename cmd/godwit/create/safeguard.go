@@ -64,7 +64,7 @@ func (g *safeguard) checkFolderReading(ctx context.Context, arg string, server *
 }
 
 // checkMovedReading is checkOneReading for a source of mv.
-func (g *safeguard) checkMovedReading(ctx context.Context, arg string, from, to end) error {
+func (g *safeguard) checkMovedReading(ctx context.Context, arg string, from, to operand) error {
 	if !g.moves || !strings.Contains(arg, "%") || !from.Scheme().ServesFiles() {
 		return nil
 	}

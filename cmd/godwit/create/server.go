@@ -50,7 +50,7 @@ func (f serverFlags) over(shared serverFlags) serverFlags {
 
 // withKeyFor returns the flags without the key, if that is of the wrong kind for an end. A key with an
 // X.509 certificate is for TLS, and any other key is for SSH.
-func (f serverFlags) withKeyFor(e end) serverFlags {
+func (f serverFlags) withKeyFor(e operand) serverFlags {
 	if e.Scheme().SSH != f.hasSSHKey() {
 		f.certFile = ""
 		f.keyFile = ""
@@ -276,7 +276,7 @@ func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
 	if !fromServer && !toServer && c.firstByte != 0 && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
 		t.Source.Network = c.listingNetwork() // it applies to the listings of both ends
 	}
-	connect := func(s *side, e end, at *pb.Endpoint) error {
+	connect := func(s *side, e operand, at *pb.Endpoint) error {
 		if !e.Scheme().HasHost() {
 			return nil
 		}

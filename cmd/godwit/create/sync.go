@@ -63,7 +63,7 @@ func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[1])
-		return submit.RunSync(ctx, &c.Job, s, want)
+		return submit.RunSync(ctx, &c.Runner, s, want)
 	})
 }
 
@@ -101,7 +101,7 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 	return c.Target.With(ctx, a, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[2])
 		if want.GetDryRun() {
-			return submit.RunSync(ctx, &c.Job, s, want)
+			return submit.RunSync(ctx, &c.Runner, s, want)
 		}
 		want.Every = optionalDuration(c.every)
 		want.Cron = c.cron
@@ -137,7 +137,7 @@ func newSyncRun(a *cli.App) *cobra.Command {
 	fs.StringArrayVar(&c.filesFrom, "files-from", nil,
 		"copy only the paths listed in this `file`, without listing SRC; - for standard input (repeatable)")
 	fs.BoolVar(&c.from0, "from0", false, "the paths of --files-from end in zero bytes")
-	return submit.SyncCommand(&c.Job, cmd, true, func(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) {
+	return submit.SyncCommand(&c.Runner, cmd, true, func(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) {
 		if len(c.filesFrom) == 0 {
 			return s.RunSync(ctx, name, c.sync.GetDryRun())
 		}

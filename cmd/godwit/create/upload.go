@@ -135,7 +135,7 @@ func readPresigned(file string) (*pb.Presigned, error) {
 
 // adviseLocalFile adds advice on sending a local file to err, if a server has refused the file's
 // path.
-func (u *uploader) adviseLocalFile(from end, err error) error {
+func (u *uploader) adviseLocalFile(from operand, err error) error {
 	code := errcode.Code(client.CodeOf(err))
 	if u.local() || from.Scheme().HasHost() || (code != errcode.PathDenied && code != errcode.SourceMissing) {
 		return err

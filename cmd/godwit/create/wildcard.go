@@ -23,7 +23,7 @@ type matcher struct {
 }
 
 // listing returns the request that lists all that may match a wildcard.
-func (m *matcher) listing(w *address.Wildcard, to end) (*pb.ListEntriesRequest, error) {
+func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesRequest, error) {
 	from, err := m.locator.locateFolder(w.Folder, "SRC")
 	if err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func (m *matcher) listing(w *address.Wildcard, to end) (*pb.ListEntriesRequest, 
 // expands reports whether w should be treated as a pattern. That is the case if no entry has that
 // literal name and at least one file matches. In case of doubt w is treated as a name, so that its
 // use reports the error.
-func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to end) bool {
+func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) bool {
 	listing, err := m.listing(w, to)
 	if err != nil {
 		return false

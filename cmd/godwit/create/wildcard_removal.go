@@ -29,7 +29,7 @@ func (m *matcher) removesMatches(ctx context.Context, s *session.Session, folder
 }
 
 // expandsSource is like expands for a source of cp or mv.
-func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *address.Wildcard, to end) (bool, error) {
+func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
 	if !m.moves {
 		return m.expands(ctx, s, w, to), nil
 	}

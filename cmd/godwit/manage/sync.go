@@ -45,17 +45,17 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 		}),
 		session.NewVerb(a, session.Removal("rm NAME", "Remove a sync with its index and report; the files stay", "  godwit sync rm nightly",
 			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
-		submit.SyncCommand(&submit.Job{App: a}, &cobra.Command{
+		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "watch NAME",
 			Short:   "Follow the current run to its end",
 			Example: "  godwit sync watch nightly",
 		}, false, requestedSync),
-		submit.SyncCommand(&submit.Job{App: a}, &cobra.Command{
+		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "resume NAME",
 			Short:   "Resume a paused sync, and follow its run",
 			Example: "  godwit sync resume nightly",
 		}, true, (*session.Session).ResumeSync),
-		submit.SyncCommand(&submit.Job{App: a}, &cobra.Command{
+		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "approve NAME",
 			Short:   "Approve the pending deletions, and follow them",
 			Example: "  godwit sync report nightly --only deleted\n  godwit sync approve nightly",

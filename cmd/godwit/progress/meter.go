@@ -46,8 +46,8 @@ func (m *meter) observe(now time.Time, position int64) {
 	m.position = position
 }
 
-// settled reports whether the samples cover a second, which evens out progress that comes in bursts.
-func (m *meter) settled() bool { return m.weight >= 1-math.Exp(-1/smoothing.Seconds()) }
+// stable reports whether the samples cover a second, which evens out progress that comes in bursts.
+func (m *meter) stable() bool { return m.weight >= 1-math.Exp(-1/smoothing.Seconds()) }
 
 // follow adds samples of a transfer only while it runs: waiting must not lower the rate.
 func (m *meter) follow(now time.Time, t *pb.Transfer) {

@@ -47,8 +47,8 @@ func earlierAttempts(first *pb.Transfer) int32 {
 	return first.GetAttempts()
 }
 
-// BatchSummary counts the results of a list of transfers.
-type BatchSummary struct {
+// ListSummary counts the results of a list of transfers.
+type ListSummary struct {
 	// Verb says what was done with the files; see [Verb].
 	Verb string
 	// Moved counts the files that this command transferred, Kept the files that were already in
@@ -60,7 +60,7 @@ type BatchSummary struct {
 }
 
 // String returns a line like "5/6 files, 1 failed, 3.1 GiB: 2 downloaded (1.0 GiB), 3 kept".
-func (s BatchSummary) String() string {
+func (s ListSummary) String() string {
 	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed)
 	moved := fmt.Sprintf("%d %s", s.Moved, s.Verb)
 	switch {

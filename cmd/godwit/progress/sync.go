@@ -88,7 +88,7 @@ func (s *Sync) line(m *pb.Sync) string {
 }
 
 func (s *Sync) rate() string {
-	if !s.bytes.settled() {
+	if !s.bytes.stable() {
 		return ""
 	}
 	return rateText(&s.bytes)
@@ -101,7 +101,7 @@ func (s *Sync) timeLeft(p *pb.SyncProgress) string {
 	if p.GetBytesDone() == p.GetBytesTotal() {
 		left = s.files.remaining(int64(p.GetFilesTotal()))
 	}
-	if left < 0 || (s.bytes.known && !s.bytes.settled()) {
+	if left < 0 || (s.bytes.known && !s.bytes.stable()) {
 		return ""
 	}
 	return "ETA " + cli.ShortDuration(left)

@@ -87,7 +87,7 @@ func liveStep(t *pb.Transfer, start bool) step {
 
 // acquired is the transfer of a command.
 type acquired struct {
-	t *pb.Transfer
+	transfer *pb.Transfer
 	// done reports that the transfer had already completed and its result still exists.
 	done bool
 	// unchanged reports that, according to the server, the source has not changed.
@@ -98,7 +98,7 @@ type acquired struct {
 
 // acquirer finds the transfer of a command, or creates it.
 type acquirer struct {
-	s *session.Session
+	session *session.Session
 	// note prints a line that says what the command waits for.
 	note  func(line string)
 	start bool
@@ -132,7 +132,7 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
 	if q.onlyNewer {
-		want = throughAbsoluteLink(q.s, want)
+		want = throughAbsoluteLink(q.session, want)
 	}
 	if q.derivedID && want.GetDirection() != pb.Transfer_UPLOAD {
 		found, err := q.acquireDownload(ctx, want)
@@ -142,10 +142,10 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			found, err = uncached.acquireDownload(ctx, want)
 		}
 		if err == nil && found.done {
-			err = verifySize(q.s, found.t, want)
+			err = verifySize(q.session, found.transfer, want)
 		}
 		if err == nil && found.done {
-			err = addDigest(ctx, q.s, found.t, want)
+			err = addDigest(ctx, q.session, found.transfer, want)
 		}
 		return found, err
 	}
@@ -205,7 +205,7 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 	}
 	if t.GetDirection() == pb.Transfer_UPLOAD || want.GetRemoveSource() {
 		done, err := q.isCurrent(ctx, t, want)
-		return acquired{t: t, done: done}, !done, err
+		return acquired{transfer: t, done: done}, !done, err
 	}
 	return q.revalidateNamed(ctx, t, want)
 }
@@ -216,7 +216,7 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	if q.lastUploads != nil {
 		return q.lastUploads[base], nil
 	}
-	for t, err := range q.s.List(ctx, &pb.ListTransfersRequest{Search: base, Direction: pb.Transfer_UPLOAD, NewestFirst: true, PageSize: 1}) {
+	for t, err := range q.session.List(ctx, &pb.ListTransfersRequest{Search: base, Direction: pb.Transfer_UPLOAD, NewestFirst: true, PageSize: 1}) {
 		return numberInSeries(t.GetId(), base), err
 	}
 	return 0, nil
@@ -253,17 +253,17 @@ func tooManyTransfers() error {
 // createOrGet creates the transfer, or returns the existing one and whether it has the same
 // options.
 func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.Transfer, same bool, err error) {
-	got, err = q.s.Create(ctx, want, q.start)
+	got, err = q.session.Create(ctx, want, q.start)
 	if client.CodeOf(err) != string(errcode.IDConflict) {
 		return got, true, err
 	}
-	got, err = q.s.Get(ctx, want.GetId())
+	got, err = q.session.Get(ctx, want.GetId())
 	return got, false, err
 }
 
 // changeOptions gives an unfinished upload the options of want, and reports whether that was possible.
 func (q *acquirer) changeOptions(ctx context.Context, t, want *pb.Transfer) (_ *pb.Transfer, same bool, _ error) {
-	changed, err := q.s.Replace(ctx, want, q.start)
+	changed, err := q.session.Replace(ctx, want, q.start)
 	if code := errcode.Code(client.CodeOf(err)); code == errcode.IDConflict || code == errcode.State {
 		return t, false, nil // it sends something else, or has started meanwhile
 	}
@@ -285,18 +285,18 @@ func mayResumeUpload(t *pb.Transfer) bool {
 func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (found acquired, over bool, err error) {
 	switch nextStep(t, same, q.start) {
 	case stepStart:
-		t, err = q.s.Start(ctx, t.GetId())
+		t, err = q.session.Start(ctx, t.GetId())
 	case stepResume:
-		t, err = q.s.Resume(ctx, t.GetId())
+		t, err = q.session.Resume(ctx, t.GetId())
 	case stepRetry:
-		t, err = q.s.Retry(ctx, t.GetId())
+		t, err = q.session.Retry(ctx, t.GetId())
 	case stepCheckResult:
-		inPlace, err := resultInPlace(q.s, ctx, t)
-		return acquired{t: t, done: inPlace}, !inPlace, err
+		inPlace, err := resultInPlace(q.session, ctx, t)
+		return acquired{transfer: t, done: inPlace}, !inPlace, err
 	case stepCreateNext:
 		return acquired{}, true, nil
 	case stepCancelAndCreateNext:
-		_, err = q.s.Cancel(ctx, t.GetId(), "replaced by the same command with other options")
+		_, err = q.session.Cancel(ctx, t.GetId(), "replaced by the same command with other options")
 		return acquired{}, true, err
 	case stepRefuse:
 		return acquired{}, false, &cli.Error{
@@ -306,7 +306,7 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (foun
 			Advice: conflictAdvice(t.GetId()),
 		}
 	}
-	return acquired{t: t}, false, err
+	return acquired{transfer: t}, false, err
 }
 
 // conflictAdvice says what can be done when the transfer has other options than the command.

@@ -90,11 +90,11 @@ func TestAcquire(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		q := acquirer{s: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: !c.fixedID}
+		q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: !c.fixedID}
 		got, err := q.acquire(t.Context(), &pb.Transfer{Id: "t", Method: c.method})
 		server.Close()
-		if log := strings.Join(s.Log, ", "); log != c.wantLog || got.t.GetId() != c.wantID || got.done != c.wantDone {
-			t.Errorf("%s: %q, transfer %q, done %v, %v", name, log, got.t.GetId(), got.done, err)
+		if log := strings.Join(s.Log, ", "); log != c.wantLog || got.transfer.GetId() != c.wantID || got.done != c.wantDone {
+			t.Errorf("%s: %q, transfer %q, done %v, %v", name, log, got.transfer.GetId(), got.done, err)
 		}
 		if code := codeOf(err); code != c.wantCode {
 			t.Errorf("%s: %v, want code %q", name, err, c.wantCode)
@@ -120,13 +120,13 @@ func TestAcquireMany(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	q := acquirer{s: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
-	if q.last, err = listDownloads(q.s, t.Context(), 1); err != nil {
+	q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
+	if q.last, err = listDownloads(q.session, t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"a", "b", "c"} {
-		if found, err := q.acquire(t.Context(), to(want)); err != nil || found.t.GetId() != want || found.done != (want == "a") {
-			t.Errorf("%s: transfer %q, done %v, %v", want, found.t.GetId(), found.done, err)
+		if found, err := q.acquire(t.Context(), to(want)); err != nil || found.transfer.GetId() != want || found.done != (want == "a") {
+			t.Errorf("%s: transfer %q, done %v, %v", want, found.transfer.GetId(), found.done, err)
 		}
 	}
 	if s.Lists != 3 {
@@ -134,10 +134,10 @@ func TestAcquireMany(t *testing.T) {
 	}
 	s.Busy = "d"
 	s.ByID["d-new"] = to("d-new")
-	if found, err := q.acquire(t.Context(), to("d")); err != nil || found.t.GetId() != "d-new" {
-		t.Errorf("begun since: transfer %q, %v", found.t.GetId(), err)
+	if found, err := q.acquire(t.Context(), to("d")); err != nil || found.transfer.GetId() != "d-new" {
+		t.Errorf("begun since: transfer %q, %v", found.transfer.GetId(), err)
 	}
-	if last, err := listDownloads(q.s, t.Context(), 1); last != nil || err != nil {
+	if last, err := listDownloads(q.session, t.Context(), 1); last != nil || err != nil {
 		t.Errorf("too many: %v, %v", last, err)
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 // explain annotates the error of a failed or refused transfer with the affected URL or path, and
 // with specific advice. Errors that the command itself created are returned unchanged.
-func (j *Job) explain(t *pb.Transfer, err error) error {
+func (r *Runner) explain(t *pb.Transfer, err error) error {
 	refusal, ok := errors.AsType[*client.Error](err)
 	if !ok || cli.StoppedWaiting(err) || errors.As(err, new(*cli.Error)) {
 		return err
@@ -27,7 +27,7 @@ func (j *Job) explain(t *pb.Transfer, err error) error {
 	named := *refusal
 	named.Message = withSubject(subjectOf(t, cli.Describe(err)), refusal.Message)
 	err = &named
-	if advice := j.adviceFor(t, refusal); advice != "" {
+	if advice := r.adviceFor(t, refusal); advice != "" {
 		err = cli.WithAdvice(err, advice)
 	}
 	if progress.CodeMisleads(t) {
@@ -86,13 +86,13 @@ func beginsWithObject(message, url string) bool {
 }
 
 // adviceFor returns what to do about the error of a transfer, or "" if the advice of its code fits.
-func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
-	login := j.loginFlags(flagPrefix(t, e.Message))
+func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
+	login := r.loginFlags(flagPrefix(t, e.Message))
 	switch code := errcode.Code(e.Code); {
 	case code == errcode.MaybeDuplicate && outgoing.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
-		return "Ask the receiver what has arrived. To send the file again: " + j.retryCommand(t.GetId()) + "."
+		return "Ask the receiver what has arrived. To send the file again: " + r.retryCommand(t.GetId()) + "."
 	case code == errcode.MaybeDuplicate:
-		return "Check on the server whether the upload arrived. If it did not: " + j.retryCommand(t.GetId()) + "."
+		return "Check on the server whether the upload arrived. If it did not: " + r.retryCommand(t.GetId()) + "."
 	case errcode.HasAdvice(e.Message):
 		return ""
 	case (code == errcode.Login || t.GetError().GetWebErrorStatus() == "UNAUTHORIZED") && len(login) > 0:
@@ -100,7 +100,7 @@ func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
 	case code == errcode.Login && flagPrefix(t, e.Message) != "--":
 		return fmt.Sprintf("Check the credentials: pass %suser USER:PASSWORD, or for SFTP a private key with %[1]skey.", flagPrefix(t, e.Message))
 	case code == errcode.DestExists:
-		return j.adviceForExisting(t)
+		return r.adviceForExisting(t)
 	case code == errcode.Status && !progress.CodeMisleads(t):
 		return adviceForStatus(t)
 	case code.Retryable() && t.GetAttempts() > 1:
@@ -110,9 +110,9 @@ func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
 }
 
 // loginFlags returns the flags for a login that begin with prefix and were given.
-func (j *Job) loginFlags(prefix string) (given []string) {
+func (r *Runner) loginFlags(prefix string) (given []string) {
 	for _, flag := range []string{prefix + "user", prefix + "key"} {
-		if j.App.Given(strings.TrimPrefix(flag, "--")) {
+		if r.App.Given(strings.TrimPrefix(flag, "--")) {
 			given = append(given, flag)
 		}
 	}
@@ -120,17 +120,17 @@ func (j *Job) loginFlags(prefix string) (given []string) {
 }
 
 // adviceForExisting returns what to do about a destination that exists, or "".
-func (j *Job) adviceForExisting(t *pb.Transfer) string {
-	if !j.App.Offers("if-exists") {
+func (r *Runner) adviceForExisting(t *pb.Transfer) string {
+	if !r.App.Offers("if-exists") {
 		return ""
 	}
 	advice := fmt.Sprintf("To keep it, pass --if-exists skip. To replace it with %s, pass --if-exists overwrite",
 		cmp.Or(shownPlace(t.GetSource()), "the upload"))
 	stored := func(e *pb.Endpoint) bool { return e.GetRemote() != "" || place.SchemeOf(e.GetUrl()).HasBuckets() }
 	switch {
-	case j.App.Command != nil && j.App.Command.Name() == "get" && stored(t.GetSource()) && stored(t.GetDestination()):
+	case r.App.Command != nil && r.App.Command.Name() == "get" && stored(t.GetSource()) && stored(t.GetDestination()):
 		return "The last argument is the destination. To download both files, add a folder after it, such as ./\n  " + advice + "."
-	case t.GetDirection() != pb.Transfer_UPLOAD && j.App.Offers("if-newer"):
+	case t.GetDirection() != pb.Transfer_UPLOAD && r.App.Offers("if-newer"):
 		return advice + ", or --if-newer to do so only if the source has changed."
 	}
 	return advice + "."
@@ -186,9 +186,9 @@ func interruptsUnrepeatable(t *pb.Transfer) bool {
 // retryCommand returns the command with which the user can repeat a request that godwit does not
 // retry automatically. Without a server, a retried transfer would stop as soon as the retry command
 // exits, so the transfer must be removed and created again instead.
-func (j *Job) retryCommand(id string) string {
-	if len(j.Target.Servers) > 0 {
-		return cli.QuoteAll(j.command("retry", id))
+func (r *Runner) retryCommand(id string) string {
+	if len(r.Target.Servers) > 0 {
+		return cli.QuoteAll(r.command("retry", id))
 	}
-	return cli.QuoteAll(j.command("rm", id)) + ", then run this command again"
+	return cli.QuoteAll(r.command("rm", id)) + ", then run this command again"
 }

@@ -28,7 +28,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	}
 	found, over, err := q.useExisting(ctx, last, want)
 	if group := want.GetCompletionGroup(); err == nil && found.done && group != "" {
-		_, err = q.s.AddTransfers(ctx, group, found.t.GetId())
+		_, err = q.session.AddTransfers(ctx, group, found.transfer.GetId())
 	}
 	if err != nil || !over {
 		return found, err
@@ -38,10 +38,10 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if err != nil || !found.done {
 		return found, err
 	}
-	if err := verifyChecksums(ctx, q.s, found.t, want); err != nil {
+	if err := verifyChecksums(ctx, q.session, found.transfer, want); err != nil {
 		return acquired{}, err
 	}
-	return found, q.checkRecognized(ctx, found.t, want)
+	return found, q.checkRecognized(ctx, found.transfer, want)
 }
 
 // lastDownloadTo returns the download that is writing to a destination, or else the last download
@@ -52,7 +52,7 @@ func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Tra
 		return t, nil // the usual case when a list is fetched again
 	}
 	found := lastDownloads{}
-	for t, err := range q.s.List(ctx, &pb.ListTransfersRequest{Destination: to.GetUrl(), DestinationS3: to.GetS3(), Direction: pb.Transfer_DOWNLOAD, PageSize: session.PageSize}) {
+	for t, err := range q.session.List(ctx, &pb.ListTransfersRequest{Destination: to.GetUrl(), DestinationS3: to.GetS3(), Direction: pb.Transfer_DOWNLOAD, PageSize: session.PageSize}) {
 		if err != nil {
 			return nil, err
 		}
@@ -121,13 +121,13 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	}
 	if last.GetStatus() == pb.Transfer_FAILED {
 		q.continueExistingFile(ctx, want)
-		if err := checkDestinationFree(q.s, want); err != nil {
+		if err := checkDestinationFree(q.session, want); err != nil {
 			return acquired{}, false, err
 		}
 	}
 	same := proto.CloneOf(want)
 	same.Id = last.GetId()
-	t, err := q.s.Replace(ctx, same, q.start)
+	t, err := q.session.Replace(ctx, same, q.start)
 	if client.CodeOf(err) == string(errcode.State) {
 		return acquired{}, false, &cli.Error{
 			Code:    string(errcode.DestBusy),
@@ -156,12 +156,12 @@ func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquire
 		if n > 1 {
 			want.Id = fmt.Sprintf("%s-%d", base, n)
 		}
-		t, err := q.s.Create(ctx, want, q.start)
+		t, err := q.session.Create(ctx, want, q.start)
 		switch {
 		case client.CodeOf(err) == string(errcode.IDConflict):
 		case err == nil && client.Terminal(t.GetStatus()) && !t.GetCreateTime().AsTime().After(last.GetCreateTime().AsTime()):
 		default:
-			return acquired{t: t, done: t.GetStatus() == pb.Transfer_COMPLETED}, err
+			return acquired{transfer: t, done: t.GetStatus() == pb.Transfer_COMPLETED}, err
 		}
 	}
 	return acquired{}, tooManyTransfers()
@@ -197,7 +197,7 @@ func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
 // continueExistingFile lets a new download resume from the file that another program has left at
 // the destination, if --continue is set or a checksum will verify the result.
 func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) {
-	path := localFile(q.s, want)
+	path := localFile(q.session, want)
 	if path == "" || want.GetRemoveSource() || want.GetContinueFrom() != nil || want.GetMethod() != "" || want.GetIfExists() == pb.ExistsPolicy_SKIP {
 		return
 	}
@@ -206,7 +206,7 @@ func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) 
 		return
 	}
 	if q.continueFile && want.GetChecksums() == nil {
-		if warning := Gaps(path); warning != "" {
+		if warning := SegmentsWarning(path); warning != "" {
 			q.note(warning)
 			return
 		}
@@ -215,7 +215,7 @@ func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) 
 		if want.GetChecksums() == nil || want.GetIfExists() == pb.ExistsPolicy_OVERWRITE {
 			return
 		}
-		source, err := q.s.InspectSource(ctx, want, &pb.InspectSourceRequest{})
+		source, err := q.session.InspectSource(ctx, want, &pb.InspectSourceRequest{})
 		if err != nil || info.Size() >= source.GetSize() {
 			return // the file is no part of the source: the transfer will report that it exists
 		}

@@ -35,7 +35,7 @@ func restartCause(t *pb.Transfer) string {
 // followOne shows a transfer until it has ended, and returns its last state. The error comes from
 // the watch, not from the transfer.
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display) (*pb.Transfer, error) {
-	t := found.t
+	t := found.transfer
 	restarts := found.restarts
 	why := ""
 	d.Show(t)
@@ -92,11 +92,11 @@ func repairAdvice(t *pb.Transfer) string {
 
 // ToStdout writes the content to standard output while it arrives, and removes the transfer and
 // its file at the end.
-func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
-	q := acquirer{s: s, note: j.note, start: true, derivedID: !j.CustomID}
+func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
+	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID}
 	found, err := q.acquire(ctx, want)
 	if err != nil {
-		return j.explain(want, err)
+		return r.explain(want, err)
 	}
 	// Follow the transfer while reading it, because reading alone does not resume a transfer whose
 	// node has ended.
@@ -106,24 +106,24 @@ func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfe
 	followCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	follower.Go(func() {
-		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: j.App.Stderr})
+		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: r.App.Stderr})
 	})
-	if err := s.Cat(ctx, j.App.Stdout, found.t.GetId(), 0); err != nil {
+	if err := s.Cat(ctx, r.App.Stdout, found.transfer.GetId(), 0); err != nil {
 		stop()
 		follower.Wait()
-		last, _ = s.Get(ctx, found.t.GetId())
+		last, _ = s.Get(ctx, found.transfer.GetId())
 		switch {
 		case cli.StoppedWaiting(err) || ctx.Err() != nil:
-			s.PauseAll(found.t)
-			j.printNextSteps(s, found.t, context.Cause(ctx))
+			s.PauseAll(found.transfer)
+			r.printNextSteps(s, found.transfer, context.Cause(ctx))
 		case client.ErrorOf(last) != nil:
-			return j.explain(last, client.ErrorOf(last))
+			return r.explain(last, client.ErrorOf(last))
 		}
 		return err
 	}
 	follower.Wait()
 	if err = followErr; err == nil {
-		j.printWarnings("standard output", last)
+		r.printWarnings("standard output", last)
 		err = errors.Join(client.ErrorOf(last), s.Delete(ctx, last.GetId()))
 	}
 	if err != nil {

@@ -22,22 +22,22 @@ func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
 }
 
 // printAllWarnings prints the warnings of transfers, with one line for all moves that could not rename.
-func (j *Job) printAllWarnings(all []*pb.Transfer) {
+func (r *Runner) printAllWarnings(all []*pb.Transfer) {
 	copied := 0
 	for _, t := range all {
 		if warnings := t.GetWarnings(); len(warnings) == 1 && warnings[0].GetCode() == string(errcode.NotRenamed) {
 			copied++
 		} else {
-			j.printWarnings(progress.Destination(t), t)
+			r.printWarnings(progress.Destination(t), t)
 		}
 	}
 	if copied > 0 {
-		j.App.Warn(cli.Counted(copied, "file", "files") + " had to be copied instead of renamed; " + errcode.LostInCopy)
+		r.App.Warn(cli.Counted(copied, "file", "files") + " had to be copied instead of renamed; " + errcode.LostInCopy)
 	}
 }
 
 // acknowledgeMoves records that the command has seen the completed moves among its transfers.
-func (j *Job) acknowledgeMoves(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
+func (r *Runner) acknowledgeMoves(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
 	var ids []string
 	for _, t := range all {
 		if t.GetRemoveSource() && t.GetStatus() == pb.Transfer_COMPLETED {
@@ -46,7 +46,7 @@ func (j *Job) acknowledgeMoves(ctx context.Context, s *session.Session, all ...*
 	}
 	for chunk := range slices.Chunk(ids, chunkSize) {
 		if _, err := s.Bulk(ctx, &pb.BulkTransfersRequest{Action: pb.BulkTransfersRequest_ACKNOWLEDGE, Ids: chunk}); err != nil {
-			j.App.Warn("the same command may report this move once more: " + cli.Describe(err).GetMessage())
+			r.App.Warn("the same command may report this move once more: " + cli.Describe(err).GetMessage())
 			return
 		}
 	}

@@ -35,8 +35,8 @@ func isFromOlderServer(found *pb.FindResultResponse, err error) bool {
 func (q *acquirer) compareForOlderServer(ctx context.Context, t, want *pb.Transfer) (*pb.FindResultResponse, error) {
 	found := &pb.FindResultResponse{}
 	if t.GetStatus() != pb.Transfer_COMPLETED {
-		inDoubt := t.GetUpload().GetMaybeDuplicate() || t.GetError().GetCode() == string(errcode.MaybeDuplicate)
-		same, err := q.hasSameSources(ctx, t, want, !inDoubt)
+		maybeSent := t.GetUpload().GetMaybeDuplicate() || t.GetError().GetCode() == string(errcode.MaybeDuplicate)
+		same, err := q.hasSameSources(ctx, t, want, !maybeSent)
 		found.SourceChanged = new(err == nil && !same)
 		return found, nil
 	}
@@ -56,14 +56,14 @@ func (q *acquirer) isStillMoved(ctx context.Context, done, want *pb.Transfer) (b
 	if want.GetDirection() == pb.Transfer_UPLOAD { // its headers are for the destination
 		source = &pb.Transfer{Source: want.GetSource()}
 	}
-	_, err := q.s.InspectSource(ctx, source, &pb.InspectSourceRequest{})
+	_, err := q.session.InspectSource(ctx, source, &pb.InspectSourceRequest{})
 	switch {
 	case client.CodeOf(err) != string(errcode.SourceMissing), keptWhatExisted(done):
 		return false, nil
 	case done.GetDirection() == pb.Transfer_UPLOAD:
 		return q.hasUploadedFile(ctx, done, want)
 	}
-	return resultInPlace(q.s, ctx, done)
+	return resultInPlace(q.session, ctx, done)
 }
 
 // isStillUploaded reports false for every upload that may replace its file, because nothing proves that file.
@@ -133,7 +133,7 @@ func (q *acquirer) hasUploadedFile(ctx context.Context, done, want *pb.Transfer)
 
 // describe passes a date to compare with, so that the node describes a file without opening it.
 func (q *acquirer) describe(ctx context.Context, file *pb.Transfer, date *timestamppb.Timestamp) (*pb.InspectSourceResponse, error) {
-	return q.s.InspectSource(ctx, file, &pb.InspectSourceRequest{LastModified: date.AsTime().Format(http.TimeFormat)})
+	return q.session.InspectSource(ctx, file, &pb.InspectSourceRequest{LastModified: date.AsTime().Format(http.TimeFormat)})
 }
 
 func hasTime(file *pb.InspectSourceResponse, modified *timestamppb.Timestamp) bool {

@@ -9,7 +9,7 @@ import (
 )
 
 // Preview prints the two ends of each transfer, and creates none.
-func (j *Job) Preview(all []*pb.Transfer) error {
+func (r *Runner) Preview(all []*pb.Transfer) error {
 	list := &pb.ListTransfersResponse{}
 	for _, t := range all {
 		list.Transfers = append(list.Transfers, &pb.Transfer{
@@ -18,8 +18,8 @@ func (j *Job) Preview(all []*pb.Transfer) error {
 			RemoveSource: t.GetRemoveSource(),
 		})
 	}
-	return j.App.Print(list, func(w io.Writer) {
-		if j.Quiet.Quiet {
+	return r.App.Print(list, func(w io.Writer) {
+		if r.Quiet.Quiet {
 			return
 		}
 		for _, t := range list.GetTransfers() {

@@ -23,7 +23,7 @@ const slowComparison = 64 << 20
 func (q *acquirer) compareRepeated(ctx context.Context, t, want *pb.Transfer) (*pb.FindResultResponse, error) {
 	same := proto.CloneOf(want)
 	same.Id = t.GetId()
-	found, err := q.s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same})
+	found, err := q.session.CompareResult(ctx, &pb.FindResultRequest{Transfer: same})
 	if isFromOlderServer(found, err) {
 		return q.compareForOlderServer(ctx, t, same)
 	}
@@ -74,7 +74,7 @@ func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 		refusal.Advice = fmt.Sprintf("Wait for it with 'godwit transfer watch %s', then run this command again.", cli.Quote(t.GetId()))
 		return refusal
 	}
-	_, err := q.s.Cancel(ctx, t.GetId(), "replaced by the same command, because the source has changed")
+	_, err := q.session.Cancel(ctx, t.GetId(), "replaced by the same command, because the source has changed")
 	if client.CodeOf(err) == string(errcode.State) { // it has ended meanwhile
 		return nil
 	}

@@ -31,7 +31,7 @@ import (
 func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	if want.GetRemoveSource() {
 		done, err := q.isCurrent(ctx, last, want)
-		return acquired{t: last, done: done}, !done, err
+		return acquired{transfer: last, done: done}, !done, err
 	}
 	if last.GetRemoveSource() { // whatever has the name of its source now is another file
 		return acquired{}, true, nil
@@ -39,18 +39,18 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	if overwrites(want) {
 		return q.findResult(ctx, last, want)
 	}
-	inPlace, err := resultInPlace(q.s, ctx, last)
+	inPlace, err := resultInPlace(q.session, ctx, last)
 	if err != nil || !inPlace {
 		return acquired{}, true, err
 	}
-	if err := verifyChecksums(ctx, q.s, last, want); err != nil {
+	if err := verifyChecksums(ctx, q.session, last, want); err != nil {
 		return acquired{}, false, err
 	}
 	// Ids are derived from the source and the destination, so a matching id means the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
 	if sameURL && !otherUser && !q.asksSource(last, want) {
-		return acquired{t: last, done: true}, false, nil
+		return acquired{transfer: last, done: true}, false, nil
 	}
 	found, over, err = q.findResult(ctx, last, want)
 	found.unchanged = found.unchanged && (!sameURL || otherUser)
@@ -59,20 +59,20 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 
 // revalidateNamed is like revalidate for a download with an id of the user, which cannot be repeated.
 func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (found acquired, over bool, err error) {
-	inPlace, err := resultInPlace(q.s, ctx, done)
+	inPlace, err := resultInPlace(q.session, ctx, done)
 	switch {
 	case err != nil || !inPlace:
 		return acquired{}, true, err
 	case q.onlyNewer:
 		return q.findResult(ctx, done, want)
 	}
-	if err := verifyChecksums(ctx, q.s, done, want); err != nil {
+	if err := verifyChecksums(ctx, q.session, done, want); err != nil {
 		return acquired{}, false, err
 	}
 	// The record of a skipped download from a server has no version to compare with.
 	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
 	if unrecorded || !q.asksSource(done, want) {
-		return acquired{t: done, done: true}, false, nil
+		return acquired{transfer: done, done: true}, false, nil
 	}
 	found, over, err = q.findResult(ctx, done, want)
 	found.unchanged = false
@@ -127,19 +127,19 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (fou
 	}
 	var t *pb.Transfer
 	refusedIfUnproven := q.asksServers && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
-	if (q.onlyNewer && q.s.Embedded()) || refusedIfUnproven {
+	if (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven {
 		// A brief outage of the source must not cause a new download, nor its refusal.
 		err = q.withRetries(ctx, next, func() (err error) {
-			t, err = q.s.FindResult(ctx, next, q.onlyNewer)
+			t, err = q.session.FindResult(ctx, next, q.onlyNewer)
 			return err
 		})
 		if err != nil {
 			return acquired{}, false, fmt.Errorf("ask whether the source has changed: %w", err)
 		}
-	} else if t, err = q.s.FindResult(ctx, next, q.onlyNewer); err != nil {
+	} else if t, err = q.session.FindResult(ctx, next, q.onlyNewer); err != nil {
 		return acquired{}, true, ctx.Err() // the transfer will report the error
 	}
-	return acquired{t: t, done: t != nil, unchanged: t != nil}, t == nil, nil
+	return acquired{transfer: t, done: t != nil, unchanged: t != nil}, t == nil, nil
 }
 
 // localFile returns the path of the destination if the embedded node writes it, or "".

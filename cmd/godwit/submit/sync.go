@@ -31,17 +31,17 @@ const (
 
 // RunSync creates a sync or replaces its settings, requests a run, follows that run unless the
 // command is detached, and prints the result. The error gives the exit code of the run.
-func RunSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync) error {
-	return runSync(ctx, j, s, want, false)
+func RunSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
+	return runSync(ctx, r, s, want, false)
 }
 
-func runSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync, once bool) error {
+func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, once bool) error {
 	var hadWebhook []string
 	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
-	f := syncFollower{Job: j, s: s, works: true, once: once, again: cli.SameCommand(j.App.Args), destination: want.GetTemplate().GetDestination()}
+	f := syncFollower{Runner: r, session: s, works: true, once: once, again: cli.SameCommand(r.App.Args), destination: want.GetTemplate().GetDestination()}
 	if err != nil {
 		if ctx.Err() != nil && !want.GetDryRun() { // the node may have received the request
 			f.pause(ctx, want.GetName())
@@ -49,13 +49,13 @@ func runSync(ctx context.Context, j *Job, s *session.Session, want *pb.Sync, onc
 		return err
 	}
 	if secret := m.GetWebhook().GetSecret(); secret != "" && !want.GetDryRun() && !slices.Contains(hadWebhook, m.GetName()) {
-		fmt.Fprintf(j.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+		fmt.Fprintf(r.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
 	}
-	if other := m.GetPredecessor(); other != "" && !j.Quiet.Quiet && j.App.Format == cli.Table {
-		fmt.Fprintf(j.App.Stderr, "This sync replaces %s, which had another source, and takes over its files at the destination.\n", cli.Printable(other))
+	if other := m.GetPredecessor(); other != "" && !r.Quiet.Quiet && r.App.Format == cli.Table {
+		fmt.Fprintf(r.App.Stderr, "This sync replaces %s, which had another source, and takes over its files at the destination.\n", cli.Printable(other))
 	}
 	if m.GetProgress().GetFilesTotal() > 0 && !m.GetDryRun() {
-		j.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
+		r.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
 	}
 	return f.finish(ctx, m)
 }
@@ -73,18 +73,18 @@ func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) 
 
 // RunSyncOnce is like [RunSync], but then removes the sync unless there is something to resume or to report.
 // The sync of a detached command has its result, so it stays until the command is repeated.
-func RunSyncOnce(ctx context.Context, j *Job, s *session.Session, want *pb.Sync) error {
+func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
 	switch {
 	case want.GetDryRun():
-	case j.Detached():
-		j.removeFinishedSync(ctx, s, want.GetName()) // a finished move would excuse a missing source
+	case r.Detached():
+		r.removeFinishedSync(ctx, s, want.GetName()) // a finished move would excuse a missing source
 	default:
-		defer j.removeFinishedSync(ctx, s, want.GetName())
+		defer r.removeFinishedSync(ctx, s, want.GetName())
 	}
-	return runSync(ctx, j, s, want, true)
+	return runSync(ctx, r, s, want, true)
 }
 
-func (j *Job) removeFinishedSync(ctx context.Context, s *session.Session, name string) {
+func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string) {
 	if ctx.Err() != nil {
 		return
 	}
@@ -94,7 +94,7 @@ func (j *Job) removeFinishedSync(ctx context.Context, s *session.Session, name s
 		return
 	}
 	if err := s.DeleteSync(ctx, name); err != nil {
-		j.App.Warn("the sync " + name + " was not removed: " + cli.Describe(err).GetMessage())
+		r.App.Warn("the sync " + name + " was not removed: " + cli.Describe(err).GetMessage())
 	}
 }
 
@@ -103,26 +103,26 @@ var ErrNoPaths = errors.New("the list has no paths, so no run was started")
 
 // SyncCommand sets up cmd to call start and then follow the run of the sync. works reports whether
 // start makes the run proceed, so that the command must keep it going if there is no server.
-func SyncCommand(j *Job, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
-	a := j.App
-	j.AddFlags(cmd)
+func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
+	a := r.App
+	r.AddFlags(cmd)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		err := j.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
-			return j.Target.With(ctx, a, func(s *session.Session) error {
+		err := r.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			return r.Target.With(ctx, a, func(s *session.Session) error {
 				m, err := start(s, ctx, args[0])
 				switch {
 				case errors.Is(err, ErrNoPaths):
-					j.note("godwit: " + err.Error())
+					r.note("godwit: " + err.Error())
 					return nil
 				case client.CodeOf(err) == string(errcode.State):
-					return cli.WithAdvice(err, "To see the status: "+SyncCommandLine(&j.Target, "explain", args[0]))
+					return cli.WithAdvice(err, "To see the status: "+SyncCommandLine(&r.Target, "explain", args[0]))
 				case err != nil:
 					return err
 				case cmd.Name() == "resume" && !client.SyncActive(m): // only the schedule was paused
 					return progress.PrintSync(a, m)
 				}
-				return syncFollower{Job: j, s: s, works: works, listsFiles: cmd.Flags().Changed("files-from")}.finish(ctx, m)
+				return syncFollower{Runner: r, session: s, works: works, listsFiles: cmd.Flags().Changed("files-from")}.finish(ctx, m)
 			})
 		})
 		if cmd.Name() == "approve" { // an approval that has nothing to approve is an ordinary conflict
@@ -148,8 +148,8 @@ func SyncResult(err error) error {
 
 // syncFollower follows one run.
 type syncFollower struct {
-	*Job
-	s *session.Session
+	*Runner
+	session *session.Session
 	// works reports that, without a server, this command keeps the run going.
 	works bool
 	// again is the command line that resumes the run. If it is "", that command is sync resume.
@@ -175,7 +175,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	for _, run := range append(earlier, last) {
-		if f.s.Embedded() && run.GetTask() != "" {
+		if f.session.Embedded() && run.GetTask() != "" {
 			f.awaitEvents(ctx, run.GetTask())
 		}
 	}
@@ -191,7 +191,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
-			changes := f.s.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges(last)...)
+			changes := f.session.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges(last)...)
 			if err := progress.PrintSyncEntries(f.App, last.GetArchiveDir() != "", changes); err != nil {
 				return err
 			}
@@ -215,7 +215,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 func (f syncFollower) awaitEvents(ctx context.Context, first string) {
 	for part := 1; ; part++ {
 		f.awaitTask(ctx, syncs.EventID(first, part))
-		if _, err := f.s.Task(ctx, syncs.EventID(first, part+1)); err != nil {
+		if _, err := f.session.Task(ctx, syncs.EventID(first, part+1)); err != nil {
 			return
 		}
 	}
@@ -227,7 +227,7 @@ func (f syncFollower) awaitTask(ctx context.Context, id string) {
 	defer cancel()
 	why := "no response"
 	for ctx.Err() == nil {
-		t, err := f.s.Task(ctx, id) // the task may not exist yet
+		t, err := f.session.Task(ctx, id) // the task may not exist yet
 		if err == nil && t.GetStatus() == pb.Task_SUCCEEDED {
 			return
 		}
@@ -265,7 +265,7 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 		case err != nil:
 			return nil, nil, err
 		case f.orphaned(last):
-			if m, err = f.s.ResumeSync(ctx, m.GetName()); err != nil {
+			if m, err = f.session.ResumeSync(ctx, m.GetName()); err != nil {
 				return nil, nil, err
 			}
 			run = cmp.Or(m.GetEarlierRun(), m.GetRun())
@@ -281,7 +281,7 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 // orphaned reports whether this command must resume a run, because the process that ran the node has
 // ended.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
-	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.s.Embedded() && f.works
+	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.works
 }
 
 // watch shows the progress of one run until it has ended, or waits for a command.
@@ -293,12 +293,12 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	display := progress.NewSync(out, time.Now())
 	defer display.Close()
 	warned := false
-	for m, err := range f.s.WatchSync(ctx, name, run) {
+	for m, err := range f.session.WatchSync(ctx, name, run) {
 		if err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
 		last = m
-		stuck := m.GetError() != nil || f.orphaned(m) || (f.s.Hosting() && !f.works)
+		stuck := m.GetError() != nil || f.orphaned(m) || (f.session.Hosting() && !f.works)
 		if m.GetStatus() == pb.Sync_PAUSED && stuck {
 			break
 		}
@@ -318,7 +318,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 // leave ends the work of an interrupted command, and says how to resume.
 func (f syncFollower) leave(ctx context.Context, name string) {
 	hint := "The sync continues. To watch it: " + f.command("watch", name)
-	if f.s.Embedded() && f.works {
+	if f.session.Embedded() && f.works {
 		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
 		f.pause(ctx, name)
 	}
@@ -330,12 +330,12 @@ func (f syncFollower) leave(ctx context.Context, name string) {
 // pause stops the run of an interrupted command in the node of another process. A node in this process stops with
 // the command, and no other node resumes what it leaves.
 func (f syncFollower) pause(ctx context.Context, name string) {
-	if !f.s.Embedded() || f.s.Hosting() {
+	if !f.session.Embedded() || f.session.Hosting() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
 	defer cancel()
-	_, _ = f.s.PauseSync(ctx, name) // the run may have ended
+	_, _ = f.session.PauseSync(ctx, name) // the run may have ended
 }
 
 func (f syncFollower) resumeCommand(name string) string {

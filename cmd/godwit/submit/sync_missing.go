@@ -26,7 +26,7 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 		return nil
 	}
 	var missing []string
-	for entry, err := range f.s.SyncRunEntries(ctx, m.GetName(), m.GetRun(), pb.SyncEntry_VANISHED) {
+	for entry, err := range f.session.SyncRunEntries(ctx, m.GetName(), m.GetRun(), pb.SyncEntry_VANISHED) {
 		if err != nil || (!f.once && len(missing) == maxExamined) {
 			break // the count is still reported
 		}
@@ -82,7 +82,7 @@ func (f syncFollower) movedEarlier(ctx context.Context, m *pb.Sync, missing []st
 	return slices.ContainsFunc(missing, func(path string) bool {
 		at := proto.CloneOf(f.destination)
 		at.Url = place.BelowURL(strings.TrimSuffix(at.GetUrl(), "/")+"/", path)
-		for _, err := range f.s.Entries(ctx, &pb.ListEntriesRequest{Place: at}) {
+		for _, err := range f.session.Entries(ctx, &pb.ListEntriesRequest{Place: at}) {
 			return err == nil
 		}
 		return true

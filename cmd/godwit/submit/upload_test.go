@@ -34,7 +34,7 @@ func TestInterruptsUnrepeatable(t *testing.T) {
 		"tus":             {running("POST", "tus", nil), false},
 		"not begun":       {queued, false},
 		"a download":      {&pb.Transfer{Status: pb.Transfer_RUNNING, Method: "POST"}, false},
-		"a batch":         {nil, false},
+		"a list":          {nil, false},
 	} {
 		if got := interruptsUnrepeatable(tc.t); got != tc.want {
 			t.Errorf("%s: %v", name, got)
@@ -44,8 +44,8 @@ func TestInterruptsUnrepeatable(t *testing.T) {
 
 func TestPrintAnswerHint(t *testing.T) {
 	var b strings.Builder
-	j := &Job{Target: session.Target{DataDir: "/my data"}}
-	j.printAnswerHint(&b, &pb.Transfer{Id: "x", Direction: pb.Transfer_UPLOAD, Response: &pb.Response{BodyBytes: 70 << 10}})
+	r := &Runner{Target: session.Target{DataDir: "/my data"}}
+	r.printAnswerHint(&b, &pb.Transfer{Id: "x", Direction: pb.Transfer_UPLOAD, Response: &pb.Response{BodyBytes: 70 << 10}})
 	if b.String() != "The response has 70.0 KiB: godwit transfer cat x --data-dir '/my data'\n" {
 		t.Error(b.String())
 	}
@@ -76,13 +76,13 @@ func TestAcquireUploads(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		q := acquirer{s: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
-		newest, err := listUploads(q.s, t.Context(), 2)
+		q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
+		newest, err := listUploads(q.session, t.Context(), 2)
 		if last, _ := q.lastInSeries(t.Context(), "t"); err != nil || newest["t"] != last {
 			t.Errorf("%s: the newest are %v, %v", name, newest, err)
 		}
-		if found, err := q.acquire(t.Context(), &pb.Transfer{Id: "t", Direction: pb.Transfer_UPLOAD}); err != nil || found.t.GetId() != c.want {
-			t.Errorf("%s: transfer %q, %v", name, found.t.GetId(), err)
+		if found, err := q.acquire(t.Context(), &pb.Transfer{Id: "t", Direction: pb.Transfer_UPLOAD}); err != nil || found.transfer.GetId() != c.want {
+			t.Errorf("%s: transfer %q, %v", name, found.transfer.GetId(), err)
 		}
 	}
 }

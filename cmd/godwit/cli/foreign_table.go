@@ -1,7 +1,7 @@
 package cli
 
-// habit is the advice for flags of another program.
-type habit struct {
+// flagHint is the advice for flags of another program.
+type flagHint struct {
 	// names are the flags, without dashes.
 	names string
 	// in names the commands for which the advice is right; "" is all. An advice that begins with
@@ -10,7 +10,7 @@ type habit struct {
 	advice string
 }
 
-// Sets of commands for habit.in. A letter is read as in curl and wget after get and put, as in scp
+// Sets of commands for flagHint.in. A letter is read as in curl and wget after get and put, as in scp
 // and cp after cp and mv, and as in rsync after sync.
 const (
 	likeCurl  = "get put"
@@ -19,9 +19,9 @@ const (
 	anyPlaces = copying + " ls rm check"
 )
 
-// habits has flags of curl, wget, aria2, scp, rsync, rclone and aws. The first row that applies is
+// flagHints has flags of curl, wget, aria2, scp, rsync, rclone and aws. The first row that applies is
 // used. If none does, the error says that there is no equivalent.
-var habits = []habit{
+var flagHints = []flagHint{
 	// Resuming, and files that exist.
 	{"C", likeCurl, "omit it: godwit resumes when you run the command again"},
 	{"continue continue-at partial partial-dir", copying, "omit it: godwit resumes when you run the command again"},

@@ -49,43 +49,43 @@ func (o *outcome) failure() error {
 	return client.ErrorOf(o.last)
 }
 
-// Many works on many transfers at a time.
-func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) error {
+// RunAll runs a list of transfers, many at a time.
+func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*pb.Transfer) error {
 	defer runtime.KeepAlive(ballast(len(all)))
 	outcomes := make([]*outcome, len(all))
 	for i, want := range all {
 		outcomes[i] = &outcome{want: want}
 	}
 	started := time.Now()
-	d := progress.NewDisplay(j.App, j.Quiet, len(outcomes))
-	b := &batch{
-		s: s,
-		d: d,
-		q: acquirer{
-			s:            s,
-			note:         d.Note,
-			start:        !j.NoStart,
-			detached:     j.detach,
+	display := progress.NewDisplay(r.App, r.Quiet, len(outcomes))
+	l := &listRun{
+		session: s,
+		display: display,
+		acquirer: acquirer{
+			session:      s,
+			note:         display.Note,
+			start:        !r.NoStart,
+			detached:     r.detach,
 			derivedID:    true,
-			onlyNewer:    j.OnlyNewer,
-			asksServers:  j.AsksServers,
-			continueFile: j.ContinueFile,
+			onlyNewer:    r.OnlyNewer,
+			asksServers:  r.AsksServers,
+			continueFile: r.ContinueFile,
 		},
-		wait:      !j.detach && !j.NoStart,
+		wait:      !r.detach && !r.NoStart,
 		maxListed: len(outcomes),
 	}
-	if j.InOrder {
-		b.runInOrder(ctx, outcomes)
+	if r.InOrder {
+		l.runInOrder(ctx, outcomes)
 	} else {
 		for _, round := range linksFirst(outcomes) {
 			if ctx.Err() == nil {
-				b.run(ctx, round)
+				l.run(ctx, round)
 			}
 		}
 	}
-	b.revise(ctx, outcomes, j.Revise)
-	d.Close()
-	return j.report(ctx, s, outcomes, time.Since(started))
+	l.revise(ctx, outcomes, r.Revise)
+	display.Close()
+	return r.report(ctx, s, outcomes, time.Since(started))
 }
 
 // ballast returns memory that is never touched. While it is reachable, the garbage collector lets the
@@ -102,79 +102,79 @@ func ballast(transfers int) []byte {
 	return make([]byte, min(transfers, most/perTransfer)*perTransfer)
 }
 
-// batch submits and follows many transfers.
-type batch struct {
-	s    *session.Session
-	d    progress.Display
-	q    acquirer
-	wait bool
+// listRun submits and follows many transfers.
+type listRun struct {
+	session  *session.Session
+	display  progress.Display
+	acquirer acquirer
+	wait     bool
 	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
 	// attempted.
 	maxListed int
 	listed    bool
 }
 
-func (b *batch) runInOrder(ctx context.Context, all []*outcome) {
+func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
-		b.run(ctx, all[i:i+1])
+		l.run(ctx, all[i:i+1])
 	}
 }
 
 // revise calls change for each failed transfer. If change modifies the request, revise runs the
 // transfer again. Transfers are rerun one at a time.
-func (b *batch) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
+func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
 	// the list is out of date
-	b.listed = true
-	b.q.last = nil
+	l.listed = true
+	l.acquirer.last = nil
 	for i, o := range all {
 		if change != nil && ctx.Err() == nil && o.err == nil && o.last.GetError() != nil && change(o.want, o.last.GetError()) {
 			*o = outcome{want: o.want}
-			b.run(ctx, all[i:i+1])
+			l.run(ctx, all[i:i+1])
 		}
 	}
 }
 
 // run submits the transfers in chunks, and follows each chunk as soon as it is submitted.
-func (b *batch) run(ctx context.Context, all []*outcome) {
+func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
 	size := chunkSize
-	if b.wait && !b.s.Embedded() {
+	if l.wait && !l.session.Embedded() {
 		size = watchedChunkSize
 	}
 	for len(all) > 0 {
 		chunk := all[:min(size, len(all))]
 		all = all[len(chunk):]
-		b.submit(ctx, chunk)
-		if b.wait {
-			watchers.Go(func() { b.follow(ctx, chunk) })
+		l.submit(ctx, chunk)
+		if l.wait {
+			watchers.Go(func() { l.follow(ctx, chunk) })
 		}
 	}
 	watchers.Wait()
 }
 
-func (b *batch) submit(ctx context.Context, chunk []*outcome) {
-	b.createNew(ctx, chunk)
+func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
+	l.createNew(ctx, chunk)
 	left := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.last != nil })
-	if len(left) > 0 && !b.listed {
+	if len(left) > 0 && !l.listed {
 		// Errors are ignored, because they recur with the first transfer.
 		if left[0].want.GetDirection() == pb.Transfer_UPLOAD {
-			b.q.lastUploads, _ = listUploads(b.s, ctx, b.maxListed)
+			l.acquirer.lastUploads, _ = listUploads(l.session, ctx, l.maxListed)
 		} else {
-			b.q.last, _ = listDownloads(b.s, ctx, b.maxListed)
+			l.acquirer.last, _ = listDownloads(l.session, ctx, l.maxListed)
 		}
-		b.listed = true
+		l.listed = true
 	}
 	var g errgroup.Group
 	g.SetLimit(session.MaxCalls)
 	for _, o := range left {
 		g.Go(func() error {
-			found, err := b.q.acquire(ctx, o.want)
-			o.last = found.t
+			found, err := l.acquirer.acquire(ctx, o.want)
+			o.last = found.transfer
 			o.done = found.done
 			o.err = err
-			o.first = found.t
-			if found.t != nil {
-				b.d.Show(found.t)
+			o.first = found.transfer
+			if found.transfer != nil {
+				l.display.Show(found.transfer)
 			}
 			return nil // one failure does not stop the others
 		})
@@ -184,13 +184,13 @@ func (b *batch) submit(ctx context.Context, chunk []*outcome) {
 
 // createNew creates the downloads with new destinations in one call. acquire handles the other
 // transfers one by one, for example transfers that an interrupted command has paused.
-func (b *batch) createNew(ctx context.Context, chunk []*outcome) {
-	if b.q.onlyNewer || b.q.continueFile {
+func (l *listRun) createNew(ctx context.Context, chunk []*outcome) {
+	if l.acquirer.onlyNewer || l.acquirer.continueFile {
 		return
 	}
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
-	req := &pb.CreateTransfersRequest{Start: &b.q.start, NewDestinations: true}
+	req := &pb.CreateTransfersRequest{Start: &l.acquirer.start, NewDestinations: true}
 	var asked []*outcome
 	for _, o := range chunk {
 		if o.want.GetDirection() != pb.Transfer_UPLOAD {
@@ -199,33 +199,33 @@ func (b *batch) createNew(ctx context.Context, chunk []*outcome) {
 		}
 	}
 	// If the call fails or the server does not support it, each transfer is created separately.
-	results, _ := b.s.CreateMany(ctx, req)
-	for i, r := range results {
-		if t := r.GetTransfer(); t != nil && !client.Terminal(t.GetStatus()) && (session.Unattended(t) || liveStep(t, b.q.start) == stepFollow) {
+	results, _ := l.session.CreateMany(ctx, req)
+	for i, result := range results {
+		if t := result.GetTransfer(); t != nil && !client.Terminal(t.GetStatus()) && (session.Unattended(t) || liveStep(t, l.acquirer.start) == stepFollow) {
 			asked[i].last = t
 			asked[i].first = t
-			b.d.Show(t)
+			l.display.Show(t)
 		}
 	}
 }
 
-func (b *batch) follow(ctx context.Context, chunk []*outcome) {
+func (l *listRun) follow(ctx context.Context, chunk []*outcome) {
 	byID := map[string]*outcome{}
 	var ids []string
-	watch := b.s.WatchQueued
+	watch := l.session.WatchQueued
 	for _, o := range chunk {
 		if o.err == nil && !o.done {
 			byID[o.last.GetId()] = o
 			ids = append(ids, o.last.GetId())
 			if o.last.GetStatus() != pb.Transfer_QUEUED {
-				watch = b.s.Watch
+				watch = l.session.Watch
 			}
 		}
 	}
 	if len(ids) == 0 {
 		return
 	}
-	for t, err := range b.s.Resuming(ctx, watch(ctx, ids...)) {
+	for t, err := range l.session.Resuming(ctx, watch(ctx, ids...)) {
 		if err != nil {
 			for _, o := range byID {
 				if !client.Terminal(o.last.GetStatus()) {
@@ -238,15 +238,15 @@ func (b *batch) follow(ctx context.Context, chunk []*outcome) {
 			o.why = lastReason(o.why, o.last, t)
 			o.last = t
 		}
-		b.d.Show(t)
+		l.display.Show(t)
 	}
 	for _, o := range byID {
-		o.err = verifyKept(ctx, b.s, o.last, o.want)
+		o.err = verifyKept(ctx, l.session, o.last, o.want)
 	}
 }
 
 // report prints the results of all transfers and returns the command's error.
-func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, elapsed time.Duration) error {
+func (r *Runner) report(ctx context.Context, s *session.Session, all []*outcome, elapsed time.Duration) error {
 	list := &pb.ListTransfersResponse{}
 	var failed []*outcome
 	for _, o := range all {
@@ -257,10 +257,10 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 			failed = append(failed, o)
 		}
 	}
-	j.printAllWarnings(list.GetTransfers())
+	r.printAllWarnings(list.GetTransfers())
 	if ctx.Err() != nil {
 		s.PauseAll(unfinished(list.GetTransfers())...)
-		j.printNextSteps(s, nil, context.Cause(ctx), unfinished(list.GetTransfers())...)
+		r.printNextSteps(s, nil, context.Cause(ctx), unfinished(list.GetTransfers())...)
 		for _, o := range all {
 			if o.why != "" {
 				return withReason(context.Cause(ctx), o.last, o.why)
@@ -270,17 +270,17 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 		}
 		return context.Cause(ctx)
 	}
-	j.acknowledgeMoves(ctx, s, list.GetTransfers()...)
+	r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
 	if len(all) > 1 {
-		j.reportFailures(failed)
+		r.reportFailures(failed)
 	}
-	err := j.App.Print(list, func(w io.Writer) {
+	err := r.App.Print(list, func(w io.Writer) {
 		switch {
-		case j.detach || j.NoStart:
+		case r.detach || r.NoStart:
 			for _, t := range list.GetTransfers() {
 				fmt.Fprintln(w, cli.Printable(t.GetId()))
 			}
-		case !j.Quiet.Quiet:
+		case !r.Quiet.Quiet:
 			sum := summarize(all)
 			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
 		}
@@ -289,7 +289,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 		return err
 	}
 	if len(all) == 1 {
-		return j.explain(cmp.Or(failed[0].last, failed[0].want), failed[0].failure())
+		return r.explain(cmp.Or(failed[0].last, failed[0].want), failed[0].failure())
 	}
 	return &cli.Error{
 		Code:    cli.CodeSomeFailed,
@@ -298,7 +298,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 }
 
 // summarize counts the outcomes.
-func summarize(all []*outcome) (sum progress.BatchSummary) {
+func summarize(all []*outcome) (sum progress.ListSummary) {
 	sum.Verb = "downloaded"
 	for i, o := range all {
 		verb := progress.Verb(o.want)
@@ -327,8 +327,8 @@ func unfinished(all []*pb.Transfer) []*pb.Transfer {
 	return slices.DeleteFunc(slices.Clone(all), func(t *pb.Transfer) bool { return client.Terminal(t.GetStatus()) })
 }
 
-func (j *Job) reportFailures(failed []*outcome) {
-	if j.App.Format != cli.Table {
+func (r *Runner) reportFailures(failed []*outcome) {
+	if r.App.Format != cli.Table {
 		return
 	}
 	for _, o := range failed {
@@ -341,6 +341,6 @@ func (j *Job) reportFailures(failed []*outcome) {
 		if !progress.CodeMisleads(o.last) {
 			text += " [" + m.GetCode() + "]"
 		}
-		fmt.Fprintln(j.App.Stderr, withSubject(destination, text))
+		fmt.Fprintln(r.App.Stderr, withSubject(destination, text))
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // ForeignFlags returns the names of the flags of other programs for which there is a hint.
 func ForeignFlags() (names []string) {
-	for _, h := range habits {
+	for _, h := range flagHints {
 		names = append(names, strings.Fields(h.names)...)
 	}
 	return names
@@ -35,10 +35,10 @@ func (a *App) isOneOf(names string) bool {
 	return hasWord(names, strings.TrimSuffix(path, " create"))
 }
 
-// habitAdvice returns the advice for a flag of another program, or "" for an unknown name.
-func (a *App) habitAdvice(name string) string {
+// foreignFlagAdvice returns the advice for a flag of another program, or "" for an unknown name.
+func (a *App) foreignFlagAdvice(name string) string {
 	none := ""
-	for _, h := range habits {
+	for _, h := range flagHints {
 		if !hasWord(h.names, name) {
 			continue
 		}
@@ -81,7 +81,7 @@ func (a *App) groupAdvice(letters string) string {
 	var lines []string
 	for letter := range strings.SplitSeq(letters[1:], "") {
 		name := strings.NewReplacer("n", "dryrun", "h", "human-readable").Replace(letter)
-		lines = append(lines, "-"+letter+": "+a.habitAdvice(name))
+		lines = append(lines, "-"+letter+": "+a.foreignFlagAdvice(name))
 	}
 	return strings.Join(lines, "\n  ")
 }
