@@ -77,10 +77,10 @@ linters:
         linters: [errcheck, revive, unparam] # a test fails where it looks
       - source: '^\s*defer .*\.Close\(\)'
         linters: [errcheck] # what was written is synced, and closed where it is looked at
-      - path: ^actors/(system|internal/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/(bandwidth\w*|memory)|job/held|owner/scope\w*|entity/(ask|list)|groupactor/(requests|delivery)\w*|syncactor/endings))\.go$
+      - path: ^actors/(system|transferactor/held|taskactor/delivery\w*|syncactor/endings|internal/\w+/(ownership/(lease_guard|nodes|directory|keeper|give|view)|admission/(bandwidth\w*|memory)|owner/scope\w*|entity/(ask|list)))\.go$
         linters: [forbidigo] # no actors: they are called from any goroutine
         text: actors
-      - path-except: ^actors/(record/|internal/(admission|job|message|owner|ownership|entity|\w+actor|shard)/)?[^/]+\.go$
+      - path-except: ^actors/(record/|\w+actor/|internal/\w+/(admission|message|owner|ownership|entity)/)?[^/]+\.go$
         linters: [forbidigo]
         text: actors # the other packages own synchronisation
       - path: _test\.go$

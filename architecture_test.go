@@ -137,9 +137,9 @@ func TestMayImport(t *testing.T) {
 		allowed  bool
 	}{
 		{"transfer", "storage", false},
-		{"actors/internal/fetch", "storage", true},
-		{"actors/internal/fetch", "storage/backend/file", false},
-		{"actors", "actors/internal/job", true},
+		{"actors/internal/copying/fetch", "storage", true},
+		{"actors/internal/copying/fetch", "storage/backend/file", false},
+		{"actors", "actors/transferactor", true},
 		{"actors", "cluster", false},
 		{"actors", "cluster/placement", true},
 		{"actors", "node/peers", false},

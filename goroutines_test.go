@@ -12,7 +12,7 @@ import (
 
 // unsupervised are the functions that may start a goroutine without package panics, with the reason.
 var unsupervised = map[string]string{
-	"actors/internal/owner/scope_pool.go scheduleThen": "it runs mailboxes, which recover, and work that its callers have guarded",
+	"actors/internal/base/owner/scope_pool.go scheduleThen": "it runs mailboxes, which recover, and work that its callers have guarded",
 	"storage/recordlog/queue.go submit":                "after a panic the index of all records may be wrong; only a restart rebuilds it",
 	"storage/recordlog/compact.go compactIfDue":        "the same",
 	"storage/probe/probe.go probeRecords":              "it checks the state store before any transfer runs",

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"godwit/actors/internal/access"
+	"godwit/actors/internal/requests/access"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"

@@ -6,30 +6,30 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/internal/access"
-	"godwit/actors/internal/admin"
-	"godwit/actors/internal/admission"
-	"godwit/actors/internal/batchactor"
-	"godwit/actors/internal/capacity"
-	"godwit/actors/internal/children"
-	"godwit/actors/internal/entity"
-	"godwit/actors/internal/explain"
-	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/inspect"
-	"godwit/actors/internal/intake"
-	"godwit/actors/internal/job"
-	"godwit/actors/internal/lists"
-	"godwit/actors/internal/local"
-	"godwit/actors/internal/owner"
-	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/router"
-	"godwit/actors/internal/shard"
-	"godwit/actors/internal/spool"
-	"godwit/actors/internal/syncactor"
-	"godwit/actors/internal/warmactor"
-	"godwit/actors/internal/watch"
+	"godwit/actors/batchactor"
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/local"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/copying/children"
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/copying/spool"
+	"godwit/actors/internal/requests/access"
+	"godwit/actors/internal/requests/admin"
+	"godwit/actors/internal/requests/explain"
+	"godwit/actors/internal/requests/inspect"
+	"godwit/actors/internal/requests/intake"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/requests/watch"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/scheduling/capacity"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/internal/sharding/router"
 	"godwit/actors/record"
+	"godwit/actors/shardactor"
+	"godwit/actors/syncactor"
+	"godwit/actors/transferactor"
+	"godwit/actors/warmactor"
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -194,7 +194,7 @@ func (s *System) spawn() error {
 	if err := s.actors.Slots.Spawn(admission.NewSlots(s.admissionConfig()), options...); err != nil {
 		return err
 	}
-	if err := s.actors.Registry.Spawn(shard.NewRegistry(s.registryConfig()), options...); err != nil {
+	if err := s.actors.Registry.Spawn(shardactor.NewRegistry(s.registryConfig()), options...); err != nil {
 		return err
 	}
 	return s.actors.Lease.Spawn(ownership.NewLeaseHolder(s.lease, s.actors.Registry.PID), options...)
@@ -251,8 +251,8 @@ func (s *System) admissionConfig() admission.Config {
 	}
 }
 
-func (s *System) registryConfig() *shard.RegistryConfig {
-	return &shard.RegistryConfig{
+func (s *System) registryConfig() *shardactor.RegistryConfig {
+	return &shardactor.RegistryConfig{
 		Self:           ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation},
 		Alone:          s.cfg.Peers == nil,
 		Records:        s.records,
@@ -275,7 +275,7 @@ func (s *System) registryConfig() *shard.RegistryConfig {
 
 // shardConfig returns the configuration for the shards of an incarnation, and for their transfers,
 // groups and tasks.
-func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.Config {
+func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardactor.Config {
 	cfg := &s.cfg
 	alone := cfg.Peers == nil
 	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.leases, Serves: s.router.Serves}
@@ -297,8 +297,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 		Lists:      registry,
 	}
 	transfers := &children.Transfers{Engine: childEngine{s}, Logger: cfg.Logger, Random: cfg.Random}
-	return &shard.Config{
-		Config: job.Config{
+	return &shardactor.Config{
+		Config: transferactor.Config{
 			Self:        self,
 			Started:     time.Now(),
 			Alone:       alone,

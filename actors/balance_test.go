@@ -11,7 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/storage/backend"

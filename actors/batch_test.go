@@ -14,8 +14,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/entity"
-	"godwit/actors/internal/message"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"

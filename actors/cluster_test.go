@@ -14,7 +14,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"

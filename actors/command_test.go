@@ -11,7 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/watch"
+	"godwit/actors/internal/requests/watch"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/internal/groupactor"
+	"godwit/actors/groupactor"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"

@@ -10,13 +10,13 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"godwit/actors/internal/access"
-	"godwit/actors/internal/admission"
-	"godwit/actors/internal/ends"
-	"godwit/actors/internal/job"
-	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/syncactor"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/requests/access"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
+	"godwit/actors/syncactor"
+	"godwit/actors/transferactor"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -73,7 +73,7 @@ type Config struct {
 	memory *admission.Memory
 	// Resolver calls the external resolver of a paused transfer, which may supply a new URL. It may
 	// be nil.
-	Resolver job.Resolver
+	Resolver transferactor.Resolver
 	Meter    Meter
 	Logger   *slog.Logger
 	// SyncMeter may be nil.

@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/sharding/ownership"
 	"godwit/internal/costtest"
 	"godwit/storage/storagetest"
 	"godwit/transfer/syncs"

@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"godwit/actors/internal/admission"
-	"godwit/actors/internal/message"
-	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/transfer/request"
 )

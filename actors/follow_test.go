@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/watch"
+	"godwit/actors/internal/requests/watch"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/internal/admission"
+	"godwit/actors/internal/scheduling/admission"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"

@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/index"
+	"godwit/actors/internal/sharding/index"
 	"godwit/storage/backend"
 	"godwit/storage/recordlog"
 	"godwit/transfer/place"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/internal/owner"
+	"godwit/actors/internal/base/owner"
 	"godwit/transfer"
 )
 

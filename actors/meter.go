@@ -3,19 +3,19 @@ package actors
 import (
 	"time"
 
-	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/index"
-	"godwit/actors/internal/intake"
-	"godwit/actors/internal/job"
-	"godwit/actors/internal/lists"
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/requests/intake"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
+	"godwit/actors/transferactor"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
 // Meter counts events. Implementations must be safe for concurrent use and must not block.
 type Meter interface {
-	job.Meter
+	transferactor.Meter
 	groupactor.Meter
 	record.Meter
 	index.Meter
@@ -55,7 +55,7 @@ func (nopMeter) NamespaceTransfers(string, string, string, int) {}
 func (nopMeter) Fenced()                                        {}
 func (nopMeter) StateWrite(string, string, time.Duration)       {}
 func (nopMeter) Waited(string, request.Priority, time.Duration) {}
-func (nopMeter) Ended(job.End)                                  {}
+func (nopMeter) Ended(transferactor.End)                        {}
 func (nopMeter) Transfers(string, string, int)                  {}
 func (nopMeter) SyncRemoved(int64)                              {}
 func (nopMeter) SyncEnded(syncs.Status)                         {}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"godwit/actors/internal/message"
+	"godwit/actors/internal/base/message"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/message"
+	"godwit/actors/internal/base/message"
 	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

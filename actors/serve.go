@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/actors/internal/admission"
-	"godwit/actors/internal/message"
-	"godwit/actors/internal/router"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/router"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 

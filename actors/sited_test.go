@@ -6,7 +6,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/ends"
+	"godwit/actors/internal/copying/ends"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"

@@ -11,8 +11,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/index"
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"

@@ -3,8 +3,8 @@ package actors
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/internal/owner"
-	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/sharding/ownership"
 	"godwit/transfer/errcode"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/owner"
+	"godwit/actors/internal/base/owner"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"

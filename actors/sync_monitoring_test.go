@@ -17,7 +17,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/admission"
+	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"

@@ -5,26 +5,26 @@ import (
 	"sync"
 	"time"
 
-	"godwit/actors/internal/admin"
-	"godwit/actors/internal/capacity"
-	"godwit/actors/internal/explain"
-	"godwit/actors/internal/fetch"
-	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/index"
-	"godwit/actors/internal/inspect"
-	"godwit/actors/internal/intake"
-	"godwit/actors/internal/lists"
-	"godwit/actors/internal/local"
-	"godwit/actors/internal/message"
-	"godwit/actors/internal/owner"
-	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/router"
-	"godwit/actors/internal/shard"
-	"godwit/actors/internal/spool"
-	"godwit/actors/internal/syncactor"
-	"godwit/actors/internal/warmactor"
-	"godwit/actors/internal/watch"
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/local"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/copying/spool"
+	"godwit/actors/internal/requests/admin"
+	"godwit/actors/internal/requests/explain"
+	"godwit/actors/internal/requests/inspect"
+	"godwit/actors/internal/requests/intake"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/requests/watch"
+	"godwit/actors/internal/scheduling/capacity"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/internal/sharding/router"
 	"godwit/actors/record"
+	"godwit/actors/shardactor"
+	"godwit/actors/syncactor"
+	"godwit/actors/warmactor"
 	"godwit/internal/panics"
 )
 
@@ -99,7 +99,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 
 // AwaitLoaded returns when this node has loaded all its transfers.
 func (s *System) AwaitLoaded(ctx context.Context) error {
-	return s.await(ctx, s.actors.Registry, &shard.AwaitLoaded{})
+	return s.await(ctx, s.actors.Registry, &shardactor.AwaitLoaded{})
 }
 
 // await asks an actor of a node that is starting. If the node fails meanwhile, await returns the
@@ -142,7 +142,7 @@ func (s *System) Failed() <-chan error { return s.failed }
 // owner can resume them immediately. The lease is released last.
 func (s *System) Stop(ctx context.Context) error {
 	if s.cfg.Brief {
-		shard.DeleteExpired(ctx, s.actors.Registry, s.router, s.cfg.stores(), s.cfg.Retention)
+		shardactor.DeleteExpired(ctx, s.actors.Registry, s.router, s.cfg.stores(), s.cfg.Retention)
 	}
 	s.flushSummaries(ctx)
 	s.router.StopRetrying()
@@ -169,7 +169,7 @@ const flushTimeout = time.Second
 func (s *System) flushSummaries(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	if summaries, err := message.Ask[*index.Summaries](ctx, s.actors.Registry, &shard.FindSummaries{}); err == nil {
+	if summaries, err := message.Ask[*index.Summaries](ctx, s.actors.Registry, &shardactor.FindSummaries{}); err == nil {
 		summaries.Flush(ctx)
 	}
 }

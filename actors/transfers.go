@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"godwit/actors/internal/watch"
+	"godwit/actors/internal/requests/watch"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/content"

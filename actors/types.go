@@ -3,21 +3,21 @@ package actors
 import (
 	"context"
 
-	"godwit/actors/internal/access"
-	"godwit/actors/internal/admin"
-	"godwit/actors/internal/admission"
-	"godwit/actors/internal/ends"
-	"godwit/actors/internal/groupactor"
-	"godwit/actors/internal/index"
-	"godwit/actors/internal/inspect"
-	"godwit/actors/internal/intake"
-	"godwit/actors/internal/job"
-	"godwit/actors/internal/lists"
-	"godwit/actors/internal/ownership"
-	"godwit/actors/internal/router"
-	"godwit/actors/internal/syncactor"
-	"godwit/actors/internal/tracing"
-	"godwit/actors/internal/watch"
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/internal/requests/access"
+	"godwit/actors/internal/requests/admin"
+	"godwit/actors/internal/requests/inspect"
+	"godwit/actors/internal/requests/intake"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/requests/watch"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/syncactor"
+	"godwit/actors/transferactor"
 	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -52,7 +52,7 @@ type (
 	// Ended holds the transfers whose records need not be read immediately.
 	Ended = index.Ended
 	// End describes the end of a transfer for the Meter.
-	End = job.End
+	End = transferactor.End
 	// Syncs has the methods for the syncs of all nodes.
 	Syncs = syncactor.Requests
 	// Completion is a completion group as users see it.

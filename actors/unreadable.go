@@ -3,7 +3,7 @@ package actors
 import (
 	"context"
 
-	"godwit/actors/internal/entity"
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/record"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/internal/watch"
+	"godwit/actors/internal/requests/watch"
 	"godwit/actors/record"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer"

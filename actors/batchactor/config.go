@@ -1,0 +1,94 @@
+// Package batchactor has the actor of a batch, which executes one page of the plan of a sync. Package
+// batch decides; the actor turns requests and results into its events, and executes its effects.
+//
+// The sync polls its batches, so a lost message causes only a delay.
+package batchactor
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/copying/children"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/storage/syncio"
+	"godwit/transfer/batch"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// Config is the configuration that the batches of a node share, also with their syncs.
+type Config struct {
+	*entity.Config
+	Cluster entity.Requester
+	// OnDemand means that syncs and batches of an earlier incarnation wait until a user resumes
+	// them.
+	OnDemand bool
+	// Stores has the backends of syncs, and Pages their pages.
+	Stores ends.Stores
+	Pages  pages.Objects
+	// Admission is the actor that grants slots.
+	Admission *actor.PID
+	Links     *admission.Links
+	Memory    *admission.Memory
+	// Restriction returns why files of a sync with this template must not be copied now, "" if they may.
+	Restriction func(template *request.Spec) string
+	// Transfers runs the transfers of large files.
+	Transfers *children.Transfers
+	Traffic   TrafficMeter
+	// Transferred counts bytes for the rates that users see. It may be nil.
+	Transferred func(namespace string, kind request.Kind, n int64)
+}
+
+// TrafficMeter counts the bytes and failures of small files, as for transfers.
+type TrafficMeter interface {
+	Received(namespace, host string, n int64)
+	Sent(namespace, host string, n int64)
+	HostFailed(host string, wait time.Duration)
+}
+
+// NewSyncer connects the ends of a run.
+func (c *Config) NewSyncer(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Syncer, error) {
+	syncer, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
+	if err != nil {
+		return nil, err
+	}
+	syncer.Backoff = func(failures int) time.Duration { return batch.FileBackoff(failures, c.Random()) }
+	return syncer, nil
+}
+
+// Guard returns an error while other nodes may have taken over the syncs and batches of this node.
+func (c *Config) Guard(ctx context.Context) error {
+	if lease := c.Stores.Lease; lease != nil {
+		return lease(ctx, "sync", "")
+	}
+	return nil
+}
+
+// UsePages calls use until it succeeds, fails permanently, or ctx ends.
+func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error {
+	for failures := 1; ; failures++ {
+		err := use()
+		if err == nil {
+			return nil
+		}
+		if pages.IsLost(err) {
+			return &errcode.Error{
+				Code:    errcode.StoreCorrupt,
+				Message: "a page of the run is missing or damaged in the state store; run the sync again",
+				Err:     err,
+			}
+		}
+		e := backend.StoreError(err)
+		if e.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, c.Random) != nil {
+			return e
+		}
+	}
+}

@@ -1,0 +1,158 @@
+package batchactor
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/storage/syncio"
+	"godwit/transfer"
+	"godwit/transfer/batch"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// copyLarge copies an entry with a transfer.
+func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
+	job := &largeCopy{CopyLarge: e, cfg: l.cfg, spec: l.state.Spec, report: l.Reporter(ctx)}
+	if e.Begun {
+		job.since = l.state.Created
+	}
+	open := l.boundOpener(e.Entry)
+	scope := l.Scope
+	l.stopLarge[e.Index] = l.start(ctx, func(c context.Context) batch.Event {
+		syncer, err := open(c)
+		if err == nil {
+			err = job.run(scope, c, syncer)
+		}
+		panics.Raise(err)
+		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted, Internal: job.internal}
+		if err != nil && c.Err() == nil {
+			ended.Err = backend.AsError(err)
+		}
+		return ended
+	})
+}
+
+// largeCopy copies one entry with a transfer. It runs outside the actor.
+type largeCopy struct {
+	batch.CopyLarge
+	cfg    *Config
+	spec   *syncs.Spec
+	report func(any)
+	// since is when the batch was created if it may have started the transfer, and otherwise zero.
+	since time.Time
+	// exhausted means that the transfer has failed after all its retries.
+	exhausted bool
+	// internal means that the transfer cannot be reached, although both places respond.
+	internal bool
+}
+
+// run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
+// run. The context scope ends with the actor, and ctx also when the file is stopped.
+func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error {
+	for replans := 0; ; replans++ {
+		err := c.attempt(scope, ctx, syncer)
+		if !errors.Is(err, errOvertaken) {
+			return err
+		}
+		if replans == errcode.MaxRestarts {
+			c.Entry.Fail(syncio.KeepsChanging())
+			return nil
+		}
+		if err := syncer.Overtaken(ctx, &c.Entry, c.cfg.Guard); err != nil || c.Entry.Action == syncs.NoAction {
+			return err
+		}
+	}
+}
+
+// errOvertaken means that a transfer has not found the version that it was to replace.
+var errOvertaken = errors.New("another writer has changed the destination")
+
+// attempt is like run, but may return errOvertaken.
+func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) error {
+	if refusal := syncer.Shown.Check(&c.Entry, c.spec.RemoveSource); refusal != nil { // the run was bound when it resumed
+		c.Entry.Fail(refusal)
+		return nil
+	}
+	spec, invalid := c.spec.File(c.Transfer, &c.Entry)
+	if invalid != nil {
+		c.Entry.Fail(invalid)
+		return nil
+	}
+	switch replace, err := syncer.MustReplace(ctx, &c.Entry); {
+	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
+		return err
+	case err != nil:
+		c.Entry.Fail(backend.AsError(err))
+		return nil
+	case replace:
+		spec.IfExists = request.IfExistsOverwrite
+		spec.ReplaceETag = request.NoObject
+	}
+	spec.RateLimit = c.spec.Template.RateLimit
+	spec.RateSchedule = c.spec.Template.RateSchedule
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	var outage *errcode.Error
+	var opened bool
+	earlier := math.MaxInt // the outages of the transfer in earlier runs
+	// The checks of the new transfer use the backends of the command that runs the sync.
+	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(snap *record.Snapshot) {
+		s := &snap.State
+		c.report(batch.LargeProgress{Index: c.Index, Done: s.Done() + snap.InFlight, Reason: batch.WaitReason(s)})
+		opened = s.SourceOpened() // a request counts only until it is refused
+		earlier = min(earlier, s.Outages)
+		if e := batch.Outage(s); e != nil && !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries) {
+			outage = e
+			stopWatching()
+		}
+	})
+	if err == nil {
+		opened = end.SourceOpened()
+	}
+	c.Entry.Opened = c.Entry.Opened || opened
+	switch {
+	case err != nil && outage != nil && syncer.ConcernsRun(ctx, outage):
+		c.exhausted = true
+		return outage
+	case err != nil && outage != nil:
+		c.cfg.Transfers.Pause(ctx, []string{spec.ID})
+		return syncer.FinishFailed(ctx, &c.Entry, outage)
+	case err != nil && ctx.Err() == nil && batch.MayBeInternal(backend.AsError(err)):
+		c.internal = !syncer.ConcernsRun(ctx, backend.AsError(err))
+		return err
+	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
+		return err
+	case err != nil:
+		return syncer.FinishFailed(ctx, &c.Entry, backend.AsError(err))
+	case end.Phase == transfer.PhaseFailed && end.Err.Code == errcode.DestExists && c.Entry.Destination != nil && spec.ReplaceETag != "":
+		return errOvertaken
+	case end.Phase == transfer.PhaseFailed && syncer.ConcernsRun(ctx, end.Err):
+		c.exhausted = true
+		return end.Err
+	case end.Phase == transfer.PhaseFailed:
+		return syncer.FinishFailed(ctx, &c.Entry, end.Err)
+	}
+	if unusable := batch.CheckResult(end, c.Entry.Source); unusable != nil {
+		c.Entry.Fail(unusable)
+		return nil
+	}
+	if err := c.cfg.Guard(ctx); err != nil {
+		return err
+	}
+	if end.Skipped {
+		return syncer.FinishExisting(ctx, &c.Entry)
+	}
+	c.Entry.Source = batch.CopiedVersion(*c.Entry.Source, end)
+	stored := backend.Info{Size: end.Done(), ETag: end.Gen.Stored, CRC64: end.CRC64, HasCRC64: end.HasCRC64}
+	return syncer.Finish(ctx, &c.Entry, stored)
+}

@@ -1,0 +1,171 @@
+package batchactor
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/transfer/batch"
+	"godwit/transfer/request"
+)
+
+// maxConnections bounds the connections of one batch, whatever admission allows.
+const maxConnections = 256
+
+// slot is the slot of the node in which small files are copied, with the connections that admission
+// grants.
+type slot struct {
+	// stop and path are nil until the files are being copied.
+	stop context.CancelFunc
+	path *admission.Path
+	// read counts the bytes that were read, and blocked the files that wait for a connection.
+	read, blocked atomic.Int64
+
+	// connections has a token for each connection that may be opened now. allowed is the connection
+	// limit: those tokens plus the open connections.
+	connections chan struct{}
+	allowed     int
+	// granted means that admission has granted the slot.
+	granted bool
+	// change is the latest connection limit that has not been applied yet. reducing means that a
+	// goroutine is taking back connections to meet a lower limit.
+	change   *admission.ConnectionsChanged
+	reducing bool
+	// surrendered passes a freed connection to the goroutine that is taking back connections.
+	surrendered chan struct{}
+}
+
+// connectionsTaken reports that the connections above a limit are closed.
+type connectionsTaken struct {
+	of     *slot
+	change *admission.ConnectionsChanged
+}
+
+// bytesRead returns 0 for a nil slot.
+func (s *slot) bytesRead() int64 {
+	if s == nil {
+		return 0
+	}
+	return s.read.Load()
+}
+
+// connect waits until another connection may be used.
+func (s *slot) connect(ctx context.Context) (release func(), err error) {
+	s.blocked.Add(1)
+	defer s.blocked.Add(-1)
+	select {
+	case <-s.connections:
+		return s.disconnect, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// disconnect frees a connection. A lowered limit takes precedence over waiting files.
+func (s *slot) disconnect() {
+	select {
+	case s.surrendered <- struct{}{}:
+	default:
+		s.connections <- struct{}{}
+	}
+}
+
+// host returns the host whose connections and links the batch uses.
+func (l *logic) host() string { return l.state.Spec.Template.Server().Host() }
+
+func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
+	l.slot = &slot{connections: make(chan struct{}, maxConnections), surrendered: make(chan struct{})}
+	t := &l.state.Spec.Template
+	ctx.Send(l.cfg.Admission, &admission.Request{
+		ID:        l.At.ID,
+		ReplyTo:   ctx.Self(),
+		Host:      l.host(),
+		Login:     t.Login(),
+		Group:     t.ID,
+		Priority:  t.Priority,
+		Rank:      request.Rank(t.Priority, l.state.Created),
+		Started:   e.Started,
+		NotBefore: e.NotBefore,
+	})
+}
+
+// releaseSlot frees the slot, or withdraws the request for one.
+func (l *logic) releaseSlot(ctx actor.Context) {
+	if l.slot != nil {
+		l.slot = nil
+		ctx.Send(l.cfg.Admission, &admission.ReleaseAll{ReplyTo: ctx.Self(), IDs: []string{l.At.ID}})
+	}
+}
+
+func (l *logic) reportProgress(ctx actor.Context, e batch.ReportProgress) {
+	ctx.Send(l.cfg.Admission, &admission.Progress{
+		ID:          l.At.ID,
+		Priority:    l.state.Spec.Template.Priority,
+		Size:        e.Size,
+		Remaining:   e.Remaining,
+		Connections: int(min(e.Files, maxConnections)),
+		Resumable:   e.Estimated,
+		Left:        e.Left,
+	})
+}
+
+func (l *logic) reportFailure(ctx actor.Context, e batch.HostFailed) {
+	l.cfg.Traffic.HostFailed(l.host(), e.Wait)
+	if e.Wait > 0 {
+		login := l.state.Spec.Template.Login()
+		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: l.host(), Login: login, Status: e.Status, Until: time.Now().Add(e.Wait)})
+	}
+}
+
+func (l *logic) onAdmission(ctx actor.Context, msg any) {
+	s := l.slot
+	if s == nil {
+		return // the slot was released after the message was sent
+	}
+	switch msg := msg.(type) {
+	case *admission.Granted:
+		s.granted = true
+		s.change = &admission.ConnectionsChanged{ID: msg.ID, Connections: msg.Connections}
+		l.report(batch.SlotGranted{})
+	case *admission.ConnectionsChanged:
+		s.change = msg
+	case *admission.Preempt:
+		l.report(batch.Preempted{})
+		return
+	case *connectionsTaken:
+		if msg.of == s {
+			s.reducing = false
+			ctx.Send(l.cfg.Admission, &admission.ConnectionsClosed{Change: msg.change})
+		}
+	}
+	if s.granted && s.change != nil && !s.reducing {
+		l.changeConnections(ctx, s)
+	}
+}
+
+// changeConnections applies a new limit. Files that are being copied keep their connections.
+func (l *logic) changeConnections(ctx actor.Context, s *slot) {
+	change := s.change
+	limit := min(change.Connections, maxConnections)
+	for ; s.allowed < limit; s.allowed++ {
+		s.connections <- struct{}{}
+	}
+	excess := s.allowed - limit
+	s.allowed = limit
+	s.change = nil
+	s.reducing = true
+	l.Go(ctx, func(c context.Context) any {
+		for range excess {
+			select {
+			case <-s.surrendered:
+			case <-s.connections:
+			case <-c.Done():
+				return nil
+			}
+		}
+		return &connectionsTaken{s, change}
+	})
+}

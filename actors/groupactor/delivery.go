@@ -1,0 +1,273 @@
+package groupactor
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"time"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/record"
+	"godwit/internal/caller"
+	"godwit/internal/webhook"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// maxEvent is the size in bytes of the largest event that is kept in memory. A webhook receives a
+// larger event without its members, and a command receives it as a stream.
+const maxEvent = 16 << 20
+
+// Deliverer makes attempts of tasks. It is safe for concurrent use.
+type Deliverer struct {
+	// Node is the name of this node.
+	Node    string
+	Cluster entity.Requester
+	Intake  Intake
+	Records *record.Store
+	Actions Actions
+	Logger  *slog.Logger
+}
+
+// Intake creates the transfers of tasks.
+type Intake interface {
+	// CreateAccepted records a new transfer, whatever the quota of waiting transfers, or returns the
+	// existing one with this id if the specs are the same.
+	CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (_ *record.Snapshot, created bool, _ error)
+}
+
+// deliveryOutcome is the result of an attempt. Submitted has the transfers that the attempt
+// created.
+type deliveryOutcome struct {
+	Number    int
+	Attempt   task.Attempt
+	Submitted []string
+}
+
+// attempt makes the attempt with the given number. If ctx ends, the outcome is unknown, and the
+// next owner repeats the attempt under the same id.
+func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *deliveryOutcome {
+	out := &deliveryOutcome{Number: number, Attempt: task.Attempt{Start: time.Now().UTC(), Node: d.Node}}
+	ctx = caller.WithNamespace(ctx, namespace.Of(t.ID))
+	switch t.Spec.Kind {
+	case task.Webhook:
+		d.sendWebhook(ctx, t, out)
+	case task.Exec:
+		d.runCommand(ctx, t, out)
+	case task.Submit:
+		d.submitAll(ctx, t, out)
+	case task.Notification:
+		d.sendNotice(ctx, t, out)
+	}
+	out.Attempt.End = time.Now().UTC()
+	return out
+}
+
+// sendWebhook sends the event to the receiver, and falls back to simpler forms if the receiver
+// refuses the first form.
+func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *deliveryOutcome) {
+	if t.OfSync() {
+		event, err := d.Actions.Notice(t.ID, t.Created, t)
+		if err != nil {
+			out.Attempt.Err = renderError(err)
+			return
+		}
+		for how, again := t.Spec.Hook, true; again; how, again = how.Fallback(out.Attempt.Status) {
+			d.send(ctx, request.Webhook{URL: t.Spec.URL, Secret: t.Spec.Secret}, how, event, out)
+		}
+		return
+	}
+	r, err := d.report(ctx, t, maxEvent)
+	if err != nil {
+		out.Attempt.Err = err
+		return
+	}
+	hook := t.Spec.Hook
+	hook.Headers = tracing.Carry(hook.Headers, r.trace)
+	hook.Summary = hook.Summary || r.size > maxEvent
+	for how, again := hook, true; again; how, again = how.Fallback(out.Attempt.Status) {
+		event := webhook.Event{}
+		err := error(nil)
+		if !how.Summary {
+			event, err = d.Actions.Finished(t.ID, t.Created, r.group, r.members)
+			how.Summary = len(event.Data) > maxEvent
+		}
+		if how.Summary && err == nil {
+			event, err = d.Actions.Summary(t.ID, t.Created, r.group)
+		}
+		if err != nil {
+			out.Attempt.Err = renderError(err)
+			return
+		}
+		d.send(ctx, request.Webhook{URL: t.Spec.URL, Secret: t.Spec.Secret}, how, event, out)
+	}
+}
+
+func renderError(err error) *errcode.Error {
+	return errcode.Errorf(errcode.Internal, "render the event: %v", err)
+}
+
+// send sends an event. It is delivered if the status of the response is 2xx.
+func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook, event webhook.Event, out *deliveryOutcome) {
+	if d.Actions.Deliver == nil {
+		out.Attempt.Err = errcode.Errorf(errcode.Internal, "this node sends no webhooks")
+		return
+	}
+	delivery := webhook.Delivery{
+		URL:     to.URL,
+		Secret:  to.Secret,
+		ID:      namespace.Plain(event.ID),
+		Headers: how.Headers,
+		Timeout: how.Timeout,
+	}
+	if how.Format == task.Binary {
+		delivery.Headers = append(event.Headers(), delivery.Headers...)
+		delivery.ContentType = webhook.JSONContentType
+		delivery.Body = event.Data
+	} else {
+		body, err := event.Marshal()
+		if err != nil {
+			out.Attempt.Err = backend.AsError(err)
+			return
+		}
+		delivery.ContentType = webhook.EventContentType
+		delivery.Body = body
+	}
+	if how.Format == task.JSON {
+		delivery.ContentType = webhook.JSONContentType
+	}
+	answer, err := d.Actions.Deliver(ctx, delivery)
+	out.Attempt.Status = answer.Status
+	out.Attempt.Output = string(answer.Body)
+	out.Attempt.Err = nil
+	if err != nil {
+		out.Attempt.Err = backend.AsError(err)
+	}
+}
+
+func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *deliveryOutcome) {
+	if d.Actions.Run == nil {
+		out.Attempt.Err = &errcode.Error{
+			Code:    errcode.Command,
+			Op:      "run",
+			Subject: t.Spec.Command,
+			Message: "the node's configuration has no command named " + t.Spec.Command,
+		}
+		return
+	}
+	run := func(ctx context.Context, stdin io.Reader) {
+		ran := d.Actions.Run(ctx, t.Spec.Command, stdin, t.ID, out.Number)
+		out.Attempt.Exit = ran.Exit
+		out.Attempt.HasExit = ran.HasExit
+		out.Attempt.Output = ran.Output
+		out.Attempt.Err = ran.Err
+	}
+	if t.OfSync() {
+		event, err := d.Actions.Notice(t.ID, t.Created, t)
+		body, marshalErr := event.Marshal()
+		if err = cmp.Or(err, marshalErr); err != nil {
+			out.Attempt.Err = renderError(err)
+			return
+		}
+		run(ctx, bytes.NewReader(body))
+		return
+	}
+	r, err := d.report(ctx, t, maxEvent)
+	if err != nil {
+		out.Attempt.Err = err
+		return
+	}
+	// A number that occurs nowhere else in the event serves as a placeholder for the members.
+	members := r.members
+	marker := fmt.Append(nil, rand.Uint64()|1<<63)
+	if r.size > maxEvent {
+		members = [][]byte{marker}
+	}
+	event, e := d.Actions.Finished(t.ID, t.Created, r.group, members)
+	if e != nil {
+		out.Attempt.Err = renderError(e)
+		return
+	}
+	body, e := event.Marshal()
+	if e != nil {
+		out.Attempt.Err = backend.AsError(e)
+		return
+	}
+	head, tail, streamed := bytes.Cut(body, marker)
+	if !streamed {
+		run(ctx, bytes.NewReader(body))
+		return
+	}
+	if err := d.streamMembers(ctx, r.ids, func(ctx context.Context, members io.Reader) {
+		run(ctx, io.MultiReader(bytes.NewReader(head), members, bytes.NewReader(tail)))
+	}); err != nil {
+		out.Attempt.Err = err
+	}
+}
+
+// submitAll creates a transfer for each completed member. Their ids are derived from task and
+// member, so that repeated attempts create no duplicates.
+func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryOutcome) {
+	_, ids, err := d.groupOf(ctx, t)
+	if err != nil {
+		out.Attempt.Err = err
+		return
+	}
+	out.Attempt.Err = d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+		m := &member.State
+		if m.Phase != transfer.PhaseCompleted {
+			return nil
+		}
+		spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.ShownDestination(&m.Spec), t.CompletionGroup, t.ID))
+		if err != nil {
+			return err
+		}
+		spec = spec.In(namespace.Of(t.ID))
+		spec.Traceparent = m.Spec.Traceparent
+		if _, _, err := d.Intake.CreateAccepted(ctx, spec, true, false); err != nil {
+			return backend.AsError(err)
+		}
+		out.Submitted = append(out.Submitted, spec.ID)
+		return nil
+	})
+	out.Attempt.Output = fmt.Sprintf("%d transfers created", len(out.Submitted))
+}
+
+// sendNotice writes a notification to the log, or sends it to the webhook of its channel.
+func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *deliveryOutcome) {
+	if t.Spec.Channel == request.ChannelLog {
+		d.Logger.InfoContext(ctx, "notification", slog.String("text", t.Spec.Text), slog.String("tag", t.Spec.Tag),
+			slog.String("completion_group", t.CompletionGroup), slog.String("transfer", t.Transfer))
+		return
+	}
+	to := request.Webhook{}
+	ok := false
+	if find := d.Actions.Channel; find != nil {
+		to, ok = find(t.Spec.Channel)
+	}
+	if !ok {
+		out.Attempt.Err = &errcode.Error{
+			Code:    errcode.Channel,
+			Op:      "send",
+			Subject: t.Spec.Channel,
+			Message: "the node's configuration has no channel named " + t.Spec.Channel,
+		}
+		return
+	}
+	event, err := d.Actions.Notice(t.ID, t.Created, t)
+	if err != nil {
+		out.Attempt.Err = renderError(err)
+		return
+	}
+	// A channel is a webhook of the operator, so the node calls it with its own permissions.
+	d.send(caller.WithNamespace(ctx, namespace.Default), to, task.Hook{Headers: t.Spec.Headers}, event, out)
+}

@@ -1,0 +1,203 @@
+package groupactor
+
+import (
+	"context"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+	"godwit/transfer/task"
+)
+
+const (
+	// pageSize is how many members are in memory at a time, and parallelReads is how many are read
+	// concurrently.
+	pageSize              = 256
+	deliveryParallelReads = 16
+	// readTimeout is the timeout for reading a group, or a page of its members.
+	readTimeout = 10 * time.Minute
+)
+
+// report is the data that a task delivers about its group.
+type report struct {
+	group *Completion
+	ids   []string
+	// members has the rendered members. It is empty if their size in bytes exceeds the limit.
+	members [][]byte
+	size    int
+	// trace is the trace that all counted members belong to, "" if there are several.
+	trace   string
+	counted int
+}
+
+// newReport returns a report of the group as it was when it fired, so that every delivery has the
+// same content.
+func newReport(c *Completion, taskID string) *report {
+	c.State.Phase = completion.PhaseTriggered
+	c.State.TaskID = taskID
+	c.State.Finished = time.Time{}
+	c.State.Err = nil
+	c.ETag = ""
+	c.Task = &Task{State: task.State{ID: taskID, Phase: task.PhaseRunning}}
+	c.Completed = 0
+	c.Failed = 0
+	c.Canceled = 0
+	c.WaitingOn = nil
+	return &report{group: c}
+}
+
+// count adds a member to the counts, based on the member's record. The group's own counts are not
+// used, because they may be incomplete if the group has a new owner.
+func (r *report) count(member *transfer.State) {
+	switch member.Phase {
+	case transfer.PhaseCompleted:
+		r.group.Completed++
+	case transfer.PhaseFailed:
+		r.group.Failed++
+	case transfer.PhaseCanceled:
+		r.group.Canceled++
+	}
+	r.counted++
+	if r.counted == 1 {
+		r.trace = member.Spec.Traceparent
+	} else if !tracing.Same(r.trace, member.Spec.Traceparent) {
+		r.trace = ""
+	}
+}
+
+// report reads the group of a task, and renders its members unless they take more than limit bytes.
+func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*report, *errcode.Error) {
+	c, ids, err := d.groupOf(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	r := newReport(c, t.ID)
+	r.ids = ids
+	return r, d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+		r.count(&member.State)
+		if r.size > limit {
+			return nil
+		}
+		rendered, err := d.Actions.Member(member)
+		if err != nil {
+			return renderError(err)
+		}
+		r.members = append(r.members, rendered)
+		r.size += len(rendered)
+		if r.size > limit {
+			r.members = nil
+		}
+		return nil
+	})
+}
+
+// streamMembers calls use with a reader of the rendered members, separated by commas. Members are
+// read on demand. If a member cannot be read, the context of use ends, and the reason is returned.
+func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(context.Context, io.Reader)) *errcode.Error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	r, w := io.Pipe()
+	defer r.Close()
+	var failure atomic.Pointer[errcode.Error]
+	panics.Go(ctx, func() {
+		defer w.CloseWithError(io.ErrUnexpectedEOF) // after a panic; the first close takes precedence
+		var separator []byte
+		if err := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+			rendered, err := d.Actions.Member(member)
+			if err == nil {
+				_, err = w.Write(append(separator, rendered...)) // fails only after use has returned
+			}
+			if err != nil {
+				return renderError(err)
+			}
+			separator = []byte{','}
+			return nil
+		}); err != nil {
+			failure.Store(err)
+			cancel()
+			w.CloseWithError(err)
+		}
+		_ = w.Close()
+	})
+	use(ctx, r)
+	return failure.Load()
+}
+
+// groupOf returns the group of a task and the ids of its members.
+func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*Completion, []string, *errcode.Error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	var res clusterpb.CompletionState
+	if err := entity.Ask(ctx, d.Cluster, record.Address{Kind: record.KindCompletion, ID: t.CompletionGroup}, message.OpMembers, &clusterpb.Empty{}, &res); err != nil {
+		return nil, nil, backend.AsError(err)
+	}
+	c := decodeCompletion(&res)
+	if completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
+		return nil, nil, replaced(t)
+	}
+	return &c, res.GetGroup().GetMembers(), nil
+}
+
+// replaced returns the error for a task whose group was replaced.
+func replaced(t *task.State) *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.CompletionNotFound,
+		Op:      "run task",
+		Subject: t.ID,
+		Message: "completion group " + t.CompletionGroup + " has been replaced, so the members that this task reports are gone",
+	}
+}
+
+// eachMember visits the members in order, up to the first error.
+func (d *Deliverer) eachMember(ctx context.Context, ids []string, visit func(*record.Snapshot) *errcode.Error) *errcode.Error {
+	for page := range slices.Chunk(ids, pageSize) {
+		members, err := d.readMembers(ctx, page)
+		if err != nil {
+			return backend.AsError(err)
+		}
+		for _, member := range members {
+			if err := visit(member); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Snapshot, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	members := make([]*record.Snapshot, len(ids))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(deliveryParallelReads)
+	for i, id := range ids {
+		group.Go(panics.Func(ctx, func() error {
+			rec, err := d.Records.ReadWithRetry(ctx, id)
+			switch {
+			case err == nil:
+				members[i] = rec.Snapshot()
+			case record.IsIntact(err):
+				return err // a later attempt reports how the member has really ended
+			case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
+				members[i] = record.Unusable(id, err)
+			default:
+				return err
+			}
+			return nil
+		}))
+	}
+	return members, group.Wait()
+}

@@ -1,0 +1,37 @@
+package groupactor
+
+import (
+	"context"
+	"time"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/task"
+)
+
+// Requests has the requests for all groups and tasks of a cluster. It is safe for concurrent use; its
+// errors are *errcode.Error.
+type Requests struct {
+	cluster Router
+	sealer  record.Sealer
+	// checkTask refuses a new or changed task that the access rules forbid, or that some node cannot run.
+	checkTask func(ns string, spec *task.Spec) *errcode.Error
+	// timeout is how long a request waits for an entity that is moving.
+	timeout time.Duration
+}
+
+// NewRequests returns the requests for a cluster. CheckTask is applied to every new or changed task; timeout
+// is how long a request waits for an entity that is moving.
+func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string, spec *task.Spec) *errcode.Error, timeout time.Duration) *Requests {
+	return &Requests{cluster: cluster, sealer: sealer, checkTask: checkTask, timeout: timeout}
+}
+
+// Router sends requests to transfers, groups and tasks on all nodes.
+type Router interface {
+	entity.Requester
+	entity.Lister
+	Get(ctx context.Context, id string) (*record.Snapshot, error)
+	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+}

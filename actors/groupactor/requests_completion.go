@@ -1,0 +1,150 @@
+package groupactor
+
+import (
+	"context"
+	"time"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// CreateCompletion creates a completion group, or returns the existing one if the specs are the
+// same; the bool reports whether it was created.
+func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
+	return s.createCompletion(ctx, message.OpCreate, completion.State{Spec: spec})
+}
+
+// CreateCompletionAgain is like CreateCompletion, but replaces a group that has ended.
+func (s *Requests) CreateCompletionAgain(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
+	return s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
+}
+
+func (s *Requests) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {
+	if e := s.checkTask(namespace.Of(state.Spec.ID), state.Spec.Task); e != nil {
+		return Completion{}, false, e
+	}
+	body := &recordpb.CompletionGroup{}
+	if err := record.EncodeCompletion(body, &state, s.sealer); err != nil {
+		return Completion{}, false, errcode.Errorf(errcode.Internal, "%v", err)
+	}
+	var res clusterpb.CompletionState
+	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: state.Spec.ID}, op, body, &res); err != nil {
+		return Completion{}, false, err
+	}
+	c, err := s.withTask(ctx, decodeCompletion(&res))
+	return c, res.GetCreated(), err
+}
+
+// Completion returns a completion group.
+func (s *Requests) Completion(ctx context.Context, id string) (Completion, error) {
+	return s.askCompletion(ctx, id, message.OpGet)
+}
+
+// EnableCompletion closes a group and lets it fire. It does nothing if the group is enabled.
+func (s *Requests) EnableCompletion(ctx context.Context, id string) (Completion, error) {
+	return s.askCompletion(ctx, id, message.OpEnable)
+}
+
+func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion, error) {
+	var res clusterpb.CompletionState
+	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, op, &clusterpb.Empty{}, &res); err != nil {
+		return Completion{}, err
+	}
+	return s.withTask(ctx, decodeCompletion(&res))
+}
+
+// Completions lists completion groups by id.
+func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]Completion, bool, error) {
+	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion, func(id string, why *errcode.Error) Completion {
+		return Completion{State: completion.State{Spec: completion.Spec{ID: id}, Phase: completion.PhaseFailed, Err: why}}
+	})
+}
+
+// DeleteCompletion removes a group that has ended, or has no members.
+func (s *Requests) DeleteCompletion(ctx context.Context, id string) error {
+	return entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpDelete, &clusterpb.Empty{}, nil)
+}
+
+// RetryCompletion creates a group from the failed members of an ended group, and retries them. A
+// second call returns the same group.
+func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, error) {
+	var res clusterpb.CompletionState
+	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpRetrySource, &clusterpb.Empty{}, &res); err != nil {
+		return Completion{}, err
+	}
+	parent, err := record.DecodeCompletion(res.GetGroup(), s.sealer)
+	if err != nil {
+		return Completion{}, errcode.Errorf(errcode.Internal, "%v", err)
+	}
+	var failed []string
+	for _, member := range parent.Unsuccessful {
+		snap, err := s.cluster.Get(ctx, member)
+		switch {
+		case err != nil && backend.AsError(err).Code == errcode.NotFound:
+		case err != nil:
+			return Completion{}, err
+		case snap.State.Phase == transfer.PhaseFailed:
+			failed = append(failed, member)
+		}
+	}
+	// A group with this id may be left over from the retry of an earlier parent group. By default,
+	// replace it.
+	op := message.OpCreateAgain
+	last, err := s.Completion(ctx, completion.RetryID(parent.Spec))
+	if err == nil && !last.State.Created.Before(parent.Created) {
+		op = message.OpCreate
+		if len(failed) == 0 || len(failed) < int(parent.Failed) {
+			return last, nil // it has been retried already
+		}
+	}
+	spec, refused := completion.RetrySpec(parent, failed, time.Now().UTC())
+	if refused != nil {
+		return Completion{}, refused
+	}
+	c, _, err := s.createCompletion(ctx, op, completion.State{Spec: spec, Adopting: failed})
+	if err != nil {
+		return c, err
+	}
+	return s.adopted(ctx, c)
+}
+
+// adoptedPoll is the interval for checking a group that takes over members.
+const adoptedPoll = 25 * time.Millisecond
+
+// adopted waits until a group has taken over its members and enabled itself, or until the timeout.
+func (s *Requests) adopted(ctx context.Context, c Completion) (Completion, error) {
+	retryCtx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	for c.State.Phase == completion.PhaseOpen && retry.Sleep(retryCtx, adoptedPoll) == nil {
+		next, err := s.Completion(ctx, c.State.Spec.ID)
+		if err != nil {
+			return c, err
+		}
+		c = next
+	}
+	return c, nil
+}
+
+// withTask adds the group's task, if there is one that can be read.
+func (s *Requests) withTask(ctx context.Context, c Completion) (Completion, error) {
+	if c.State.TaskID == "" {
+		return c, nil
+	}
+	t, err := s.Task(ctx, c.State.TaskID)
+	switch {
+	case err == nil:
+		c.Task = &t
+	case !errcode.Has(err, errcode.TaskNotFound) && !errcode.Has(err, errcode.Quarantined):
+		return c, err
+	}
+	return c, nil
+}

@@ -1,0 +1,131 @@
+package groupactor
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/task"
+)
+
+// Task returns a task.
+func (s *Requests) Task(ctx context.Context, id string) (Task, error) {
+	return s.askTask(ctx, id, message.OpGet)
+}
+
+// ReadTask returns the state of a task without its secrets.
+func ReadTask(ctx context.Context, through entity.Requester, id string) (task.State, error) {
+	var res clusterpb.TaskState
+	at := record.Address{Kind: record.KindTask, ID: id}
+	if err := entity.Ask(ctx, through, at, message.OpGet, &clusterpb.Empty{}, &res); err != nil {
+		return task.State{}, err
+	}
+	return decodeTask(&res).State, nil
+}
+
+// RedeliverTask delivers a task again under the same id.
+func (s *Requests) RedeliverTask(ctx context.Context, id string) (Task, error) {
+	return s.askTask(ctx, id, message.OpRedeliver)
+}
+
+// CancelTask cancels a task.
+func (s *Requests) CancelTask(ctx context.Context, id string) (Task, error) {
+	return s.askTask(ctx, id, message.OpCancel)
+}
+
+// UpdateTask changes the webhook that a task calls: see task.Update.
+func (s *Requests) UpdateTask(ctx context.Context, id string, spec task.Spec) (Task, error) {
+	if spec.URL != "" {
+		if e := s.checkTask(namespace.Of(id), &spec); e != nil {
+			return Task{}, e
+		}
+	}
+	found, err := s.Task(ctx, id)
+	if err != nil {
+		return Task{}, err
+	}
+	at := record.Address{Kind: record.KindTask, ID: found.State.ID}
+	sealed, err := record.SealTask(&spec, at.Key(), s.sealer)
+	if err != nil {
+		return Task{}, errcode.Errorf(errcode.Internal, "%v", err)
+	}
+	var res clusterpb.TaskState
+	if err := entity.Ask(ctx, s.cluster, at, message.OpChange, &recordpb.Task{Sealed: sealed}, &res); err != nil {
+		return Task{}, err
+	}
+	return decodeTask(&res), nil
+}
+
+// DeleteTask deletes an ended task. The task's group is notified of the end first, because it would
+// otherwise consider the task lost.
+func (s *Requests) DeleteTask(ctx context.Context, id string) error {
+	found, err := s.Task(ctx, id)
+	if err != nil {
+		return err
+	}
+	t := &found.State
+	if to, report := endOfTask(t); report != nil {
+		var res clusterpb.CompletionState
+		err := entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, &res)
+		phase := completion.Phase(res.GetGroup().GetPhase())
+		if err == nil && phase != "" && !phase.Ended() {
+			err = &errcode.Error{
+				Code:    errcode.Overloaded,
+				Op:      "delete task",
+				Subject: t.ID,
+				Message: "the task's completion group is still using it",
+			}
+		}
+		if err != nil && backend.AsError(err).Code != errcode.CompletionNotFound {
+			return err
+		}
+	}
+	return entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: t.ID}, message.OpDelete, &clusterpb.Empty{}, nil)
+}
+
+// askTask sends a request to a task. "task_NAME" is also accepted for the task of the current
+// completion group NAME.
+func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
+	var res clusterpb.TaskState
+	err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: id}, op, &clusterpb.Empty{}, &res)
+	ns, plain := namespace.Split(id)
+	if name, ok := strings.CutPrefix(plain, completion.TaskID("", "")); ok && errors.Is(err, &errcode.Error{Code: errcode.TaskNotFound}) {
+		var group clusterpb.CompletionState
+		if entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: namespace.Qualify(ns, name)}, message.OpGet, &clusterpb.Empty{}, &group) == nil && group.GetGroup().GetTask() != "" {
+			err = entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: group.GetGroup().GetTask()}, op, &clusterpb.Empty{}, &res)
+		}
+	}
+	if err != nil {
+		return Task{}, err
+	}
+	return decodeTask(&res), nil
+}
+
+// Tasks lists tasks by id.
+func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, bool, error) {
+	return entity.Page(ctx, s.cluster, record.KindTask, after, limit, errcode.TaskNotFound, s.Task, func(id string, why *errcode.Error) Task {
+		return Task{State: task.State{ID: id, Phase: task.PhaseDeadLetter, Err: why}}
+	})
+}
+
+// endOfTask returns the report of a task to its group. It is nil if no group waits for the task, or if the
+// task has not ended: it may have been redelivered since the report was queued.
+func endOfTask(t *task.State) (record.Address, *recordpb.Task) {
+	if !t.Phase.Ended() || t.CompletionGroup == "" || t.Spec.Kind == task.Notification {
+		return record.Address{}, nil
+	}
+	ended := &recordpb.Task{Id: t.ID}
+	if t.Phase != task.PhaseSucceeded {
+		ended.Error = record.EncodeError(t.Err)
+	}
+	return record.Address{Kind: record.KindCompletion, ID: t.CompletionGroup}, ended
+}

@@ -1,0 +1,70 @@
+package entity
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
+	"godwit/transfer/errcode"
+)
+
+// AskTimeout is the timeout of one attempt of a repeatable request to an entity;
+// RetryInterval is the time between two attempts.
+const (
+	AskTimeout    = 10 * time.Second
+	RetryInterval = 2 * time.Second
+)
+
+// ParallelRequests is how many requests one operation sends at a time.
+const ParallelRequests = 16
+
+// Requester sends a request to the node that has a transfer or an entity.
+type Requester interface {
+	Request(ctx context.Context, r message.ForTransfer) (*message.Result, error)
+}
+
+// Ask sends a request to an entity and decodes the response into res, unless res is nil.
+func Ask(ctx context.Context, through Requester, at record.Address, op string, req, res proto.Message) error {
+	body, err := proto.Marshal(req)
+	if err != nil {
+		return errcode.Errorf(errcode.Internal, "encode %s: %v", op, err)
+	}
+	answer, err := through.Request(ctx, &message.EntityRequest{At: at, Op: op, Body: body})
+	if waitsForRecord(at.Kind, op) {
+		err = record.AsOutage(err)
+	}
+	if err != nil {
+		return err
+	}
+	if res == nil {
+		return nil
+	}
+	if err := proto.Unmarshal(answer.Body, res); err != nil {
+		return errcode.Errorf(errcode.Internal, "the response to %s is not readable", op)
+	}
+	return nil
+}
+
+// waitsForRecord reports whether a request comes from work that must not fail because the record is unserved.
+func waitsForRecord(kind record.Kind, op string) bool {
+	switch kind {
+	case record.KindBatch:
+		return op == message.OpGet || op == message.OpCreate
+	case record.KindTask:
+		return op == message.OpCreate
+	}
+	return false
+}
+
+// Discard deletes an unreadable record, which has no actor that could do so.
+func Discard(ctx context.Context, through Requester, records *record.Store, at record.Address) error {
+	if err := record.Discard(ctx, records.Records, at.Key()); err != nil {
+		return err
+	}
+	// Any request makes the owner read the record again, and so notice that it is gone.
+	_, _ = through.Request(ctx, &message.EntityRequest{At: at, Op: message.OpGet})
+	return nil
+}

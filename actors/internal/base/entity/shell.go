@@ -1,0 +1,285 @@
+package entity
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// Logic is the behavior of one kind of entity. The actor calls its methods one at a time, so they
+// must not block and need no locks.
+type Logic interface {
+	// Restore loads the record's body, nil if there is none.
+	Restore(ctx actor.Context, body []byte) error
+	// HandleRequest handles a request. Unless it returns an error, it must respond, now or later.
+	HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error
+	// HandleResult handles the result of a goroutine or a timer.
+	HandleResult(ctx actor.Context, msg any)
+	// Perform executes a pending effect.
+	Perform(ctx actor.Context, effect any)
+	// Encode returns the body to write to the record.
+	Encode() (proto.Message, error)
+	// Idle reports whether there is nothing to do before the next request, or before until if that
+	// is not zero.
+	Idle() (yes bool, until time.Time)
+	// Stopped is called when the actor stops or has lost its record, possibly more than once. It
+	// stops timers, frees resources, and refuses requests that still wait for a response.
+	Stopped(ctx actor.Context)
+}
+
+// Shell is the actor of an entity. It is embedded by the logic.
+type Shell struct {
+	*owner.Actor
+	Start
+	// Record is the record as it was last read or written.
+	Record *record.Entity
+
+	cfg   *Config
+	logic Logic
+}
+
+// New returns the actor that runs a logic.
+func New(cfg *Config, start Start, logic Logic) *Shell {
+	e := &Shell{Start: start, cfg: cfg, logic: logic}
+	e.Actor = owner.New(e, cfg.NewScope)
+	return e
+}
+
+type (
+	recordLoaded struct {
+		rec *record.Entity
+		err *errcode.Error
+		// owner is another owner that still has the record and has not ended.
+		owner ownership.Owner
+	}
+	recordSaved struct {
+		env *recordpb.Envelope
+		ver storage.Version
+		err error
+	}
+	// Save is the effect that writes the record. Later effects wait for it.
+	Save struct{}
+	// Forget is the effect that deletes the record. Later effects wait for it.
+	Forget struct{}
+)
+
+// Receive implements actor.Actor.
+func (e *Shell) Receive(ctx actor.Context) {
+	if _, ok := ctx.Message().(*Reread); ok {
+		e.Reload(ctx)
+		return
+	}
+	e.Actor.Receive(ctx)
+}
+
+// Load implements owner.Logic.
+func (e *Shell) Load(ctx actor.Context) {
+	e.Go(ctx, func(c context.Context) any {
+		msg := &recordLoaded{}
+		msg.rec, msg.err = e.cfg.Records.ReadEntity(c, e.At)
+		if msg.err == nil {
+			msg.owner = e.cfg.OtherOwner(c, msg.rec.Envelope)
+		}
+		return msg
+	})
+}
+
+// onLoaded starts the actor's work with the loaded record, unless another owner has the record. The
+// next write claims it.
+func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
+	err := msg.err
+	switch {
+	case err != nil:
+	case msg.owner != ownership.Nobody:
+		e.Lose(ctx, record.OwnedElsewhere(e.cfg.Alone, e.At.ID))
+		ctx.Send(e.Reports, &Owned{At: e.At, Owner: msg.owner})
+		return
+	default:
+		e.Record = msg.rec
+		if cause := e.logic.Restore(ctx, msg.rec.Body); cause != nil {
+			err = record.Unreadable(e.At, cause)
+		}
+	}
+	if err != nil {
+		e.Close(ctx, err)
+		ctx.Send(e.Reports, &Faulty{At: e.At, Err: err})
+		return
+	}
+	if e.WasUnreadable {
+		ctx.Send(e.Reports, &Readable{At: e.At})
+	}
+	e.Own(ctx)
+}
+
+// OnRequest implements owner.Logic.
+func (e *Shell) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
+	r, ok := request.(*message.EntityRequest)
+	if !ok {
+		return
+	}
+	if err := e.logic.HandleRequest(ctx, r, sender); err != nil {
+		owner.Refuse(ctx, sender, err)
+	}
+}
+
+// Decode parses the body of a request.
+func Decode(r *message.EntityRequest, into proto.Message) *errcode.Error {
+	if proto.Unmarshal(r.Body, into) != nil {
+		return Unreadable(r.Op)
+	}
+	return nil
+}
+
+// Unreadable returns the error for a request of another version.
+func Unreadable(op string) *errcode.Error {
+	return errcode.Errorf(errcode.Internal, "this version does not understand %q", op)
+}
+
+// Execute implements owner.Logic.
+func (e *Shell) Execute(ctx actor.Context, effect any) {
+	switch effect.(type) {
+	case Save:
+		e.save(ctx)
+	case Forget:
+		e.forget(ctx)
+	default:
+		e.logic.Perform(ctx, effect)
+	}
+}
+
+// OnResult implements owner.Logic.
+func (e *Shell) OnResult(ctx actor.Context, msg any) {
+	switch msg := msg.(type) {
+	case *recordLoaded:
+		e.onLoaded(ctx, msg)
+	case *recordSaved:
+		e.onSaved(ctx, msg)
+	default:
+		e.logic.HandleResult(ctx, msg)
+	}
+}
+
+// OnIdle implements owner.Logic.
+func (e *Shell) OnIdle(ctx actor.Context, lastSeen int) {
+	if idle, until := e.logic.Idle(); idle {
+		ctx.Request(e.Reports, &Idle{
+			At:       e.At,
+			LastSeen: lastSeen,
+			Absent:   e.Record.Version == "",
+			Until:    until,
+			Version:  e.Record.Version,
+		})
+	}
+}
+
+// OnStop implements owner.Logic.
+func (e *Shell) OnStop(ctx actor.Context) {
+	e.logic.Stopped(ctx)
+	e.Refuse(ctx, record.OutcomeUnknown(e.At.ID))
+}
+
+// Answer responds to a request after all pending effects, with the result of show or, if that is
+// nil, with success.
+func (e *Shell) Answer(to *actor.PID, show func() proto.Message) {
+	e.Queue(owner.Reply{
+		To: to,
+		Make: func() *message.Result {
+			if show == nil {
+				return &message.Result{}
+			}
+			shown := show()
+			e.cfg.Records.Reseal(e.At.Key(), shown)
+			body, err := proto.Marshal(shown)
+			if err != nil {
+				panic(err)
+			}
+			return &message.Result{Body: body}
+		},
+	})
+}
+
+// save writes the record with the current state. This one write covers all queued writes, up to a
+// queued deletion of the record, if any.
+func (e *Shell) save(ctx actor.Context) {
+	end := slices.Index(e.Pending, any(Forget{}))
+	if end < 0 {
+		end = len(e.Pending)
+	}
+	later := e.Pending[end:]
+	e.Pending = append(slices.DeleteFunc(e.Pending[:end:end], func(next any) bool { return next == any(Save{}) }), later...)
+	body, err := e.logic.Encode()
+	if err != nil {
+		panic(err)
+	}
+	raw, env, err := e.Record.Encode(body, e.cfg.Records.Writer(e.cfg.Self.Record()))
+	if err != nil {
+		panic(err)
+	}
+	key := e.Record.Key
+	version := e.Record.Version
+	e.Await(ctx, func(c context.Context) any {
+		ver, err := e.cfg.Records.Write(c, key, version, raw)
+		return &recordSaved{env: env, ver: ver, err: err}
+	})
+}
+
+func (e *Shell) onSaved(ctx actor.Context, msg *recordSaved) {
+	if msg.err != nil {
+		// Another owner has the record, or this actor is being stopped. The pending effects were
+		// based on a state that is not recorded.
+		e.cfg.Logger.Warn("record lost to another owner", slog.String("entity", e.At.String()))
+		e.Lose(ctx, record.NotHere(e.At.ID))
+		e.logic.Stopped(ctx)
+		ctx.Send(e.Reports, &Lost{At: e.At})
+		return
+	}
+	if (e.Record.Version == "") != (msg.ver == "") {
+		ctx.Send(e.cfg.Lists, &Listed{At: e.At, Gone: msg.ver == ""})
+	}
+	e.Record.Wrote(msg.env, msg.ver)
+}
+
+// forget deletes the record. Later requests find no entity.
+func (e *Shell) forget(ctx actor.Context) {
+	key := e.Record.Key
+	version := e.Record.Version
+	e.Await(ctx, func(c context.Context) any {
+		err := e.cfg.Records.Delete(c, key, version)
+		return &recordSaved{env: &recordpb.Envelope{}, err: err}
+	})
+}
+
+// ExpiresAt returns when an ended entity is deleted.
+func (e *Shell) ExpiresAt(finished time.Time) time.Time {
+	return e.Expiry.At(finished, time.Now(), e.cfg.Retention)
+}
+
+// Reschedule passes a message to the logic after a delay, and stops an earlier timer.
+func (e *Shell) Reschedule(ctx actor.Context, earlier *time.Timer, after time.Duration, msg any) *time.Timer {
+	StopTimers(earlier)
+	return e.Later(ctx, after, msg)
+}
+
+// StopTimers stops timers, which may be nil.
+func StopTimers(timers ...*time.Timer) {
+	for _, t := range timers {
+		if t != nil {
+			t.Stop()
+		}
+	}
+}
+
+// ETag returns the ETag of the record.
+func (e *Shell) ETag() string { return e.Record.ETag() }

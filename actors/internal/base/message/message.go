@@ -1,0 +1,115 @@
+package message
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// Result is the response to a request: either a snapshot or an error.
+type Result struct {
+	Snapshot *record.Snapshot
+	Created  bool
+	// Performance is set for a transfer that runs on this node.
+	Performance fetch.BottleneckReport
+	Reasons     []string
+	// WhyQueued is the reason why the transfer cannot request a slot yet, or "" if it can.
+	WhyQueued string
+	// Body is the response of an entity.
+	Body []byte
+	Err  *errcode.Error
+	// Holder is the node that has the transfer, if that is known.
+	Holder string
+}
+
+// Answer is a result that another actor forwards.
+type Answer struct {
+	To     *actor.PID
+	Result *Result
+}
+
+// Asker sends requests to an actor of this node. It is safe for concurrent use.
+type Asker interface {
+	// Ask waits until the response arrives, ctx ends or all actors have stopped.
+	Ask(ctx context.Context, request any) (any, error)
+}
+
+// Ask sends a request to an actor, and expects a response of type R.
+func Ask[R any](ctx context.Context, to Asker, request any) (R, error) {
+	answer, err := to.Ask(ctx, request)
+	res, ok := answer.(R)
+	if err == nil && !ok {
+		err = errcode.Errorf(errcode.Internal, "a response of type %T", answer)
+	}
+	return res, err
+}
+
+// Create records a new transfer. With Replace, an existing one gets the new spec.
+type Create struct {
+	State   transfer.State
+	ID      string
+	Replace bool
+}
+
+// Command applies a command if ETag is empty or matches the current ETag.
+type Command struct {
+	ID    string
+	Event transfer.Event
+	ETag  string
+}
+
+// Get requests a snapshot, with the reasons why the transfer does not run. Attached means that a
+// client follows the transfer.
+type Get struct {
+	ID       string
+	Attached bool
+	// SkipQueued means that the result may omit the snapshot if the transfer is waiting for its
+	// first slot.
+	SkipQueued bool
+}
+
+// ForTransfer is a request for one transfer.
+type ForTransfer interface{ TransferID() string }
+
+// TransferID implements ForTransfer.
+func (r *Create) TransferID() string { return r.ID }
+
+// TransferID implements ForTransfer.
+func (r *Command) TransferID() string { return r.ID }
+
+// TransferID implements ForTransfer.
+func (r *Get) TransferID() string { return r.ID }
+
+// StopAll stops shards gracefully; each transfer is recorded. Grace is how long parts in flight
+// may take to finish.
+type StopAll struct {
+	Grace time.Duration
+	// NodeStays means that the shard is moving while the node keeps running. The shard's transfers
+	// then keep running until the shard is ready to leave.
+	NodeStays bool
+}
+
+// LinksChanged reports that transfers that waited for a link, or for the node, may be able to run.
+type LinksChanged struct{}
+
+// KeysChanged reports that the node may have keys for records that it could not read.
+type KeysChanged struct{}
+
+// Numbered wraps a request with a sequence number. An actor that becomes idle reports the last
+// number that it has seen. If the message is nil, Numbered carries only the number.
+type Numbered struct {
+	Number  int
+	Message any
+}
+
+// Held is a message that waits until an actor can handle it.
+type Held struct {
+	Message any
+	Sender  *actor.PID
+}

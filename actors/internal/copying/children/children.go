@@ -1,0 +1,55 @@
+// Package children creates, follows, cancels and removes the transfers that batches and warm sets
+// run for their files. A transfer may be on any node.
+//
+// The parent names a transfer in its own record before it creates the transfer, so every method
+// accepts the id of a transfer that does not exist, and may be repeated after a crash.
+package children
+
+import (
+	"context"
+	"log/slog"
+
+	"godwit/actors/internal/requests/watch"
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// parallel is how many transfers one call sends requests to at a time.
+const parallel = 32
+
+// Engine gives access to the transfers of all nodes.
+type Engine interface {
+	// Start creates and starts a transfer, whatever the quota of waiting transfers. With replace, an
+	// existing transfer that is not running gets the new spec.
+	Start(ctx context.Context, spec request.Spec, replace bool) (snap *record.Snapshot, created bool, err error)
+	Get(ctx context.Context, id string) (*record.Snapshot, error)
+	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+	Watch(ids []string) *watch.Watch
+	// WithPrefix returns the ids that begin with a prefix.
+	WithPrefix(ctx context.Context, prefix string) ([]string, error)
+}
+
+// Transfers manages child transfers. It is safe for concurrent use.
+type Transfers struct {
+	Engine Engine
+	Logger *slog.Logger
+	Random func() float64
+}
+
+// Repeat repeats a request within the cluster until it succeeds, is refused, or ctx ends.
+func (t *Transfers) Repeat(ctx context.Context, do func() error) error {
+	for failures := 1; ; failures++ {
+		err := record.AsOutage(do())
+		if !isTransient(err) || retry.Wait(ctx, failures, t.Random) != nil {
+			return err
+		}
+	}
+}
+
+func isTransient(err error) bool {
+	return err != nil && backend.AsError(record.AsOutage(err)).Code.Class() == errcode.Transient
+}

@@ -1,0 +1,352 @@
+package send
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"sync"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// pieceSize is the size of the smallest range that gets its own checksum. If the server confirms
+// only part of such a range, that part is read again to compute its checksum.
+const pieceSize = 1 << 20
+
+// Content is the content of an upload: texts and stored sources, in order. It is safe for
+// concurrent use.
+type Content struct {
+	segments []segment
+	size     int64
+	// remote is the source if it is on a server.
+	remote    *Remote
+	pieceSize int64
+	// verify, if not nil, must succeed before the last bytes are sent.
+	verify func(context.Context) error
+	// run counts and limits the sent bytes; onSent is called with their number too.
+	run    *fetch.Run
+	onSent func(n int64)
+
+	mu   sync.Mutex
+	sums sums
+}
+
+// segment is a request.Segment with its offset.
+type segment struct {
+	offset, size int64
+	text         []byte
+	source       Source // nil for text
+}
+
+// Source is one version of a file that is sent: a [Pinned] or a [Remote].
+type Source interface {
+	// OpenRange returns length bytes from offset on. The reader's errors are of type
+	// *errcode.Error. If the file has changed, the reader withholds its last bytes, so that no
+	// server completes the upload.
+	OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error)
+	// Lost returns why the version cannot be read any more, nil if it can.
+	Lost() *errcode.Error
+}
+
+// NewContent returns the content made of segments. sourceOf returns the source of a segment that
+// has one. counted is called for all sent bytes; run counts and limits them.
+func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(request.Segment) Source, counted func(n int64)) *Content {
+	c := &Content{run: run, onSent: counted, pieceSize: pieceSize}
+	for _, s := range segments {
+		size := s.Size()
+		if size == 0 && s.Source.IsZero() {
+			continue
+		}
+		at := segment{offset: c.size, size: size, text: s.Text}
+		if !s.Source.IsZero() {
+			at.source = sourceOf(s)
+		}
+		if remote, ok := at.source.(*Remote); ok {
+			// reading again would cost a request
+			c.remote = remote
+			c.pieceSize = 1
+		}
+		c.segments = append(c.segments, at)
+		c.size += size
+	}
+	return c
+}
+
+// Size returns the length of the content in bytes.
+func (c *Content) Size() int64 { return c.size }
+
+// mode returns the file's permissions if the content is a single file. It returns 0 otherwise, or
+// if the file was not opened yet.
+func (c *Content) mode() fs.FileMode {
+	if len(c.segments) == 1 {
+		if stored, ok := c.segments[0].source.(*Pinned); ok {
+			return fs.FileMode(stored.mode.Load())
+		}
+	}
+	return 0
+}
+
+// Lost returns why the content cannot be sent any more, nil if it can.
+func (c *Content) Lost() *errcode.Error {
+	for i := range c.segments {
+		if p := c.segments[i].source; p != nil && p.Lost() != nil {
+			return p.Lost()
+		}
+	}
+	return nil
+}
+
+// Open returns length bytes of the content from offset on, for sending: they are counted and
+// limited, and their checksums are kept. The result implements io.WriterTo with large buffers.
+func (c *Content) Open(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	raw, err := c.open(ctx, offset, length)
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	return &reader{raw: raw, cancel: cancel, content: c, at: offset}, nil
+}
+
+// openQuietly is like Open, for bytes that are not sent.
+func (c *Content) openQuietly(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	raw, err := c.open(ctx, offset, length)
+	if err != nil {
+		return nil, err
+	}
+	return raw, nil
+}
+
+// open is Open without counting and limits.
+func (c *Content) open(ctx context.Context, offset, length int64) (*rawReader, error) {
+	if offset < 0 || length < 0 || offset > c.size-length {
+		return nil, errcode.Errorf(errcode.Internal, "bytes %d to %d of %d were asked for", offset, offset+length, c.size)
+	}
+	r := &rawReader{ctx: ctx, content: c, at: offset, end: offset + length}
+	// A changed source is found before anything is sent.
+	if err := r.next(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// rawReader reads a range of the content across its segments.
+type rawReader struct {
+	ctx     context.Context
+	content *Content
+	at, end int64
+	index   int
+	body    io.ReadCloser // of the segment at hand, nil for text or none
+}
+
+// next moves to the segment with the next byte.
+func (r *rawReader) next() error {
+	r.close()
+	for r.index < len(r.content.segments) {
+		s := &r.content.segments[r.index]
+		if s.offset+s.size > r.at || (s.size == 0 && s.offset >= r.at) {
+			break
+		}
+		r.index++
+	}
+	if r.index == len(r.content.segments) || (r.at == r.end && r.end > 0) {
+		return nil
+	}
+	s := &r.content.segments[r.index]
+	if s.source == nil {
+		return nil
+	}
+	body, err := s.source.OpenRange(r.ctx, r.at-s.offset, min(s.offset+s.size, r.end)-r.at)
+	r.body = body
+	return err
+}
+
+// Read implements io.Reader. It fails with an *errcode.Error.
+func (r *rawReader) Read(p []byte) (int, error) {
+	if r.at == r.end {
+		return 0, io.EOF
+	}
+	s := &r.content.segments[r.index]
+	if left := min(s.offset+s.size, r.end) - r.at; int64(len(p)) > left {
+		p = p[:left]
+	}
+	n, err := r.readSegment(s, p)
+	r.at += int64(n)
+	if err == nil && r.at == s.offset+s.size && r.at < r.end {
+		r.index++
+		err = r.next()
+	}
+	return n, err
+}
+
+func (r *rawReader) readSegment(s *segment, p []byte) (int, error) {
+	switch {
+	case len(p) == 0: // an empty segment
+		return 0, nil
+	case s.source == nil:
+		return copy(p, s.text[r.at-s.offset:]), nil
+	}
+	return r.body.Read(p)
+}
+
+// Close implements io.Closer.
+func (r *rawReader) Close() error {
+	r.close()
+	return nil
+}
+
+func (r *rawReader) close() {
+	if r.body != nil {
+		_ = r.body.Close() // nothing was written
+		r.body = nil
+	}
+}
+
+// reader reads content for sending. It may be closed during a read, as the HTTP transport does
+// after an early response.
+type reader struct {
+	content *Content
+	cancel  context.CancelFunc
+
+	mu     sync.Mutex
+	raw    *rawReader
+	closed bool
+	// failed is the error of Content.verify.
+	failed error
+	// at is the offset of the current piece. size and crc are the length and the checksum of the
+	// piece's bytes read so far.
+	at, size int64
+	crc      uint64
+}
+
+// Read implements io.Reader.
+func (r *reader) Read(p []byte) (int, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.closed {
+		return 0, io.ErrClosedPipe
+	}
+	if r.failed != nil {
+		return 0, r.failed
+	}
+	r.content.run.AwaitSource(1)
+	n, err := r.raw.Read(p[:r.content.run.ChunkSize(len(p))])
+	r.content.run.AwaitSource(-1)
+	if n > 0 {
+		r.crc = crc64nvme.Update(r.crc, p[:n])
+		r.size += int64(n)
+		if r.size >= r.content.pieceSize || r.raw.at == r.raw.end {
+			r.addSum()
+		}
+		if verify := r.content.verify; verify != nil && r.raw.at == r.content.size {
+			r.failed = verify(r.raw.ctx)
+			if r.failed != nil {
+				return 0, r.failed
+			}
+		}
+		r.content.onSent(int64(n))
+		if waitErr := r.content.run.Sent(n); waitErr != nil && err == nil {
+			err = waitErr
+		}
+	}
+	return n, err
+}
+
+// buffers are for WriteTo.
+var buffers = sync.Pool{New: func() any { return new([backend.StreamBuffer]byte) }}
+
+// WriteTo implements io.WriterTo with large reads.
+func (r *reader) WriteTo(w io.Writer) (total int64, err error) {
+	buf := buffers.Get().(*[backend.StreamBuffer]byte)
+	defer buffers.Put(buf)
+	for {
+		n, err := r.Read(buf[:])
+		if n > 0 {
+			written, writeErr := w.Write(buf[:n])
+			total += int64(written)
+			if writeErr != nil {
+				return total, writeErr
+			}
+		}
+		switch {
+		case errors.Is(err, io.EOF):
+			return total, nil
+		case err != nil:
+			return total, err
+		}
+	}
+}
+
+// addSum records the checksum of the current piece and starts the next one.
+func (r *reader) addSum() {
+	r.content.mu.Lock()
+	r.content.sums.add(piece{offset: r.at, size: r.size, crc: r.crc})
+	r.content.mu.Unlock()
+	r.at += r.size
+	r.size = 0
+	r.crc = 0
+}
+
+// Close implements io.Closer. It records the checksum of the current piece.
+func (r *reader) Close() error {
+	r.cancel()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.closed {
+		r.closed = true
+		r.addSum()
+		r.raw.close()
+	}
+	return nil
+}
+
+// crc64 returns the CRC-64/NVME of size bytes from offset on. Bytes without a checksum are read
+// again, which is neither counted nor limited.
+func (c *Content) crc64(ctx context.Context, offset, size int64) (crc uint64, err error) {
+	c.mu.Lock()
+	pieces := c.sums.cover(offset, offset+size)
+	c.mu.Unlock()
+	for _, p := range pieces {
+		if p.gap {
+			if p.crc, err = c.sum(ctx, p.offset, p.size); err != nil {
+				return 0, err
+			}
+		}
+		crc = backend.CombineCRC64(crc, p.crc, p.size)
+	}
+	return crc, nil
+}
+
+func (c *Content) sum(ctx context.Context, offset, size int64) (uint64, error) {
+	h := crc64nvme.New()
+	if err := c.copy(ctx, h, offset, size); err != nil {
+		return 0, err
+	}
+	return h.Sum64(), nil
+}
+
+// copy reads a range without counting it.
+func (c *Content) copy(ctx context.Context, w io.Writer, offset, size int64) error {
+	raw, err := c.open(ctx, offset, size)
+	if err != nil {
+		return err
+	}
+	defer raw.close()
+	buf := buffers.Get().(*[backend.StreamBuffer]byte)
+	defer buffers.Put(buf)
+	_, err = io.CopyBuffer(w, struct{ io.Reader }{raw}, buf[:])
+	return err
+}
+
+// forget removes the checksums of a range that the server has confirmed.
+func (c *Content) forget(offset, size int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.sums.forget(offset, offset+size)
+}

@@ -1,0 +1,205 @@
+package send
+
+import (
+	"context"
+	"io"
+	"sync/atomic"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+const (
+	// minBeforeReopen is how many bytes a broken connection must have delivered to be reopened
+	// immediately. The request to the destination then continues.
+	minBeforeReopen = 64 << 10
+	// minRechecked is the smallest file whose version is requested again after it was read over HTTP.
+	minRechecked = 256 << 10
+)
+
+// Remote reads one version of a file on a server. It is safe for concurrent use.
+type Remote struct {
+	Backend backend.Opener
+	// Request has the URL, the credentials, and the size and validator of the version.
+	Request backend.Request
+	// Run may have kept a response with the whole file.
+	Run *fetch.Run
+	// Received is called for all bytes that are read.
+	Received func(n int64)
+
+	lost, failure atomic.Pointer[errcode.Error]
+}
+
+// SourceError wraps an error of a copy's source so that it cannot be mistaken for an error of the
+// destination.
+func SourceError(err error) *errcode.Error {
+	e := *backend.AsError(err)
+	e.Op = errcode.OpReadSource
+	e.Message = "source: " + e.Message
+	return &e
+}
+
+// Lost implements [Source].
+func (s *Remote) Lost() *errcode.Error { return s.lost.Load() }
+
+// fail records an error of the server, unless the bytes are no longer needed.
+func (s *Remote) fail(ctx context.Context, err error) *errcode.Error {
+	e := SourceError(err)
+	switch {
+	case ctx.Err() != nil:
+	case e.Code.Class() == errcode.Restart, e.Code == errcode.OtherCopy, e.Code == errcode.Range:
+		s.lost.Store(e)
+	default:
+		s.failure.Store(e)
+	}
+	copied := *e // writers add to the errors that they return
+	return &copied
+}
+
+// OpenRange implements [Source].
+func (s *Remote) OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	r := &remoteRange{ctx: ctx, source: s, at: offset, end: offset + length}
+	if length == 0 {
+		return r, nil
+	}
+	if err := r.open(); err != nil {
+		return nil, s.fail(ctx, err)
+	}
+	return r, nil
+}
+
+// open requests a range of the recorded version.
+func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Response, error) {
+	req := s.Request
+	req.Offset = offset
+	req.Length = length
+	resp, err := s.Backend.Open(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	switch change := req.Validator.Change(resp.Validator); {
+	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != req.Size:
+		err = errcode.Errorf(errcode.SourceChanged, "the content has changed since its first bytes were read")
+	case change != "":
+		err = errcode.Errorf(change, "the response has a different ETag or encoding than the first response")
+	case resp.Offset != offset || (offset == 0 && resp.Validator.Empty()):
+		err = errcode.Errorf(errcode.RangeIgnored, "the server does not send the requested range of the recorded version")
+	default:
+		return resp, nil
+	}
+	_ = resp.Body.Close() // nothing was read
+	if content.IsPage(resp.ContentType) && resp.Validator.Empty() {
+		return nil, content.PageError(resp.Shown.StatusCode)
+	}
+	return nil, err
+}
+
+// recheck fails if the file was rewritten while the range up to end was read. SFTP and FTP backends
+// check that themselves at the end of a file, and HTTP servers at the start of each response. A
+// refusal of the request, as for a single-use link, does not invalidate the bytes.
+func (s *Remote) recheck(ctx context.Context, end int64) error {
+	last := end == s.Request.Size
+	length := int64(1)
+	if place.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
+		length = 0
+	}
+	if (length == 0 && last) || (length > 0 && (!last || end < minRechecked)) {
+		return nil
+	}
+	resp, err := s.open(ctx, end-1, length)
+	if err == nil {
+		_, _ = io.Copy(io.Discard, resp.Body) // so that the connection is kept
+		_ = resp.Body.Close()
+		return nil
+	}
+	// If Last-Modified is unchanged, a different ETag only means that a different server behind the
+	// same host name has responded.
+	if code := backend.AsError(err).Code; code == errcode.SourceChanged || (code == errcode.OtherCopy && s.Request.Validator.LastModified == "") {
+		return err
+	}
+	return nil
+}
+
+// remoteRange reads the bytes from at up to end.
+type remoteRange struct {
+	ctx     context.Context
+	source  *Remote
+	at, end int64
+	// body is nil between two responses; opened is the offset of its first byte.
+	body   io.ReadCloser
+	opened int64
+	err    error
+}
+
+func (r *remoteRange) open() error {
+	r.opened = r.at
+	if r.at == 0 {
+		if kept := r.source.Run.Take(); kept != nil {
+			r.body = kept.Body
+			return nil
+		}
+	}
+	resp, err := r.source.open(r.ctx, r.at, r.end-r.at)
+	if err == nil {
+		r.body = resp.Body
+	}
+	return err
+}
+
+func (r *remoteRange) Read(p []byte) (n int, err error) {
+	for n == 0 && len(p) > 0 && r.err == nil {
+		if r.at == r.end {
+			return 0, io.EOF
+		}
+		if n, err = r.read(p[:min(int64(len(p)), r.end-r.at)]); err != nil {
+			n = 0
+			r.err = r.source.fail(r.ctx, err)
+		}
+	}
+	return n, r.err
+}
+
+// read reads from the open response, or else from a new one.
+func (r *remoteRange) read(p []byte) (int, error) {
+	if r.body == nil {
+		if err := r.open(); err != nil {
+			return 0, err
+		}
+	}
+	n, err := r.body.Read(p)
+	r.source.Received(int64(n))
+	ended := err == io.EOF //nolint:errorlint // the errors of a broken connection may wrap io.EOF
+	if err != nil && !ended {
+		n = 0 // the error may be about these very bytes
+	}
+	r.at += int64(n)
+	switch {
+	case r.at == r.end:
+		_ = r.Close()
+		return n, r.source.recheck(r.ctx, r.end)
+	case err == nil:
+		return n, nil
+	}
+	_ = r.Close()
+	switch {
+	case ended && r.at > r.opened: // a server may send less than the requested range
+		return n, nil
+	case ended:
+		return 0, errcode.Errorf(errcode.Reset, "the response ended %d bytes early", r.end-r.at)
+	case backend.AsError(err).Code.Class() == errcode.Transient && r.at-r.opened >= minBeforeReopen && r.ctx.Err() == nil:
+		return 0, nil
+	}
+	return 0, err
+}
+
+// Close implements io.Closer.
+func (r *remoteRange) Close() error {
+	if r.body != nil {
+		_ = r.body.Close() // nothing was written
+		r.body = nil
+	}
+	return nil
+}

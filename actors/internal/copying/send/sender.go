@@ -1,0 +1,292 @@
+package send
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+)
+
+// maxRefs limits the total length in bytes of the names that the server gives to the parts of an
+// upload, because the transfer's record stores them.
+const maxRefs = 1 << 20
+
+// Sender makes the requests of one run of an upload. Each method returns the event that results
+// from its effect, or nil if the run has ended or was told to finish.
+type Sender struct {
+	uploader backend.StreamWriter
+	run      *fetch.Run
+	content  *Content
+	upload   upload.Upload
+	report   func(transfer.Event)
+	// expected is the CRC of the content, if it is known; mismatch is the error for a different
+	// CRC.
+	expected content.Checksum
+	mismatch atomic.Pointer[errcode.Error]
+
+	mu sync.Mutex
+	// session is the state of the upload on the server, including this run's part; refs is the
+	// total length of the names of its parts.
+	session outgoing.Session
+	refs    int
+}
+
+// NewSender returns a sender of content. It sets Open, OpenQuietly, Finishing and Size of the upload,
+// and Mode unless the caller has set it. report receives events while requests run, and must not
+// block for long.
+func NewSender(far backend.StreamWriter, run *fetch.Run, content *Content, upload upload.Upload, report func(transfer.Event)) *Sender {
+	upload.Open = content.Open
+	upload.Finishing = run.Finishing
+	upload.Size = content.Size()
+	upload.OpenQuietly = content.openQuietly
+	if upload.Mode == nil && !upload.Outgoing.Spooled {
+		upload.Mode = content.mode
+	}
+	s := &Sender{uploader: far, run: run, content: content, upload: upload, report: report, session: upload.Session}
+	for _, p := range s.session.Parts {
+		s.refs += len(p.Ref)
+	}
+	return s
+}
+
+// Probe asks the server for its protocol.
+func (s *Sender) Probe(ctx context.Context) transfer.Event {
+	choice, f := s.uploader.Probe(ctx, &s.upload)
+	if f != nil {
+		return s.failed(ctx, f)
+	}
+	return transfer.Probed{Protocol: choice.Protocol, Reason: choice.Reason}
+}
+
+// Open creates the session.
+func (s *Sender) Open(ctx context.Context) transfer.Event {
+	opened, f := s.uploader.OpenSession(ctx, &s.upload)
+	switch {
+	case f != nil:
+		return s.failed(ctx, f)
+	case opened.Answer != nil:
+		return s.answered(ctx, opened.Answer)
+	case opened.Protocol != "":
+		return transfer.Probed{Protocol: opened.Protocol, Reason: opened.Reason}
+	}
+	return transfer.SessionOpened{Session: opened.Session}
+}
+
+// Find asks the server which bytes it has.
+func (s *Sender) Find(ctx context.Context) transfer.Event {
+	found, f := s.uploader.FindSession(ctx, &s.upload)
+	switch {
+	case f != nil:
+		return s.failed(ctx, f)
+	case found.Answer != nil:
+		return s.answered(ctx, found.Answer)
+	}
+	// If the server has more bytes than recorded, an interrupted request delivered them. Count them
+	// as progress.
+	s.confirmed(ctx, found.Offset, found.Expires, false)
+	return transfer.SessionFound{Offset: found.Offset, Expires: found.Expires}
+}
+
+// Send sends the bytes that the server does not have.
+func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
+	s.run.Connected(1)
+	defer s.run.Connected(0)
+	defer func() { s.run.RemoveInFlight(s.run.InFlight()) }()
+	answer, f := s.uploader.Send(ctx, &s.upload, from, upload.Progress{
+		Confirmed: func(offset int64, expires time.Time) { s.confirmed(ctx, offset, expires, false) },
+		Synced:    func(offset int64) { s.confirmed(ctx, offset, time.Time{}, true) },
+		PartSent:  func(p outgoing.SessionPart) { s.partSent(ctx, p) },
+	})
+	if f != nil {
+		return s.failed(ctx, f)
+	}
+	return s.answered(ctx, answer)
+}
+
+// Digest computes the SHA-256 and the CRC-64/NVME of the content, and its digests in other algorithms.
+func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event {
+	if !slices.Contains(algorithms, "sha256") {
+		algorithms = append([]string{"sha256"}, algorithms...)
+	}
+	digester := content.NewDigester(algorithms...)
+	crc := crc64nvme.New()
+	sinks := []io.Writer{digester, crc}
+	if s.content.remote != nil {
+		sinks = append(sinks, limiter{s.run})
+		defer func() { s.run.RemoveInFlight(s.run.InFlight()) }()
+	}
+	err := s.content.copy(ctx, io.MultiWriter(sinks...), 0, s.content.Size())
+	switch lost := s.content.Lost(); {
+	case lost != nil:
+		return transfer.BodyLost{Err: lost}
+	case err != nil && s.content.remote != nil:
+		return s.failed(ctx, &upload.Failure{Err: asError(err)})
+	case err != nil:
+		return transfer.StoreFailed{Err: asError(err)}
+	}
+	sum, other := digester.Sums()
+	return transfer.Digested{SHA256: sum, Other: other, CRC64: crc.Sum64()}
+}
+
+// limiter applies a run's rate limit to bytes that are read from a server without being sent.
+type limiter struct{ run *fetch.Run }
+
+func (l limiter) Write(p []byte) (int, error) {
+	if l.run.Finishing() {
+		return 0, upload.Stopping().Err
+	}
+	return len(p), l.run.Sent(len(p))
+}
+
+// Expect makes the upload fail unless its bytes have the given CRC-64/NVME. If the bytes are sent
+// in order, a mismatch withholds the last bytes, so that the server does not complete the upload.
+func (s *Sender) Expect(sum content.Checksum) {
+	s.expected = sum
+	if s.session.PartSize > 0 {
+		return
+	}
+	s.content.verify = func(ctx context.Context) error {
+		crc, err := s.checksum(ctx)
+		if err != nil {
+			return err
+		}
+		if e := s.compare(crc, "the upload was not completed"); e != nil {
+			s.mismatch.Store(e)
+			return errcode.Errorf(errcode.SourceChanged, "%s", e.Message)
+		}
+		return nil
+	}
+}
+
+func (s *Sender) compare(crc uint64, outcome string) *errcode.Error {
+	found := content.CRC64Checksum(crc)
+	if s.expected == (content.Checksum{}) || found == s.expected {
+		return nil
+	}
+	return errcode.Errorf(errcode.Mismatch, "the bytes from the source have %s, but %s was expected; %s", found, s.expected, outcome)
+}
+
+// failed returns the event for a failure: BodyLost if the content has changed, nil if the request
+// was never started.
+func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
+	lost := cmp.Or(s.mismatch.Load(), s.content.Lost())
+	switch {
+	case lost != nil:
+		return transfer.BodyLost{Err: lost}
+	case ctx.Err() != nil, f.Err.Code == errcode.ShuttingDown:
+		return nil
+	}
+	ev := transfer.SendFailed{Err: f.Err, Unknown: f.Unknown, Lost: f.Lost, Sent: f.Sent}
+	if from := s.content.remote; from != nil && f.Answer == nil && f.Err.Code.Class() == errcode.Transient {
+		ev.Err = cmp.Or(from.failure.Load(), f.Err) // a writer may report a failed source as a lost connection
+	}
+	if a := f.Answer; a != nil {
+		ev.Response = a.Shown
+		ev.Body = a.Body
+		ev.BodySize = a.Size
+	}
+	return ev
+}
+
+// confirmed reports how many bytes the server has, with their checksum.
+func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time, synced bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	known := s.session.Offset
+	if offset < known || (offset == known && !synced) || offset > s.content.Size() {
+		return
+	}
+	crc, err := s.content.crc64(ctx, known, offset-known)
+	if err != nil {
+		// The error can be ignored, because the next request will fail with the source's error.
+		return
+	}
+	s.session.Offset = offset
+	s.session.CRC64 = backend.CombineCRC64(s.session.CRC64, crc, offset-known)
+	s.content.forget(known, offset-known)
+	s.run.RemoveInFlight(offset - known)
+	s.report(transfer.Confirmed{Offset: offset, CRC64: s.session.CRC64, Expires: expires, Synced: synced})
+}
+
+// partSent reports a part that the server has, with its checksum.
+func (s *Sender) partSent(ctx context.Context, p outgoing.SessionPart) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.session.Has(p.Number) || s.refs+len(p.Ref) > maxRefs {
+		return
+	}
+	crc, err := s.content.crc64(ctx, p.Offset, p.Size)
+	if err != nil {
+		return
+	}
+	p.CRC64 = crc
+	s.refs += len(p.Ref)
+	s.session.Parts = withPart(s.session.Parts, p)
+	s.content.forget(p.Offset, p.Size)
+	s.run.RemoveInFlight(p.Size)
+	s.report(transfer.PartSent{Part: p})
+}
+
+// withPart returns parts with p added, sorted by number.
+func withPart(parts []outgoing.SessionPart, p outgoing.SessionPart) []outgoing.SessionPart {
+	out := make([]outgoing.SessionPart, 0, len(parts)+1)
+	for len(parts) > 0 && parts[0].Number < p.Number {
+		out = append(out, parts[0])
+		parts = parts[1:]
+	}
+	return append(append(out, p), parts...)
+}
+
+// answered returns the event for a complete upload.
+func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event {
+	crc, err := s.checksum(ctx)
+	if err != nil {
+		return s.unreadable(ctx, err)
+	}
+	if e := s.compare(crc, "the destination has the wrong content"); e != nil {
+		return transfer.BodyLost{Err: e}
+	}
+	return transfer.Answered{Response: a.Shown, Body: a.Body, BodySize: a.Size, CRC64: crc}
+}
+
+// checksum returns the CRC-64/NVME of the content, combined from confirmed ranges and bytes that were
+// read since.
+func (s *Sender) checksum(ctx context.Context) (uint64, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	at := s.session.Offset
+	crc := s.session.CRC64
+	for _, p := range s.session.Parts {
+		if p.Offset < at {
+			continue
+		}
+		gap, err := s.content.crc64(ctx, at, p.Offset-at)
+		if err != nil {
+			return 0, err
+		}
+		crc = backend.CombineCRC64(crc, gap, p.Offset-at)
+		crc = backend.CombineCRC64(crc, p.CRC64, p.Size)
+		at = p.Offset + p.Size
+	}
+	rest, err := s.content.crc64(ctx, at, s.content.Size()-at)
+	return backend.CombineCRC64(crc, rest, s.content.Size()-at), err
+}
+
+// unreadable returns the event for content that cannot be read, so that the checksum of the upload
+// is not known.
+func (s *Sender) unreadable(ctx context.Context, err error) transfer.Event {
+	return s.failed(ctx, &upload.Failure{Err: asError(err), Unknown: true})
+}

@@ -1,0 +1,208 @@
+package spool
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"godwit/actors/internal/copying/send"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// The versions of an upload's sources are recorded when it is created, so that every attempt on
+// every node sends the same bytes.
+
+const createOp = "create transfer"
+
+// CheckUpload checks the sources of an upload and records their versions. If the transfer exists
+// already, its recorded versions are used, and the sources need not exist any more.
+func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Error {
+	if err := s.checkSpooled(spec); err != nil {
+		return err
+	}
+	if spec.BetweenServers() { // the source is opened when the transfer runs
+		return record.CheckSize(spec)
+	}
+	if snap, err := s.Find(ctx, spec.ID); err != nil || !TakePins(spec, &snap.State.Spec) {
+		if err := checkAge(spec, time.Now()); err != nil {
+			return err
+		}
+		if err := s.pinSources(ctx, spec); err != nil {
+			return err
+		}
+	}
+	if err := request.CheckPresigned(spec); err != nil {
+		return err
+	}
+	return checkContent(spec)
+}
+
+// sameSources reports whether two uploads have the same sources.
+func sameSources(a, b *request.Spec) bool {
+	x := a.Outgoing.Form
+	y := b.Outgoing.Form
+	if a.Direction != b.Direction || a.Source.Place != b.Source.Place || len(x.Parts) != len(y.Parts) {
+		return false
+	}
+	for i := range x.Parts {
+		if x.Parts[i].Source != y.Parts[i].Source {
+			return false
+		}
+	}
+	return y.Boundary == "" || x.Boundary == y.Boundary
+}
+
+// TakePins gives an upload the recorded versions of an existing transfer. It reports false, and does
+// nothing, if that transfer has other sources.
+func TakePins(spec, existing *request.Spec) bool {
+	if !sameSources(existing, spec) {
+		return false
+	}
+	to := &spec.Outgoing
+	from := &existing.Outgoing
+	to.SourcePin = from.SourcePin
+	if from.Name == "" {
+		to.Name = "" // an earlier version created it without a name
+	}
+	to.Form.Boundary = from.Form.Boundary
+	to.Form.Parts = append([]request.FormPart(nil), to.Form.Parts...)
+	for i := range to.Form.Parts {
+		to.Form.Parts[i].Pin = from.Form.Parts[i].Pin
+	}
+	return true
+}
+
+// RenewPins replaces the recorded versions of an upload with those that its stored sources have now. It
+// fails with source.not_found, or with an error of the store.
+func (s *Spool) RenewPins(ctx context.Context, spec *request.Spec) *errcode.Error {
+	if spec.BetweenServers() || spec.Outgoing.Spooled { // spooled content never changes, and is removed
+		return nil
+	}
+	return s.pinSources(ctx, spec)
+}
+
+func (s *Spool) pinSources(ctx context.Context, spec *request.Spec) (err *errcode.Error) {
+	o := &spec.Outgoing
+	if len(o.Form.Parts) == 0 {
+		o.SourcePin, err = s.pinSource(ctx, spec)
+		return err
+	}
+	if o.Form.Boundary == "" {
+		o.Form.Boundary = "godwit-" + rand.Text()
+	}
+	o.Form.Parts = append([]request.FormPart(nil), o.Form.Parts...)
+	for i := range o.Form.Parts {
+		if p := &o.Form.Parts[i]; !p.Source.IsZero() {
+			if p.Pin, err = pin(ctx, s.Stores.For(ctx).Of(spec, p.Source.URL()), p.Source.URL(), "form.parts"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin, *errcode.Error) {
+	return pin(ctx, s.Stores.For(ctx).SourceStore(spec), spec.Source.URL(), "source")
+}
+
+// pin returns the version of a source in a store, which may be nil.
+func pin(ctx context.Context, store backend.PartWriter, source, field string) (request.Pin, *errcode.Error) {
+	if store == nil {
+		e := noStoreFor(source)
+		e.Op = createOp
+		e.Field = field
+		return request.Pin{}, e
+	}
+	// The source is opened, so that missing permissions are found at once.
+	req := backend.At(source).Request()
+	req.Length = 1
+	resp, err := store.Open(ctx, req)
+	if err == nil {
+		_ = resp.Body.Close()
+		return send.PinOf(resp.File), nil
+	}
+	e := *backend.AsError(err)
+	e.Op = createOp
+	e.Field = field
+	switch storage.KindOf(err) {
+	case storage.ErrNotFound, storage.ErrNotFolder:
+		e.Message = backend.MissingSource(err).Message
+		e.Code = errcode.SourceMissing
+	}
+	return request.Pin{}, &e
+}
+
+// checkContent compares the size of the content with the declared size, and with the capacity of a
+// record.
+func checkContent(spec *request.Spec) *errcode.Error {
+	size := spec.ContentSize()
+	e := &errcode.Error{Op: createOp, Subject: spec.ID, Field: "size"}
+	switch {
+	case spec.Size >= 0 && size > spec.Size:
+		e.Code = errcode.SizeExceeded
+		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
+		return e
+	case spec.Size >= 0 && size < spec.Size:
+		e.Code = errcode.SizeShort
+		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
+		return e
+	}
+	return record.CheckSize(spec)
+}
+
+// checkSpooled refuses a spooled source outside the spool folder, because a spooled source is
+// removed with its transfer.
+func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
+	if !spec.Outgoing.Spooled || s.Owns(spec) {
+		return nil
+	}
+	return &errcode.Error{
+		Code:    errcode.PathDenied,
+		Op:      createOp,
+		Subject: spec.ID,
+		Field:   "upload.spooled",
+		Message: "the source is not in this node's spool folder",
+	}
+}
+
+// unclaimedTimeout is how long spooled content is kept until a transfer claims it. After that, it
+// may be deleted at any time.
+const unclaimedTimeout = 12 * time.Hour
+
+// checkAge refuses a new transfer of content that was spooled too long ago. The name of the content
+// contains the time of spooling.
+func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
+	id, err := ulid.Parse(namespace.Plain(record.IDOfKey(spec.Source.URL())))
+	if !spec.Outgoing.Spooled || err != nil || now.Sub(id.Timestamp()) < unclaimedTimeout {
+		return nil
+	}
+	return &errcode.Error{
+		Code:    errcode.SourceMissing,
+		Op:      createOp,
+		Subject: spec.ID,
+		Field:   "source.url",
+		Message: fmt.Sprintf("the content was spooled more than %s ago: send it again", unclaimedTimeout),
+	}
+}
+
+// Owns reports whether the source was written for this transfer only.
+func (s *Spool) Owns(spec *request.Spec) bool {
+	name, below := strings.CutPrefix(spec.Source.URL(), s.Folder)
+	return spec.Outgoing.Spooled && s.Folder != "" && below &&
+		name != "" && !strings.Contains(name, "/") && namespace.Of(name) == namespace.Of(spec.ID)
+}
+
+// noStoreFor returns the error for a source without a store.
+func noStoreFor(source string) *errcode.Error {
+	return errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// sources", place.SchemeOf(source).Name)
+}

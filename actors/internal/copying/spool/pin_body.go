@@ -1,0 +1,46 @@
+package spool
+
+import (
+	"context"
+
+	"godwit/actors/internal/copying/send"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// PinBody records the version of the body of a new transfer's request, so that each request sends
+// the same body. If the transfer exists already, its recorded version is used, and the body need
+// not exist any more.
+func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
+	if spec.BodySource.IsZero() {
+		return nil
+	}
+	store := s.Stores.For(ctx).Of(spec, spec.BodySource.URL())
+	if store == nil {
+		return &errcode.Error{
+			Code:    errcode.URLScheme,
+			Op:      "create transfer",
+			Field:   "bodySource",
+			Message: "this node has no store for " + spec.BodySource.Scheme().Name + ":// bodies",
+		}
+	}
+	info, err := store.Stat(ctx, backend.At(spec.BodySource.URL()))
+	if err == nil {
+		spec.BodyPin = send.PinOf(info)
+		return nil
+	}
+	if snap, missing := s.Find(ctx, spec.ID); missing == nil && snap.State.Spec.BodySource == spec.BodySource {
+		spec.BodyPin = snap.State.Spec.BodyPin
+		return nil
+	}
+	e := backend.AsError(err)
+	e.Op = "create transfer"
+	e.Field = "bodySource"
+	if storage.KindOf(err) == storage.ErrNotFound {
+		e.Code = errcode.Body
+		e.Message = "the file with the request body does not exist"
+	}
+	return e
+}

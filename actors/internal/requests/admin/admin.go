@@ -1,0 +1,200 @@
+// Package admin reports the status of the nodes of a cluster, and drains and cordons them.
+package admin
+
+import (
+	"context"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// Nodes is safe for concurrent use. Its errors are *errcode.Error.
+type Nodes struct {
+	// Self is the name of this node, and Lease is the actor that renews its lease.
+	Self   string
+	Lease  message.Asker
+	Router *router.Router
+	Lister *lists.Lister
+	// Gossip has the loads of the nodes; it may be nil.
+	Gossip admission.Gossip
+}
+
+// NodeStatus describes a member and its work.
+type NodeStatus struct {
+	placement.Member
+	// Shards is the number of shards that the node owns; Running and Queued count its transfers.
+	Shards, Running, Queued int
+	// Load is the node's last reported load, or nil.
+	Load *placement.Load
+}
+
+// drainPoll is the interval for checking a draining node.
+const drainPoll = 200 * time.Millisecond
+
+// roleWait is how long Cordon waits for the topology to show the new role.
+const roleWait = 2 * time.Second
+
+// storeWait is how long a node may take to store its new role.
+const storeWait = 5 * time.Second
+
+// List returns all members with their transfer counts. The counts are missing for a member that
+// does not respond.
+func (a *Nodes) List(ctx context.Context) ([]NodeStatus, error) {
+	topology := a.Router.Topology()
+	if topology == nil {
+		return nil, record.NotHere("")
+	}
+	out := make([]NodeStatus, len(topology.Members))
+	var group errgroup.Group
+	for i, m := range topology.Members {
+		out[i].Member = m
+		if m.Serves() {
+			group.Go(panics.Func(ctx, func() error {
+				a.fillStatus(ctx, &out[i])
+				return nil
+			}))
+		}
+	}
+	_ = group.Wait()
+	return out, ctx.Err()
+}
+
+func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
+	if a.Gossip != nil {
+		if load, ok := a.Gossip.Loads()[n.Name]; ok {
+			n.Load = &load
+		}
+	}
+	if st, err := a.Lister.Status(ctx, n.Member, ""); err == nil {
+		n.Shards = int(st.GetShards())
+		n.Running = int(st.GetTransfers()[string(transfer.PhaseRunning)])
+		n.Queued = int(st.GetTransfers()[string(transfer.PhaseQueued)])
+	}
+}
+
+// Cordon moves all work from a node to other nodes and assigns it no new work. If cordoned is
+// false, Cordon ends a cordon or a drain.
+func (a *Nodes) Cordon(ctx context.Context, name string, cordoned bool) (NodeStatus, error) {
+	if err := a.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
+		return NodeStatus{}, err
+	}
+	// The new role arrives by gossip. A node that is stopping stays draining, so the wait is bounded.
+	for range roleWait / drainPoll {
+		m, err := a.Router.Member(name)
+		shown := m.Cordoned == cordoned && !m.Draining && m.State != placement.Draining
+		if err != nil || shown || retry.Sleep(ctx, drainPoll) != nil {
+			break
+		}
+	}
+	return a.node(ctx, name)
+}
+
+// Drain moves everything from a node to others, and returns when that is done. If ctx ends before,
+// the drain continues.
+func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
+	if err := a.assign(ctx, name, ownership.Role{Draining: true}); err != nil {
+		return NodeStatus{}, err
+	}
+	for {
+		n, err := a.node(ctx, name)
+		if err != nil {
+			return n, err
+		}
+		if (n.State == placement.Draining && n.Shards == 0) || !n.Serves() {
+			return n, nil
+		}
+		if err := retry.Sleep(ctx, drainPoll); err != nil {
+			return n, &errcode.Error{
+				Code:    errcode.ShuttingDown,
+				Op:      "drain",
+				Subject: name,
+				Err:     err,
+				Message: "the node is still draining; repeat the request",
+			}
+		}
+	}
+}
+
+func (a *Nodes) node(ctx context.Context, name string) (NodeStatus, error) {
+	m, err := a.Router.Member(name)
+	if err != nil {
+		return NodeStatus{}, err
+	}
+	n := NodeStatus{Member: m}
+	if m.Serves() {
+		a.fillStatus(ctx, &n)
+	}
+	return n, nil
+}
+
+// assign sets the role of a node.
+func (a *Nodes) assign(ctx context.Context, name string, role ownership.Role) error {
+	m, err := a.Router.Member(name)
+	switch {
+	case err != nil:
+		return err
+	case a.Router.Alone():
+		return &errcode.Error{
+			Code:    errcode.State,
+			Op:      "change node",
+			Subject: name,
+			Message: "this is the only node, so no other node can take its work",
+		}
+	case m.Name == a.Self:
+		return a.setRole(ctx, role)
+	case !m.Serves():
+		return nodeUnreachable(name, nil)
+	}
+	call := &clusterpb.RoleCall{Draining: role.Draining, Cordoned: role.Cordoned}
+	if err := a.Router.Call(ctx, m, router.KindRole, call, &clusterpb.RoleResult{}); err != nil {
+		e := nodeUnreachable(name, err)
+		e.Message += ", or cannot reach the state store"
+		return e
+	}
+	return nil
+}
+
+func nodeUnreachable(name string, err error) *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.NodeUnreachable,
+		Op:      "reach node",
+		Subject: name,
+		Field:   "name",
+		Err:     err,
+		Message: "node " + name + " does not respond",
+	}
+}
+
+// setRole sets the role of this node, which is announced to others and kept in the lease.
+func (a *Nodes) setRole(ctx context.Context, role ownership.Role) error {
+	storing, cancel := context.WithTimeout(ctx, storeWait)
+	defer cancel()
+	_, err := a.Lease.Ask(storing, &ownership.SetRole{Role: role})
+	if err != nil && storing.Err() != nil && ctx.Err() == nil {
+		return &errcode.Error{
+			Code:    errcode.StoreUnavailable,
+			Op:      "change node",
+			Subject: a.Self,
+			Message: "the node cannot store the change, so a restart would undo it; repeat the request",
+		}
+	}
+	return err
+}
+
+// ServeRole sets the role of this node for another node.
+func (a *Nodes) ServeRole(ctx context.Context, c *clusterpb.RoleCall) (*clusterpb.RoleResult, error) {
+	return &clusterpb.RoleResult{}, a.setRole(ctx, ownership.Role{Draining: c.GetDraining(), Cordoned: c.GetCordoned()})
+}

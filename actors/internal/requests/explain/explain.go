@@ -1,0 +1,89 @@
+// Package explain says in sentences why a transfer does not run, or what limits its speed. It says the
+// same about the files of syncs and warm sets.
+package explain
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
+	"godwit/transfer"
+)
+
+// Explainer collects the reasons from a transfer's shard, from admission and from the transfer's
+// group. It is safe for concurrent use.
+type Explainer struct {
+	// Node is the name of this node, and Slots is its actor that grants slots.
+	Node   string
+	Slots  message.Asker
+	Router *router.Router
+	Lister *lists.Lister
+	Groups *groupactor.Requests
+}
+
+// Explain returns the reasons why a transfer does not run, the most important first. For a running
+// transfer, it returns the speed and the limiting factor.
+func (e *Explainer) Explain(ctx context.Context, id string) (*record.Snapshot, []string, error) {
+	res, err := e.Router.Explain(ctx, id, e.here)
+	if err != nil {
+		return nil, nil, err
+	}
+	return res.Snapshot, res.Reasons, nil
+}
+
+// Serve explains a transfer of this node to another node.
+func (e *Explainer) Serve(ctx context.Context, c *clusterpb.ExplainCall) (*clusterpb.Result, error) {
+	return e.Router.ServeExplain(ctx, c, e.here)
+}
+
+// here explains a transfer of this node.
+func (e *Explainer) here(ctx context.Context, id string) *message.Result {
+	res := e.Router.Local(ctx, &message.Get{ID: id})
+	if res.Err != nil {
+		return res
+	}
+	waiting := ""
+	switch state := &res.Snapshot.State; {
+	case state.Phase.Terminal():
+	case res.Snapshot.Node != e.Node:
+		waiting = "node " + res.Snapshot.Node + " owns the transfer and may still be running, so its lease must expire first"
+	case state.Phase == transfer.PhaseQueued:
+		why, err := message.Ask[*admission.Explanation](ctx, e.Slots, &admission.Explain{ID: id})
+		if err != nil {
+			return &message.Result{Err: backend.AsError(err)}
+		}
+		if waiting = cmp.Or(why.Text, res.WhyQueued); waiting == "" {
+			waiting = e.whyNoTurn(ctx, state)
+		}
+	}
+	now := progress{
+		BottleneckReport: res.Performance,
+		Host:             res.Snapshot.State.Server().Host(),
+		InFlight:         res.Snapshot.InFlight,
+	}
+	return &message.Result{Snapshot: res.Snapshot, Reasons: reasons(&res.Snapshot.State, waiting, now)}
+}
+
+// whyNoTurn returns why a queued transfer does not request a slot.
+func (e *Explainer) whyNoTurn(ctx context.Context, state *transfer.State) string {
+	now := time.Now()
+	if state.NotBefore.After(now) {
+		return admission.Delayed(state.NotBefore)
+	}
+	if state.Spec.Group == "" {
+		return ""
+	}
+	of, err := e.Groups.Group(ctx, state.Spec.Group)
+	if err != nil {
+		return "the transfer waits for its turn in the transfer group " + state.Spec.Group + ", which is counting its members or does not respond"
+	}
+	return of.State.WhyWaiting(of.Running, now)
+}

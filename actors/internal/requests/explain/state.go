@@ -1,0 +1,80 @@
+package explain
+
+import (
+	"time"
+
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// reasons explains the state of a transfer, with the binding constraint first. waiting is the
+// reason why a queued transfer does not run, or "" if unknown. now describes a running transfer.
+func reasons(s *transfer.State, waiting string, now progress) []string {
+	var out []string
+	if waiting != "" && s.Phase != transfer.PhaseQueued {
+		out = append(out, waiting)
+	}
+	switch s.Phase {
+	case transfer.PhaseIdle:
+		out = append(out, "the transfer was created without being started; start it with 'godwit transfer start'")
+	case transfer.PhaseQueued:
+		if waiting == "" {
+			waiting = admission.AboutToRun
+		}
+		out = append(out, waiting)
+	case transfer.PhasePaused:
+		for _, p := range s.Pauses {
+			out = append(out, pauseText(s, p))
+		}
+		if at := s.AttentionDeadline; !at.IsZero() {
+			out = append(out, "the transfer fails at "+at.UTC().Format(time.RFC3339)+" unless it is resumed")
+		}
+	case transfer.PhaseRunning:
+		out = append(out, now.sentences(s)...)
+	case transfer.PhaseVerifying:
+		out = append(out, "the transfer is running: all data has arrived and the checksum is being computed")
+	case transfer.PhaseCompleting:
+		if s.Delivered {
+			out = append(out, "the transfer is running: the file was copied and the source is being removed")
+		} else {
+			out = append(out, "the transfer is running: the file is being finalized")
+		}
+	case transfer.PhaseCompleted:
+		out = append(out, "the transfer has completed")
+	case transfer.PhaseCanceled:
+		out = append(out, "the transfer was canceled")
+	case transfer.PhaseFailed:
+		out = append(out, failedFor(s.Err))
+	}
+	for _, f := range s.Fallbacks {
+		out = append(out, f.String())
+	}
+	if s.Err != nil && s.Phase != transfer.PhaseCompleted {
+		out = append(out, "last failure: "+s.Err.Text())
+	}
+	return out
+}
+
+// failedFor returns advice for a failed transfer.
+func failedFor(e *errcode.Error) string {
+	if e != nil && e.Code == errcode.MaybeDuplicate {
+		return "the upload has failed; check whether it arrived, because a retry sends it again"
+	}
+	return "the transfer has failed; fix the cause, then retry it"
+}
+
+func pauseText(s *transfer.State, p transfer.PauseReason) string {
+	if s.Waits() && (p == transfer.PauseCostedNetwork || p == transfer.PauseSystemPolicy) {
+		return s.WaitReason
+	}
+	return pauseWords[p]
+}
+
+var pauseWords = map[transfer.PauseReason]string{
+	transfer.PauseApplication:      "the transfer was paused by a user; resume it",
+	transfer.PauseCostedNetwork:    "the transfer's cost policy does not allow the current network link",
+	transfer.PauseNoNetwork:        "the network is down; the transfer resumes automatically",
+	transfer.PauseRecoverableError: "the transfer was paused after a --recoverable status; set a new URL or header, then resume it",
+	transfer.PauseSystemPolicy:     "the transfer was interrupted; run its command again, or resume it",
+}

@@ -1,0 +1,203 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http" //nolint:depguard // only for constants; no request is made here
+	"slices"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/requests/access"
+	"godwit/actors/transferactor"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Inspector is safe for concurrent use.
+type Inspector struct {
+	Stores ends.Stores
+	Access access.Namespaces
+}
+
+// Comparison is the result of comparing the destination of a download with its source.
+type Comparison struct {
+	// Unchanged: the destination holds the content that the source has now.
+	Unchanged bool
+	// Source is nil if the source was not asked.
+	Source *current.Source
+	// Response is the response that describes Source.
+	Response content.Response
+}
+
+// Compare uses [current.Compare] to check whether the destination of a download already holds the
+// source's content. It does not create the download. The checksums that spec declares are added to
+// policy. An unreadable destination counts as outdated, not as an error; errors of the source are
+// returned.
+func (in *Inspector) Compare(ctx context.Context, spec request.Spec, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+		return Comparison{}, e
+	}
+	there, exists := in.Destination(ctx, &spec)
+	if !exists {
+		return Comparison{}, nil
+	}
+	return in.CompareWith(ctx, &spec, there, remembered, policy)
+}
+
+// CompareWith is like Compare for a destination that is already described. It applies no access rules.
+func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
+	if spec.Size >= 0 && !there.Hidden && spec.Size != there.Size {
+		return Comparison{}, nil
+	}
+	policy.Checksums = spec.Checksums()
+	e := evidence{
+		there: there,
+		askSource: func(suffices func(*current.Source) bool) (Comparison, error) {
+			return in.askSources(ctx, spec, suffices)
+		},
+		readSource: func() ([]content.Checksum, error) { return in.readSource(ctx, spec) },
+		readDestination: func(there *current.Destination) error {
+			there.Checksums = in.readChecksums(ctx, spec, there.ETag, policy.Checksums)
+			return nil
+		},
+	}
+	return e.compare(remembered, policy)
+}
+
+// Destination describes the destination of a download, if it exists or may exist.
+func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there current.Destination, exists bool) {
+	if in.Stores.At(spec.Destination.URL()) == nil {
+		return there, false
+	}
+	info, err := in.result(ctx, spec)
+	if errors.Is(err, backend.ErrNotPermitted) {
+		return current.Destination{Hidden: true}, true
+	}
+	return AsDestination(info), err == nil
+}
+
+// AsDestination returns the description of a stored file that package current needs.
+func AsDestination(info backend.Info) current.Destination {
+	there := current.Destination{
+		Size:     info.Size,
+		Modified: info.ModTime,
+		Changed:  info.Changed,
+		ETag:     info.ETag,
+		Token:    info.Token,
+	}
+	if info.HasCRC64 {
+		there.Checksums = []content.Checksum{content.CRC64Checksum(info.CRC64)}
+	}
+	return there
+}
+
+// readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
+// declared checksums. It returns nil if the destination cannot be read, or no longer has the ETag.
+func (in *Inspector) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
+	resp, err := in.Stores.For(ctx).DestinationStore(spec).Open(ctx, backend.At(spec.Destination.URL()).Request())
+	if err != nil {
+		return nil
+	}
+	body := resp.Body
+	info := resp.File
+	defer func() { _ = body.Close() }()
+	var algorithms []string
+	for _, c := range declared {
+		algorithms = append(algorithms, c.Algorithm)
+	}
+	crc := crc64nvme.New()
+	digester := content.NewDigester(algorithms...)
+	for both := io.MultiWriter(crc, digester); err == nil && info.ETag == etag && ctx.Err() == nil; {
+		_, err = io.CopyN(both, body, backend.StreamBuffer)
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil
+	}
+	sums := []content.Checksum{content.CRC64Checksum(crc.Sum64())}
+	sha256, other := digester.Sums()
+	for _, algorithm := range algorithms {
+		if algorithm == "sha256" {
+			sums = append(sums, content.Checksum{Algorithm: algorithm, Digits: sha256})
+		} else {
+			sums = append(sums, content.Checksum{Algorithm: algorithm, Digits: other})
+		}
+	}
+	return sums
+}
+
+// askSources queries the source and its mirrors, and describes the first of them that responds. If
+// none does, it returns the error of the source, not of a mirror.
+func (in *Inspector) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
+	var first error
+	for _, url := range slices.Concat([]string{spec.Source.URL()}, place.URLs(spec.Mirrors)) {
+		c, err := in.askSource(ctx, spec, url, suffices)
+		if err == nil {
+			return c, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return Comparison{}, first
+}
+
+// askSource describes a source without fetching its content. It tries HEAD first, because some
+// links are valid for only one GET, and requests the first byte if the response does not suffice.
+//
+// No request is conditional: a server responds to If-Modified-Since with 304 for an older version
+// too, and a 304 contains neither size nor URL.
+func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url string, suffices func(*current.Source) bool) (Comparison, error) {
+	req := transferactor.RequestFor(&transfer.State{Spec: *spec}, url, 0, content.UnknownSize)
+	if spec.Method != "" && spec.Method != http.MethodGet {
+		return in.describeSource(ctx, spec, req)
+	}
+	head := req
+	head.Method = http.MethodHead
+	c, err := in.describeSource(ctx, spec, head)
+	if !place.SchemeOf(url).OverHTTP() || (err == nil && tellsSize(c.Source) && suffices(c.Source)) {
+		return c, err
+	}
+	firstByte := req
+	firstByte.Length = 1
+	c, err = in.describeSource(ctx, spec, firstByte)
+	if e := (*errcode.Error)(nil); errors.As(err, &e) && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
+		req.Whole = true // the server may refuse ranges
+		return in.describeSource(ctx, spec, req)
+	}
+	return c, err
+}
+
+// tellsSize reports whether a response to HEAD has a positive size, or no size but an entity tag. A
+// size of 0 is not trusted, because some servers report the length of the empty HEAD response.
+func tellsSize(source *current.Source) bool {
+	return source.Size > 0 || (source.Size < 0 && source.Validator.ETag != "")
+}
+
+// describeSource makes one request and discards its body.
+func (in *Inspector) describeSource(ctx context.Context, spec *request.Spec, req backend.Request) (Comparison, error) {
+	resp, err := in.Stores.For(ctx).Source(spec).Open(ctx, req)
+	if err != nil {
+		return Comparison{}, err
+	}
+	_ = resp.Body.Close()
+	source := &current.Source{
+		Validator: resp.Validator,
+		Requested: backend.Identify(spec.Source.URL()),
+		URL:       resp.Shown.ActualURL,
+		Size:      resp.Size,
+		Changed:   resp.File.Changed,
+	}
+	return Comparison{Source: source, Response: resp.Shown}, nil
+}
+
+// result describes the object at the destination of a download.
+func (in *Inspector) result(ctx context.Context, d *request.Spec) (backend.Info, error) {
+	return in.Stores.For(ctx).DestinationStore(d).Stat(ctx, backend.At(d.Destination.URL()))
+}

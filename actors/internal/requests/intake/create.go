@@ -1,0 +1,170 @@
+package intake
+
+import (
+	"cmp"
+	"context"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/spool"
+	"godwit/actors/internal/requests/access"
+	"godwit/actors/internal/requests/inspect"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Intake is safe for concurrent use. Its errors are *errcode.Error. Its exported fields must be set
+// before the first call.
+type Intake struct {
+	Router    *router.Router
+	Lister    *lists.Lister
+	Groups    *groupactor.Requests
+	Inspector *inspect.Inspector
+	Access    access.Namespaces
+	Quota     *Quota
+	Stores    ends.Stores
+	Spool     *spool.Spool
+	Records   *record.Store
+	// ResultKeys returns the secrets with which the nodes recognize the results of their transfers. New
+	// results get the first one.
+	ResultKeys func() [][]byte
+}
+
+// Create records a new transfer and, if start is set, starts it. The spec must come from
+// request.Normalize. If a transfer with the same id and spec exists, Create returns that transfer
+// and created is false.
+func (in *Intake) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
+	return in.createWithinQuota(ctx, spec, start, false)
+}
+
+// Replace is like Create, but an existing transfer that is not running adopts the new spec. An
+// upload must send the same content in the same way.
+func (in *Intake) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
+	snap, _, err := in.createWithinQuota(ctx, spec, start, true)
+	return snap, err
+}
+
+func (in *Intake) createWithinQuota(ctx context.Context, spec request.Spec, start, replace bool) (*record.Snapshot, bool, error) {
+	done, err := in.Quota.reserve(ctx, spec.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	defer done()
+	return in.CreateAccepted(ctx, spec, start, replace)
+}
+
+// CreateAccepted is like Create, or like Replace if replace is set, for the transfers of tasks, syncs
+// and warm sets. They count toward the quota of waiting transfers but are never rejected by it,
+// because the work was already accepted and no client would repeat the call.
+func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+		return nil, false, e
+	}
+	spec.Site = in.siteOf(ctx, &spec)
+	msg := in.NewRequest(spec, start)
+	check := in.checkDownload
+	if spec.Direction == request.Upload {
+		check = in.checkUpload
+	}
+	msg.Replace = replace
+	if err := check(ctx, &msg.State); err != nil {
+		return nil, false, err
+	}
+	if err := in.checkMove(ctx, &msg.State.Spec); err != nil {
+		return nil, false, err
+	}
+	res, err := in.Router.Request(ctx, msg)
+	if err != nil {
+		return nil, false, err
+	}
+	if !res.Created {
+		err = groupactor.Rejoin(ctx, in.Groups, &res.Snapshot.State)
+	}
+	return res.Snapshot, res.Created, err
+}
+
+func (in *Intake) checkDownload(ctx context.Context, t *transfer.State) error {
+	spec := &t.Spec
+	if in.Stores.At(spec.Destination.URL()) == nil {
+		return &errcode.Error{
+			Code:    errcode.URLScheme,
+			Field:   "destination.url",
+			Message: "this node has no store for " + spec.Destination.Scheme().Name + ":// destinations",
+		}
+	}
+	if err := in.Spool.PinBody(ctx, spec); err != nil {
+		return err
+	}
+	if err := in.Spool.CheckStored(ctx, spec); err != nil {
+		return err
+	}
+	if err := groupactor.CheckNew(ctx, in.Groups, spec); err != nil {
+		return err
+	}
+	// A move compares an existing destination with its source when it runs.
+	if spec.IfExists == request.IfExistsFail && !spec.ContinuesDestination() && !spec.RemoveSource {
+		return in.checkFree(ctx, t)
+	}
+	return nil
+}
+
+func (in *Intake) checkUpload(ctx context.Context, t *transfer.State) error {
+	if err := in.Spool.CheckUpload(ctx, &t.Spec); err != nil {
+		return err
+	}
+	return groupactor.CheckNew(ctx, in.Groups, &t.Spec)
+}
+
+// checkMove refuses a move whose source is known to be protected.
+func (in *Intake) checkMove(ctx context.Context, spec *request.Spec) error {
+	if !spec.RemoveSource {
+		return nil
+	}
+	src, _, err := in.Stores.For(ctx).Files(spec)
+	if err != nil {
+		return err
+	}
+	return filemove.CanRemove(ctx, src)
+}
+
+// checkFree returns an error if the destination of t already exists, with two exceptions. If a
+// transfer with the same id exists, that transfer may have created the destination. If the
+// destination is the result of an identical earlier request, checkFree marks t as completed.
+func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
+	spec := &t.Spec
+	there, err := in.Stores.For(ctx).DestinationStore(spec).Stat(ctx, backend.At(spec.Destination.URL()))
+	if ends.IsFree(err) {
+		return nil
+	}
+	// Look up the transfer last, because it may have been created and have ended a moment ago.
+	if _, missing := in.Router.Get(ctx, spec.ID); missing == nil {
+		return nil
+	}
+	if err != nil {
+		e := backend.AsError(err)
+		e.Field = "destination.url"
+		return e
+	}
+	otherUser, err := in.wroteForOtherUser(ctx, spec)
+	if err != nil {
+		return err
+	}
+	if !otherUser && in.findResult(ctx, t, there) {
+		return nil
+	}
+	path, _ := place.FilePath(spec.Destination.URL())
+	return &errcode.Error{
+		Code:    errcode.DestExists,
+		Op:      "create transfer",
+		Subject: spec.Destination.URL(),
+		Field:   "destination.url",
+		Message: cmp.Or(path, spec.Destination.URL()) + " already exists",
+	}
+}

@@ -1,0 +1,96 @@
+package intake
+
+import (
+	"context"
+
+	"godwit/actors/internal/copying/spool"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// An upload or a move is compared with the transfer that has its id, because several of them may have
+// the same destination.
+
+// findRepeated is [Intake.FindResult] for an upload or a move.
+func (in *Intake) findRepeated(ctx context.Context, spec *request.Spec) (Result, error) {
+	last, err := in.Router.Get(ctx, spec.ID)
+	if errcode.Has(err, errcode.NotFound) {
+		return Result{}, nil
+	} else if err != nil {
+		return Result{}, err
+	}
+	if last.State.Phase != transfer.PhaseCompleted {
+		return Result{SourceChanged: in.sourceChanged(ctx, spec, last)}, nil
+	}
+	isCurrent := in.isUploaded
+	if spec.RemoveSource {
+		isCurrent = in.isMoved
+	}
+	if unchanged, err := isCurrent(ctx, spec, last); err != nil || !unchanged {
+		return Result{}, err
+	}
+	return Result{Current: last}, nil
+}
+
+// sourceChanged reports whether an unfinished upload was created for another version of its source. A
+// source that cannot be examined is left to the upload.
+func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *record.Snapshot) bool {
+	if spec.Direction != request.Upload || !spool.TakePins(spec, &last.State.Spec) {
+		return false
+	}
+	return in.Spool.RenewPins(ctx, spec) == nil && last.State.SendsOtherVersion(spec)
+}
+
+// isUploaded reports whether a completed upload has sent what spec would send, and its result is intact.
+func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *record.Snapshot) (bool, error) {
+	sent := &last.State
+	if !spool.TakePins(spec, &sent.Spec) || !isRepetition(spec, &sent.Spec) {
+		return false, nil
+	}
+	strength := sent.StrengthFor(spec)
+	if spec.IfExists == request.IfExistsSkip && !sent.Skipped && strength != current.Uncontradicted {
+		return false, nil // a new upload keeps the file without reading it
+	}
+	e := in.Spool.RenewPins(ctx, spec)
+	missing := e != nil && e.Code == errcode.SourceMissing
+	if e != nil && !missing {
+		return false, e
+	}
+	unchanged, err := in.Inspector.CompareUpload(ctx, spec, sent, missing, strength)
+	if err != nil && strength == current.ByVersion {
+		return false, nil // a new upload waits for the server, or reports the error
+	} else if err != nil {
+		return false, backend.AsError(err)
+	}
+	return unchanged, nil
+}
+
+// isRepetition reports whether an upload sends its content as an earlier one did.
+func isRepetition(spec, earlier *request.Spec) bool {
+	same := earlier.WithOptionsOf(spec)
+	return !place.IsOtherSite(earlier.Site, spec.Site) && record.SameSpec(spec, &same)
+}
+
+// isMoved reports whether a completed move has done what spec asks for. A source that exists is a new
+// file, however much it resembles the earlier one.
+func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.Snapshot) (bool, error) {
+	moved := &last.State
+	sameEnds := moved.Spec.Source.Place == spec.Source.Place && moved.Spec.Destination.Place == spec.Destination.Place
+	if !moved.Spec.RemoveSource || moved.Skipped || !sameEnds || !in.Inspector.SourceMissing(ctx, spec) {
+		return false, nil
+	}
+	if spec.Direction == request.Upload {
+		return in.Inspector.CompareUpload(ctx, spec, moved, true, current.Uncontradicted)
+	}
+	there, exists := in.Inspector.Destination(ctx, spec)
+	if !exists {
+		return false, nil
+	}
+	c, err := in.Inspector.CompareWith(ctx, spec, there, moved.Remembered(), current.Policy{Strength: current.Uncontradicted})
+	return c.Unchanged, err
+}

@@ -1,0 +1,228 @@
+package intake
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"net/http" //nolint:depguard // only for constants; no request is made here
+	"slices"
+	"strings"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/requests/inspect"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// A result outlives the record of its transfer. The token stored with the result contains a hash of
+// the request, so that an identical request recognizes the result.
+
+// hashSize is the length of the hash of a request in bytes.
+const hashSize = 9
+
+// newNonce returns the nonce of a new transfer, which ends with the hash of its request. The hash
+// is keyed, because every reader of the result can read its token, and the URL may contain a
+// password.
+func (in *Intake) newNonce(spec *request.Spec) string {
+	if spec.RemoveSource { // a later request for this source means another file
+		return record.NewNonce()
+	}
+	return record.NewNonce() + hashRequest(in.ResultKeys()[0], spec)
+}
+
+func hashRequest(key []byte, spec *request.Spec) string {
+	m := hmac.New(sha256.New, key)
+	m.Write([]byte(spec.Identity()))
+	return base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:hashSize])
+}
+
+// requestHash returns the hash in a nonce or token, "" if there is none.
+func requestHash(token string) string {
+	nonce, _, _ := strings.Cut(token, ".")
+	return nonce[min(len(nonce), record.NonceSize):]
+}
+
+// findResult marks the new transfer t as completed if the object at its destination is the result
+// of an earlier transfer with the same request.
+func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
+	matches := func(key []byte) bool { return hashRequest(key, &t.Spec) == requestHash(there.Token) }
+	if !slices.ContainsFunc(in.ResultKeys(), matches) || !t.Spec.BodySource.IsZero() {
+		return false
+	}
+	last, err := in.lastDownload(ctx, &t.Spec)
+	if err != nil {
+		return false
+	}
+	var remembered *current.Remembered
+	if last != nil && last.State.Gen.Token == there.Token && onlyReads(&t.Spec) { // its record knows more than the token
+		remembered = rememberedOf(last)
+	}
+	if remembered == nil && !t.Spec.Source.Scheme().IsStore() {
+		// No server is queried here; callers that need that check use FindResult.
+		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
+		return true
+	}
+	c, err := in.Inspector.CompareWith(ctx, &t.Spec, inspect.AsDestination(there), remembered, current.Policy{Adopt: true, Strength: current.ByContent})
+	if err != nil || !c.Unchanged {
+		return false
+	}
+	t.FindResult(inspect.AsDestination(there), c.Response, c.Source.Validator)
+	return true
+}
+
+// wroteForOtherUser reports whether the last download to the destination of spec has read its source as
+// another user. The token of a result does not include the user.
+func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bool, error) {
+	key := spec.Source.UserKey()
+	if key == "" {
+		return false, nil
+	}
+	last, err := in.lastDownload(ctx, spec)
+	return last != nil && place.OtherUser(last.State.Spec.Source.UserKey(), key), err
+}
+
+// Result is what [Intake.FindResult] has found.
+type Result struct {
+	// Current is the completed transfer whose result is current, or nil if the content must be copied.
+	Current *record.Snapshot
+	// SourceChanged: the upload is unfinished, and cannot send what its source has now.
+	SourceChanged bool
+}
+
+// FindResult checks whether the destination of spec already holds the source's current content. The
+// spec must come from request.Normalize.
+//
+// If adopt is set, the destination of a download may be accepted although no record describes it,
+// according to [current.Policy]. It is then recorded as a skipped transfer with the id of spec, so that
+// later calls can compare versions.
+func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool) (Result, error) {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+		return Result{}, e
+	}
+	spec.Site = in.siteOf(ctx, &spec)
+	if spec.Direction == request.Upload || spec.RemoveSource {
+		return in.findRepeated(ctx, &spec)
+	}
+	found, err := in.findDownload(ctx, spec, adopt)
+	return Result{Current: found}, err
+}
+
+// findDownload returns the completed download that wrote the destination of spec, if its result is current.
+func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
+	msg := in.NewRequest(spec, false)
+	t := &msg.State
+	there, exists := in.Inspector.Destination(ctx, &t.Spec)
+	if !exists {
+		return nil, nil
+	}
+	last, err := in.lastDownload(ctx, &t.Spec)
+	if err != nil {
+		return nil, err
+	}
+	var remembered *current.Remembered
+	policy := current.Policy{Adopt: adopt, Overwrite: !adopt && spec.Replaces()}
+	if last != nil {
+		remembered = rememberedOf(last)
+		policy.Strength = downloadStrength(&spec, last.State.Spec.ID, adopt)
+	}
+	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
+		return nil, nil
+	}
+	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, policy)
+	if err != nil || !c.Unchanged {
+		return nil, err
+	}
+	if last != nil {
+		return last, nil
+	}
+	if err := groupactor.CheckNew(ctx, in.Groups, &t.Spec); err != nil {
+		return nil, err
+	}
+	t.FindResult(there, c.Response, c.Source.Validator)
+	res, err := in.Router.Request(ctx, msg)
+	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) || (err == nil && !res.Created) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return res.Snapshot, nil
+}
+
+// rememberedOf describes the result of a download that lastDownload has returned.
+func rememberedOf(last *record.Snapshot) *current.Remembered {
+	remembered := last.State.Remembered()
+	remembered.Requested = backend.Identify(last.State.Spec.Source.URL())
+	// A result that findResult recognized by its token has a known origin, so it does not count as
+	// adopted.
+	remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
+	return remembered
+}
+
+// downloadStrength returns the proof that decides whether spec has anything to do after the download lastID.
+func downloadStrength(spec *request.Spec, lastID string, adopt bool) current.Strength {
+	switch derived := spec.HasDerivedID(); {
+	case adopt, !onlyReads(spec):
+		return current.ByVersion
+	case derived && spec.IfExists == request.IfExistsFail:
+		return current.ByContent
+	case !derived && spec.ID == lastID:
+		return current.Uncontradicted
+	}
+	return current.ByVersion
+}
+
+// onlyReads reports whether the request of a download can be repeated just to compare its response.
+func onlyReads(spec *request.Spec) bool { return spec.Method == "" || spec.Method == http.MethodGet }
+
+// lastDownloadsPage is how many transfers lastDownload lists at a time. The first is nearly always
+// the match.
+const lastDownloadsPage = 4
+
+// lastDownload returns the newest completed download that has the destination of spec and a
+// recorded version, or nil.
+func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
+	q := index.Query{
+		Namespace:   namespace.Of(spec.ID),
+		Statuses:    []string{transfer.PhaseCompleted.Status()},
+		Direction:   request.Download,
+		Destination: spec.Destination.Qualified(),
+		Order:       index.ByEnd,
+		Descending:  true,
+		Limit:       lastDownloadsPage,
+	}
+	for {
+		page, err := in.Lister.List(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		for _, snap := range page.Transfers {
+			if snap.State.Remembered() != nil {
+				return snap, nil
+			}
+		}
+		if page.Next == nil {
+			return nil, nil
+		}
+		q.After = *page.Next
+	}
+}
+
+// LastType returns the Content-Type of the last download with the same source and destination as
+// spec, or "" if it is unknown.
+func (in *Intake) LastType(ctx context.Context, spec *request.Spec) string {
+	last, err := in.lastDownload(ctx, spec)
+	if err != nil || last == nil || place.ShownLocation(last.State.Spec.Source.URL()) != place.ShownLocation(spec.Source.URL()) {
+		return ""
+	}
+	return last.State.Response.ContentType()
+}

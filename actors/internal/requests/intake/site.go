@@ -1,0 +1,41 @@
+package intake
+
+import (
+	"context"
+	"time"
+
+	"godwit/actors/internal/base/message"
+	"godwit/transfer"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// siteOf returns the site for a transfer that is being created. If the transfer already
+// exists, it keeps its server, unless the current settings name a different one.
+func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
+	site := place.CompleteSite(spec.Site, in.Stores.For(ctx).SiteOf(spec))
+	if site == "" || spec.Site != "" { // a large file has the site of its sync, even if that is AWS
+		return site
+	}
+	if snap, err := in.Router.Get(ctx, spec.ID); err == nil && !place.IsOtherSite(snap.State.Spec.Site, site) {
+		return place.CompleteSite(snap.State.Spec.Site, site)
+	}
+	return site
+}
+
+// NewRequest returns the request that creates a transfer.
+func (in *Intake) NewRequest(spec request.Spec, start bool) *message.Create {
+	now := time.Now().UTC()
+	msg := &message.Create{ID: spec.ID}
+	t := &msg.State
+	t.Spec = spec
+	t.Nonce = in.newNonce(&spec)
+	t.Phase = transfer.PhaseIdle
+	t.Created = now
+	t.Updated = now
+	if start {
+		t.Phase = transfer.PhaseQueued
+		t.Queued = now
+	}
+	return msg
+}

@@ -1,0 +1,69 @@
+package lists
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/actors/shardactor"
+	"godwit/cluster/placement"
+	"godwit/internal/caller"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// Entities returns the sorted ids of up to limit entities of a kind, starting after the given id.
+// It covers the namespace of ctx, which may be [namespace.All], on all nodes.
+func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
+	ns := caller.Namespace(ctx)
+	var outdated atomic.Pointer[errcode.Error]
+	here := func(ctx context.Context) (found[string], error) {
+		return l.entitiesHere(ctx, ns, kind, after, limit)
+	}
+	there := func(ctx context.Context, to placement.Member) (found[string], error) {
+		call := &clusterpb.EntityListCall{Namespace: ns, Kind: string(kind), After: after, Limit: int32(limit)}
+		var res clusterpb.EntityListResult
+		err := l.cfg.Cluster.Call(ctx, to, router.KindEntities, call, &res)
+		if err == nil && ns == namespace.All && !res.GetAllNamespaces() {
+			outdated.Store(errcode.Errorf(errcode.NodeOutdated, "node %s cannot list all namespaces; list one at a time", to.Name))
+		}
+		return found[string]{res.GetIds(), res.GetShards()}, err
+	}
+	err = l.withRetry(ctx, func(ctx context.Context) (e *errcode.Error) {
+		ids, e = findAll(ctx, l, "list", here, there)
+		return cmp.Or(outdated.Load(), e)
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return !namespace.Selects(ns, namespace.Of(id)) }) // older nodes do not know namespaces
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	more = len(ids) > limit
+	return ids[:min(len(ids), limit)], more, nil
+}
+
+func (l *Lister) entitiesHere(ctx context.Context, ns string, kind record.Kind, after string, limit int) (found[string], error) {
+	res, err := message.Ask[*shardactor.ListedEntities](ctx, l.cfg.Registry, &shardactor.ListEntities{
+		Namespace: ns,
+		Kind:      kind,
+		After:     after,
+		Limit:     limit,
+	})
+	if err != nil {
+		return found[string]{}, err
+	}
+	return found[string]{res.IDs, res.Shards}, nil
+}
+
+// ServeEntities handles a request from another node.
+func (l *Lister) ServeEntities(ctx context.Context, c *clusterpb.EntityListCall) (*clusterpb.EntityListResult, error) {
+	ns := cmp.Or(c.GetNamespace(), namespace.Default)
+	here, err := l.entitiesHere(ctx, ns, record.Kind(c.GetKind()), c.GetAfter(), int(c.GetLimit()))
+	return &clusterpb.EntityListResult{Ids: here.values, Shards: here.shards, AllNamespaces: true}, err
+}

@@ -1,0 +1,188 @@
+package lists
+
+import (
+	"context"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/actors/shardactor"
+	"godwit/internal/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// This node's part of a list.
+
+// parallelReads is how many records one list reads in parallel.
+const parallelReads = 16
+
+// listHere returns this node's part of a page.
+func (l *Lister) listHere(ctx context.Context, q index.Query) (part, error) {
+	var out part
+	for {
+		listed, err := message.Ask[*shardactor.Listed](ctx, l.cfg.Registry, &shardactor.List{Query: q})
+		if err != nil {
+			return part{}, err
+		}
+		snaps, err := l.snapshots(ctx, &q, listed.Entries)
+		if err != nil {
+			return part{}, err
+		}
+		out.shards = listed.Shards
+		for i, snap := range snaps {
+			if snap == nil || !l.matchesSpec(ctx, &q, &snap.State.Spec) {
+				continue
+			}
+			out.snapshots = append(out.snapshots, snap)
+			if len(out.snapshots) == q.Limit && (listed.Next != nil || i < len(snaps)-1) {
+				out.more = true
+				return out, nil
+			}
+		}
+		if listed.Next == nil {
+			return out, nil
+		}
+		q.After = *listed.Next
+	}
+}
+
+// snapshots returns the snapshots for entries, with the fields that the query needs.
+func (l *Lister) snapshots(ctx context.Context, q *index.Query, entries []*index.Entry) ([]*record.Snapshot, error) {
+	if !q.Brief || q.Destination != "" {
+		return l.getAll(ctx, entries)
+	}
+	out := make([]*record.Snapshot, len(entries))
+	for i, e := range entries {
+		out[i] = e.Brief()
+	}
+	return out, nil
+}
+
+// getAll reads the transfers of entries; one that was deleted meanwhile is nil.
+func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.Snapshot, error) {
+	out := make([]*record.Snapshot, len(entries))
+	group, ctx := errgroup.WithContext(ctx)
+	var next atomic.Int64
+	for range min(parallelReads, len(entries)) {
+		group.Go(panics.Func(ctx, func() error {
+			for i := next.Add(1) - 1; i < int64(len(entries)); i = next.Add(1) - 1 {
+				out[i] = l.recorded(ctx, entries[i])
+				if out[i] != nil {
+					continue
+				}
+				switch res := l.get(ctx, entries[i].ID); {
+				case res.Err == nil:
+					out[i] = res.Snapshot
+				case res.Err.Code != errcode.NotFound:
+					return res.Err
+				}
+			}
+			return nil
+		}))
+	}
+	return out, group.Wait()
+}
+
+// recorded returns a transfer as recorded. It returns nil if the shard may have a newer state,
+// because the transfer is running or this node did not write the record.
+func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot {
+	if e.Runs() || e.Fault != nil {
+		return nil
+	}
+	rec, err := l.cfg.Records.Read(ctx, e.ID)
+	if err != nil {
+		return nil
+	}
+	snap := rec.Snapshot()
+	if snap.State.Phase != e.Phase() || (!e.Terminal() && snap.Node != l.cfg.Node) {
+		return nil
+	}
+	return snap
+}
+
+// matchesSpec checks the conditions of q that need the transfer's spec, because an index entry
+// lacks the fields for them.
+func (l *Lister) matchesSpec(ctx context.Context, q *index.Query, spec *request.Spec) bool {
+	return q.Destination == "" || !place.IsOtherSite(spec.Site, l.cfg.Stores.For(ctx).SiteOf(spec))
+}
+
+// ServeList handles a request from another node.
+func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*clusterpb.ListResult, error) {
+	part, err := l.listHere(ctx, queryFrom(c))
+	if err != nil {
+		return &clusterpb.ListResult{Error: record.EncodeError(backend.AsError(err))}, nil
+	}
+	out := &clusterpb.ListResult{More: part.more, Shards: part.shards, AllNamespaces: true}
+	for _, snap := range part.snapshots {
+		out.Transfers = append(out.Transfers, record.EncodeSnapshot(snap, l.cfg.Records.Sealer, false))
+	}
+	return out, nil
+}
+
+// get returns a transfer of this node.
+func (l *Lister) get(ctx context.Context, id string) *message.Result {
+	res, err := message.Ask[*message.Result](ctx, l.cfg.Registry, &message.Get{ID: id})
+	if err != nil {
+		return &message.Result{Err: backend.AsError(err)}
+	}
+	return res
+}
+
+func listCall(q index.Query) *clusterpb.ListCall {
+	if len(q.Destinations) > 0 {
+		q.Destination = q.Destinations[0] // older nodes do not know Destinations, and would list all transfers
+	}
+	return &clusterpb.ListCall{
+		Statuses:        q.Statuses,
+		Labels:          q.Labels,
+		Direction:       string(q.Direction),
+		AfterKey:        q.After.Key,
+		AfterId:         q.After.ID,
+		Limit:           int32(q.Limit),
+		Group:           q.Group,
+		CompletionGroup: q.CompletionGroup,
+		Unacknowledged:  q.Unacknowledged,
+		Destination:     q.Destination,
+		Search:          q.Search,
+		NeedsAttention:  q.NeedsAttention,
+		AttentionCode:   q.AttentionCode,
+		Order:           int32(q.Order),
+		Descending:      q.Descending,
+		Brief:           q.Brief,
+		Destinations:    q.Destinations,
+		Namespace:       q.Namespace,
+	}
+}
+
+func queryFrom(c *clusterpb.ListCall) index.Query {
+	q := index.Query{
+		Statuses:        c.GetStatuses(),
+		Labels:          c.GetLabels(),
+		Direction:       request.Direction(c.GetDirection()),
+		Group:           c.GetGroup(),
+		CompletionGroup: c.GetCompletionGroup(),
+		Unacknowledged:  c.GetUnacknowledged(),
+		Destination:     c.GetDestination(),
+		Search:          c.GetSearch(),
+		NeedsAttention:  c.GetNeedsAttention(),
+		AttentionCode:   c.GetAttentionCode(),
+		Order:           index.Order(c.GetOrder()),
+		Descending:      c.GetDescending(),
+		Brief:           c.GetBrief(),
+		After:           index.Cursor{Key: c.GetAfterKey(), ID: c.GetAfterId()},
+		Limit:           int(c.GetLimit()),
+		Destinations:    c.GetDestinations(),
+		Namespace:       c.GetNamespace(),
+	}
+	if len(q.Destinations) > 0 {
+		q.Destination = ""
+	}
+	return q
+}

@@ -1,0 +1,152 @@
+package lists
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/actors/shardactor"
+	"godwit/cluster/placement"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// Config is the configuration of a Lister.
+type Config struct {
+	// Node is the name of this node, and Registry is the actor that runs its shards.
+	Node     string
+	Registry message.Asker
+	Cluster  Cluster
+	Records  *record.Store
+	// Summarized is set if the store has summaries of ended records.
+	Summarized bool
+	// ReadsLazily is set if the node reads the records of ended transfers only when it needs them.
+	ReadsLazily bool
+	Stores      ends.Stores
+	Throughput  *Throughput
+	// Timeout is how long a list waits for transfers that move between nodes.
+	Timeout time.Duration
+}
+
+// Cluster reaches the other nodes. A *router.Router implements it.
+type Cluster interface {
+	Topology() *placement.Topology
+	Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
+	IsTemporary(err *errcode.Error) bool
+}
+
+// Lister lists the transfers and entities of a cluster. It is safe for concurrent use.
+type Lister struct{ cfg Config }
+
+// New returns a Lister.
+func New(cfg Config) *Lister { return &Lister{cfg: cfg} }
+
+// awaitRecords waits, without a timeout, until this node has read all records that a query covers.
+// Timeouts apply only to nodes that do not respond.
+func (l *Lister) awaitRecords(ctx context.Context, q index.Query) error {
+	if !l.cfg.ReadsLazily {
+		return nil
+	}
+	_, err := l.cfg.Registry.Ask(ctx, &shardactor.AwaitRecords{Query: q})
+	return err
+}
+
+// fromAll returns the parts of this node and of all others. The part of another node that fails is
+// the zero value, so the caller must check which shards the parts cover.
+func fromAll[P any](
+	ctx context.Context,
+	l *Lister,
+	here func(context.Context) (P, error),
+	there func(context.Context, placement.Member) (P, error),
+) ([]P, *errcode.Error) {
+	topology := l.cfg.Cluster.Topology()
+	if topology == nil {
+		return nil, record.NotHere("")
+	}
+	// An outdated node would omit the records that it does not know.
+	others := slices.DeleteFunc(topology.Others(l.cfg.Node), func(m placement.Member) bool {
+		return m.Impairment == placement.Outdated && topology.Sidelined(&m)
+	})
+	parts := make([]P, len(others)+1)
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(panics.Func(ctx, func() (err error) {
+		parts[len(others)], err = here(ctx)
+		return err
+	}))
+	for i, m := range others {
+		group.Go(panics.Func(ctx, func() error {
+			if p, err := there(ctx, m); err == nil {
+				parts[i] = p
+			}
+			return nil
+		}))
+	}
+	if err := group.Wait(); err != nil {
+		return nil, backend.AsError(err)
+	}
+	return parts, nil
+}
+
+// found is what one node has found, and the shards that it has searched.
+type found[T any] struct {
+	values []T
+	shards index.ShardSet
+}
+
+// findAll is like fromAll, but fails if no response covers some shards, because their entries would
+// seem to be missing. The error names op.
+func findAll[T any](
+	ctx context.Context,
+	l *Lister,
+	op string,
+	here func(context.Context) (found[T], error),
+	there func(context.Context, placement.Member) (found[T], error),
+) ([]T, *errcode.Error) {
+	parts, err := fromAll(ctx, l, here, there)
+	if err != nil {
+		return nil, err
+	}
+	var values []T
+	covered := index.NewShardSet()
+	for _, p := range parts {
+		values = append(values, p.values...)
+		covered.Merge(p.shards)
+	}
+	if len(covered.Missing()) > 0 {
+		e := record.NotHere("")
+		e.Op = op
+		e.Message = "some shards are being handed to another node, or their nodes are starting or stopping; try again in a moment"
+		return nil, e
+	}
+	return values, nil
+}
+
+// The backoff doubles from minBackoff to maxBackoff.
+const (
+	minBackoff = 25 * time.Millisecond
+	maxBackoff = 400 * time.Millisecond
+)
+
+// withRetry retries temporary errors until the timeout.
+func (l *Lister) withRetry(ctx context.Context, try func(context.Context) *errcode.Error) error {
+	retryCtx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
+	defer cancel()
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+		err := try(retryCtx)
+		switch {
+		case err == nil:
+			return nil
+		case !l.cfg.Cluster.IsTemporary(err) || retry.Sleep(retryCtx, pause) != nil:
+			return err
+		}
+	}
+}

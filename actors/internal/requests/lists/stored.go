@@ -1,0 +1,142 @@
+package lists
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// Transfers of nodes that are lost or cannot be reached are listed from their records. Nothing is
+// claimed or written.
+
+// storedReads is how many records are read in parallel.
+const storedReads = 32
+
+// listStored returns, in order, the first transfers of some shards that match a query. It returns
+// up to one more than the query's limit.
+func (l *Lister) listStored(ctx context.Context, shards []int, q index.Query) ([]*record.Snapshot, *errcode.Error) {
+	ids, ended, err := l.storedIDs(ctx, shards, &q)
+	if err != nil {
+		return nil, err
+	}
+	var out []*record.Snapshot
+	for some := range slices.Chunk(ended, q.Limit+1) {
+		if out, err = l.addStored(ctx, out, some, &q); err != nil {
+			return nil, err
+		}
+		if len(out) > q.Limit {
+			break // the others come later in the order
+		}
+	}
+	for some := range slices.Chunk(ids, record.ListPage) {
+		if out, err = l.addStored(ctx, out, some, &q); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// addStored reads the records with the given ids and adds those that match q to page. It returns
+// the page sorted and truncated to q.Limit+1 transfers.
+func (l *Lister) addStored(ctx context.Context, page []*record.Snapshot, ids []string, q *index.Query) ([]*record.Snapshot, *errcode.Error) {
+	found := make([]*record.Snapshot, len(ids))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(storedReads)
+	for i, id := range ids {
+		group.Go(panics.Func(ctx, func() error {
+			snap, err := l.readStored(ctx, id)
+			if err != nil {
+				if err.Code == errcode.NotFound { // it was deleted meanwhile
+					return nil
+				}
+				return err
+			}
+			if e := index.EntryOf(&snap.State); e.Follows(q) && e.Matches(q) && l.matchesSpec(ctx, q, &snap.State.Spec) {
+				found[i] = snap
+			}
+			return nil
+		}))
+	}
+	if err := group.Wait(); err != nil {
+		return nil, backend.AsError(err)
+	}
+	page = append(page, slices.DeleteFunc(found, func(snap *record.Snapshot) bool { return snap == nil })...)
+	index.Sort(page, q)
+	return page[:min(len(page), q.Limit+1)], nil
+}
+
+// storedIDs lists the ids of the transfers in the given shards. Transfers with a verified summary
+// are returned in ended if they match q, in the order of q. All transfers without a verified
+// summary are returned in ids.
+func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (ids, ended []string, _ *errcode.Error) {
+	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
+	defer cancel()
+	var summaries *index.Summaries
+	if l.cfg.Summarized {
+		summaries = index.NewSummaries(l.cfg.Records)
+	}
+	contentsOf := summaries.Read(ctx, shards)
+	listings := make(chan map[int][]storage.Listed)
+	listed := panics.Start(ctx, func() error {
+		defer close(listings)
+		l.cfg.Records.EachShard(ctx, shards, func(found map[int][]storage.Listed) { listings <- found })
+		return nil
+	})
+	var places []index.Cursor
+	for found := range listings {
+		for n, keys := range found {
+			contents := contentsOf(n, keys)
+			transfers, _ := record.SplitKeys(contents.Keys)
+			ids = append(ids, transfers...)
+			for _, s := range contents.Ended {
+				if s.Unverified {
+					ids = append(ids, s.At.ID)
+				} else if e := s.Entry; e != nil && e.Follows(q) && e.Matches(q) {
+					places = append(places, index.PlaceOf(e, q.Order))
+				}
+			}
+		}
+	}
+	if err := <-listed; err != nil {
+		return nil, nil, backend.AsError(err)
+	}
+	if ctx.Err() != nil {
+		return nil, nil, backend.StoreError(context.Cause(ctx))
+	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return !q.Includes(namespace.Of(id)) })
+	slices.SortFunc(places, q.Compare)
+	for _, p := range places {
+		ended = append(ended, p.ID)
+	}
+	return ids, ended, nil
+}
+
+// readStored returns a transfer as recorded. A transfer with an invalid record is shown as failed.
+func (l *Lister) readStored(ctx context.Context, id string) (snap *record.Snapshot, err *errcode.Error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = record.Quarantined(record.TransferAt(id), fmt.Errorf("%v", cause))
+		}
+		if err != nil && err.Code == errcode.Quarantined {
+			snap = record.Unusable(id, err)
+			err = nil
+			snap.State.Spec.Direction = request.Download
+		}
+	}()
+	rec, err := l.cfg.Records.Read(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return rec.Snapshot(), nil
+}

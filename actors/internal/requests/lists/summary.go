@@ -1,0 +1,114 @@
+package lists
+
+import (
+	"context"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/actors/shardactor"
+	"godwit/cluster/placement"
+	"godwit/internal/caller"
+	"godwit/internal/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/request"
+)
+
+// Summary holds cluster-wide statistics for one namespace.
+type Summary struct {
+	// Transfers counts transfers by status. Attention counts the transfers that need user action,
+	// by error code.
+	Transfers, Attention map[string]int
+	// Received and Sent are in bytes per second.
+	Received, Sent int64
+	// Rates has the bytes per second for each [request.Kind].
+	Rates map[string]int64
+	// Complete reports whether every shard was counted and no count is based on an unverified
+	// summary.
+	Complete bool
+}
+
+// summaryTimeout is the timeout for a node's response.
+const summaryTimeout = time.Second
+
+// Summary returns the sum of the numbers of all nodes for the namespace of ctx.
+func (l *Lister) Summary(ctx context.Context) (Summary, error) {
+	topology := l.cfg.Cluster.Topology()
+	if topology == nil {
+		return Summary{}, record.NotHere("")
+	}
+	if err := l.awaitRecords(ctx, index.Query{}); err != nil {
+		return Summary{}, err
+	}
+	results := make([]*clusterpb.StatusResult, len(topology.Members))
+	timeoutCtx, cancel := context.WithTimeout(ctx, summaryTimeout)
+	defer cancel()
+	var group errgroup.Group
+	for i, m := range topology.Members {
+		if m.Serves() {
+			group.Go(panics.Func(ctx, func() error {
+				results[i], _ = l.Status(timeoutCtx, m, caller.Namespace(ctx)) // its shards are missing then
+				return nil
+			}))
+		}
+	}
+	_ = group.Wait()
+	return sum(results), ctx.Err()
+}
+
+func sum(results []*clusterpb.StatusResult) Summary {
+	out := Summary{Transfers: map[string]int{}, Attention: map[string]int{}, Rates: map[string]int64{}}
+	shards := 0
+	unverified := false
+	for _, r := range results {
+		shards += int(r.GetShards())
+		unverified = unverified || r.GetUnverified()
+		out.Received += r.GetReceived()
+		out.Sent += r.GetSent()
+		for kind, rate := range r.GetRates() {
+			out.Rates[kind] += rate
+		}
+		if len(r.GetRates()) == 0 { // an older node
+			out.Rates[string(request.KindDownload)] += r.GetReceived()
+			out.Rates[string(request.KindUpload)] += r.GetSent()
+		}
+		for status, n := range r.GetTransfers() {
+			out.Transfers[status] += int(n)
+		}
+		for code, n := range r.GetAttention() {
+			out.Attention[code] += int(n)
+		}
+	}
+	out.Complete = shards == record.Shards && !unverified
+	return out
+}
+
+// Status returns the counts of a node for one namespace, or for all if ns is "".
+func (l *Lister) Status(ctx context.Context, m placement.Member, ns string) (*clusterpb.StatusResult, error) {
+	call := &clusterpb.StatusCall{Namespace: ns}
+	if m.Name == l.cfg.Node {
+		return l.ServeStatus(ctx, call)
+	}
+	res := &clusterpb.StatusResult{}
+	return res, l.cfg.Cluster.Call(ctx, m, router.KindStatus, call, res)
+}
+
+// ServeStatus returns the counts of this node.
+func (l *Lister) ServeStatus(ctx context.Context, c *clusterpb.StatusCall) (*clusterpb.StatusResult, error) {
+	ns := c.GetNamespace()
+	res, err := message.Ask[*clusterpb.StatusResult](ctx, l.cfg.Registry, &shardactor.Status{Namespace: ns})
+	if err != nil {
+		return nil, err
+	}
+	res.Received = l.cfg.Throughput.received.perSecond(ns)
+	res.Sent = l.cfg.Throughput.sent.perSecond(ns)
+	res.Rates = map[string]int64{}
+	for i, kind := range request.Kinds {
+		res.Rates[string(kind)] = l.cfg.Throughput.byKind[i].perSecond(ns)
+	}
+	return res, nil
+}

@@ -1,0 +1,139 @@
+package lists
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// storeFallbackDelay is how long a list waits for the owner of some transfers before it reads their
+// stored records.
+const storeFallbackDelay = time.Second
+
+// part is the contribution of one or more nodes to a page.
+type part struct {
+	snapshots []*record.Snapshot
+	more      bool
+	shards    index.ShardSet
+}
+
+// List returns a page of transfers from all nodes. Limit must be at least 1.
+func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err error) {
+	if err := l.awaitRecords(ctx, q); err != nil {
+		return index.Page{}, err
+	}
+	began := time.Now()
+	err = l.withRetry(ctx, func(retryCtx context.Context) *errcode.Error {
+		all, err := l.listAll(retryCtx, q)
+		if missing := all.shards.Missing(); err == nil && len(missing) > 0 {
+			if time.Since(began) < storeFallbackDelay {
+				err = notListed()
+			} else {
+				var stored []*record.Snapshot
+				stored, err = l.listStored(ctx, missing, q)
+				all.snapshots = append(all.snapshots, stored...)
+			}
+		}
+		if err == nil {
+			page = pageOf(all, &q)
+		}
+		return err
+	})
+	return page, err
+}
+
+// notListed returns the error for transfers for which no node responds.
+func notListed() *errcode.Error {
+	e := record.NotHere("")
+	e.Op = "list transfers"
+	e.Message = "some transfers are being handed to another node, or their nodes are starting or stopping; try again in a moment"
+	return e
+}
+
+func pageOf(all part, q *index.Query) index.Page {
+	index.Sort(all.snapshots, q)
+	// A transfer that moved meanwhile may be listed twice.
+	all.snapshots = slices.CompactFunc(all.snapshots, func(a, b *record.Snapshot) bool { return a.State.Spec.ID == b.State.Spec.ID })
+	page := index.Page{Transfers: all.snapshots}
+	if len(page.Transfers) > q.Limit {
+		page.Transfers = page.Transfers[:q.Limit]
+		all.more = true
+	}
+	if n := len(page.Transfers); n > 0 && all.more {
+		last := index.CursorOf(&page.Transfers[n-1].State, q.Order)
+		page.Next = &last
+	}
+	return page
+}
+
+// listAll requests every node's part. The result includes the shards that the responses cover.
+func (l *Lister) listAll(ctx context.Context, q index.Query) (part, *errcode.Error) {
+	here := func(ctx context.Context) (part, error) { return l.listHere(ctx, q) }
+	there := func(ctx context.Context, to placement.Member) (part, error) { return l.listAt(ctx, to, q) }
+	parts, err := fromAll(ctx, l, here, there)
+	if err != nil {
+		return part{}, err
+	}
+	all := part{shards: index.NewShardSet()}
+	for _, p := range parts {
+		all.shards.Merge(p.shards)
+		all.more = all.more || p.more
+		all.snapshots = append(all.snapshots, p.snapshots...)
+	}
+	return all, nil
+}
+
+// listAt requests the part of another node.
+func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query) (part, error) {
+	var res clusterpb.ListResult
+	if err := l.cfg.Cluster.Call(ctx, to, router.KindList, listCall(q), &res); err != nil {
+		return part{}, err
+	}
+	if err := record.DecodeError(res.GetError()); err != nil {
+		return part{}, err
+	}
+	if q.Namespace == namespace.All && !res.GetAllNamespaces() {
+		return part{}, nil // the transfers of an older node are listed from their records
+	}
+	out := part{more: res.GetMore(), shards: res.GetShards()}
+	for _, t := range res.GetTransfers() {
+		snap := record.DecodeSnapshot(t, l.cfg.Records.Sealer)
+		if q.Includes(namespace.Of(snap.State.Spec.ID)) { // older nodes do not know namespaces
+			out.snapshots = append(out.snapshots, snap)
+		}
+	}
+	return out, nil
+}
+
+// prefixPage is how many transfers WithPrefix lists at a time.
+const prefixPage = 500
+
+// WithPrefix returns the qualified ids of all transfers that begin with a prefix. With an error, it
+// returns those that it has found so far.
+func (l *Lister) WithPrefix(ctx context.Context, prefix string) (ids []string, _ error) {
+	q := index.Query{Namespace: namespace.Of(prefix), Search: namespace.Plain(prefix), Brief: true, Limit: prefixPage}
+	for {
+		page, err := l.List(ctx, q)
+		if err != nil {
+			return ids, err
+		}
+		for _, snap := range page.Transfers {
+			if id := snap.State.Spec.ID; strings.HasPrefix(id, prefix) {
+				ids = append(ids, id)
+			}
+		}
+		if page.Next == nil {
+			return ids, nil
+		}
+		q.After = *page.Next
+	}
+}

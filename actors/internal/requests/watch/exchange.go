@@ -1,0 +1,188 @@
+package watch
+
+import (
+	"context"
+	"crypto/rand"
+	"sync"
+	"time"
+
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+)
+
+// The hubs of all nodes exchange changes: each one polls the others.
+
+const (
+	// pollTimeout is how long a poll waits for changes.
+	pollTimeout = time.Second
+	// maxSnapshots is the limit for one response.
+	maxSnapshots = 256
+	// retryDelay is the delay after a failed request.
+	retryDelay = 250 * time.Millisecond
+	// followerExpiry is how long a follower is kept after its last request.
+	followerExpiry = 10 * time.Second
+)
+
+// updatePollers starts polling new nodes and stops polling nodes that are gone. If there are no
+// watches, it stops all polling. The caller holds mu.
+func (h *Hub) updatePollers() {
+	wanted := map[string]placement.Member{}
+	if len(h.watches) > 0 && !h.closed {
+		for _, node := range h.nodes {
+			wanted[node.Name+" "+node.Incarnation] = node
+		}
+	}
+	for key, stop := range h.pollers {
+		if _, ok := wanted[key]; !ok {
+			stop()
+			delete(h.pollers, key)
+		}
+	}
+	for key, node := range wanted {
+		if h.pollers[key] == nil {
+			ctx, stop := context.WithCancel(context.Background())
+			h.pollers[key] = stop
+			panics.Go(ctx, func() { h.poll(ctx, node) })
+		}
+	}
+}
+
+// rereadAll makes all watches read their transfers again. The caller holds mu.
+func (h *Hub) rereadAll() {
+	for w := range h.watches {
+		select {
+		case w.reread <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// poll publishes the changes of another node until ctx ends.
+func (h *Hub) poll(ctx context.Context, node placement.Member) {
+	call := &clusterpb.FollowCall{Reader: rand.Text()}
+	missed := false
+	for ctx.Err() == nil {
+		var fresh bool
+		err := panics.Call(ctx, func() error {
+			var res clusterpb.FollowResult
+			if err := h.cfg.Cluster.Call(ctx, node, router.KindFollow, call, &res); err != nil {
+				return err
+			}
+			for _, t := range res.GetTransfers() {
+				snap := record.DecodeSnapshot(t, h.cfg.Sealer)
+				h.all.publish(snap.State.Spec.ID, snap)
+			}
+			fresh = res.GetFresh()
+			return nil
+		})
+		if err != nil {
+			missed = true // an answer may have been on its way
+			_ = retry.Sleep(ctx, retryDelay)
+			continue
+		}
+		if fresh || missed {
+			missed = false
+			h.mu.Lock()
+			h.rereadAll()
+			h.mu.Unlock()
+		}
+	}
+}
+
+// followers are the hubs of other nodes that poll the changes of this node.
+type followers struct {
+	own    *feed[*record.Snapshot]
+	sealer record.Sealer
+
+	mu  sync.Mutex
+	all map[string]*follower
+}
+
+type follower struct {
+	reader *reader[*record.Snapshot]
+	// busy means that a request of this follower is being served.
+	busy bool
+	// expiry removes the follower.
+	expiry *time.Timer
+}
+
+func newFollowers(own *feed[*record.Snapshot], sealer record.Sealer) *followers {
+	return &followers{own: own, sealer: sealer, all: map[string]*follower{}}
+}
+
+// Serve responds to a poll from another node as soon as there are changes. The first response to a
+// new follower has no changes and sets Fresh, because earlier changes are not known.
+func (h *Hub) Serve(ctx context.Context, from string, c *clusterpb.FollowCall) *clusterpb.FollowResult {
+	return h.followers.serve(ctx, from+" "+c.GetReader())
+}
+
+func (f *followers) serve(ctx context.Context, key string) *clusterpb.FollowResult {
+	r, fresh := f.begin(key)
+	if r == nil {
+		return &clusterpb.FollowResult{}
+	}
+	defer f.end(r)
+	if fresh {
+		return &clusterpb.FollowResult{Fresh: true}
+	}
+	out := &clusterpb.FollowResult{}
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	snap, err := r.reader.Next(ctx)
+	for ok := err == nil; ok; snap, ok = r.reader.poll() {
+		out.Transfers = append(out.Transfers, record.EncodeSnapshot(snap, f.sealer, false))
+		if len(out.Transfers) == maxSnapshots {
+			break
+		}
+	}
+	return out
+}
+
+// begin returns the follower with a key, creating it if necessary. It returns nil while another
+// request of that follower is being served.
+func (f *followers) begin(key string) (r *follower, fresh bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if r = f.all[key]; r == nil {
+		r = &follower{reader: f.own.subscribe()}
+		r.expiry = time.AfterFunc(followerExpiry, panics.Guard(context.Background(), func() { f.expire(key) }))
+		f.all[key] = r
+		fresh = true
+	}
+	if r.busy {
+		return nil, false
+	}
+	r.busy = true
+	r.expiry.Stop()
+	return r, fresh
+}
+
+func (f *followers) end(r *follower) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	r.busy = false
+	r.expiry.Reset(followerExpiry)
+}
+
+func (f *followers) expire(key string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if r := f.all[key]; r != nil && !r.busy {
+		r.reader.Close()
+		delete(f.all, key)
+	}
+}
+
+func (f *followers) close() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for key, r := range f.all {
+		r.expiry.Stop()
+		r.reader.Close()
+		delete(f.all, key)
+	}
+}

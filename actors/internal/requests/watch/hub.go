@@ -1,0 +1,124 @@
+package watch
+
+import (
+	"context"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/storage/backend"
+	"godwit/transfer/request"
+)
+
+// Config is the configuration of a Hub.
+type Config struct {
+	// Node is the name of this node. Alone means that it has no peers.
+	Node    string
+	Alone   bool
+	Cluster Cluster
+	Lister  Lister
+	// Stores has the results of downloads.
+	Stores ends.Stores
+	// Readers connects readers with the downloads that run on this node.
+	Readers *fetch.Readers
+	Sealer  record.Sealer
+}
+
+// Cluster reaches the transfers and the nodes of a cluster. A *router.Router implements it.
+type Cluster interface {
+	Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error)
+	Member(name string) (placement.Member, error)
+	Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
+}
+
+// Lister lists the transfers of all nodes.
+type Lister interface {
+	List(ctx context.Context, q index.Query) (index.Page, error)
+}
+
+// Hub delivers snapshots of transfers to watches. While there are watches, it polls the hubs of all
+// other nodes for changes.
+type Hub struct {
+	cfg Config
+	// own has the snapshots of this node's transfers, and all has the snapshots of all nodes.
+	own, all *feed[*record.Snapshot]
+	// followers are the hubs of other nodes.
+	followers *followers
+
+	mu      sync.Mutex
+	closed  bool
+	watches map[*Watch]struct{}
+	// nodes are the other nodes. pollers has the function that stops each poller, by name and
+	// incarnation.
+	nodes   []placement.Member
+	pollers map[string]context.CancelFunc
+}
+
+// New returns a Hub. It must be closed.
+func New(cfg Config) *Hub {
+	own := &feed[*record.Snapshot]{}
+	return &Hub{
+		cfg:       cfg,
+		own:       own,
+		all:       &feed[*record.Snapshot]{},
+		followers: newFollowers(own, cfg.Sealer),
+		watches:   map[*Watch]struct{}{},
+		pollers:   map[string]context.CancelFunc{},
+	}
+}
+
+// get reads a transfer on behalf of a client that follows it, and notifies the transfer's node that
+// there is a client. With skipQueued it may return nil for a transfer that waits for its first slot.
+func (h *Hub) get(ctx context.Context, id string, skipQueued bool) (*record.Snapshot, error) {
+	return h.cfg.Cluster.Snapshot(ctx, &message.Get{ID: id, Attached: true, SkipQueued: skipQueued})
+}
+
+// destination returns the store of a download's result.
+func (h *Hub) destination(ctx context.Context, spec *request.Spec) backend.PartWriter {
+	return h.cfg.Stores.For(ctx).DestinationStore(spec)
+}
+
+// Publish publishes a snapshot of one of this node's transfers. It does not block.
+func (h *Hub) Publish(id string, s *record.Snapshot) {
+	h.own.publish(id, s)
+	h.all.publish(id, s)
+}
+
+// SetNodes sets the other nodes. Transfers may have moved, so all watches read them again.
+func (h *Hub) SetNodes(others []placement.Member) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.nodes = others
+	h.updatePollers()
+	h.rereadAll()
+}
+
+// Close stops the exchange with other nodes.
+func (h *Hub) Close() {
+	h.mu.Lock()
+	h.closed = true
+	h.updatePollers()
+	h.rereadAll()
+	h.mu.Unlock()
+	h.followers.close()
+}
+
+func (h *Hub) add(w *Watch) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.watches[w] = struct{}{}
+	h.updatePollers()
+}
+
+func (h *Hub) remove(w *Watch) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.watches, w)
+	h.updatePollers()
+}

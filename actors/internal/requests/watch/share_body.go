@@ -1,0 +1,162 @@
+package watch
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/storage/backend"
+	"godwit/transfer/parts"
+)
+
+// maxPart is the largest part in bytes that is copied: parts are checked in memory.
+const maxPart = 32 << 20
+
+// readTimeout is how long reading a stored part is retried.
+const readTimeout = 2 * time.Second
+
+// body reads the stored bytes of another transfer.
+type body struct {
+	ctx    context.Context // ends with the request
+	source *source
+	leader string
+	// at and end are offsets in the content.
+	at, end int64
+	// content is the leader's result from offset on, nil if it is not open.
+	content io.ReadCloser
+	offset  int64
+	// buffer holds a part, and ready is its unread remainder. hasBuffer means that the transfer
+	// holds one of the source's buffers.
+	buffer, ready []byte
+	hasBuffer     bool
+}
+
+// Read implements [io.Reader]. It does not wait for missing bytes, because its caller holds
+// memory.
+func (b *body) Read(p []byte) (int, error) {
+	if b.at == b.end {
+		return 0, io.EOF
+	}
+	if len(b.ready) == 0 && !b.next() {
+		return 0, fetch.ErrNotAvailable
+	}
+	n := copy(p[:min(int64(len(p)), b.end-b.at)], b.ready)
+	b.ready = b.ready[n:]
+	b.at += int64(n)
+	return n, nil
+}
+
+// Close implements [io.Closer].
+func (b *body) Close() error {
+	b.closeContent()
+	b.release()
+	return nil
+}
+
+// acquire waits a short time for a buffer. Waiting longer could deadlock, because the transfers
+// that hold the buffers may be waiting for memory that this transfer holds.
+func (b *body) acquire() bool {
+	if !b.hasBuffer {
+		select {
+		case b.source.buffers <- struct{}{}:
+			b.hasBuffer = true
+		case <-time.After(maxPollInterval):
+		case <-b.ctx.Done():
+		}
+	}
+	return b.hasBuffer
+}
+
+func (b *body) release() {
+	if b.hasBuffer {
+		b.buffer = nil
+		b.ready = nil
+		b.hasBuffer = false
+		<-b.source.buffers
+	}
+}
+
+// next reads the part that contains the next byte, and returns false if the part is not available
+// now. It retries, because during publishing the result is briefly at neither its unpublished nor
+// its final location.
+func (b *body) next() bool {
+	for began, wait := time.Now(), minPollInterval; b.ctx.Err() == nil; wait = min(2*wait, maxPollInterval) {
+		v := b.source.view.Load()
+		if v == nil || v.Spec.ID != b.leader {
+			break
+		}
+		part, ok := v.part(b.at)
+		if !ok || !b.acquire() {
+			break
+		}
+		if b.read(v, part) {
+			return true
+		}
+		sleep(b.ctx, wait)
+		if time.Since(began) > readTimeout || !b.source.readLeader(b.ctx, b.leader) {
+			b.source.dropLeader(b.leader)
+		}
+	}
+	b.release()
+	return false
+}
+
+// read reads a part and checks it, because others may write to the result after publishing.
+func (b *body) read(v *view, part parts.Part) bool {
+	if b.content == nil || b.offset != part.Offset {
+		b.closeContent()
+		content, err := b.open(v, part)
+		if err != nil {
+			return false
+		}
+		b.content = content
+		b.offset = part.Offset
+	}
+	if int64(cap(b.buffer)) < part.Size {
+		b.buffer = make([]byte, part.Size)
+	}
+	b.buffer = b.buffer[:part.Size]
+	_, err := io.ReadFull(b.content, b.buffer)
+	b.offset += part.Size
+	right := err == nil && crc64nvme.Checksum(b.buffer) == part.CRC64
+	if !right || !v.completed() { // an unpublished part ends here
+		b.closeContent()
+	}
+	if !right {
+		return false
+	}
+	b.ready = b.buffer[b.at-part.Offset:]
+	return true
+}
+
+func (b *body) closeContent() {
+	if b.content != nil {
+		_ = b.content.Close()
+		b.content = nil
+	}
+}
+
+// open opens the leader's result, or the stored part of it, at the beginning of a part.
+func (b *body) open(v *view, part parts.Part) (io.ReadCloser, error) {
+	if v.completed() {
+		req := backend.At(v.Spec.Destination.URL()).Request()
+		req.Offset = part.Offset
+		resp, err := v.store.Open(b.ctx, req)
+		if err != nil {
+			return nil, err
+		}
+		return resp.Body, nil
+	}
+	content, err := v.store.ReadBack(b.ctx, backend.Upload(v.Gen.Upload), part.Offset+part.Size)
+	if err != nil {
+		return nil, err
+	}
+	if err := skip(content, part.Offset); err != nil {
+		return nil, errors.Join(err, content.Close())
+	}
+	return content, nil
+}

@@ -1,0 +1,66 @@
+package watch
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+)
+
+// If several transfers have the same URL, one node tracks which of them fetches the URL. That node
+// is derived from the URL.
+
+// leadTimeout is the timeout of a request for the leading transfer. Without a response, each
+// transfer fetches the URL itself.
+const leadTimeout = 500 * time.Millisecond
+
+// askLeader returns the id of the leader for key: the transfer that fetches the content for all
+// transfers that share it.
+func (s *Sharing) askLeader(ctx context.Context, key []byte, id, lost string) (string, error) {
+	m := s.cfg.Router.MemberFor("lead/" + string(key))
+	switch {
+	case m == nil:
+		return "", record.NotHere(id)
+	case m.Name == s.cfg.Node:
+		return s.leaders.lead(key, id, lost), nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, leadTimeout)
+	defer cancel()
+	res := &clusterpb.LeadResult{}
+	err := s.cfg.Router.Call(ctx, *m, router.KindLead, &clusterpb.LeadCall{Key: key, Id: id, Lost: lost}, res)
+	return res.GetId(), err
+}
+
+// ServeLead names a leader for another node.
+func (s *Sharing) ServeLead(_ context.Context, c *clusterpb.LeadCall) (*clusterpb.LeadResult, error) {
+	return &clusterpb.LeadResult{Id: s.leaders.lead(c.GetKey(), c.GetId(), c.GetLost())}, nil
+}
+
+// maxLeaders is the maximum number of known leaders. When it is reached, all leaders are forgotten.
+const maxLeaders = 10_000
+
+// leaders has the leading transfer of each key. The zero value is ready; it is safe for concurrent
+// use.
+type leaders struct {
+	mu    sync.Mutex
+	byKey map[string]string
+}
+
+// lead returns the leader of a key. lost is a leader that the caller could not use, if any. If the
+// key has no leader, or its leader is lost, the transfer id becomes the leader.
+func (l *leaders) lead(key []byte, id, lost string) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	leader, found := l.byKey[string(key)]
+	if found && leader != lost {
+		return leader
+	}
+	if l.byKey == nil || len(l.byKey) >= maxLeaders {
+		l.byKey = map[string]string{}
+	}
+	l.byKey[string(key)] = id
+	return id
+}

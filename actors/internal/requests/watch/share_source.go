@@ -1,0 +1,238 @@
+package watch
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// probeBytes is how many bytes a transfer fetches itself before it follows another one, to learn
+// the server's response and to identify the content. Smaller content is not shared.
+const probeBytes = 64 << 10
+
+// SharingConfig is the configuration of a Sharing.
+type SharingConfig struct {
+	// Node is the name of this node.
+	Node   string
+	Router *router.Router
+	// Records has the progress of leaders.
+	Records *record.Store
+	Stores  ends.Stores
+	// Checkpoint is the shortest time between two writes of progress to the record, for any
+	// destination.
+	Checkpoint time.Duration
+}
+
+// maxBuffers is how many transfers copy at a time.
+const maxBuffers = 8
+
+// Sharing provides the sources of a node's transfers.
+type Sharing struct {
+	// leaders are the leaders of the keys for which this node is responsible.
+	leaders leaders
+	cfg     SharingConfig
+	// buffers has an element for each buffer in use.
+	buffers chan struct{}
+}
+
+// NewSharing returns a Sharing.
+func NewSharing(cfg SharingConfig) *Sharing {
+	return &Sharing{cfg: cfg, buffers: make(chan struct{}, maxBuffers)}
+}
+
+// source is the source of one transfer: its origin, or the leading transfer.
+type source struct {
+	*Sharing
+	origin    backend.Opener
+	key       []byte
+	id        string
+	since     time.Time
+	onCopying func(bool)
+	// grows means that the transfer's own result can be read while it grows.
+	grows bool
+
+	// view is the leader's record as last read, nil if it was not read.
+	view atomic.Pointer[view]
+	// progressAt is when the leader last made progress, in nanoseconds since 1970.
+	progressAt atomic.Int64
+	// choosing has an element while the leader is requested.
+	choosing chan struct{}
+	mu       sync.Mutex // guards what follows
+	// leader is the id of the leading transfer. It is this transfer's own id if it fetches for
+	// itself, and "" if the leader is not known. dropped has the leaders that could not be used,
+	// and lastDropped is the latest of them.
+	leader, lastDropped string
+	dropped             map[string]bool
+	// answer is the origin's response, or nil if it has not arrived.
+	answer *backend.Response
+	// copying is the last value that onCopying was called with.
+	copying bool
+	// failure is returned by the next request, because the copied bytes may be wrong.
+	failure *errcode.Error
+}
+
+// Source returns the source of a transfer with the given origin. copies is called before bytes
+// come from another transfer, and when they no longer do.
+func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener {
+	key := keyOf(s)
+	if key == nil {
+		return origin
+	}
+	return &source{
+		Sharing:   h,
+		origin:    origin,
+		key:       key,
+		dropped:   map[string]bool{},
+		choosing:  make(chan struct{}, 1),
+		onCopying: copies,
+		id:        s.Spec.ID,
+		since:     s.Created,
+		grows:     !h.cfg.Stores.DestinationStore(&s.Spec).Limits().Buffered,
+	}
+}
+
+// Leader implements [fetch.Follower].
+func (s *source) Leader() string {
+	if leader, _, _ := s.current(); leader != s.id {
+		return leader
+	}
+	return ""
+}
+
+// Has implements [fetch.Follower].
+func (s *source) Has(offset int64) bool {
+	v := s.view.Load()
+	if v == nil {
+		return false
+	}
+	_, has := v.part(offset)
+	return has
+}
+
+// Open implements [backend.Opener].
+func (s *source) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	if err := s.takeFailure(); err != nil {
+		return nil, err
+	}
+	leader, answer := s.choose(ctx)
+	switch {
+	case leader == s.id || req.Whole:
+		s.reportCopying(false)
+		return s.origin.Open(ctx, req)
+	case answer == nil:
+		return s.probeOrigin(ctx, req)
+	}
+	s.reportCopying(true)
+	found := *answer
+	found.Stored = true
+	found.Exact = true
+	found.Offset = req.Offset
+	found.Length = found.Size - req.Offset
+	if req.Length >= 0 {
+		found.Length = min(found.Length, req.Length)
+	}
+	found.Body = &body{ctx: ctx, source: s, leader: leader, at: req.Offset, end: req.Offset + found.Length}
+	return &found, nil
+}
+
+// choose returns the leader, and requests it if it is not known.
+func (s *source) choose(ctx context.Context) (string, *backend.Response) {
+	s.choosing <- struct{}{}
+	defer func() { <-s.choosing }()
+	leader, last, answer := s.current()
+	if leader != "" {
+		return leader, answer
+	}
+	leader, err := s.askLeader(ctx, s.key, s.id, last)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil || s.dropped[leader] {
+		leader = s.id
+	}
+	s.leader = leader
+	s.progressAt.Store(time.Now().UnixNano())
+	return leader, answer
+}
+
+func (s *source) current() (leader, last string, answer *backend.Response) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.leader, s.lastDropped, s.answer
+}
+
+// probeOrigin fetches the first bytes of the transfer from the origin. The remaining bytes may be
+// copied if the content is certainly the same.
+func (s *source) probeOrigin(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	some := req
+	if req.Length < 0 || req.Length > probeBytes {
+		some.Length = probeBytes
+	}
+	answer, err := s.origin.Open(ctx, some)
+	if err != nil {
+		return nil, err
+	}
+	if answer.Ranges && answer.Size >= 0 && answer.Validator.Strong() {
+		known := *answer
+		known.Body = nil
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.answer = &known
+		return answer, nil
+	}
+	s.fetchAlone()
+	if answer.Length < 0 || answer.Offset+answer.Length == answer.Size {
+		return answer, nil
+	}
+	_ = answer.Body.Close()
+	return s.origin.Open(ctx, req)
+}
+
+// reportCopying reports whether bytes are copied from now on.
+func (s *source) reportCopying(copies bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.copying != copies {
+		s.copying = copies
+		s.onCopying(copies)
+	}
+}
+
+func (s *source) fetchAlone() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.leader = s.id
+}
+
+func (s *source) setFailure(err *errcode.Error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failure = err
+}
+
+func (s *source) takeFailure() *errcode.Error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.failure
+	s.failure = nil
+	return err
+}
+
+// dropLeader makes the next request look for another leader.
+func (s *source) dropLeader(leader string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.dropped[leader] = true
+	if s.leader == leader {
+		s.leader = ""
+		s.lastDropped = leader
+		s.view.Store(nil)
+	}
+}

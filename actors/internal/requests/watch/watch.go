@@ -1,0 +1,318 @@
+package watch
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/internal/caller"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/namespace"
+)
+
+// In a cluster a watch reads its transfers every rereadInterval, in case the message about a change
+// was lost. Watches of many transfers do so less often: together they read rereadRate transfers per
+// second.
+const (
+	rereadInterval = 5 * time.Second
+	rereadRate     = 200
+)
+
+// A watch of many transfers collects changes for a moment, so that most small files are delivered
+// once, when they are complete. It checks every batchStep whether all have ended.
+const (
+	batchMinimum = 64
+	batchDelay   = 200 * time.Millisecond
+	batchStep    = 10 * time.Millisecond
+)
+
+// parallelReads is how many transfers a watch reads in parallel.
+const parallelReads = 32
+
+type readResult struct {
+	snap *record.Snapshot
+	err  error
+}
+
+// Watch delivers the current state of transfers and all changes. It is not safe for concurrent
+// use.
+type Watch struct {
+	hub    *Hub
+	reader *reader[*record.Snapshot]
+	// unread are the ids whose current state must be read.
+	unread []string
+	// read has the results for the transfers that were read and are not delivered yet.
+	read []readResult
+	// skipQueued means that queued transfers among the unread ids need not be delivered.
+	skipQueued bool
+	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
+	unfinished map[string]struct{}
+	all        bool
+	// list has the transfers that were read but not delivered yet. next reads more of them, and is
+	// nil once all have been read.
+	list []*record.Snapshot
+	next func(context.Context) ([]*record.Snapshot, error)
+	// seen is the time of the last delivered snapshot of each transfer, because snapshots from
+	// several nodes may be out of order. If all transfers are watched, terminal ones are removed.
+	seen map[string]record.Moment
+	// reread is signaled when changes may have been missed.
+	reread chan struct{}
+	timer  *time.Ticker
+	// began is when the watch was created, lastRead when it last began to read its transfers.
+	began, lastRead time.Time
+	// keepsRunning means that a watched transfer runs only while it is followed, so its node must
+	// be notified regularly.
+	keepsRunning bool
+}
+
+// Watch follows the named transfers, or all transfers if there are none. It must be closed.
+func (h *Hub) Watch(ids []string) *Watch {
+	w := &Watch{
+		hub:      h,
+		reader:   h.all.subscribe(ids...),
+		unread:   ids,
+		all:      len(ids) == 0,
+		reread:   make(chan struct{}, 1),
+		seen:     map[string]record.Moment{},
+		timer:    time.NewTicker(rereadInterval),
+		began:    time.Now(),
+		lastRead: time.Now(),
+	}
+	if w.all {
+		w.next = h.pages()
+	} else {
+		w.unfinished = make(map[string]struct{}, len(ids))
+		for _, id := range ids {
+			w.unfinished[id] = struct{}{}
+		}
+	}
+	if w.all || h.cfg.Alone {
+		w.timer.Stop()
+	}
+	if !h.cfg.Alone { // without other nodes all changes are published here
+		h.add(w)
+	}
+	return w
+}
+
+// SkipQueued lets the watch omit the first state of transfers that wait for their first slot. It
+// must be called before Next.
+func (w *Watch) SkipQueued() { w.skipQueued = true }
+
+// Next waits for the next snapshot. It returns io.EOF when the last states of all named transfers
+// were delivered. A watch of all transfers delivers those in the namespace of ctx.
+func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
+	for {
+		snap, again, err := w.wait(ctx)
+		switch {
+		case err != nil:
+			return nil, err
+		case again:
+			w.readAgain()
+		case w.all && namespace.Of(snap.State.Spec.ID) != caller.Namespace(ctx):
+		case w.accept(snap):
+			return snap, nil
+		}
+	}
+}
+
+// wait waits for a snapshot, or until transfers must be read again.
+func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, err error) {
+	if snap, err := w.nextUnread(ctx); snap != nil || err != nil {
+		return snap, false, err
+	}
+	if w.all {
+		if snap, ok, err := w.nextListed(ctx); ok || err != nil {
+			return snap, false, err
+		}
+	} else if len(w.unfinished) == 0 {
+		return nil, false, io.EOF
+	}
+	for {
+		if snap, ok := w.reader.poll(); ok {
+			return snap, false, nil
+		}
+		select {
+		case <-w.reader.Ready():
+			if len(w.unfinished) >= batchMinimum {
+				w.collect(ctx)
+			}
+		case <-w.reread:
+			return nil, true, nil
+		case <-w.timer.C:
+			if w.rereadDue() {
+				return nil, true, nil
+			}
+		case <-ctx.Done():
+			return nil, false, backend.AsError(context.Cause(ctx))
+		}
+	}
+}
+
+// collect waits for more changes, until batchDelay has passed, all transfers have ended or ctx ends.
+func (w *Watch) collect(ctx context.Context) {
+	for range batchDelay / batchStep {
+		if w.allEnded() || retry.Sleep(ctx, batchStep) != nil {
+			return
+		}
+	}
+}
+
+// allEnded reports whether the end of every unfinished transfer is ready to be delivered.
+func (w *Watch) allEnded() bool {
+	for id := range w.unfinished {
+		if snap, ok := w.reader.peek(id); !ok || !snap.State.Phase.Terminal() {
+			return false
+		}
+	}
+	return true
+}
+
+// nextUnread returns the current state of the next transfer that must be read, nil if there is none.
+func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
+	for len(w.read)+len(w.unread) > 0 {
+		if len(w.read) == 0 {
+			w.readAhead(ctx)
+			continue
+		}
+		next := w.read[0]
+		w.read = w.read[1:]
+		if next.snap != nil || next.err != nil {
+			return next.snap, next.err
+		}
+	}
+	return nil, nil
+}
+
+// readAhead reads the next transfers in parallel, because each may need a request to the store.
+func (w *Watch) readAhead(ctx context.Context) {
+	var ids []string
+	for ; len(w.unread) > 0 && len(ids) < parallelReads; w.unread = w.unread[1:] {
+		if id := w.unread[0]; !w.isPublished(id) {
+			ids = append(ids, id)
+		}
+	}
+	w.read = make([]readResult, len(ids))
+	var reads errgroup.Group
+	for i, id := range ids {
+		reads.Go(panics.Func(ctx, func() error {
+			w.read[i].snap, w.read[i].err = w.hub.get(ctx, id, w.skipQueued)
+			return nil
+		}))
+	}
+	panics.Raise(reads.Wait())
+}
+
+// isPublished reports whether a snapshot of a transfer is about to be delivered, so that its
+// current state need not be read. In a cluster such a snapshot may be stale, so it is trusted only
+// if it shows a completion after the watch started. A transfer that runs only while it is followed
+// is always read, so that its node learns of the follower.
+func (w *Watch) isPublished(id string) bool {
+	snap, ok := w.reader.peek(id)
+	if ok && !w.hub.cfg.Alone {
+		return snap.State.Phase == transfer.PhaseCompleted && snap.State.Finished.After(w.began)
+	}
+	return ok && !snap.State.Spec.WhileAttached
+}
+
+// rereadDue reports whether the transfers must be read at this tick of the timer.
+func (w *Watch) rereadDue() bool {
+	return w.keepsRunning || len(w.unfinished) < batchMinimum ||
+		time.Since(w.lastRead).Seconds()*rereadRate >= float64(w.hub.all.Len())
+}
+
+// readAgain starts to read all watched transfers again, except terminal ones.
+func (w *Watch) readAgain() {
+	w.lastRead = time.Now()
+	w.skipQueued = false
+	if w.all {
+		w.next = w.hub.pages()
+		w.list = nil
+		return
+	}
+	w.unread = slices.Sorted(maps.Keys(w.unfinished))
+}
+
+// nextListed returns the next transfer of the list; false at the end.
+func (w *Watch) nextListed(ctx context.Context) (*record.Snapshot, bool, error) {
+	if len(w.list) == 0 && w.next != nil {
+		page, err := w.next(ctx)
+		if err != nil {
+			return nil, false, err
+		}
+		w.list = page
+		if len(page) == 0 {
+			w.next = nil
+		}
+	}
+	if len(w.list) == 0 {
+		return nil, false, nil
+	}
+	snap := w.list[0]
+	w.list = w.list[1:]
+	return snap, true, nil
+}
+
+// accept records a snapshot, and reports whether it is at least as new as the last delivered
+// snapshot.
+func (w *Watch) accept(snap *record.Snapshot) bool {
+	id := snap.State.Spec.ID
+	now := snap.Moment()
+	if last, ok := w.seen[id]; ok && now.Before(last) {
+		return false
+	}
+	w.seen[id] = now
+	if snap.State.Spec.WhileAttached && !w.keepsRunning && !w.all {
+		w.keepsRunning = true
+		w.timer.Reset(rereadInterval)
+	}
+	if snap.State.Phase.Terminal() {
+		delete(w.unfinished, id)
+		if w.all {
+			delete(w.seen, id)
+		}
+	}
+	return true
+}
+
+// Close ends the watch.
+func (w *Watch) Close() {
+	w.timer.Stop()
+	w.reader.Close()
+	w.hub.remove(w)
+}
+
+// watchedPage is how many transfers are read at a time for watchers of all transfers.
+const watchedPage = 100
+
+// pages returns a function that reads all transfers in the namespace of its context, page by page.
+// The last page is empty.
+func (h *Hub) pages() func(context.Context) ([]*record.Snapshot, error) {
+	next := &index.Cursor{}
+	return func(ctx context.Context) ([]*record.Snapshot, error) {
+		for next != nil {
+			page, err := h.cfg.Lister.List(ctx, index.Query{
+				Namespace: caller.Namespace(ctx),
+				After:     *next,
+				Limit:     watchedPage,
+			})
+			if err != nil {
+				return nil, err
+			}
+			next = page.Next
+			if len(page.Transfers) > 0 {
+				return page.Transfers, nil
+			}
+		}
+		return nil, nil
+	}
+}

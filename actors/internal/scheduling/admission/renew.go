@@ -1,0 +1,119 @@
+package admission
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/owner"
+	"godwit/cluster/placement"
+)
+
+// Connections for jobs are requested from the coordinators of their hosts, and renewed regularly.
+
+type (
+	// renewalDue is sent when leases must be renewed.
+	renewalDue struct{}
+	// answered carries the leases granted by a coordinator on another node. It has no leases if
+	// that node could not be reached.
+	answered struct {
+		node   string
+		leases []lease
+	}
+)
+
+// renew requests connections to all hosts that jobs need.
+func (s *slots) renew(ctx actor.Context) {
+	now := time.Now()
+	if s.coordinator.expire(now) {
+		s.scheduleRenewal(ctx)
+	}
+	s.demand(ctx, s.scheduler.demands(now))
+	s.scheduler.unblockAll(now)
+	s.admit(ctx)
+}
+
+func (s *slots) scheduleRenewal(ctx actor.Context) {
+	if s.renewal != nil {
+		return
+	}
+	after := renewInterval
+	if time.Now().Before(s.renewFastUntil) {
+		after = fastRenewInterval
+	}
+	s.renewal = owner.SendLater(ctx, after, &renewalDue{})
+}
+
+// demand sends each demand to the coordinator of its host, and reports whether this node granted
+// any of them itself.
+func (s *slots) demand(ctx actor.Context, all []demand) (granted bool) {
+	if len(all) > 0 {
+		s.scheduleRenewal(ctx)
+	}
+	byNode := map[string][]demand{}
+	for _, d := range all {
+		if m := s.coordinator.coordinatorOf(d.host); m != nil {
+			byNode[m.Name] = append(byNode[m.Name], d)
+		}
+	}
+	for node, part := range byNode {
+		switch {
+		case node == s.cfg.Node:
+			granted = s.take(ctx, s.coordinator.lease(node, part, time.Now()))
+		case s.requested[node] == nil:
+			s.requested[node] = map[string]demand{}
+			s.ask(ctx, *s.coordinator.topology.Member(node), part)
+		default:
+			for _, d := range part {
+				s.requested[node][d.host] = d
+			}
+		}
+	}
+	return granted
+}
+
+func (s *slots) ask(ctx actor.Context, to placement.Member, part []demand) {
+	s.scope.Go(ctx, func(c context.Context) any {
+		c, cancel := context.WithTimeout(c, leaseTTL/2)
+		defer cancel()
+		answer := &answered{node: to.Name}
+		if res, err := s.cfg.Ask(c, to, encodeDemands(part)); err == nil {
+			answer.leases = decodeLeases(res)
+		}
+		return answer
+	})
+}
+
+// onAnswered applies the leases from a node, and sends it the next demands.
+func (s *slots) onAnswered(ctx actor.Context, msg *answered) {
+	next := slices.Collect(maps.Values(s.requested[msg.node]))
+	delete(s.requested, msg.node)
+	s.take(ctx, msg.leases)
+	s.demand(ctx, next)
+	s.admit(ctx)
+}
+
+func (s *slots) take(ctx actor.Context, leases []lease) bool {
+	now := time.Now()
+	refused := false
+	for _, l := range leases {
+		refused = s.scheduler.refused(l) || refused
+		s.scheduler.leased(l, now)
+	}
+	if refused {
+		s.renewFast(ctx, renewInterval)
+	}
+	return len(leases) > 0
+}
+
+// renewFast renews leases more often for a while.
+func (s *slots) renewFast(ctx actor.Context, d time.Duration) {
+	if until := time.Now().Add(d); until.After(s.renewFastUntil) {
+		s.renewFastUntil = until
+	}
+	stop(&s.renewal)
+	s.scheduleRenewal(ctx)
+}

@@ -1,0 +1,332 @@
+package admission
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/owner"
+	"godwit/cluster/placement"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// Config is the configuration of admission.
+type Config struct {
+	// Node is the name of this node.
+	Node string
+	// Slots is how many jobs run at a time.
+	Slots int
+	// HostConnections is the limit for connections to one host from all nodes together.
+	HostConnections int
+	// Namespaces has the weights and quotas; nil if there is only the default namespace.
+	Namespaces namespace.Directory
+	// LoginKey returns a secret of the cluster, which changes with the secrets key. It hides the logins in the
+	// messages between nodes, and may be nil.
+	LoginKey func() []byte
+	// Ask sends a LeaseRequest to the coordinator of a host on another node.
+	Ask func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error)
+	// Balancing is nil on a node that moves no work to others.
+	Balancing *Balancing
+}
+
+// slots runs the scheduler, and requests leases of connections.
+type slots struct {
+	cfg         Config
+	scope       *owner.Scope
+	scheduler   *scheduler
+	coordinator *coordinator
+	// requested has an entry for each node that has not yet responded to a lease request. The entry
+	// holds the demands to send to that node next, by host.
+	requested map[string]map[string]demand
+	// next is the timer for the next delayed job, and renewal is the timer for leases. Each is nil
+	// if not set.
+	next, renewal *time.Timer
+	// renewFastUntil is the time until which leases are renewed more often.
+	renewFastUntil time.Time
+	// tick is the timer for onTick, or nil. tickSoon means that the timer was set to tickInterval.
+	tick     *time.Timer
+	tickSoon bool
+	balancer *balancer
+	// proposed has the owner that the hash proposes for each shard.
+	proposed []string
+}
+
+// Messages to the slots actor, and its responses.
+type (
+	// Request requests a slot for a job. The response is Granted.
+	Request struct {
+		// ID is qualified with the job's namespace.
+		ID string
+		// ReplyTo is the actor that gets the response.
+		ReplyTo *actor.PID
+		// Host is the host that the job connects to, and Login its credentials there.
+		Host  string
+		Login request.Login
+		// Group is the job's transfer group. All jobs without one count as one group.
+		Group    string
+		Priority request.Priority
+		// Rank orders the jobs of a group and host: the earliest runs first. Jobs that have Started
+		// before take precedence, because they hold storage.
+		Rank    time.Time
+		Started bool
+		// NotBefore is the earliest time at which the job may run.
+		NotBefore time.Time
+	}
+	// Release withdraws a request, and frees its slot.
+	Release struct{ ID string }
+	// ReleaseAll is Release for several jobs, except those that another actor has requested
+	// meanwhile.
+	ReleaseAll struct {
+		ReplyTo *actor.PID
+		IDs     []string
+	}
+	// Granted tells a job that it may run, and how many connections it may open to its host.
+	Granted struct {
+		ID          string
+		Connections int
+	}
+	// ConnectionsChanged tells a running job how many connections it may open from now on. The
+	// response is ConnectionsClosed.
+	ConnectionsChanged struct {
+		ID          string
+		Connections int
+	}
+	// ConnectionsClosed reports that a job has closed the connections above the limit.
+	ConnectionsClosed struct{ Change *ConnectionsChanged }
+	// NeedsHost sets whether a running job needs connections to its host. Initially every job does.
+	NeedsHost struct {
+		ID    string
+		Needs bool
+	}
+	// Progress is the regular report of a running job whose host has responded.
+	Progress struct {
+		ID       string
+		Priority request.Priority
+		// Size and Remaining are in bytes; Size is negative if it is not known.
+		Size, Remaining int64
+		// Resumable means that the job can be stopped and resumed without loss. If it is set, Left
+		// is an estimate of the job's remaining time.
+		Resumable bool
+		Left      time.Duration
+		// Connections is how many connections the job could use; 0 means 1.
+		Connections int
+	}
+	// Preempt asks a running job to release its slot and to request one again.
+	Preempt struct {
+		ID string
+		// AnyPriority means that the slot is needed for a different namespace. Otherwise the
+		// request applies only if the job still has low priority.
+		AnyPriority bool
+	}
+	// HostBusy reports that a host asked for no requests until a given time.
+	HostBusy struct {
+		Host string
+		// Login is that of the refused request, and Status that of the response.
+		Login  request.Login
+		Status int
+		Until  time.Time
+	}
+	// Reset removes all jobs: the actors that requested slots have ended.
+	Reset struct{}
+	// Explain asks why a job waits. The response is Explanation.
+	Explain struct{ ID string }
+	// Explanation is the response to Explain. Text is empty if the job is not waiting.
+	Explanation struct{ Text string }
+	// LeaseRequest has another node's demands for hosts that this node coordinates. The response is
+	// a *clusterpb.HostLimitResult.
+	LeaseRequest struct {
+		// From is the name of the node that asks.
+		From string
+		Call *clusterpb.HostLimitCall
+	}
+	// slotDue is sent when the time of the next delayed job has come.
+	slotDue struct{}
+	tickDue struct{}
+)
+
+// NewSlots returns the producer of the actor that manages the slots of a node. It must receive
+// every new *placement.Topology.
+func NewSlots(cfg Config) actor.Producer {
+	return func() actor.Actor {
+		s := &slots{
+			cfg:         cfg,
+			requested:   map[string]map[string]demand{},
+			coordinator: &coordinator{hostConnections: cfg.HostConnections, limits: map[string]*hostLimit{}},
+		}
+		s.reset()
+		return s
+	}
+}
+
+// reset forgets all jobs.
+func (s *slots) reset() {
+	s.scheduler = newScheduler(s.cfg.Slots, s.coordinator.staticShare())
+	s.scheduler.clustered = s.coordinator.clustered()
+	s.scheduler.nodes = s.coordinator.nodes()
+	s.scheduler.loginKey = s.cfg.LoginKey
+	if s.cfg.Namespaces != nil {
+		s.scheduler.namespaces = s.cfg.Namespaces
+	}
+	s.balancer = newBalancer()
+	stop(&s.next)
+}
+
+func (s *slots) Receive(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *actor.Started:
+		s.scope = owner.NewScope(context.Background())
+	case *actor.Stopping, *actor.Restarting:
+		s.scope.Stop()
+		stop(&s.next)
+		stop(&s.renewal)
+		stop(&s.tick)
+	case *Request:
+		s.scheduler.add(*msg)
+		s.admit(ctx)
+	case *Release:
+		s.onRelease(ctx, msg)
+	case *ReleaseAll:
+		s.onReleaseAll(ctx, msg)
+	case *ConnectionsClosed:
+		if s.scheduler.closed(msg.Change, time.Now()) {
+			s.admit(ctx)
+		}
+	case *NeedsHost:
+		s.scheduler.setIdle(msg.ID, !msg.Needs)
+		s.admit(ctx)
+	case *HostBusy:
+		s.scheduler.hostBusy(msg, time.Now())
+	case *slotDue:
+		s.admit(ctx)
+	case *Progress:
+		if s.scheduler.setProgress(msg) && len(s.scheduler.overdrawn) > 0 {
+			s.admit(ctx)
+		}
+	case *tickDue:
+		s.onTick(ctx)
+	case *Place:
+		ctx.Respond(&Placed{Node: s.place(time.Now())})
+	case *giftsRefused:
+		s.onGiftsRefused(ctx, msg)
+	case *Reset:
+		s.reset()
+	case *Explain:
+		ctx.Respond(&Explanation{Text: s.scheduler.explain(msg.ID, time.Now())})
+	case *placement.Topology:
+		s.onTopology(ctx, msg)
+	case *renewalDue:
+		s.renewal = nil
+		s.renew(ctx)
+	case *answered:
+		s.onAnswered(ctx, msg)
+	case *LeaseRequest:
+		s.scheduleRenewal(ctx)
+		ctx.Respond(encodeLeases(s.coordinator.lease(msg.From, decodeDemands(msg.Call), time.Now())))
+	}
+}
+
+func (s *slots) onRelease(ctx actor.Context, msg *Release) {
+	if s.scheduler.remove(msg.ID) {
+		s.admit(ctx)
+	}
+}
+
+func (s *slots) onReleaseAll(ctx actor.Context, msg *ReleaseAll) {
+	for _, id := range msg.IDs {
+		if s.scheduler.askedBy(id, msg.ReplyTo) {
+			s.scheduler.remove(id)
+		}
+	}
+	s.admit(ctx)
+}
+
+func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
+	s.coordinator.setTopology(topology)
+	s.scheduler.hostConnections = s.coordinator.staticShare()
+	s.scheduler.clustered = s.coordinator.clustered()
+	s.scheduler.nodes = s.coordinator.nodes()
+	s.renewFast(ctx, rebalanceTime)
+	s.renew(ctx)
+	s.proposeOwners()
+	if s.cfg.Balancing != nil && !s.tickSoon {
+		s.onTick(ctx) // the others need a first load
+	}
+}
+
+// onTick does the work that depends on how long jobs have run or waited.
+func (s *slots) onTick(ctx actor.Context) {
+	stop(&s.tick)
+	s.tickSoon = false
+	now := time.Now()
+	s.scheduler.markSilent(now)
+	for _, g := range s.scheduler.preempt(now) {
+		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID})
+	}
+	for _, g := range s.scheduler.reclaim(now) {
+		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID, AnyPriority: true})
+	}
+	if len(s.scheduler.tenants) > 1 {
+		s.scheduler.unblockAll(now) // fewer connections may be owed to running jobs by now
+	}
+	if s.cfg.Balancing != nil && s.proposed != nil {
+		s.balance(ctx, now)
+	}
+	s.admit(ctx)
+}
+
+// scheduleTick sets the timer for onTick. An idle node without peers needs none.
+func (s *slots) scheduleTick(ctx actor.Context) {
+	switch busy := len(s.scheduler.running)+len(s.scheduler.queued) > 0; {
+	case s.tickSoon:
+	case busy || s.balancer.active(time.Now()):
+		stop(&s.tick)
+		s.tick = owner.SendLater(ctx, tickInterval, &tickDue{})
+		s.tickSoon = true
+	case s.tick == nil && s.cfg.Balancing != nil && s.coordinator.clustered():
+		s.tick = owner.SendLater(ctx, idleInterval, &tickDue{})
+	}
+}
+
+// admit starts the jobs that may run now. Leases that this node grants to itself may allow more.
+func (s *slots) admit(ctx actor.Context) {
+	for again := true; again; {
+		now := time.Now()
+		for _, w := range s.scheduler.admit(now) {
+			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: s.scheduler.connectionsChanged(w.ID, now).Connections})
+		}
+		again = s.demand(ctx, s.scheduler.takeUrgent(now))
+	}
+	s.announceShares(ctx)
+	s.scheduleTick(ctx)
+	stop(&s.next)
+	if next := s.scheduler.next(); !next.IsZero() {
+		s.next = owner.SendLater(ctx, time.Until(next), &slotDue{})
+	}
+}
+
+// announceShares tells running jobs when the number of connections that they may open has changed.
+func (s *slots) announceShares(ctx actor.Context) {
+	now := time.Now()
+	var unchanged *grant // the jobs of a list are alike, so one answer holds for all
+	for id, g := range s.scheduler.running {
+		if unchanged != nil && g.sharesLike(unchanged) {
+			continue
+		}
+		unchanged = g
+		if changed := s.scheduler.connectionsChanged(id, now); changed != nil {
+			ctx.Send(g.ReplyTo, changed)
+			unchanged = nil
+		}
+	}
+}
+
+// stop stops a timer, if there is one.
+func stop(t **time.Timer) {
+	if *t != nil {
+		(*t).Stop()
+		*t = nil
+	}
+}

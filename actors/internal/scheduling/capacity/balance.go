@@ -1,0 +1,116 @@
+package capacity
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/actors/shardactor"
+	"godwit/internal/caller"
+)
+
+// Balancer places new and waiting work on the nodes with the most free capacity. It is safe for
+// concurrent use.
+type Balancer struct {
+	Router *router.Router
+	// Registry and Slots are the actors of this node.
+	Registry, Slots message.Asker
+	Owners          *ownership.Directory
+	Lease           *ownership.Guard
+	Links           *admission.Links
+	// Gossip is nil if the hash alone places work.
+	Gossip admission.Gossip
+	// Constrained reports whether a shortage holds back transfers of this node, and Congested whether
+	// its requests wait for the state store. Both may be nil.
+	Constrained, Congested func() bool
+	// Short is told whether this node gives up its shards because of a shortage. It must not block.
+	Short  func(bool)
+	Logger *slog.Logger
+}
+
+const (
+	// giveTimeout limits the time from checking that a shard can move to giving it to another node.
+	// After that time, the check is outdated.
+	giveTimeout = time.Second
+	// maxStoreLag is the longest that reading the record of shard owners may take. A node whose
+	// reads are slower neither gives work to other nodes nor receives any.
+	maxStoreLag = 600 * time.Millisecond
+)
+
+// Balancing returns the settings with which admission moves work to other nodes, or nil without
+// gossip.
+func (b *Balancer) Balancing() *admission.Balancing {
+	if b.Gossip == nil {
+		return nil
+	}
+	return &admission.Balancing{
+		Gossip: b.Gossip,
+		Owners: b.Owners.Table,
+		Give:   b.giveShards,
+		Capacity: func() (int64, bool) {
+			rate, closed := b.Links.NodeRate()
+			return rate, closed || b.storeLags() || b.constrained()
+		},
+		Constrained: b.constrained,
+		Short:       b.Short,
+	}
+}
+
+func (b *Balancer) constrained() bool { return b.Constrained != nil && b.Constrained() }
+
+// storeLags reports whether the state store is out of reach or too slow for a move. A node without
+// the store looks idle, and would attract all work.
+func (b *Balancer) storeLags() bool {
+	return b.Owners.Lags(maxStoreLag) || time.Since(b.Lease.LastLate()) < maxStoreLag || (b.Congested != nil && b.Congested())
+}
+
+// giveShards starts to hand shards over to other nodes. It returns the shards that cannot move
+// safely.
+func (b *Balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refused []int) {
+	deadline := time.Now().Add(giveTimeout)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	recipients := map[int]ownership.Owner{}
+	counts := map[string]int{}
+	for _, g := range gifts {
+		movable, err := message.Ask[shardactor.Movable](ctx, b.Registry, &shardactor.MayMove{Shard: g.Shard, Resumable: g.Running})
+		if err != nil || !bool(movable) || b.storeLags() {
+			refused = append(refused, g.Shard)
+			continue
+		}
+		recipients[g.Shard] = g.To
+		counts[g.To.Node]++
+	}
+	if len(recipients) > 0 {
+		b.Owners.Give(recipients, deadline)
+	}
+	for node, n := range counts {
+		b.Logger.InfoContext(ctx, "giving shards to another node", slog.String("to", node), slog.Int("shards", n))
+	}
+	return refused
+}
+
+// NewID returns a plain id for a new transfer in the namespace of ctx. In a cluster, the id's shard
+// belongs to the node with the most free capacity.
+func (b *Balancer) NewID(ctx context.Context) string {
+	id := ulid.Make().String()
+	if t := b.Router.Topology(); t == nil || len(t.Members) < 2 {
+		return id
+	}
+	placed, err := message.Ask[*admission.Placed](ctx, b.Slots, &admission.Place{})
+	if err != nil || placed.Node == "" {
+		return id
+	}
+	// The attempts are limited because the node may have no shards yet.
+	for i := 0; i < record.Shards && b.Owners.Owner(record.ShardOf(caller.Qualify(ctx, id))).Node != placed.Node; i++ {
+		id = ulid.Make().String()
+	}
+	return id
+}

@@ -1,0 +1,110 @@
+package capacity
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/router"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/link"
+	"godwit/transfer/request"
+)
+
+// Links shares the budgets and rates of network links with the other nodes. Its methods are safe for
+// concurrent use after Start.
+type Links struct {
+	// Node is the name of this node. Alone means that it has no peers.
+	Node  string
+	Alone bool
+	// Limits are the links as this node enforces them.
+	Limits  *admission.Links
+	Router  *router.Router
+	Records *record.Store
+	Logger  *slog.Logger
+
+	// stop ends the goroutine of Start.
+	stop func()
+}
+
+// Start enforces the limits of the links until Stop. It calls changed when transfers that wait for a
+// link may be able to run, and fail if the node cannot continue.
+func (l *Links) Start(changed func(), fail func(error)) {
+	l.Limits.Notify(changed)
+	if !l.Alone {
+		l.Limits.Share(admission.LinkSharing{Nodes: l.Router.Serving, Ask: l.requestBandwidth})
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	l.stop = func() {
+		cancel()
+		<-ended
+	}
+	// Budgets are not recorded without this goroutine, so its panic stops the node.
+	ctx = panics.WithSupervisor(ctx, func(e *panics.Error) {
+		e.Log(l.Logger, "goroutine panicked")
+		fail(backend.AsError(e))
+	})
+	panics.Go(ctx, func() {
+		defer close(ended)
+		l.Limits.SyncAccounts(ctx, l.Records, l.Logger)
+	})
+}
+
+// Stop ends what Start began, and waits for it. It may be called more than once.
+func (l *Links) Stop() { l.stop() }
+
+// requestBandwidth requests bytes from the node that grants a link's bandwidth, which may be this
+// node.
+func (l *Links) requestBandwidth(ctx context.Context, name string, d request.Direction, n int64) error {
+	m := l.Router.MemberFor("link/" + name)
+	switch {
+	case m == nil:
+		return record.NotHere("")
+	case m.Name == l.Node:
+		return l.Limits.Grant(ctx, name, d, n)
+	}
+	return l.Router.Call(ctx, *m, router.KindShare, &clusterpb.ShareCall{Link: name, Direction: string(d), Bytes: n}, &clusterpb.ShareResult{})
+}
+
+// ServeShare grants bytes of a link to another node.
+func (l *Links) ServeShare(ctx context.Context, c *clusterpb.ShareCall) (*clusterpb.ShareResult, error) {
+	return &clusterpb.ShareResult{}, l.Limits.Grant(ctx, c.GetLink(), request.Direction(c.GetDirection()), c.GetBytes())
+}
+
+// Release stops and returns unused bytes to the budgets. If that fails, the budget is a little smaller.
+func (l *Links) Release(ctx context.Context) {
+	l.Stop()
+	if err := l.Limits.Release(ctx, l.Records); err != nil {
+		l.Logger.WarnContext(ctx, "budgets of links not released", slog.Any("error", err))
+	}
+}
+
+// Open opens a link on all nodes; a duration of 0 closes it.
+func (l *Links) Open(ctx context.Context, name string, d time.Duration, by string) (admission.LinkStatus, error) {
+	named := func(s admission.LinkStatus) bool { return s.Name == name }
+	if !slices.ContainsFunc(l.Limits.List(), named) {
+		return admission.LinkStatus{}, &errcode.Error{
+			Code:    errcode.LinkNotFound,
+			Op:      "open link",
+			Subject: name,
+			Message: "the node's configuration has no link named " + name,
+		}
+	}
+	now := l.Limits.Now().UTC()
+	if err := l.Limits.Open(ctx, l.Records, name, link.Opening{At: now, Until: now.Add(d), By: by}); err != nil {
+		return admission.LinkStatus{}, backend.AsError(err)
+	}
+	l.Logger.InfoContext(ctx, "link opened", slog.String("link", name), slog.Duration("for", d), slog.String("by", by))
+	links := l.Limits.List()
+	if i := slices.IndexFunc(links, named); i >= 0 {
+		return links[i], nil
+	}
+	return admission.LinkStatus{}, nil
+}

@@ -1,0 +1,241 @@
+package router
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// Config is the configuration of a Router.
+type Config struct {
+	// Node is the name of this node, and Registry is the actor that runs its shards.
+	Node     string
+	Registry message.Asker
+	// Peers is nil without a cluster.
+	Peers Peers
+	// Owners has the owners of shards, and Nodes the leases of other nodes.
+	Owners *ownership.Directory
+	Nodes  *ownership.Nodes
+	// Records are read if no node responds for a transfer. Their sealer also protects the secrets in
+	// requests to other nodes.
+	Records *record.Store
+	// RouteTimeout is how long a request waits for a shard that moves. CallTimeout is the timeout of
+	// one call to another node.
+	RouteTimeout, CallTimeout time.Duration
+	// Random is uniform in [0,1).
+	Random func() float64
+}
+
+// Router is safe for concurrent use. Its errors are *errcode.Error, except those of Call.
+type Router struct {
+	cfg Config
+	// routes is nil until a topology is known.
+	routes atomic.Pointer[routes]
+	// stopping is set when the node begins to stop.
+	stopping atomic.Bool
+}
+
+// New returns a Router, which refuses requests until it has a topology.
+func New(cfg Config) *Router { return &Router{cfg: cfg} }
+
+// StopRetrying makes requests fail after their first attempt, because the node is stopping.
+func (rt *Router) StopRetrying() { rt.stopping.Store(true) }
+
+// The backoff doubles from minBackoff to maxBackoff.
+const (
+	minBackoff = 25 * time.Millisecond
+	maxBackoff = 400 * time.Millisecond
+)
+
+// recordFallbackDelay is how long the router looks for a transfer's owner before it returns the
+// stored record.
+const recordFallbackDelay = time.Second
+
+// Request sends a request to the owner of a transfer. Until RouteTimeout, it retries requests that
+// were not executed or are safe to repeat.
+func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
+	if create, ok := msg.(*message.Create); ok {
+		if err := rt.RequireFormat(func() uint32 { return record.TransferFormat(&create.State) }); err != nil {
+			return nil, err
+		}
+	}
+	retryCtx, cancel := rt.withRouteTimeout(ctx)
+	defer cancel()
+	began := time.Now()
+	mayBeDone := false // an earlier attempt may have been executed
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+		res := rt.requestOnce(retryCtx, msg)
+		switch {
+		case res.Err == nil:
+			return res, nil
+		case mayBeDone && deleted(msg, res.Err):
+			return &message.Result{Snapshot: &record.Snapshot{}}, nil
+		case !rt.mayRetry(msg, res.Err):
+			return nil, res.Err
+		case isRead(msg) && time.Since(began) >= recordFallbackDelay:
+			return rt.fromStore(ctx, msg.TransferID(), res.Err)
+		case ctx.Err() != nil:
+			return nil, res.Err
+		}
+		jittered := pause/2 + time.Duration(float64(pause)*rt.cfg.Random())
+		if retry.Sleep(retryCtx, jittered) != nil {
+			return nil, res.Err
+		}
+		mayBeDone = mayBeDone || !errors.Is(res.Err, record.ErrNotHere)
+		rt.cfg.Owners.Refresh()
+	}
+}
+
+// withRouteTimeout returns a context that ends after RouteTimeout. It lasts twice as long if a member
+// is about to lose its shards for lack of the store: an idle node that can read but not write notices
+// that only at the first request, and the takeover begins then.
+func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, expire := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
+		if r := rt.routes.Load(); r != nil && len(r.storeLost) > 0 {
+			_ = retry.Sleep(ctx, rt.cfg.RouteTimeout)
+		}
+		expire(context.DeadlineExceeded)
+	}))
+	return ctx, func() {
+		timer.Stop()
+		expire(nil)
+	}
+}
+
+// deleted reports whether a deletion failed because the entity does not exist, which means that an
+// earlier attempt deleted it.
+func deleted(msg message.ForTransfer, err *errcode.Error) bool {
+	switch msg := msg.(type) {
+	case *message.Command:
+		_, purge := msg.Event.(transfer.Purge)
+		return purge && err.Code == errcode.NotFound
+	case *message.EntityRequest:
+		return msg.Op == message.OpDelete && (err.Code == errcode.CompletionNotFound || err.Code == errcode.GroupNotFound)
+	}
+	return false
+}
+
+// isRead reports whether a request changes nothing.
+func isRead(msg message.ForTransfer) bool {
+	switch msg.(type) {
+	case *message.Get, *explainRequest:
+		return true
+	}
+	return false
+}
+
+// fromStore returns a transfer as recorded, for use when no node responds for it.
+func (rt *Router) fromStore(ctx context.Context, id string, why *errcode.Error) (*message.Result, error) {
+	rec, err := rt.cfg.Records.Read(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return &message.Result{Snapshot: rec.Snapshot(), Reasons: []string{why.Message}}, nil
+}
+
+// mayRetry reports whether a request may be repeated after an error. A command that may have been
+// executed is not repeated if it has an ETag, which would no longer match, or if it appends
+// headers, which would be duplicated.
+func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
+	if c, ok := msg.(*message.Command); ok && !errors.Is(err, record.ErrNotHere) {
+		update, _ := c.Event.(transfer.Update)
+		if c.ETag != "" || len(update.AppendHeaders) > 0 {
+			return false
+		}
+	}
+	return rt.IsTemporary(err)
+}
+
+// IsTemporary reports whether a request that failed may succeed a moment later, at another node.
+func (rt *Router) IsTemporary(err *errcode.Error) bool {
+	if rt.cfg.Peers == nil || rt.stopping.Load() {
+		return false
+	}
+	return errors.Is(err, record.ErrNotHere) || err.Code == errcode.ShuttingDown
+}
+
+// requestOnce sends a request without retries.
+func (rt *Router) requestOnce(ctx context.Context, msg message.ForTransfer) *message.Result {
+	to, err := rt.owner(msg.TransferID())
+	if err != nil {
+		return &message.Result{Err: err}
+	}
+	res := rt.requestAt(ctx, to, msg)
+	if res.Holder == "" || res.Holder == to.Name {
+		return res
+	}
+	// The other node has newer information about the owner.
+	rt.cfg.Owners.Refresh()
+	if holder, err := rt.Member(res.Holder); err == nil {
+		return rt.requestAt(ctx, holder, msg)
+	}
+	return res
+}
+
+// requestAt sends a request to one node.
+func (rt *Router) requestAt(ctx context.Context, to placement.Member, msg message.ForTransfer) *message.Result {
+	if to.Name != rt.cfg.Node {
+		return rt.remote(ctx, to, msg)
+	}
+	if e, ok := msg.(*explainRequest); ok {
+		return e.here(ctx, e.id)
+	}
+	return rt.Local(ctx, msg)
+}
+
+// Local sends a request to the registry of this node, whichever node owns the shard.
+func (rt *Router) Local(ctx context.Context, msg message.ForTransfer) *message.Result {
+	res, err := message.Ask[*message.Result](ctx, rt.cfg.Registry, msg)
+	if err != nil {
+		return &message.Result{Err: backend.AsError(err)}
+	}
+	return res
+}
+
+// Get returns a transfer as it is now.
+func (rt *Router) Get(ctx context.Context, id string) (*record.Snapshot, error) {
+	return rt.Snapshot(ctx, &message.Get{ID: id})
+}
+
+// Command applies an event to a transfer without checking the event. If etag is set, it must be the
+// transfer's current ETag.
+func (rt *Router) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
+	return rt.Snapshot(ctx, &message.Command{ID: id, Event: ev, ETag: etag})
+}
+
+// Snapshot is like Request, but returns only the transfer.
+func (rt *Router) Snapshot(ctx context.Context, msg message.ForTransfer) (*record.Snapshot, error) {
+	res, err := rt.Request(ctx, msg)
+	if err != nil {
+		return nil, err
+	}
+	return res.Snapshot, nil
+}
+
+// Explain requests a transfer with the reasons for its state. No single actor knows them all, so here
+// collects them if this node has the transfer.
+func (rt *Router) Explain(ctx context.Context, id string, here Explainer) (*message.Result, error) {
+	return rt.Request(ctx, &explainRequest{id: id, here: here})
+}
+
+// An Explainer returns a transfer of this node with the reasons for its state.
+type Explainer func(ctx context.Context, id string) *message.Result
+
+type explainRequest struct {
+	id   string
+	here Explainer
+}
+
+func (r *explainRequest) TransferID() string { return r.id }

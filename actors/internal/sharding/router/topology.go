@@ -1,0 +1,174 @@
+package router
+
+import (
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/transfer/errcode"
+)
+
+// routes is a topology with the proposed owner of each shard.
+type routes struct {
+	topology placement.Topology
+	proposed []string
+	// alone is set if the node has no cluster. cordoned is set if the node starts no new work
+	// although there is no other node.
+	alone, cordoned bool
+	// storeLost has the members that have lost the store while others have it.
+	storeLost map[string]bool
+}
+
+// SetTopology sets the members of the cluster; alone means that there is no cluster. It reports
+// whether the node was [Router.Cordoned] and no longer is.
+func (rt *Router) SetTopology(t placement.Topology, alone bool) (uncordoned bool) {
+	self := t.Member(rt.cfg.Node)
+	next := &routes{
+		topology:  t,
+		proposed:  placement.Table(t.Members, record.Shards),
+		alone:     alone,
+		cordoned:  self != nil && t.Retains(self),
+		storeLost: map[string]bool{},
+	}
+	for _, m := range t.Members {
+		if m.Serves() && m.Impairment == placement.NoStore && t.Sidelined(&m) {
+			next.storeLost[m.Name] = true
+		}
+	}
+	before := rt.routes.Swap(next)
+	return before != nil && before.cordoned && !next.cordoned
+}
+
+// Topology returns the current topology, which must not be changed, or nil if none is known yet.
+func (rt *Router) Topology() *placement.Topology {
+	if r := rt.routes.Load(); r != nil {
+		return &r.topology
+	}
+	return nil
+}
+
+// Alone reports whether the node is known to have no cluster.
+func (rt *Router) Alone() bool {
+	r := rt.routes.Load()
+	return r != nil && r.alone
+}
+
+// Cordoned reports whether this node starts nothing new.
+func (rt *Router) Cordoned() bool {
+	r := rt.routes.Load()
+	return r != nil && r.cordoned
+}
+
+// Member returns the member with a name.
+func (rt *Router) Member(name string) (placement.Member, error) {
+	if t := rt.Topology(); t != nil {
+		if m := t.Member(name); m != nil {
+			return *m, nil
+		}
+	}
+	return placement.Member{}, &errcode.Error{
+		Code:    errcode.NodeNotFound,
+		Op:      "find node",
+		Subject: name,
+		Field:   "name",
+		Message: "there is no node named " + name,
+	}
+}
+
+// MemberFor returns the member that coordinates all nodes in the matter that key names, or nil.
+func (rt *Router) MemberFor(key string) *placement.Member {
+	t := rt.Topology()
+	if t == nil {
+		return nil
+	}
+	return t.Member(placement.OwnerOfKey(t.Members, key))
+}
+
+// Serving returns the number of members that accept requests, at least 1.
+func (rt *Router) Serving() int {
+	n := 0
+	if t := rt.Topology(); t != nil {
+		for i := range t.Members {
+			if t.Members[i].Serves() {
+				n++
+			}
+		}
+	}
+	return max(n, 1)
+}
+
+// Serves reports whether an incarnation is a reachable member of the cluster.
+func (rt *Router) Serves(o ownership.Owner) bool {
+	r := rt.routes.Load()
+	if r == nil {
+		return false
+	}
+	m := r.topology.Member(o.Node)
+	return m != nil && m.Incarnation == o.Incarnation && m.Serves()
+}
+
+// Place returns the node that owns an id, or "" if there is none, and [Router.Serving].
+func (rt *Router) Place(id string) (node string, nodes int) {
+	m, _ := rt.owner(id)
+	return m.Name, rt.Serving()
+}
+
+// owner returns the member that has the shard of a transfer, or an error that wraps
+// record.ErrNotHere.
+func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
+	r := rt.routes.Load()
+	shard := record.ShardOf(id)
+	if r == nil {
+		return placement.Member{}, record.NotHere(id)
+	}
+	if rt.cfg.Peers == nil {
+		return r.topology.Members[0], nil
+	}
+	owner := rt.cfg.Owners.Owner(shard)
+	// Without the store, the table of this node is outdated. The proposed member knows the owner.
+	if owner == ownership.Nobody || r.storeLost[rt.cfg.Node] {
+		return freeFor(r, id)
+	}
+	// A member that is dead or unknown according to gossip may still respond.
+	m := r.topology.Member(owner.Node)
+	if m == nil || m.Incarnation != owner.Incarnation {
+		m = rt.cfg.Nodes.Member(owner)
+	}
+	if m == nil || m.Gone {
+		return placement.Member{}, record.NotHere(id)
+	}
+	if m.Impairment == placement.Outdated && r.topology.Sidelined(m) {
+		// It would deny that records exist which it does not know.
+		e := record.NotHere(id)
+		e.Message = "its node " + m.Name + " runs a version that is too old, and is handing over its work; try again in a moment"
+		return placement.Member{}, e
+	}
+	return *m, nil
+}
+
+// RequireFormat returns an error if a new record would take the shards away from a member, and make
+// the way back to that member's version impossible. It calls format only if versions differ.
+func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
+	t := rt.Topology()
+	if t == nil {
+		return nil
+	}
+	for _, m := range t.Members {
+		older := m.Serves() && m.Format != 0 && m.Format < record.NewestFormat
+		if older && format() > max(m.Format, t.Format()) {
+			return errcode.Errorf(errcode.NodeOutdated, "node %s runs version %s, which cannot run this work: it needs record format %d, and that version knows up to %d",
+				m.Name, m.Version, format(), m.Format)
+		}
+	}
+	return nil
+}
+
+// freeFor returns the member that is about to acquire the shard of id, which has no owner at the
+// moment.
+func freeFor(r *routes, id string) (placement.Member, *errcode.Error) {
+	if m := r.topology.Member(r.proposed[record.ShardOf(id)]); m != nil {
+		return *m, nil
+	}
+	e := record.NotHere(id)
+	e.Message = "no node accepts transfers, because all are draining; uncordon a node"
+	return placement.Member{}, e
+}

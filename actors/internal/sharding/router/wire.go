@@ -1,0 +1,109 @@
+package router
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/errcode"
+)
+
+// remote sends a request to another node.
+func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.ForTransfer) *message.Result {
+	var res clusterpb.Result
+	var err error
+	if isRead(msg) {
+		var cancel context.CancelFunc
+		// Use a short timeout, because a read can fall back to the transfer's stored record.
+		ctx, cancel = context.WithTimeout(ctx, recordFallbackDelay)
+		defer cancel()
+	}
+	switch msg := msg.(type) {
+	case *message.Create:
+		call := &clusterpb.CreateCall{Replace: msg.Replace}
+		kind := KindCreate
+		if spec := &msg.State.Spec; spec.HasAccount() || spec.RateSchedule != "" || spec.TotalRate != "" || spec.IgnoreSize {
+			kind = KindCreateWithAccount
+		}
+		if call.Transfer, err = record.EncodeNew(&msg.State, rt.cfg.Records.Sealer); err == nil {
+			err = rt.Call(ctx, to, kind, call, &res)
+		}
+	case *message.Command:
+		var call *clusterpb.CommandCall
+		if call, err = record.EncodeCommand(msg.ID, msg.ETag, msg.Event, rt.cfg.Records.Sealer); err == nil {
+			err = rt.Call(ctx, to, KindCommand, call, &res)
+		}
+	case *message.Get:
+		err = rt.Call(ctx, to, KindGet, &clusterpb.GetCall{Id: msg.ID, Attached: msg.Attached}, &res)
+	case *explainRequest:
+		err = rt.Call(ctx, to, KindExplain, &clusterpb.ExplainCall{Id: msg.id}, &res)
+	case *message.TurnRequest:
+		err = rt.Call(ctx, to, KindTurn, &clusterpb.TurnCall{Id: msg.ID, Group: msg.Group, Granted: msg.Granted}, &res)
+	case *message.EntityRequest:
+		var res clusterpb.EntityResult
+		call := &clusterpb.EntityCall{Kind: string(msg.At.Kind), Id: msg.At.ID, Op: msg.Op, Body: msg.Body}
+		if err = rt.Call(ctx, to, KindEntity, call, &res); err == nil {
+			return entityResult(&res)
+		}
+	default:
+		err = fmt.Errorf("%T is not a request between nodes", msg)
+	}
+	if err != nil {
+		return &message.Result{Err: peerError(msg.TransferID(), to.Name, err)}
+	}
+	return resultFrom(&res, rt.cfg.Records.Sealer)
+}
+
+// peerError converts the error of a call.
+func peerError(id, node string, err error) *errcode.Error {
+	e := &errcode.Error{
+		Code:    errcode.ShuttingDown,
+		Op:      "reach transfer",
+		Subject: id,
+		Err:     errors.Join(record.ErrOutcomeUnknown, err),
+	}
+	if errors.Is(err, ErrNotCarriedOut) {
+		e.Err = errors.Join(record.ErrNotHere, err)
+		e.Message = "its node " + node + " does not respond; try again in a moment"
+		return e
+	}
+	e.Message = "its node " + node + " did not respond; the outcome of the request is unknown, so check the current state"
+	return e
+}
+
+func wireResult(r *message.Result, sealer record.Sealer) *clusterpb.Result {
+	out := &clusterpb.Result{Created: r.Created, Reasons: r.Reasons, Holder: r.Holder}
+	if r.Err != nil {
+		out.Error = record.EncodeError(r.Err)
+		out.Elsewhere = errors.Is(r.Err, record.ErrNotHere)
+		return out
+	}
+	out.Snapshot = record.EncodeSnapshot(r.Snapshot, sealer, true)
+	return out
+}
+
+func resultFrom(w *clusterpb.Result, sealer record.Sealer) *message.Result {
+	out := &message.Result{Created: w.GetCreated(), Reasons: w.GetReasons(), Holder: w.GetHolder()}
+	switch err := record.DecodeError(w.GetError()); {
+	case err == nil:
+		out.Snapshot = record.DecodeSnapshot(w.GetSnapshot(), sealer)
+	case w.GetElsewhere():
+		err.Err = record.ErrNotHere
+		out.Err = err
+	default:
+		out.Err = err
+	}
+	return out
+}
+
+func entityResult(w *clusterpb.EntityResult) *message.Result {
+	out := &message.Result{Body: w.GetBody(), Holder: w.GetHolder(), Err: record.DecodeError(w.GetError())}
+	if out.Err != nil && w.GetElsewhere() {
+		out.Err.Err = record.ErrNotHere
+	}
+	return out
+}

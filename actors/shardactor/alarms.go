@@ -1,0 +1,138 @@
+package shardactor
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/transferactor"
+)
+
+// A paused transfer may have something to do later: check the network, ask its resolver, or fail at
+// its deadline. It has no actor meanwhile, so the shard wakes it. The wake time is recorded, so
+// that every node knows it.
+//
+// A great many transfers may be due at the same moment. Starting actors for all of them would
+// exhaust the memory, and their writes would delay the renewal of the node's lease. A shard
+// therefore wakes one transfer at a time.
+
+const (
+	// wakeRetryDelay is the delay before waking a transfer again if it did nothing, for example
+	// because clocks differ.
+	wakeRetryDelay = 5 * time.Second
+	// wakeTimeout is how long a woken transfer may delay the next one, for example by asking its
+	// resolver.
+	wakeTimeout = time.Second
+)
+
+type (
+	// wakeDue starts a search for transfers whose time has come.
+	wakeDue struct{}
+	// wakeTimedOut ends the wait for a woken transfer.
+	wakeTimedOut struct{ transfer *transferRow }
+)
+
+// alarm is a timer that all transfers of a shard share, together with its due time.
+type alarm struct {
+	timer *time.Timer
+	at    time.Time
+}
+
+func (a *alarm) stop() {
+	if a.timer != nil {
+		a.timer.Stop()
+	}
+	a.timer = nil
+}
+
+// set sends msg to the shard after wait, unless the alarm is set to an earlier time.
+func (a *alarm) set(ctx actor.Context, wait time.Duration, msg any) {
+	if at := time.Now().Add(wait); a.timer == nil || at.Before(a.at) {
+		a.stop()
+		a.timer = owner.SendLater(ctx, wait, msg)
+		a.at = at
+	}
+}
+
+// waking has the transfers that are being woken.
+type waking struct {
+	next  alarm
+	queue []*transferRow
+	// current is the transfer that was woken and is neither idle nor running yet, or nil.
+	current *transferRow
+	timeout alarm
+}
+
+// untilWake returns how long it is until a transfer must be woken; false for never.
+func (s *shard) untilWake(t *transferRow) (time.Duration, bool) {
+	if t.entry.WakeAt.IsZero() || !t.isUsable() {
+		return 0, false
+	}
+	return max(t.entry.WakeAt.Sub(s.cfg.Links.Now()), 0), true
+}
+
+// scheduleWake sets the alarm for a transfer.
+func (s *shard) scheduleWake(ctx actor.Context, t *transferRow) {
+	if wait, ok := s.untilWake(t); ok {
+		s.waking.next.set(ctx, wait, &wakeDue{})
+	}
+}
+
+func (s *shard) onWakeDue(ctx actor.Context) {
+	s.waking.next.stop()
+	for _, t := range s.transfers {
+		wait, ok := s.untilWake(t)
+		if !ok {
+			continue
+		}
+		if wait == 0 {
+			s.wake(ctx, t)
+			wait = wakeRetryDelay
+		}
+		s.waking.next.set(ctx, wait, &wakeDue{})
+	}
+}
+
+// wake queues a transfer to be woken.
+func (s *shard) wake(ctx actor.Context, t *transferRow) {
+	if !t.wakeQueued {
+		t.wakeQueued = true
+		s.waking.queue = append(s.waking.queue, t)
+		s.wakeNext(ctx)
+	}
+}
+
+func (s *shard) wakeNext(ctx actor.Context) {
+	for w := &s.waking; w.current == nil && len(w.queue) > 0 && !s.leaving; {
+		t := w.queue[0]
+		w.queue[0] = nil
+		w.queue = w.queue[1:]
+		t.wakeQueued = false
+		// The transfer may have changed or been removed while it was queued.
+		if wait, ok := s.untilWake(t); s.transfers[t.entry.ID] == t && (t.entry.Waits || (ok && wait == 0)) {
+			w.current = t
+			w.timeout.set(ctx, wakeTimeout, &wakeTimedOut{t})
+			s.deliver(ctx, t, &transferactor.WakeUp{}, nil)
+		}
+	}
+}
+
+// endWake wakes the next transfer if t is the current one.
+func (s *shard) endWake(ctx actor.Context, t *transferRow) {
+	if w := &s.waking; w.current == t {
+		w.current = nil
+		w.timeout.stop()
+		s.wakeNext(ctx)
+	}
+}
+
+// onLinksChanged wakes the transfers that wait for a link.
+func (s *shard) onLinksChanged(ctx actor.Context) {
+	for _, t := range s.transfers {
+		if t.entry.Waits && t.isUsable() {
+			s.scheduleWake(ctx, t) // the clock may be another one
+			s.wake(ctx, t)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package shardactor
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/actors/syncactor"
+	"godwit/actors/transferactor"
+	"godwit/actors/warmactor"
+)
+
+// Config is the configuration that all shards of an incarnation share.
+type Config struct {
+	// The configuration of transfers.
+	transferactor.Config
+	// Entities is for all kinds of entities. Groups, Syncs and Warm add what one kind needs.
+	Entities *entity.Config
+	Groups   *groupactor.Config
+	Syncs    *syncactor.Config
+	Warm     *warmactor.Config
+	// Registry is the actor that shards report to.
+	Registry *actor.PID
+	// Pool runs the actors.
+	Pool *owner.Pool
+	// Index has all transfers of the node.
+	Index Index
+	// Summaries has the ended records of the node; it may be nil.
+	Summaries *index.Summaries
+	// OnUnreadable is told why a record cannot be read, and "" when that has ended.
+	OnUnreadable func(record.Address, record.Reason)
+	// Verifying is a semaphore that limits how many shards may read the records of unverified
+	// summaries at the same time.
+	Verifying chan struct{}
+}
+
+// Index has the transfers of all shards. It is safe for concurrent use.
+type Index interface {
+	// Put adds or replaces an entry, which must not change any more.
+	Put(e *index.Entry)
+	// Remove removes a transfer whose record was never written, or is deleted.
+	Remove(e *index.Entry)
+}
+
+// Messages between shards and their registry.
+type (
+	// Loaded reports that a shard has loaded all its transfers. Unverified means that a verified
+	// message will follow.
+	Loaded struct {
+		Shard      int
+		Unverified bool
+	}
+	// verified reports that a shard has read the records of all unverified summaries.
+	verified struct{ Shard int }
+	// empty reports that a shard has released everything. The shard still responds to pending
+	// requests.
+	empty struct{ Shard int }
+	// load makes a shard load the records with the given keys, and add the summaries of its ended
+	// records.
+	load struct {
+		Keys  []string
+		Ended []index.Summary
+	}
+)

@@ -1,0 +1,199 @@
+package shardactor
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/batchactor"
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/record"
+	"godwit/actors/syncactor"
+	"godwit/actors/warmactor"
+)
+
+// entityRow is a group or a task of the shard. Each gets an actor when the shard is loaded,
+// unless a summary says that it has ended.
+type entityRow struct {
+	row
+	at record.Address
+	// absent means that the entity does not exist.
+	absent bool
+	// timer starts the entity's actor when the entity has something to do.
+	timer *time.Timer
+	// expiry is shared with the actor.
+	expiry record.Expiry
+}
+
+func (r *entityRow) id() string { return r.at.ID }
+
+type (
+	// entityDue starts the actor of a group or task that has something to do.
+	entityDue struct{ at record.Address }
+	// entityReload makes the actor read its record again after another owner has written it.
+	entityReload struct{ at record.Address }
+)
+
+// receiveEntities handles messages about groups and tasks.
+func (s *shard) receiveEntities(ctx actor.Context) bool {
+	switch msg := ctx.Message().(type) {
+	case *message.EntityRequest:
+		s.onEntityRequest(ctx, msg)
+	case *entity.Owned:
+		s.onEntityOwned(ctx, msg)
+	case *entity.Idle:
+		s.onEntityIdle(ctx, msg)
+	case *entity.Lost:
+		s.reloadLater(ctx, msg.At)
+	case *entityReload:
+		s.onEntityReload(ctx, msg)
+	case *entityDue:
+		s.start(ctx, s.findOrAdd(msg.at))
+	case *entity.Faulty:
+		s.onEntityFaulty(ctx, msg)
+	case *entity.Readable:
+		s.setUnreadable(msg.At, nil)
+	default:
+		return false
+	}
+	return true
+}
+
+// findOrAdd returns the row of an entity, and adds it if necessary.
+func (s *shard) findOrAdd(at record.Address) *entityRow {
+	r := s.entities[at]
+	if r == nil {
+		r = &entityRow{at: at}
+		s.entities[at] = r
+	}
+	return r
+}
+
+// start starts the actor of an entity.
+func (s *shard) start(ctx actor.Context, r *entityRow) {
+	if !s.mayStart(&r.row) {
+		return
+	}
+	cfg := s.cfg
+	start := entity.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
+	_, start.WasUnreadable = s.unreadable[r.at]
+	s.spawn(ctx, r, r.at.Kind, func() actor.Actor { return cfg.newEntity(start) })
+}
+
+// newEntity returns the actor for the kind of an entity.
+func (c *Config) newEntity(start entity.Start) actor.Actor {
+	switch start.At.Kind {
+	case record.KindCompletion:
+		return groupactor.NewCompletion(c.Groups, start)
+	case record.KindGroup:
+		return groupactor.NewGroup(c.Groups, start)
+	case record.KindSync:
+		return syncactor.New(c.Syncs, start)
+	case record.KindBatch:
+		return batchactor.New(c.Syncs.Config, start)
+	case record.KindWarm:
+		return warmactor.New(c.Warm, start)
+	}
+	return groupactor.NewTask(c.Groups, start)
+}
+
+func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {
+	s.deliverEntity(ctx, s.findOrAdd(msg.At), msg, ctx.Sender())
+}
+
+func (s *shard) deliverEntity(ctx actor.Context, r *entityRow, msg any, sender *actor.PID) {
+	if r.stopping {
+		r.hold(msg, sender)
+		return
+	}
+	s.start(ctx, r)
+	if r.pid == nil || !r.isUsable() {
+		owner.Refuse(ctx, sender, s.refusal(r))
+		return
+	}
+	r.send(ctx, msg, sender)
+}
+
+// onEntityOwned makes an entity wait until the previous owner of its record has ended. Until then,
+// that owner could still respond to members or run a task, since neither requires writing the
+// record.
+func (s *shard) onEntityOwned(ctx actor.Context, msg *entity.Owned) {
+	if r := s.entities[msg.At]; r != nil && r.pid != nil {
+		r.otherOwner = &msg.Owner
+		s.checkOwnersLater(ctx)
+		s.cfg.Logger.Info("entity waits for its owner to end",
+			slog.String("entity", msg.At.String()), slog.String("owner", msg.Owner.Node))
+	}
+}
+
+// onEntityIdle stops an idle actor, unless it got another request.
+func (s *shard) onEntityIdle(ctx actor.Context, msg *entity.Idle) {
+	r := s.entities[msg.At]
+	if r == nil || !r.isIdle(ctx, msg.LastSeen) {
+		return
+	}
+	r.crashes = 0
+	r.stop(ctx)
+	ctx.Send(s.cfg.Registry, &entity.Listed{At: msg.At, Gone: msg.Absent})
+	r.absent = msg.Absent
+	s.summarizeEntity(r, msg)
+	r.schedule(ctx, msg.Until)
+}
+
+// schedule sets the time at which an entity is woken.
+func (r *entityRow) schedule(ctx actor.Context, until time.Time) {
+	if r.timer != nil {
+		r.timer.Stop()
+		r.timer = nil
+	}
+	if until.IsZero() {
+		return
+	}
+	r.timer = owner.SendLater(ctx, max(time.Until(until), minSweepInterval), &entityDue{at: r.at})
+}
+
+// reloadLater makes an actor read its record again later.
+func (s *shard) reloadLater(ctx actor.Context, at record.Address) {
+	owner.SendLater(ctx, rereadDelay, &entityReload{at: at})
+}
+
+func (s *shard) onEntityReload(ctx actor.Context, msg *entityReload) {
+	if r := s.entities[msg.at]; r != nil && r.isActive() {
+		ctx.Send(r.pid, &entity.Reread{})
+	}
+}
+
+// entityEnded handles the end of an entity's actor, and the requests that have waited for it.
+func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.Held) {
+	r.otherOwner = nil
+	if r.absent && len(waiting) == 0 {
+		delete(s.entities, r.at)
+		s.stopMonitoring(r)
+	}
+	for _, h := range waiting {
+		s.deliverEntity(ctx, r, h.Message, h.Sender)
+	}
+}
+
+// stopMonitoring removes the metrics of a sync that is gone or unreadable, or that the next owner reports.
+// Its actor must have stopped working, or else it could report them again.
+func (s *shard) stopMonitoring(r *entityRow) {
+	if r.at.Kind == record.KindSync {
+		s.cfg.Syncs.Meter.SyncHealth(r.at.ID, nil)
+	}
+}
+
+// stopEntities stops all entities after their pending messages, which would otherwise get no
+// response.
+func (s *shard) stopEntities(ctx actor.Context) {
+	for _, r := range s.entities {
+		r.schedule(ctx, time.Time{})
+		if r.isActive() {
+			r.poison(ctx)
+		}
+	}
+}

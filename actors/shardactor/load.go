@@ -1,0 +1,312 @@
+package shardactor
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// rereadDelay is the delay before records of another owner are checked again.
+const rereadDelay = time.Second
+
+// turnGrace is how long a member of a transfer group keeps its turn after its node has ended.
+// Within that time the member resumes without asking the group, whose node may have ended too.
+// After that time it must ask, because the group's schedule may no longer allow it to run.
+const turnGrace = 30 * time.Second
+
+type (
+	// listed is the index entry built from a transfer's record. owner is the other owner that still
+	// has the record, or nil. mayResume means that the transfer no longer needs to wait.
+	listed struct {
+		entry     index.Entry
+		owner     *ownership.Owner
+		mayResume bool
+		// held means that the transfer waits until somebody resumes it.
+		held bool
+		// endedVersion is the version of the record if the transfer has ended and has no work left.
+		endedVersion storage.Version
+		// interrupted is the record if the transfer was running when its node ended or released it.
+		interrupted *recentRecord
+	}
+	// recordsListed has the records of a loaded shard.
+	recordsListed struct {
+		records  []listed
+		entities []record.Address
+		ended    []index.Summary
+	}
+	// recordsRead has records that were read again.
+	recordsRead struct{ records []listed }
+	// ownersDue starts a check of whether the other owners that still hold records of this shard
+	// have ended. ownersEnded lists the owners that have ended.
+	ownersDue   struct{}
+	ownersEnded struct{ owners map[ownership.Owner]bool }
+)
+
+// recentRecord is a record that was read when its shard was loaded.
+type recentRecord struct {
+	rec  *record.Transfer
+	read time.Time
+}
+
+// takeRecent returns the record of an interrupted transfer if it was read a moment ago, which saves
+// its actor a read during a takeover. If the record has changed since, the actor's claim fails.
+func (t *transferRow) takeRecent() *record.Transfer {
+	recent := t.interrupted
+	t.interrupted = nil
+	if recent == nil || time.Since(recent.read) > rereadDelay {
+		return nil
+	}
+	return recent.rec
+}
+
+// receiveRecords handles the results of reading records.
+func (s *shard) receiveRecords(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *load:
+		s.onLoadPermit(ctx, msg)
+	case *recordsListed:
+		s.onListed(ctx, msg)
+	case *recordsVerified:
+		s.onVerified(ctx, msg)
+	case *recordsRead:
+		s.onRead(ctx, msg)
+	case *recheckDue:
+		s.onRecheckDue(ctx)
+	case *ownersDue:
+		s.onOwnersDue(ctx)
+	case *ownersEnded:
+		s.onOwnersEnded(ctx, msg)
+	case *lookedUp:
+		s.onLookedUp(ctx, msg)
+	case *endRead:
+		s.onEndRead(ctx, msg)
+	}
+}
+
+// onLoadPermit loads the shard's records.
+func (s *shard) onLoadPermit(ctx actor.Context, msg *load) {
+	s.scope.Go(ctx, func(c context.Context) any {
+		c = storage.WithPriority(c, storage.PriorityHandover)
+		transfers, entities := record.SplitKeys(msg.Keys)
+		return &recordsListed{records: s.readEntries(c, transfers), entities: entities, ended: msg.Ended}
+	})
+}
+
+// parallelReads is how many records a shard reads in parallel while it loads.
+const parallelReads = 4
+
+func (s *shard) readEntries(ctx context.Context, ids []string) []listed {
+	out := make([]listed, len(ids))
+	var reads errgroup.Group
+	for first := range min(parallelReads, len(ids)) {
+		reads.Go(panics.Func(ctx, func() error {
+			for i := first; i < len(ids); i += parallelReads {
+				out[i] = s.readEntry(ctx, ids[i])
+			}
+			return nil
+		}))
+	}
+	panics.Raise(reads.Wait())
+	return out
+}
+
+// readEntry reads a record, and retries until it succeeds.
+func (s *shard) readEntry(ctx context.Context, id string) listed {
+	return s.listRecord(ctx, id, func() (*record.Transfer, *errcode.Error) { return s.cfg.Records.ReadWithRetry(ctx, id) })
+}
+
+// listRecord returns the entry for the record that read returns. An invalid record is listed as a
+// failed transfer.
+func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.Transfer, *errcode.Error)) (l listed) {
+	defer func() {
+		if e := panics.Recovered(recover()); e != nil {
+			e.Log(s.cfg.Logger, "reading a record panicked", slog.String("transfer", id))
+			l = listed{entry: index.FaultyEntry(id, record.Quarantined(record.TransferAt(id), e))}
+		}
+	}()
+	rec, err := read()
+	if err != nil {
+		return listed{entry: index.FaultyEntry(id, err)}
+	}
+	state := rec.State()
+	record.UseMonotonicClock(state, time.Now())
+	l.entry = index.EntryOf(state)
+	if l.entry.Terminal() && !l.entry.NeedsCleanup {
+		l.endedVersion = rec.Version
+	}
+	if l.entry.Runs() || (l.entry.WantsSlot && state.Done() > 0 && rec.Envelope.GetOwner().GetReleased()) {
+		l.interrupted = &recentRecord{rec: rec, read: time.Now()}
+	}
+	l.held = s.cfg.Holds(rec)
+	l.mayResume = !l.held && s.cfg.MayResume(state)
+	l.entry.Turn = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < turnGrace
+	if s.cfg.HasOtherOwner(ctx, rec) {
+		l.owner = new(s.cfg.Claims.Writer(rec.Envelope))
+	}
+	return l
+}
+
+func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
+	for _, l := range msg.records {
+		s.addRecord(ctx, l)
+	}
+	for _, at := range msg.entities {
+		ctx.Send(s.cfg.Registry, &entity.Listed{At: at})
+		s.start(ctx, s.findOrAdd(at))
+	}
+	unverified := s.addSummaries(ctx, msg.ended)
+	ctx.Request(s.cfg.Registry, &Loaded{Shard: s.number, Unverified: unverified})
+}
+
+// addRecord adds a transfer from its record, unless it is known or was deleted meanwhile.
+func (s *shard) addRecord(ctx actor.Context, l listed) {
+	if _, ok := s.transfers[l.entry.ID]; ok || (l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound) {
+		return
+	}
+	t := &transferRow{row: row{fault: l.entry.Fault}}
+	s.transfers[l.entry.ID] = t
+	if t.fault != nil && !record.IsUnreadable(t.fault) {
+		s.cfg.Logger.Error("record set aside", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
+	}
+	s.applyRecord(ctx, t, l)
+}
+
+// applyRecord sets the entry of a transfer from its record, and starts what the transfer needs if
+// it belongs to this node.
+func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
+	e := l.entry
+	t.entry = &e
+	t.otherOwner = l.owner
+	s.noteFault(e.ID, t.fault)
+	if t.otherOwner != nil {
+		s.checkOwnersLater(ctx)
+	} else {
+		t.entry.Requeue()
+		t.interrupted = l.interrupted
+	}
+	if l.held && !t.entry.Terminal() {
+		t.entry.Pause()
+	}
+	s.cfg.Index.Put(t.entry)
+	s.summarize(t, l.endedVersion)
+	s.scheduleExpiry(ctx, t)
+	s.scheduleWake(ctx, t)
+	s.reportEndAgain(t.entry)
+	s.proceed(ctx, t)
+	if l.mayResume && t.otherOwner == nil {
+		s.wake(ctx, t)
+	}
+}
+
+// reportEndAgain reports the end of a transfer to its completion group, because the node that
+// recorded the end may have stopped before reporting it. The group discovers older ends on its own.
+func (s *shard) reportEndAgain(e *index.Entry) {
+	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*groupactor.MemberCheckInterval {
+		s.reportToCompletion(e.CompletionGroup(), e.ID, e.Phase())
+	}
+}
+
+// checkOwnersLater schedules a check of whether the other owners that still hold records of this
+// shard have ended.
+func (s *shard) checkOwnersLater(ctx actor.Context) {
+	if !s.ownerCheckScheduled {
+		s.ownerCheckScheduled = true
+		owner.SendLater(ctx, rereadDelay, &ownersDue{})
+	}
+}
+
+func (s *shard) onOwnersDue(ctx actor.Context) {
+	s.ownerCheckScheduled = false
+	owners := map[ownership.Owner]bool{}
+	for r := range s.rows {
+		if r.otherOwner != nil {
+			owners[*r.otherOwner] = true
+		}
+	}
+	if len(owners) == 0 || s.leaving {
+		return
+	}
+	s.scope.Go(ctx, func(c context.Context) any {
+		maps.DeleteFunc(owners, func(o ownership.Owner, _ bool) bool { return !s.cfg.Claims.MayTake(c, o) })
+		return &ownersEnded{owners: owners}
+	})
+}
+
+// onOwnersEnded rereads the records whose owners have ended, because the records may have changed.
+func (s *shard) onOwnersEnded(ctx actor.Context, msg *ownersEnded) {
+	var ids []string
+	for id, t := range s.transfers {
+		if t.otherOwner != nil && t.pid == nil && msg.owners[*t.otherOwner] {
+			ids = append(ids, id)
+		}
+	}
+	s.reread(ctx, ids)
+	for _, r := range s.entities {
+		if r.otherOwner != nil && r.pid != nil && msg.owners[*r.otherOwner] {
+			r.otherOwner = nil
+			ctx.Send(r.pid, &entity.Reread{})
+		}
+	}
+	s.checkOwnersLater(ctx)
+}
+
+func (s *shard) reread(ctx actor.Context, ids []string) {
+	if len(ids) == 0 {
+		return
+	}
+	s.scope.Go(ctx, func(c context.Context) any {
+		out := &recordsRead{}
+		for _, id := range ids {
+			out.records = append(out.records, s.readEntry(c, id))
+		}
+		return out
+	})
+}
+
+func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
+	for _, l := range msg.records {
+		t, ok := s.transfers[l.entry.ID]
+		switch {
+		case !ok || t.otherOwner == nil:
+		case t.pid != nil: // it is looked at again
+		case l.entry.Fault != nil:
+			e := l.entry
+			t.fault = e.Fault
+			s.noteFault(e.ID, t.fault)
+			t.otherOwner = nil
+			t.entry = &e
+			s.cfg.Index.Put(t.entry)
+		default:
+			s.applyRecord(ctx, t, l)
+			s.publish(t)
+		}
+	}
+}
+
+// publish publishes the end of a transfer that another node had.
+func (s *shard) publish(t *transferRow) {
+	id := t.entry.ID
+	ours := t.otherOwner == nil
+	if !t.entry.Terminal() {
+		return
+	}
+	panics.Go(s.scope, func() {
+		if res := s.snapshotOf(s.scope, id, ours); res.Err == nil {
+			s.cfg.Publish(id, res.Snapshot)
+		}
+	})
+}

@@ -1,0 +1,223 @@
+package shardactor
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/record"
+	"godwit/actors/transferactor"
+	"godwit/internal/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// A transfer becomes a member of a completion group in two writes: first its own record names the
+// group, and then the group's record names the transfer. The request that creates a transfer gets
+// its response only after both writes.
+
+type (
+	// joined is the result of joining a completion group.
+	joined struct {
+		id, completion string
+		err            *errcode.Error
+	}
+	// retryJoin starts another attempt.
+	retryJoin struct{ id string }
+	// memberRejected reports that the record of a rejected transfer is deleted.
+	memberRejected struct{ id string }
+)
+
+// receiveMembers handles messages about members of groups.
+func (s *shard) receiveMembers(ctx actor.Context) bool {
+	switch msg := ctx.Message().(type) {
+	case *joined:
+		s.onJoined(ctx, msg)
+	case *retryJoin:
+		s.onRetryJoin(ctx, msg)
+	case *memberRejected:
+		s.onMemberRejected(ctx, msg)
+	case *message.TurnRequest:
+		s.onTurn(ctx, msg)
+	case *transferactor.TurnWanted:
+		s.onTurnWanted(ctx, msg)
+	default:
+		return false
+	}
+	return true
+}
+
+// join makes a transfer a member of its completion group.
+func (s *shard) join(ctx actor.Context, t *transferRow) {
+	if t.joining {
+		return
+	}
+	t.joining = true
+	id := t.entry.ID
+	completion := t.entry.CompletionGroup()
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
+	panics.Go(s.scope, func() {
+		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
+		defer cancel()
+		msg := &joined{id: id, completion: completion, err: record.OutcomeUnknown(id)}
+		defer root.Send(self, msg) // after a panic too, so that the join is retried
+		msg.err = groupactor.Join(c, s.cfg.Groups.Cluster, completion, id)
+	})
+}
+
+// onJoined starts a member, rejects a transfer that the group refused, or retries if the outcome is
+// unknown.
+func (s *shard) onJoined(ctx actor.Context, msg *joined) {
+	t, ok := s.transfers[msg.id]
+	if !ok {
+		return
+	}
+	t.joining = false
+	switch {
+	case t.entry.CompletionGroup() != msg.completion:
+		// The transfer was moved to a different group meanwhile.
+		s.joinIfNeeded(ctx, t)
+	case msg.err == nil:
+		t.edit().Joined = true
+		s.accept(ctx, t)
+		s.proceed(ctx, t)
+	case msg.err.Code.Class() == errcode.Refused:
+		s.rejectMember(ctx, t, msg.err)
+	default:
+		s.reportUnconfirmed(ctx, t, msg.err)
+		owner.SendLater(ctx, entity.RetryInterval, &retryJoin{id: msg.id})
+	}
+}
+
+func (s *shard) onRetryJoin(ctx actor.Context, msg *retryJoin) {
+	if t, ok := s.transfers[msg.id]; ok {
+		s.joinIfNeeded(ctx, t)
+	}
+}
+
+// joinIfNeeded joins a transfer to its group if it belongs to this node and is not known to be a
+// member.
+func (s *shard) joinIfNeeded(ctx actor.Context, t *transferRow) {
+	if t.otherOwner == nil && !t.entry.Joined && !t.entry.Terminal() && !s.leaving && t.entry.CompletionGroup() != "" {
+		s.join(ctx, t)
+	}
+}
+
+// accept responds to the creator of a transfer, and handles held requests.
+func (s *shard) accept(ctx actor.Context, t *transferRow) {
+	t.adding = false
+	if t.creator != nil {
+		ctx.Send(t.creator.to, t.creator.answer)
+		if t.entry.WantsSlot {
+			s.cacheRecord(t, &transferactor.Created{Record: t.creator.rec, Snapshot: t.creator.answer.Snapshot})
+		}
+	}
+	s.deliverHeld(ctx, t)
+}
+
+// createdTwice holds a second request to create a transfer until its group has responded. It
+// returns false if the request need not be held.
+func (s *shard) createdTwice(ctx actor.Context, t *transferRow, msg *message.Create, sender *actor.PID) bool {
+	if t.writing || t.otherOwner != nil || t.entry.Joined || t.entry.Terminal() || t.adding {
+		return false
+	}
+	t.writing = true
+	t.hold(msg, sender)
+	s.joinIfNeeded(ctx, t)
+	return true
+}
+
+// reportUnconfirmed tells the creator that the outcome is not known yet.
+func (s *shard) reportUnconfirmed(ctx actor.Context, t *transferRow, err *errcode.Error) {
+	if t.creator == nil && !t.writing {
+		return
+	}
+	e := *record.OutcomeUnknown(t.entry.ID)
+	e.Message = "the completion group does not respond yet; repeat the request with the same ID"
+	e.Err = errors.Join(record.ErrOutcomeUnknown, err)
+	if t.creator != nil {
+		ctx.Send(t.creator.to, &message.Result{Err: &e})
+	}
+	for _, h := range t.release() {
+		owner.Refuse(ctx, h.Sender, &e)
+	}
+	s.deliverHeld(ctx, t)
+}
+
+func (s *shard) deliverHeld(ctx actor.Context, t *transferRow) {
+	t.creator = nil
+	t.writing = false
+	for _, h := range t.release() {
+		s.deliver(ctx, t, h.Message, h.Sender)
+	}
+	s.maybeLeave(ctx)
+}
+
+// rejectMember handles a transfer that its completion group has refused. A new transfer is deleted,
+// and an existing transfer leaves the group.
+func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Error) {
+	if t.creator == nil {
+		var ev transfer.Event = transfer.Cancel{
+			By:     "godwit",
+			Reason: "its completion group was enabled before it was accepted",
+		}
+		none := ""
+		if t.adding || why.Code == errcode.CompletionNotFound {
+			ev = transfer.Update{CompletionGroup: &none}
+		}
+		t.edit().Joined = true
+		t.adding = false
+		s.deliverHeld(ctx, t)
+		s.deliver(ctx, t, &message.Command{ID: t.entry.ID, Event: ev}, nil)
+		return
+	}
+	t.creator.refused = why
+	id := t.entry.ID
+	rec := t.creator.rec
+	s.scope.Go(ctx, func(c context.Context) any {
+		if err := s.cfg.Records.Delete(c, rec.Key, rec.Version); err != nil {
+			s.cfg.Logger.WarnContext(c, "record not removed", slog.String("transfer", id), slog.Any("error", err))
+		}
+		return &memberRejected{id: id}
+	})
+}
+
+func (s *shard) onMemberRejected(ctx actor.Context, msg *memberRejected) {
+	t, ok := s.transfers[msg.id]
+	if !ok || t.creator == nil {
+		return
+	}
+	s.cfg.Index.Remove(t.entry)
+	ctx.Send(t.creator.to, &message.Result{Err: t.creator.refused})
+	for _, h := range t.held {
+		if _, again := h.Message.(*message.Create); again {
+			owner.Refuse(ctx, h.Sender, t.creator.refused)
+			continue
+		}
+		owner.Refuse(ctx, h.Sender, record.NotFound(msg.id))
+	}
+	delete(s.transfers, msg.id)
+	s.maybeLeave(ctx)
+}
+
+// reportToCompletion reports the phase of a member to its completion group. If the message is lost,
+// the group discovers the phase on its own.
+func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) {
+	panics.Go(s.scope, func() {
+		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
+		defer cancel()
+		call := &clusterpb.MemberCall{Id: id, Status: string(phase)}
+		// A group that no longer exists refuses the report.
+		if err := entity.Ask(c, s.cfg.Groups.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
+			s.cfg.Groups.Reached(groupactor.PointMemberReported)
+		}
+	})
+}

@@ -1,0 +1,36 @@
+package shardactor
+
+import (
+	"slices"
+
+	"godwit/transfer"
+)
+
+type (
+	// MayMove asks whether a shard can move to another node now. The response is Movable.
+	MayMove struct {
+		Shard int
+		// Resumable are the running transfers that may be interrupted.
+		Resumable []string
+	}
+	// Movable is the response to MayMove.
+	Movable bool
+)
+
+// mayMove reports whether moving the shard would interrupt only the given transfers. It must not
+// interrupt the delivery of a task, a group, or a transfer that is being published without a slot.
+// The shard also cannot move while a new record is being written, because the interrupted transfers
+// would have to wait for that write.
+func (s *shard) mayMove(resumable []string) Movable {
+	for _, r := range s.entities {
+		if r.pid != nil {
+			return false
+		}
+	}
+	for id, t := range s.transfers {
+		if t.writing || (t.pid != nil && t.entry.Phase() != transfer.PhaseQueued && !slices.Contains(resumable, id)) {
+			return false
+		}
+	}
+	return Movable(!s.leaving)
+}

@@ -1,0 +1,45 @@
+package shardactor
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/transfer/request"
+)
+
+// proceed starts the next step of a waiting transfer: join its completion group, request a turn
+// from its transfer group, request a slot, or clean up.
+func (s *shard) proceed(ctx actor.Context, t *transferRow) {
+	switch e := t.entry; {
+	case t.otherOwner != nil || s.leaving:
+	case !e.Joined && !e.Terminal():
+		s.joinIfNeeded(ctx, t)
+	case e.WantsSlot && e.Group() != "" && !e.Turn:
+		s.reportToGroup(ctx, t)
+	case e.WantsSlot:
+		ctx.Send(s.cfg.Admission, &admission.Request{
+			ID:        e.ID,
+			ReplyTo:   ctx.Self(),
+			Host:      e.Host(),
+			Login:     e.Login(),
+			Group:     e.Group(),
+			Priority:  e.Priority(),
+			Rank:      request.Rank(e.Priority(), e.Created()),
+			Started:   e.Started,
+			NotBefore: e.NotBefore,
+		})
+	case e.NeedsCleanup:
+		s.activate(ctx, t, nil)
+	}
+}
+
+// whyQueued returns why a queued transfer may not request a slot yet, "" if it may.
+func (t *transferRow) whyQueued() string {
+	switch {
+	case t.restarting:
+		return "the transfer's worker has crashed and restarts soon"
+	case !t.entry.Joined && t.entry.WantsSlot:
+		return "the completion group " + t.entry.CompletionGroup() + " has not confirmed the transfer yet"
+	}
+	return ""
+}

@@ -1,0 +1,260 @@
+package shardactor
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/actors/transferactor"
+	"godwit/internal/panics"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+)
+
+// onCreate records a new transfer. The response is sent after the record is written.
+func (s *shard) onCreate(ctx actor.Context, msg *message.Create) { s.create(ctx, msg, ctx.Sender()) }
+
+func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID) {
+	if t, ok := s.transfers[msg.ID]; ok {
+		if t.needsRead() {
+			s.lookUp(ctx, msg.ID, msg, sender)
+		} else if !s.createdTwice(ctx, t, msg, sender) {
+			s.deliver(ctx, t, msg, sender)
+		}
+		return
+	}
+	if s.leaving {
+		owner.Refuse(ctx, sender, record.NotHere(msg.ID))
+		return
+	}
+	answer := &message.Result{Snapshot: &record.Snapshot{State: msg.State}, Created: true}
+	state := &answer.Snapshot.State
+	s.cfg.PauseIfMustWait(state)
+	e := index.EntryOf(state)
+	t := &transferRow{entry: &e, writing: true}
+	s.transfers[msg.ID] = t
+	t.hold(msg, sender)
+	s.scope.Go(ctx, func(c context.Context) any {
+		rec := record.NewTransfer(msg.ID)
+		err := panics.Call(c, func() error { return s.write(storage.WithPriority(c, storage.PriorityCreate), rec, state, 1) })
+		rec.Identify(answer.Snapshot)
+		return &recordWritten{id: msg.ID, rec: rec, answer: answer, err: err}
+	})
+}
+
+// recordWritten is the result of creating a record.
+type recordWritten struct {
+	id  string
+	rec *record.Transfer
+	// answer is the response to the creator.
+	answer *message.Result
+	err    error
+}
+
+// write writes a record with this node as its owner.
+func (s *shard) write(ctx context.Context, rec *record.Transfer, state *transfer.State, epoch uint64) error {
+	body, env, err := rec.Encode(state, s.cfg.Records.Writer(s.cfg.Self.Record()), epoch, s.cfg.Records.Sealer)
+	if err != nil {
+		return err
+	}
+	version, err := s.cfg.Records.Write(ctx, rec.Key, rec.Version, body)
+	if err != nil {
+		return err
+	}
+	rec.Wrote(env, version)
+	return nil
+}
+
+// onWritten responds to the creator. If another node has created the record meanwhile, that record
+// takes precedence.
+func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
+	t := s.transfers[msg.id]
+	waiting := t.held
+	if msg.err == nil {
+		s.scheduleWake(ctx, t)
+		s.scheduleExpiry(ctx, t)
+	}
+	if msg.err == nil && t.entry.CompletionGroup() != "" {
+		s.createdMember(ctx, t, msg)
+		return
+	}
+	t.writing = false
+	t.held = nil
+	defer s.maybeLeave(ctx)
+	switch {
+	case msg.err == nil:
+		s.cfg.Index.Put(t.entry)
+		s.cfg.Publish(msg.id, msg.answer.Snapshot)
+		ctx.Send(waiting[0].Sender, msg.answer)
+		waiting = waiting[1:]
+		if t.entry.WantsSlot {
+			s.cacheRecord(t, &transferactor.Created{Record: msg.rec, Snapshot: msg.answer.Snapshot})
+			s.proceed(ctx, t)
+		}
+	case errors.Is(msg.err, record.ErrFenced):
+		// The transfer exists: read its record, and pass the requests on to it.
+		s.notCreated(t)
+		for _, h := range waiting {
+			s.lookUp(ctx, msg.id, h.Message, h.Sender)
+		}
+		return
+	default:
+		s.notCreated(t)
+		for _, h := range waiting {
+			owner.Refuse(ctx, h.Sender, backend.StoreError(msg.err))
+		}
+		return
+	}
+	for _, h := range waiting {
+		s.deliver(ctx, t, h.Message, h.Sender)
+	}
+}
+
+// notCreated removes a transfer whose record was not written.
+func (s *shard) notCreated(t *transferRow) {
+	delete(s.transfers, t.entry.ID)
+	s.cfg.Index.Remove(t.entry)
+}
+
+// maxCachedRecords is how many new records a shard keeps in memory, so that a transfer that runs
+// immediately need not read its record.
+const maxCachedRecords = 2
+
+func (s *shard) cacheRecord(t *transferRow, created *transferactor.Created) {
+	if s.cachedRecords < maxCachedRecords {
+		t.created = created
+		s.cachedRecords++
+	}
+}
+
+func (s *shard) takeCachedRecord(t *transferRow) *transferactor.Created {
+	created := t.created
+	if created != nil {
+		t.created = nil
+		s.cachedRecords--
+	}
+	return created
+}
+
+// createdMember adds a new transfer to its completion group before the creator gets a response.
+func (s *shard) createdMember(ctx actor.Context, t *transferRow, msg *recordWritten) {
+	s.cfg.Index.Put(t.entry)
+	t.creator = &creator{to: t.held[0].Sender, answer: msg.answer, rec: msg.rec}
+	t.held = t.held[1:]
+	s.join(ctx, t)
+}
+
+// onGet responds from the running actor, or from the record without starting an actor.
+func (s *shard) onGet(ctx actor.Context, msg *message.Get) {
+	t, ok := s.known(msg.ID)
+	if !ok {
+		s.lookUp(ctx, msg.ID, msg, ctx.Sender())
+		return
+	}
+	s.show(ctx, t, msg, ctx.Sender())
+}
+
+func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender *actor.PID) {
+	id := t.entry.ID
+	if msg.Attached {
+		now := time.Now()
+		t.followed.Store(&now)
+	}
+	switch {
+	case t.writing || (t.isActive() && !t.restarting):
+		s.deliver(ctx, t, msg, sender)
+	case t.fault != nil:
+		ctx.Send(sender, &message.Result{Snapshot: unusable(t)})
+	case msg.Attached && t.entry.AwaitsClient && t.otherOwner == nil && !t.restarting:
+		s.deliver(ctx, t, msg, sender)
+	case msg.SkipQueued && t.pid == nil && t.otherOwner == nil && t.entry.JustQueued():
+		ctx.Send(sender, &message.Result{})
+	case t.created != nil:
+		ctx.Send(sender, &message.Result{Snapshot: t.created.Snapshot, WhyQueued: t.whyQueued()})
+	default:
+		root := ctx.ActorSystem().Root
+		self := ctx.Self()
+		ours := t.otherOwner == nil
+		why := t.whyQueued()
+		ended := t.entry.Terminal()
+		panics.Go(s.scope, func() {
+			res := s.snapshotOf(s.scope, id, ours)
+			res.WhyQueued = why
+			if res.Err != nil && s.scope.Err() != nil {
+				res.Err = record.NotHere(id)
+			}
+			if ours && !ended && res.Err == nil && res.Snapshot.State.Phase.Terminal() {
+				root.RequestWithCustomSender(self, &endRead{get: msg, result: res}, sender)
+				return
+			}
+			root.Send(sender, res)
+		})
+	}
+}
+
+// endRead carries an ended transfer that was read from its record. The shard may not know yet that
+// the transfer has ended.
+type endRead struct {
+	get    *message.Get
+	result *message.Result
+}
+
+// onEndRead responds with the ended transfer, unless its actor is still running. In that case the
+// actor gets the request, because the end must not be shown before the destination is free.
+func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
+	if t := s.transfers[msg.get.ID]; t != nil && t.isActive() && !t.restarting {
+		s.deliver(ctx, t, msg.get, ctx.Sender())
+		return
+	}
+	ctx.Respond(msg.result)
+}
+
+// snapshotOf returns the snapshot of a transfer without an actor. A transfer that waits here
+// belongs to this node regardless of who wrote its record, and is claimed when it runs.
+func (s *shard) snapshotOf(ctx context.Context, id string, ours bool) *message.Result {
+	var res *message.Result
+	if err := panics.Call(ctx, func() error { res = s.readSnapshot(ctx, id, ours); return nil }); err != nil {
+		return &message.Result{Err: backend.AsError(err)}
+	}
+	return res
+}
+
+func (s *shard) readSnapshot(ctx context.Context, id string, ours bool) *message.Result {
+	rec, err := s.cfg.Records.Read(ctx, id)
+	if err != nil {
+		return &message.Result{Err: err}
+	}
+	res := &message.Result{Snapshot: rec.Snapshot()}
+	snap := res.Snapshot
+	if !ours || snap.State.Phase.Terminal() {
+		return res
+	}
+	snap.Node = s.cfg.Self.Node
+	switch phase := snap.State.Phase; {
+	case s.cfg.Holds(rec) && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
+		// Show the state that the transfer will have when a command needs it; until then nothing is
+		// written.
+		if phase == transfer.PhaseCompleting { // shown as paused too: a command must resume it
+			snap.State.Phase = transfer.PhaseRunning
+		}
+		_, _ = snap.State.Apply(transfer.Recovered{Hold: true}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
+	case phase == transfer.PhaseRunning || phase == transfer.PhaseVerifying:
+		snap.State.Phase = transfer.PhaseQueued
+	}
+	return res
+}
+
+// unusable returns the snapshot of a transfer with an invalid record.
+func unusable(t *transferRow) *record.Snapshot {
+	snap := record.Unusable(t.entry.ID, t.fault)
+	snap.State.Spec.Direction = t.entry.Kind().Direction
+	snap.State.Created = t.entry.Created()
+	return snap
+}

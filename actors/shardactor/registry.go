@@ -1,0 +1,314 @@
+package shardactor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/transfer"
+)
+
+// registry runs the shards of this node. It holds the state that spans several shards: the order of
+// lists, and which transfer writes to which destination.
+type registry struct {
+	cfg *RegistryConfig
+	// self is this incarnation of the node, shardConfig the configuration of its shards.
+	self        ownership.Owner
+	shardConfig *Config
+	topology    placement.Topology
+	// keeper acquires and releases shards. It runs in the scope stored in the field keeping, and is
+	// nil if the node is fenced or has no cluster. complete means that this node has all its
+	// shards.
+	keeper   *ownership.Keeper
+	keeping  *owner.Scope
+	complete bool
+	// loaded means that all shards are loaded.
+	loaded bool
+	shards map[int]*shardRow
+	// spawned counts started actors, so that their names are unique.
+	spawned int
+	// lists is the scope for listing keys, which ends with this incarnation; listings counts
+	// listings.
+	lists    *owner.Scope
+	listings int
+	// loading are the shards that wait for a permit to load, permits is the number of permits in
+	// use. Urgent shards have interrupted transfers.
+	loading     []int
+	permits     int
+	urgent      map[int]bool
+	loadWaiters []*actor.PID
+	// unreadEnded has the ended transfers from [RegistryConfig.Ended], whose records are read only
+	// on demand. It is used until this node is fenced. Requests that need such records are held
+	// until the records are read.
+	unreadEnded *index.Ended
+	held        []message.Held
+	// index has all transfers of this node.
+	index *index.Index
+	// summaries has the ended records of this node, or is nil.
+	summaries *index.Summaries
+	// stopWaiters get a response when all shards have stopped.
+	stopWaiters []*actor.PID
+	fenced      bool
+	stopping    bool
+}
+
+// Requests to the registry itself.
+type (
+	// AwaitLoaded gets a response when all shards of this node are loaded.
+	AwaitLoaded struct{}
+	// AwaitRecords gets a response when the records that a query needs have been read.
+	AwaitRecords struct{ Query index.Query }
+	// loaded is the response to AwaitLoaded and AwaitRecords.
+	loaded struct{}
+	// allStopped is the response to message.StopAll.
+	allStopped struct{}
+	// Status requests a clusterpb.StatusResult. It counts the transfers of one namespace, or of all
+	// if Namespace is "".
+	Status struct{ Namespace string }
+	// FindSummaries requests the *index.Summaries of this incarnation.
+	FindSummaries struct{}
+)
+
+// NewRegistry returns the producer of a node's registry.
+func NewRegistry(cfg *RegistryConfig) actor.Producer {
+	return func() actor.Actor {
+		r := &registry{cfg: cfg, self: cfg.Self, unreadEnded: cmp.Or(cfg.Ended, &index.Ended{})}
+		r.reset()
+		return r
+	}
+}
+
+// reset removes all shards and their transfers.
+func (r *registry) reset() {
+	if r.index != nil {
+		r.index.Close()
+	}
+	if r.lists != nil {
+		r.lists.Stop()
+	}
+	r.lists = ownership.NewScope(r.self.Incarnation)
+	r.shards = make(map[int]*shardRow, record.Shards)
+	r.loading = nil
+	r.permits = 0
+	r.urgent = map[int]bool{}
+	r.complete = false
+	r.loaded = false
+	r.index = index.NewIndex(r.cfg.Meter)
+}
+
+// configure creates the configuration for the shards of this incarnation.
+func (r *registry) configure(ctx actor.Context) {
+	r.shardConfig = r.cfg.Shards(r.self, ctx.Self())
+	r.shardConfig.Index = r.index
+	if r.cfg.Summarize {
+		summaries := index.NewSummaries(r.cfg.Records)
+		r.summaries = summaries
+		r.shardConfig.Summaries = summaries
+		r.shardConfig.Verifying = make(chan struct{}, parallelVerifications)
+		r.lists.Go(ctx, func(c context.Context) any {
+			summaries.Run(c)
+			return nil
+		})
+	}
+}
+
+func (r *registry) Receive(ctx actor.Context) {
+	if r.awaitUnread(ctx) {
+		return
+	}
+	switch msg := ctx.Message().(type) {
+	case *actor.Started:
+		r.configure(ctx)
+		if r.unreadEnded.Len() > 0 {
+			owner.SendLater(ctx, overdueDelay, &readOverdue{})
+		}
+	case *actor.Stopping:
+		r.stopping = true
+		r.stopKeeper()
+		r.lists.Stop()
+	case *actor.Terminated:
+		r.onTerminated(ctx, msg)
+	case *message.Create:
+		r.onCreate(ctx, msg)
+	case *message.Command:
+		r.onCommand(ctx, msg)
+	case *message.Get:
+		r.forward(ctx, msg)
+	case *List:
+		r.onList(ctx, msg)
+	case *writerGone:
+		r.onWriterGone(ctx, msg)
+	case *keysListed:
+		r.onKeysListed(ctx, msg)
+	case *Loaded:
+		r.onShardLoaded(ctx, msg)
+	case *empty:
+		r.onShardEmpty(ctx, msg)
+	case *readOverdue:
+		r.onReadOverdue(ctx)
+	case *FindExpired:
+		r.onFindExpired(ctx, msg)
+	case *AwaitLoaded:
+		r.onAwaitLoaded(ctx)
+	case *AwaitRecords:
+		ctx.Respond(&loaded{})
+	case *placement.Topology:
+		r.onTopology(ctx, msg)
+	case *ownership.LeaseLost:
+		r.onLeaseLost(ctx)
+	case *ownership.LeaseRegained:
+		r.onLeaseRegained(ctx, msg)
+	case *message.LinksChanged, *message.KeysChanged:
+		r.tellShards(ctx, msg)
+	case *message.StopAll:
+		r.onStopAll(ctx)
+	default:
+		r.receiveSets(ctx)
+	}
+}
+
+func (r *registry) onAwaitLoaded(ctx actor.Context) {
+	r.loadWaiters = append(r.loadWaiters, ctx.Sender())
+	r.answerLoaded(ctx)
+}
+
+// forward sends a request to the shard of its transfer. It returns false if this node does not have
+// the shard.
+func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
+	run := r.shards[record.ShardOf(msg.TransferID())]
+	if run == nil || run.state < shardReady || run.state == shardEnding {
+		// The shard does not know its transfers before it is loaded.
+		ctx.Respond(&message.Result{
+			Err:    record.NotHere(msg.TransferID()),
+			Holder: r.cfg.Owners.Owner(record.ShardOf(msg.TransferID())).Node,
+		})
+		return false
+	}
+	ctx.RequestWithCustomSender(r.actorOf(ctx, record.ShardOf(msg.TransferID()), run), msg, ctx.Sender())
+	return true
+}
+
+// onCreate refuses a second writer for a destination, and forwards the request otherwise.
+func (r *registry) onCreate(ctx actor.Context, msg *message.Create) {
+	if r.cfg.Alone && !r.allLoaded() {
+		// The node does not know yet which transfers write to which destinations. (In a cluster it
+		// never knows for certain.)
+		ctx.Respond(&message.Result{Err: record.NotHere(msg.ID)})
+		return
+	}
+	destination := index.DestinationKey(&msg.State.Spec)
+	isNew := r.index.Entry(msg.ID) == nil && !msg.State.Phase.Terminal()
+	if isNew && r.askWriter(ctx, "create transfer", destination, msg) {
+		return
+	}
+	if isNew {
+		r.index.Claim(destination, msg.ID)
+	}
+	if !r.forward(ctx, msg) && isNew {
+		r.index.Release(destination, msg.ID)
+	}
+}
+
+// onCommand refuses to retry a failed transfer whose destination now has a different writer.
+// Otherwise the transfer gets the destination.
+func (r *registry) onCommand(ctx actor.Context, msg *message.Command) {
+	_, retry := msg.Event.(transfer.Retry)
+	if e := r.index.Entry(msg.ID); e != nil && retry && e.Terminal() {
+		if r.askWriter(ctx, "retry transfer", e.Destination, msg) {
+			return
+		}
+		r.index.Claim(e.Destination, msg.ID)
+	}
+	r.forward(ctx, msg)
+}
+
+// onLeaseLost stops all work immediately, because nothing may be written without a lease.
+func (r *registry) onLeaseLost(ctx actor.Context) {
+	if r.fenced {
+		return
+	}
+	r.fenced = true
+	r.stopKeeper()
+	ctx.Send(r.cfg.Admission, &admission.Reset{})
+	for _, run := range r.shards {
+		if run.pid != nil {
+			ctx.Stop(run.pid)
+		}
+	}
+	r.reset()
+	r.unreadEnded = &index.Ended{}
+	r.releaseHeld(ctx)
+	r.cfg.Logger.Warn("all transfers stopped until the lease is written anew")
+}
+
+// onLeaseRegained starts again as a new incarnation, which must claim all records again.
+func (r *registry) onLeaseRegained(ctx actor.Context, msg *ownership.LeaseRegained) {
+	if !r.fenced || r.stopping {
+		return
+	}
+	r.fenced = false
+	r.self.Incarnation = msg.Incarnation
+	r.configure(ctx)
+	r.updateOwnership(ctx)
+	r.cfg.Logger.Info("lease regained: transfers start again", slog.String("incarnation", msg.Incarnation))
+}
+
+func (r *registry) onStopAll(ctx actor.Context) {
+	r.stopping = true
+	r.stopKeeper()
+	r.stopWaiters = append(r.stopWaiters, ctx.Sender())
+	r.releaseHeld(ctx)
+	for n := range r.shards {
+		r.releaseShard(ctx, n)
+	}
+	r.answerStopped(ctx)
+}
+
+func (r *registry) answerStopped(ctx actor.Context) {
+	if len(r.shards) > 0 || len(r.stopWaiters) == 0 {
+		return
+	}
+	for _, pid := range r.stopWaiters {
+		if pid != nil {
+			ctx.Send(pid, &allStopped{})
+		}
+	}
+	r.stopWaiters = nil
+}
+
+// reportedRunning is the maximum number of running transfers that a lease lists.
+const reportedRunning = 256
+
+func (r *registry) onReportRunning(ctx actor.Context) {
+	counts, _ := r.index.Counts("")
+	ctx.Respond(&ownership.Running{
+		IDs:  r.index.SomeRunning(reportedRunning),
+		Busy: counts[transfer.PhaseRunning.Status()] > 0,
+	})
+}
+
+// actorOf returns the actor of a shard, and starts it if necessary.
+func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
+	if run.pid != nil {
+		return run.pid
+	}
+	r.spawned++
+	props := actor.PropsFromProducer(New(r.shardConfig, n), owner.LogCrashes(r.cfg.Logger), actor.WithDispatcher(r.shardConfig.Pool))
+	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("s%03x.%d", n, r.spawned))
+	if err != nil {
+		panic(err) // names are never used twice
+	}
+	run.pid = pid
+	run.entities = map[record.Address]struct{}{}
+	return pid
+}

@@ -1,0 +1,125 @@
+package shardactor
+
+import (
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/transfer/namespace"
+)
+
+// Groups and tasks in the registry, and members of groups.
+
+type (
+	// ListEntities requests up to Limit+1 groups or tasks of a namespace and a kind, starting after
+	// an id.
+	ListEntities struct {
+		Namespace string
+		Kind      record.Kind
+		After     string
+		Limit     int
+	}
+	// ListedEntities is the response to ListEntities for some shards.
+	ListedEntities struct {
+		IDs    []string
+		Shards index.ShardSet
+	}
+	// Members requests the transfers of a group after an id, up to Limit; 0 is no limit.
+	Members struct {
+		Of    record.Address
+		After string
+		Limit int
+	}
+	// FoundMembers is the response to Members for some shards. Next is the After value for the next
+	// page, "" for none.
+	FoundMembers struct {
+		Members []message.Member
+		Next    string
+		Shards  index.ShardSet
+	}
+)
+
+// receiveSets handles messages about groups and tasks, and requests about this node.
+func (r *registry) receiveSets(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *message.EntityRequest:
+		r.forward(ctx, msg)
+	case *message.TurnRequest:
+		r.forward(ctx, msg)
+	case *entity.Listed:
+		r.onEntityListed(msg)
+	case *ListEntities:
+		r.onEntityList(ctx, msg)
+	case *Members:
+		r.onMembers(ctx, msg)
+	case *ownership.ReportRunning:
+		r.onReportRunning(ctx)
+	case *MayMove:
+		r.onMayMove(ctx, msg)
+	case *Status:
+		r.onStatus(ctx, msg)
+	case *ordersReceived:
+		r.onOrders(ctx, msg)
+	case *verified:
+		r.onShardVerified(ctx, msg)
+	case *FindSummaries:
+		ctx.Respond(r.summaries)
+	case *interrupted:
+		r.onInterrupted(msg)
+	}
+}
+
+func (r *registry) onEntityListed(msg *entity.Listed) {
+	run := r.shards[record.ShardOf(msg.At.ID)]
+	switch {
+	case run == nil || run.pid == nil:
+	case msg.Gone:
+		delete(run.entities, msg.At)
+	default:
+		run.entities[msg.At] = struct{}{}
+	}
+}
+
+func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
+	out := &ListedEntities{Shards: index.NewShardSet()}
+	for n, run := range r.shards {
+		if run.state < shardReady {
+			continue
+		}
+		out.Shards.Add(n)
+		for at := range run.entities {
+			if at.Kind == msg.Kind && at.ID > msg.After && namespace.Selects(msg.Namespace, namespace.Of(at.ID)) {
+				out.IDs = append(out.IDs, at.ID)
+			}
+		}
+	}
+	slices.Sort(out.IDs)
+	out.IDs = out.IDs[:min(len(out.IDs), msg.Limit+1)]
+	ctx.Respond(out)
+}
+
+func (r *registry) onMembers(ctx actor.Context, msg *Members) {
+	q := &index.Query{CompletionGroup: msg.Of.ID}
+	if msg.Of.Kind == record.KindGroup {
+		q = &index.Query{Group: msg.Of.ID}
+	}
+	q.Namespace = namespace.Of(msg.Of.ID)
+	q.Order = index.ByID
+	q.After = index.Cursor{ID: msg.After}
+	out := &FoundMembers{Shards: r.loadedShards()}
+	r.index.Each(q, func(e *index.Entry) bool {
+		if e.Matches(q) && r.isLoaded(record.ShardOf(e.ID)) {
+			out.Members = append(out.Members, e.Member())
+			if len(out.Members) == msg.Limit {
+				out.Next = e.ID
+			}
+		}
+		return out.Next == ""
+	})
+	ctx.Respond(out)
+}

@@ -1,0 +1,214 @@
+package shardactor
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/transfer/errcode"
+)
+
+// parallelLoads is how many shards load their records in parallel, to limit the load on the store.
+const parallelLoads = 32
+
+// parallelVerifications is how many shards read the records of unverified summaries in parallel.
+const parallelVerifications = 16
+
+// shardState is the state of a shard on this node.
+type shardState int
+
+const (
+	// shardListing means that the shard's keys are being listed.
+	shardListing shardState = iota
+	// shardLoading means that the shard waits for a permit, or is loading its records.
+	shardLoading
+	// shardReady means that the shard knows all its transfers.
+	shardReady
+	// shardLeaving means that the shard is releasing its transfers, and still responds to requests.
+	shardLeaving
+	// shardEnding means that the shard has released everything, and gets no more messages.
+	shardEnding
+)
+
+// shardRow is a shard of this node.
+type shardRow struct {
+	state shardState
+	// pid is nil if the shard has no records and was not needed yet.
+	pid *actor.PID
+	// listing is the number of the first listing that is valid for this shard. keys has the keys of
+	// the records that are not loaded yet.
+	listing int
+	keys    []string
+	// ended has the summaries that replace the other records. unverified means that some of them
+	// may be outdated.
+	ended      []index.Summary
+	unverified bool
+	// unread has the keys of records that are read only on demand. readsRest means that those
+	// records are being read.
+	unread    []string
+	readsRest bool
+	// gained is when this node acquired the shard.
+	gained time.Time
+	// finish is the Number of the ownership.Orders that asked to release the shard, or 0 if there
+	// were none. restart means that the node has acquired the shard again, and will start it once
+	// its old actor has ended.
+	finish  uint64
+	restart bool
+	// permitted means that the shard has a permit and is loading its records.
+	permitted bool
+	entities  map[record.Address]struct{}
+}
+
+// releaseShard stops a shard: running transfers finish their parts and are recorded as released.
+func (r *registry) releaseShard(ctx actor.Context, n int) {
+	run := r.shards[n]
+	if run.state >= shardLeaving {
+		return
+	}
+	r.endLoading(n, run)
+	if run.pid == nil {
+		r.ended(ctx, n, run)
+		return
+	}
+	run.state = shardLeaving
+	ctx.Send(run.pid, r.stopRequest())
+}
+
+// onShardEmpty stops the actor of a shard after it has handled all its messages. Otherwise some
+// requests would never get a response.
+func (r *registry) onShardEmpty(ctx actor.Context, msg *empty) {
+	if run := r.shards[msg.Shard]; run != nil && run.isRunBy(ctx.Sender()) {
+		run.state = shardEnding
+		ctx.Poison(run.pid)
+	}
+}
+
+// isRunBy reports whether pid is the shard's current actor. A shard has no actor while it waits for
+// its permit to load, and earlier actors may still be stopping.
+func (run *shardRow) isRunBy(pid *actor.PID) bool { return run.pid != nil && run.pid.Equal(pid) }
+
+// stopRequest returns the request that releases a shard. Transfers have more time to finish their parts
+// if the node continues to run.
+func (r *registry) stopRequest() *message.StopAll {
+	if self := r.topology.Member(r.self.Node); r.stopping || self == nil || self.Draining || self.State == placement.Draining {
+		return &message.StopAll{Grace: r.cfg.HandoverGrace}
+	}
+	return &message.StopAll{Grace: r.cfg.RebalanceGrace, NodeStays: true}
+}
+
+// load starts loading shards. Shards with interrupted transfers do not wait for other shards.
+func (r *registry) load(ctx actor.Context) {
+	waiting := r.loading[:0]
+	for _, n := range r.loading {
+		if r.permits < parallelLoads || r.urgent[n] {
+			r.permit(ctx, n)
+		} else {
+			waiting = append(waiting, n)
+		}
+	}
+	r.loading = waiting
+	r.answerLoaded(ctx)
+}
+
+func (r *registry) permit(ctx actor.Context, n int) {
+	run := r.shards[n]
+	run.permitted = true
+	r.permits++
+	ctx.Send(r.actorOf(ctx, n, run), &load{Keys: run.keys, Ended: run.ended})
+	run.keys = nil
+	run.ended = nil
+}
+
+// endLoading removes a shard from the queue, or takes its permit back.
+func (r *registry) endLoading(n int, run *shardRow) {
+	if run.permitted {
+		run.permitted = false
+		r.permits--
+		return
+	}
+	for i, waiting := range r.loading {
+		if waiting == n {
+			r.loading = append(r.loading[:i], r.loading[i+1:]...)
+			return
+		}
+	}
+}
+
+func (r *registry) onShardLoaded(ctx actor.Context, msg *Loaded) {
+	run := r.shards[msg.Shard]
+	if run == nil || (run.state != shardLoading && !run.readsRest) || run.state > shardReady || !run.isRunBy(ctx.Sender()) {
+		return
+	}
+	r.endLoading(msg.Shard, run)
+	run.state = shardReady
+	run.readsRest = false
+	run.unverified = msg.Unverified
+	r.load(ctx)
+	if len(r.loading)+r.permits == 0 {
+		r.releaseHeld(ctx)
+	}
+}
+
+func (r *registry) onShardVerified(ctx actor.Context, msg *verified) {
+	if run := r.shards[msg.Shard]; run != nil && run.isRunBy(ctx.Sender()) {
+		run.unverified = false
+	}
+}
+
+// allLoaded reports whether this node has all its shards and knows their transfers.
+func (r *registry) allLoaded() bool {
+	if r.loaded || !r.complete || r.fenced {
+		return r.loaded
+	}
+	for _, run := range r.shards {
+		if run.state < shardReady {
+			return false
+		}
+	}
+	r.loaded = true
+	return true
+}
+
+func (r *registry) answerLoaded(ctx actor.Context) {
+	if len(r.loadWaiters) == 0 || !r.allLoaded() {
+		return
+	}
+	for _, pid := range r.loadWaiters {
+		ctx.Send(pid, &loaded{})
+	}
+	r.loadWaiters = nil
+}
+
+// onTerminated removes a shard whose actor has ended.
+func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
+	for n, run := range r.shards {
+		if run.pid == nil || !run.pid.Equal(msg.Who) {
+			continue
+		}
+		r.endLoading(n, run)
+		r.index.RemoveShard(n)
+		r.ended(ctx, n, run)
+		break
+	}
+	r.answerStopped(ctx)
+}
+
+// HandleFailure supervises the shards. A shard that panics has lost its transfers, so the node
+// stops. The next node loads the transfers from their records.
+func (r *registry) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
+	sup.StopChildren(child)
+	r.cfg.Failed(errcode.Errorf(errcode.Internal, "shard %s failed: %v", child.Id, reason))
+}
+
+// tellShards passes a message on to all shards that have an actor.
+func (r *registry) tellShards(ctx actor.Context, msg any) {
+	for _, run := range r.shards {
+		if run.pid != nil {
+			ctx.Send(run.pid, msg)
+		}
+	}
+}

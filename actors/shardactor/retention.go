@@ -1,0 +1,141 @@
+package shardactor
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/record"
+	"godwit/actors/transferactor"
+	"godwit/transfer"
+)
+
+// Ended transfers are kept for Config.Retention, so that users can see their result. They are then
+// deleted by sweeps, and by short-lived nodes when they stop.
+
+// These constants limit the transfers per sweep and the time between sweeps, so that a node that
+// was down for a long time does not overload its store with deletions.
+const (
+	maxSweep         = 16
+	minSweepInterval = time.Second
+	// sweepRetryDelay is the delay before transfers that should be deleted are checked again.
+	sweepRetryDelay = time.Minute
+)
+
+// receiveUpkeep handles messages about transfers that do not run: they are woken, repaired or
+// deleted.
+func (s *shard) receiveUpkeep(ctx actor.Context) bool {
+	switch msg := ctx.Message().(type) {
+	case *transferactor.Purged:
+		s.onPurged(ctx, msg)
+	case *sweep:
+		s.onSweep(ctx)
+	case *wakeDue:
+		s.onWakeDue(ctx)
+	case *wakeTimedOut:
+		s.endWake(ctx, msg.transfer)
+	case *restarted:
+		s.onRestarted(msg)
+	case *quarantinedRecord:
+		s.onQuarantined(msg)
+	default:
+		return false
+	}
+	return true
+}
+
+// sweep starts the deletion of expired transfers.
+type sweep struct{}
+
+// scheduleExpiry schedules a sweep for when an ended transfer expires. All transfers of a shard
+// share one timer.
+func (s *shard) scheduleExpiry(ctx actor.Context, t *transferRow) {
+	if t.entry.Finished().IsZero() {
+		return
+	}
+	due := t.due(time.Now(), s.cfg.Entities.Retention)
+	if w := &s.sweeping; w.timer == nil || due.Before(w.at) {
+		s.sweepAt(ctx, due)
+	}
+}
+
+// due returns the time until which an ended transfer is kept.
+func (t *transferRow) due(now time.Time, k record.Retention) time.Time {
+	if t.expiry == nil {
+		t.expiry = &record.Expiry{}
+	}
+	return t.expiry.At(t.entry.Finished(), now, k)
+}
+
+func (s *shard) sweepAt(ctx actor.Context, at time.Time) {
+	s.sweeping.stop()
+	s.sweeping = alarm{at: at, timer: owner.SendLater(ctx, max(time.Until(at), minSweepInterval), &sweep{})}
+}
+
+// onSweep deletes expired transfers through their actors, and schedules the next sweep.
+func (s *shard) onSweep(ctx actor.Context) {
+	s.sweeping.stop()
+	if s.leaving {
+		return
+	}
+	var next time.Time
+	expired := s.expired(time.Now(), &next)
+	for n, t := range expired {
+		if n == maxSweep {
+			next = time.Now()
+			break
+		}
+		// Do not delete a transfer that was retried and has ended again meanwhile.
+		ended := t.entry.Finished().Add(time.Nanosecond)
+		s.deliver(ctx, t, &message.Command{ID: t.entry.ID, Event: transfer.Purge{EndedBefore: ended}}, nil)
+	}
+	if again := time.Now().Add(sweepRetryDelay); len(expired) > 0 && (next.IsZero() || next.After(again)) {
+		next = again
+	}
+	if !next.IsZero() {
+		s.sweepAt(ctx, next)
+	}
+}
+
+// expired returns the expired transfers, and sets next to when the next one expires.
+func (s *shard) expired(now time.Time, next *time.Time) []*transferRow {
+	var out []*transferRow
+	for _, t := range s.transfers {
+		switch e := t.entry; {
+		case e.Finished().IsZero() || !t.isUsable() || t.purged || t.unverified:
+		default:
+			due := t.due(now, s.cfg.Entities.Retention)
+			if due.Before(now) {
+				out = append(out, t)
+			} else if next.IsZero() || due.Before(*next) {
+				*next = due
+			}
+		}
+	}
+	return out
+}
+
+// onPurged stops the actor of a deleted transfer.
+func (s *shard) onPurged(ctx actor.Context, msg *transferactor.Purged) {
+	if t, ok := s.transfers[msg.ID]; ok && t.pid != nil {
+		t.purged = true
+		s.forgetSummary(msg.ID)
+		s.cfg.Index.Remove(t.entry)
+		t.poison(ctx)
+	}
+}
+
+// forget removes a deleted transfer. Its id can be used again.
+func (s *shard) forget(ctx actor.Context, t *transferRow, waiting []message.Held) {
+	delete(s.transfers, t.entry.ID)
+	for _, h := range waiting {
+		switch msg := h.Message.(type) {
+		case *message.Create:
+			s.create(ctx, msg, h.Sender)
+		default:
+			owner.Refuse(ctx, h.Sender, record.NotFound(t.entry.ID))
+		}
+	}
+}

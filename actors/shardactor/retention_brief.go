@@ -1,0 +1,61 @@
+package shardactor
+
+import (
+	"context"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/sharding/router"
+	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// A shard deletes expired records no earlier than a second after it was loaded. Most commands have
+// ended by then, so a brief node deletes some expired records when it stops.
+
+// enoughExpired is how many expired transfers a stopping node deletes, if that many exist. It is
+// more than most commands create, and few enough to cause no noticeable delay.
+const enoughExpired = 64
+
+// deleteTimeout bounds the wait for a slow store.
+const deleteTimeout = time.Second
+
+// DeleteExpired deletes some transfers of a registry that ended more than retention ago.
+func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Router, stores ends.Stores, retention time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
+	defer cancel()
+	ended := time.Now().Add(-retention)
+	found, _ := registry.Ask(ctx, &FindExpired{AtLeast: enoughExpired})
+	ids, _ := found.([]string)
+	var all errgroup.Group
+	for _, id := range ids {
+		all.Go(panics.Func(ctx, func() error {
+			if snap, err := rt.Get(ctx, id); err == nil && isCompared(ctx, stores, &snap.State) {
+				return nil
+			}
+			// Errors are not reported, because the next command retries.
+			_, _ = rt.Command(ctx, id, transfer.Purge{EndedBefore: ended}, "")
+			return nil
+		}))
+	}
+	_ = all.Wait()
+}
+
+// isCompared reports whether a transfer's record is still needed for comparing versions. That is
+// the case if repeating the transfer's command would overwrite the downloaded file when the source
+// has changed. Only the record holds the downloaded version, so without the record the file would
+// be fetched again. Results in S3 are not checked, because the current command may be unrelated to
+// S3.
+func isCompared(ctx context.Context, stores ends.Stores, t *transfer.State) bool {
+	toFile := t.Spec.Direction == request.Download && t.Spec.Destination.Scheme().IsLocal()
+	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
+		return false
+	}
+	there, err := stores.DestinationStore(&t.Spec).Stat(ctx, backend.At(t.Spec.Destination.URL()))
+	return err == nil && (there.Token == t.Gen.Token || there.ETag == t.Gen.Stored)
+}

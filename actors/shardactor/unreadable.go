@@ -1,0 +1,99 @@
+package shardactor
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/transfer/errcode"
+)
+
+// An unreadable record is read again for each request and when the keys change, because a user may have
+// removed or restored it, or added its key.
+
+// unreadableRecheck is the time after which unreadable records are also read without a request.
+const unreadableRecheck = 5 * time.Minute
+
+// recheckDue makes a shard read its unreadable records again.
+type recheckDue struct{}
+
+// setUnreadable notes why a record cannot be read, or with nil that it is no longer in that state here.
+func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
+	_, was := s.unreadable[at]
+	switch {
+	case why != nil:
+		if !was && !s.cfg.OnDemand { // a command that needs the record reports the error itself
+			s.cfg.Logger.Error("record set aside", slog.String("record", at.String()), slog.Any("error", why))
+		}
+		s.unreadable[at] = struct{}{}
+		s.recheckLater()
+		s.cfg.OnUnreadable(at, record.ReasonOf(why))
+	case was:
+		delete(s.unreadable, at)
+		s.cfg.OnUnreadable(at, "")
+	}
+}
+
+// noteFault passes the fault of a transfer, or its absence, on to setUnreadable.
+func (s *shard) noteFault(id string, fault *errcode.Error) {
+	if !record.IsUnreadable(fault) {
+		fault = nil
+	}
+	s.setUnreadable(record.TransferAt(id), fault)
+}
+
+// onEntityFaulty stops an entity whose record could not be loaded.
+func (s *shard) onEntityFaulty(ctx actor.Context, msg *entity.Faulty) {
+	r := s.entities[msg.At]
+	if r == nil || r.pid == nil {
+		return
+	}
+	if !r.stopping {
+		r.poison(ctx)
+	}
+	s.stopMonitoring(r)
+	if !record.IsUnreadable(msg.Err) {
+		s.cfg.Logger.Error("record set aside", slog.String("record", msg.At.String()), slog.Any("error", msg.Err))
+		r.fault = msg.Err
+		return
+	}
+	r.absent = false
+	r.schedule(ctx, time.Time{})
+	s.setUnreadable(msg.At, msg.Err)
+}
+
+func (s *shard) recheckLater() {
+	if s.recheck == nil && len(s.unreadable) > 0 && !s.leaving {
+		send := func() { s.root.Send(s.self, &recheckDue{}) }
+		s.recheck = time.AfterFunc(unreadableRecheck, panics.Guard(s.scope, send))
+	}
+}
+
+func (s *shard) onRecheckDue(ctx actor.Context) {
+	s.recheck = nil
+	s.recheckLater()
+	s.readUnreadable(ctx)
+}
+
+// readUnreadable reads all unreadable records again.
+func (s *shard) readUnreadable(ctx actor.Context) {
+	for at := range s.unreadable {
+		if at.Kind == record.KindTransfer {
+			s.lookUp(ctx, at.ID, nil, nil)
+		} else {
+			s.start(ctx, s.findOrAdd(at))
+		}
+	}
+}
+
+// forgetUnreadable leaves the reports about unreadable records to the shard's next owner.
+func (s *shard) forgetUnreadable() {
+	entity.StopTimers(s.recheck)
+	for at := range s.unreadable {
+		s.setUnreadable(at, nil)
+	}
+}

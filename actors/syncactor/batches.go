@@ -1,0 +1,114 @@
+package syncactor
+
+import (
+	"context"
+	"sync/atomic"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/transfer/batch"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+func (w *worker) pollBatches(ctx context.Context, c *syncs.PollBatches) syncs.BatchesPolled {
+	reports := make([]syncs.BatchReport, len(c.Requests))
+	panics.ForEach(ctx, entity.ParallelRequests, c.Requests, func(i int, r syncs.BatchRequest) {
+		status, err := w.pollBatch(ctx, &c.Pass, &r)
+		reports[i] = syncs.BatchReport{ID: r.ID, Status: status, Err: err}
+	})
+	return syncs.BatchesPolled{Reports: reports}
+}
+
+func (w *worker) pollBatch(
+	ctx context.Context, pass *syncs.Pass, r *syncs.BatchRequest,
+) (*syncs.BatchStatus, *errcode.Error) {
+	switch r.Op {
+	case syncs.GetBatch:
+		return w.cfg.askBatch(ctx, r.ID, message.OpGet, &recordpb.Batch{})
+	case syncs.CancelBatch:
+		return w.cfg.askBatch(ctx, r.ID, message.OpCancel, &recordpb.Batch{})
+	}
+	spec := *pass.Spec
+	spec.Template.Traceparent = w.spans.Traceparent(&pass.Run) // for the transfers of large files
+	sealed, err := record.SealSync(&spec, batchAt(r.ID).Key(), w.cfg.Records.Sealer)
+	if err != nil {
+		return nil, record.Quarantined(batchAt(r.ID), err)
+	}
+	return w.cfg.askBatch(ctx, r.ID, message.OpCreate, &recordpb.Batch{
+		Sync:    w.name,
+		Run:     pass.Run.Number,
+		Started: record.Timestamp(pass.Run.Started),
+		Sealed:  sealed,
+		Pages:   w.prefix,
+		Plan:    pages.RefProto(r.Plan),
+		Deletes: pass.Run.Step == syncs.StepDelete,
+	})
+}
+
+func batchAt(id string) record.Address { return record.Address{Kind: record.KindBatch, ID: id} }
+
+// askBatch sends one request to a batch. It returns nil and no error if the batch does not exist.
+func (c *Config) askBatch(
+	ctx context.Context, id, op string, req *recordpb.Batch,
+) (*syncs.BatchStatus, *errcode.Error) {
+	ctx, cancel := context.WithTimeout(ctx, entity.AskTimeout)
+	defer cancel()
+	res := &recordpb.BatchStatus{}
+	if err := entity.Ask(ctx, c.Cluster, batchAt(id), op, req, res); err != nil {
+		if failure := backend.AsError(err); failure.Code != batch.NotFound {
+			return nil, failure
+		}
+		return nil, nil
+	}
+	status := &syncs.BatchStatus{
+		Counts:   pages.CountsOf(res.GetCounts()),
+		InFlight: res.GetInFlight(),
+		Current:  res.GetCurrent(),
+		Reason:   res.GetReason(),
+		Paused:   res.GetPaused(),
+		Err:      record.DecodeError(res.GetError()),
+	}
+	if res.GetResult() != nil {
+		result := pages.RefOf(res.GetResult())
+		status.Result = &result
+	}
+	return status, nil
+}
+
+// maxTells bounds the attempts to pause or delete a batch. A batch that is not reached asks its sync
+// later whether it is still needed.
+const maxTells = 6
+
+// tellBatches sends a request to batches, and repeats it while a batch cannot be reached.
+func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
+	for failures := 1; failures <= maxTells; failures++ {
+		var unreached atomic.Bool
+		panics.ForEach(ctx, entity.ParallelRequests, ids, func(_ int, id string) {
+			_, err := c.askBatch(ctx, id, op, &recordpb.Batch{})
+			switch {
+			case record.IsUnreadable(err) && op == message.OpDelete:
+				c.discardIfDamaged(ctx, batchAt(id))
+			case err != nil && !record.IsUnreadable(err):
+				unreached.Store(true)
+			}
+		})
+		if !unreached.Load() || retry.Wait(ctx, failures, c.Random) != nil {
+			return
+		}
+	}
+}
+
+// discardIfDamaged deletes an unreadable batch that its sync no longer needs. A batch that only lacks its key or
+// has a later format stays, and removes itself when it can be read. After an error, fsck finds the batch.
+func (c *Config) discardIfDamaged(ctx context.Context, at record.Address) {
+	if _, err := c.Records.ReadEntity(ctx, at); record.IsUnreadable(err) && record.ReasonOf(err) == record.Damaged {
+		_ = entity.Discard(ctx, c.Cluster, c.Records, at)
+	}
+}

@@ -1,0 +1,32 @@
+package syncactor
+
+import (
+	"go.opentelemetry.io/otel/trace"
+
+	"godwit/actors/batchactor"
+	"godwit/transfer/syncs"
+)
+
+// Config is the configuration that the syncs of a node share.
+type Config struct {
+	*batchactor.Config
+	// Place returns the node that has an id, "" for none, and the number of nodes that accept work.
+	Place   func(id string) (node string, nodes int)
+	Meter   Meter
+	Endings *Endings
+	// Tracer creates the spans of runs; nil for none.
+	Tracer trace.Tracer
+	// Deleted, unless it is nil, is called for each ended run that has deleted files or removed sources.
+	Deleted func(*syncs.RunEnd)
+}
+
+// Meter measures the syncs of a node. Implementations must be safe for concurrent use and must
+// not block.
+type Meter interface {
+	// SyncEnded counts a run.
+	SyncEnded(status syncs.Status)
+	// SyncRemoved counts source files that a run has removed or archived.
+	SyncRemoved(files int64)
+	// SyncHealth sets the health of a sync of this node; nil removes it.
+	SyncHealth(name string, health *syncs.Health)
+}

@@ -1,0 +1,188 @@
+package syncactor
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"time"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+	"godwit/transfer/task"
+)
+
+// This file executes the calls that concern the events of a move.
+
+const (
+	// announceRetry is the wait after the events of a move could not be created.
+	announceRetry = 10 * time.Second
+	// confirmTimeout limits the look at the copies of one page, so that a silent server cannot keep a run
+	// from ending.
+	confirmTimeout = 2 * time.Minute
+)
+
+// announce creates the events for the files that have arrived, and returns their number. It never gives up,
+// because their sources may be gone.
+func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) int {
+	for {
+		events, err := w.createEvents(ctx, arrivals, table)
+		if err == nil {
+			return events
+		}
+		w.warn(ctx, "files not announced yet", backend.AsError(err))
+		if retry.Sleep(ctx, announceRetry) != nil {
+			return 0
+		}
+	}
+}
+
+// createEvents is one attempt of announce. If a page is lost, the events still count its files.
+func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) (events int, _ error) {
+	for event, err := range arrivals.Events(w.arrivals(ctx, table, arrivals.After())) {
+		if err == nil {
+			err = groupactor.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &event)
+		}
+		if err != nil && !record.IsUnreadable(backend.AsError(err)) { // an unreadable task exists
+			return 0, err
+		}
+		events++
+	}
+	return events, nil
+}
+
+// arrivals yields the pages of a table that may have arrivals after a path.
+func (w *worker) arrivals(ctx context.Context, table syncs.Table, after string) iter.Seq2[[]syncs.Entry, error] {
+	table = slices.DeleteFunc(slices.Clone(table), func(ref syncs.PageRef) bool { return ref.Counts.Arrived == 0 })
+	lost := func(err error) { w.warn(ctx, "files not announced", backend.StoreError(err)) }
+	return w.pages.Index(ctx, table, after, lost)
+}
+
+func (w *worker) findEventEnd(ctx context.Context, c *syncs.FindEventEnd) (syncs.Result, *errcode.Error) {
+	var last string
+	err := w.cfg.UsePages(ctx, func() (err error) {
+		last, err = syncs.EventEnd(c.Run, w.arrivals(ctx, c.Table, c.After))
+		return err
+	})
+	return syncs.EventEndFound{Last: last}, err
+}
+
+// checkEvents finds the first task that has not ended, or that has failed to deliver files. A task that
+// cannot be reached has not ended, and a task that cannot be read is never delivered.
+func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.EventsChecked {
+	for _, series := range c.Events {
+		for part := series.Part; ; part++ {
+			id := syncs.EventID(series.First, part)
+			state, err := groupactor.ReadTask(ctx, w.cfg.Cluster, id)
+			if errcode.Has(err, errcode.TaskNotFound) {
+				break
+			}
+			if err != nil && record.IsUnreadable(backend.AsError(err)) {
+				continue
+			}
+			if !state.Phase.Ended() {
+				return syncs.EventsChecked{Open: id, NextAttempt: state.NotBefore}
+			}
+			canceled := state.Err != nil && state.Err.Code == errcode.TaskCanceled
+			if state.Phase == task.PhaseDeadLetter && !canceled && series.NamesFiles {
+				return syncs.EventsChecked{Open: id, Failed: true}
+			}
+		}
+	}
+	return syncs.EventsChecked{}
+}
+
+func (w *worker) confirmArrivals(ctx context.Context, c *syncs.ConfirmArrivals) (syncs.Result, *errcode.Error) {
+	var table syncs.Table
+	err := w.cfg.UsePages(ctx, func() (err error) {
+		check := copyCheck{worker: w, Confirmation: c.Confirmation, syncer: w.reachDestination(ctx, c)}
+		var refs []syncs.PageRef
+		changed := false
+		for ref, err := range w.pages.Refs(ctx, c.Table, pages.Query{}) {
+			if err != nil {
+				return err
+			}
+			settled, err := check.settle(ctx, ref)
+			if err != nil {
+				return err
+			}
+			changed = changed || settled.Name != ref.Name
+			refs = append(refs, settled)
+		}
+		table = c.Table
+		if changed {
+			table, err = w.pages.Append(ctx, c.Pass.Run.Number, nil, refs...)
+		}
+		return err
+	})
+	return syncs.ArrivalsConfirmed{Table: table}, err
+}
+
+// reachDestination returns nil if a look at the destination would fail, or would see the wrong disk.
+func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals) *syncio.Syncer {
+	if c.Unmounted {
+		return nil
+	}
+	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
+	if err != nil {
+		w.warn(ctx, "copies not checked", backend.AsError(err))
+		return nil
+	}
+	if err := syncer.CheckStillMounted(c.Pass.Run.Mounts); err != nil && err.Code == errcode.DestUnmounted {
+		return nil
+	}
+	return syncer
+}
+
+// copyCheck is one pass over the arrivals of a run.
+type copyCheck struct {
+	*worker
+	syncs.Confirmation
+	// syncer is nil if the destination cannot be asked.
+	syncer *syncio.Syncer
+}
+
+// settle returns the page that takes the place of a page.
+func (c *copyCheck) settle(ctx context.Context, ref syncs.PageRef) (syncs.PageRef, error) {
+	if ref.Counts.Arrived == 0 || ref.Last <= c.After {
+		return ref, nil
+	}
+	entries, err := c.pages.Get(ctx, ref)
+	if pages.IsLost(err) { // announce reports it
+		return ref, nil
+	}
+	if err != nil {
+		return ref, err
+	}
+	changed := false
+	for i, state := range c.look(ctx, entries) {
+		if e := &entries[i]; c.Covers(e) && c.Settle(e, state) {
+			changed = true
+		}
+	}
+	if !changed {
+		return ref, nil
+	}
+	return c.pages.Put(ctx, c.Run, entries)
+}
+
+func (c *copyCheck) look(ctx context.Context, entries []syncs.Entry) []syncs.CopyState {
+	if c.syncer == nil {
+		return make([]syncs.CopyState, len(entries))
+	}
+	limited, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	states, err := c.syncer.LookAtCopies(limited, entries, c.Covers)
+	if err != nil {
+		panics.Raise(err)
+		c.warn(ctx, "copies not checked", backend.AsError(err))
+		c.syncer = nil
+	}
+	return states
+}

@@ -1,0 +1,139 @@
+package syncactor
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"godwit/actors/batchactor"
+	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+// previewConnections is how many files a dry run compares at a time. It has no slot, so it uses few
+// connections.
+const previewConnections = 8
+
+// plan plans a run from its cursor, and reports each page when it is stored. It returns nil only if the
+// plan is complete.
+func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any)) *errcode.Error {
+	ctx = stepContext(ctx, &c.Pass)
+	rules := c.Rules()
+	after := c.Run.Cursor.After
+	syncer, err := w.cfg.NewSyncer(c.Spec, rules)
+	if err != nil {
+		return backend.AsError(err)
+	}
+	syncer.Emptied = c.Emptied
+	if after == "" && !c.Apart { // a move that has begun has passed this check
+		if err := syncer.CheckSourceLink(ctx); err != nil {
+			return backend.AsError(err)
+		}
+	}
+	if after == "" {
+		if err := checkEnds(ctx, syncer, c.Index); err != nil {
+			return err
+		}
+	}
+	progress := syncs.PagePlanned{Plan: c.Plan, Table: c.Run.Table}
+	lost := func(err error) {
+		progress.IndexLost = true
+		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", backend.StoreError(err))
+	}
+	pageBegan := time.Now()
+	paths := 0
+	input := syncs.Input{
+		Hidden:    syncer.HidesSource,
+		HasFolder: syncer.SourceFolders(ctx),
+		From:      c.Run.Cursor,
+		Due: func() bool {
+			paths++
+			_, nodes := w.cfg.Place("")
+			return syncs.PageIsDue(progress.Table.Len(), paths, time.Since(pageBegan), nodes)
+		},
+	}
+	p := &planner{pages: w.pages, syncer: syncer, rules: rules, input: input, lost: lost}
+	planned := p.all(ctx, c.Index)
+	if c.Run.Partial {
+		planned = p.named(ctx, c.Index, c.Run.Files)
+	}
+	for page, err := range planned {
+		if ctx.Err() != nil { // the listings have ended early
+			break
+		}
+		if err != nil {
+			return backend.AsError(err)
+		}
+		if err := page.RootError(syncio.StopsRun); err != nil {
+			return err
+		}
+		if c.Run.DryRun {
+			if err := w.compare(ctx, syncer, &c.Spec.Template, page.Entries); err != nil {
+				return err
+			}
+			rules.PredictRemovals(page.Entries)
+			progress.Predicted = syncs.Predict(page.Entries, c.Run.Number)
+		} else if !rules.RemoveSource {
+			if err := syncer.CheckOverlap(ctx, w.cfg.Guard, page.Entries); err != nil {
+				return backend.AsError(err)
+			}
+		} else if !progress.Apart && page.MustBeApart(c.Apart) {
+			if err := syncer.CheckApart(ctx, w.cfg.Guard); err != nil {
+				return backend.AsError(err)
+			}
+			progress.Apart = true
+		}
+		shorter := progress.Table
+		failure := w.cfg.UsePages(ctx, func() (err error) {
+			if page.Kept != nil {
+				progress.Table, err = w.pages.Append(ctx, c.Run.Number, shorter, *page.Kept)
+			} else {
+				progress.Table, err = w.addPage(ctx, c.Run.Number, shorter, page.Entries)
+			}
+			return err
+		})
+		if failure != nil {
+			return failure
+		}
+		progress.Cursor = page.Next
+		progress.Gaps = page.Gaps
+		report(progress)
+		pageBegan = time.Now()
+		paths = 0
+	}
+	if ctx.Err() != nil {
+		return backend.AsError(context.Cause(ctx))
+	}
+	return nil
+}
+
+// checkEnds refuses to begin a run that would verify nothing, or fill the wrong disk.
+func checkEnds(ctx context.Context, syncer *syncio.Syncer, index syncs.Table) *errcode.Error {
+	if index.Counts().HasFiles() {
+		if err := syncer.CheckDestination(ctx); err != nil {
+			return err
+		}
+	}
+	return syncer.CheckChecksums(ctx)
+}
+
+// compare compares the files of a dry run as a real run does, within the same rate limits.
+func (w *worker) compare(
+	ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []syncs.Entry,
+) *errcode.Error {
+	limit := batchactor.NewRunLimit(t, w.cfg.Links.Now)
+	path := w.cfg.Links.Path(t.Server().Host(), t)
+	hooks := syncio.Hooks{Concurrency: min(syncer.Concurrency(), previewConnections)}
+	hooks.Transferred = func(ctx context.Context, n int) error {
+		return cmp.Or(limit.Wait(ctx, n), path.Wait(ctx, n))
+	}
+	if err := syncer.Preview(ctx, entries, hooks); err != nil {
+		panics.Raise(err)
+		return backend.AsError(err)
+	}
+	return nil
+}

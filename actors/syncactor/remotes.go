@@ -1,0 +1,75 @@
+package syncactor
+
+import (
+	"context"
+	"time"
+
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+	"godwit/transfer/syncs"
+)
+
+// readRemotes returns the present settings of the remotes of a sync.
+func readRemotes(ctx context.Context, stores ends.Stores, spec *syncs.Spec) (remotes syncs.Remotes, err error) {
+	t := spec.Template
+	t.ID = record.SyncWorkID(spec.Name) // it selects the namespace, and a new sync has none yet
+	read := func(name string) (*remote.Remote, error) {
+		if name == "" {
+			return nil, nil
+		}
+		all := stores.BackendsOf(&t).Remotes
+		if all == nil {
+			return nil, remote.NotFound(name)
+		}
+		return all.Current(ctx, name)
+	}
+	if remotes.Source, err = read(t.Source.Account.Remote); err != nil {
+		return remotes, err
+	}
+	remotes.Destination, err = read(t.Destination.Account.Remote)
+	return remotes, err
+}
+
+// awaitRemotes is like readRemotes, but waits for the state store, and until no node logs in as the
+// earlier user of a remote that was just changed.
+func (w *worker) awaitRemotes(ctx context.Context, spec *syncs.Spec) (syncs.Remotes, *errcode.Error) {
+	remotes, err := readRemotes(ctx, w.cfg.Stores, spec)
+	for failures := 1; err != nil; failures++ {
+		failure := backend.AsError(err)
+		if failure.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, w.cfg.Random) != nil {
+			return remotes, failure
+		}
+		remotes, err = readRemotes(ctx, w.cfg.Stores, spec)
+	}
+	if _, nodes := w.cfg.Place(""); nodes == 1 {
+		return remotes, nil
+	}
+	for _, r := range []*remote.Remote{remotes.Source, remotes.Destination} {
+		if r == nil || r.User == "" || r.Updated.Equal(r.Created) {
+			continue
+		}
+		if err := retry.Sleep(ctx, remote.MaxAge-max(0, time.Since(r.Updated))); err != nil {
+			return remotes, backend.AsError(err)
+		}
+	}
+	return remotes, nil
+}
+
+// UsersOf returns the names of the syncs in the namespace of ctx that use a remote, and of those that
+// may do so because their records are unreadable.
+func (s *Requests) UsersOf(ctx context.Context, remote string) (names, unreadable []string, _ error) {
+	all, err := s.all(ctx)
+	for _, state := range all {
+		switch last := state.Last(); {
+		case last != nil && last.Err != nil && syncAt(state.Spec.Name).Unreadable(last.Err):
+			unreadable = append(unreadable, state.Spec.Name)
+		case !state.Draft && state.Spec.Template.UsesRemote(remote):
+			names = append(names, state.Spec.Name)
+		}
+	}
+	return names, unreadable, err
+}

@@ -1,0 +1,339 @@
+package syncactor
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/requests/access"
+	"godwit/actors/record"
+	"godwit/internal/caller"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/syncs"
+)
+
+// Requests has the requests for the syncs of all nodes. It is safe for concurrent use. The states
+// that it returns contain secrets, and its errors are *errcode.Error.
+type Requests struct {
+	*Endings
+	Explainer
+	Router  entity.Requester
+	Lister  entity.Lister
+	Access  access.Namespaces
+	Sealer  record.Sealer
+	Stores  ends.Stores
+	Pages   pages.Objects
+	Records *record.Store
+	// RequireFormat refuses a record format that some node cannot run.
+	RequireFormat func(format func() uint32) *errcode.Error
+	// Namespaces is nil if there is only the default namespace.
+	Namespaces namespace.Directory
+	// OnDemand is set if the node runs only for the duration of commands.
+	OnDemand bool
+}
+
+// Explainer finds out what holds back a run.
+type Explainer interface {
+	// SyncLimits returns the quotas and limits that hold back the files of a sync.
+	SyncLimits(ctx context.Context, name string) []string
+}
+
+// Create records a sync, whose spec must be normalized. If a sync of that name exists, it must have
+// the same settings, unless replace is set. If run is set, Create also requests a run, as
+// [Requests.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
+// CreateSyncRequest for the exceptions.
+func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
+	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: run})
+}
+
+// create adds the settings to a call, and sends it.
+func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
+	own := *spec
+	if err := s.check(ctx, spec); err != nil {
+		return nil, err
+	}
+	if err := s.RequireFormat(func() uint32 { return max(record.FormatSyncs, record.SyncFormat(spec)) }); err != nil {
+		return nil, err
+	}
+	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
+	sealed, err := record.SealSync(&own, syncAt(own.Name).Key(), s.Sealer)
+	if err != nil {
+		return nil, backend.AsError(err)
+	}
+	takeover, err := s.takeover(ctx, &own, call.GetReplace())
+	if err != nil {
+		return nil, err
+	}
+	call.Sealed = sealed
+	call.Takeover = record.EncodeSourceChange(takeover)
+	return s.call(ctx, own.Name, message.OpCreate, call)
+}
+
+// check applies the access rules.
+func (s *Requests) check(ctx context.Context, spec *syncs.Spec) error {
+	rules := s.Access.Of(spec.Name)
+	file, err := spec.File("x", &syncs.Entry{Path: "x"})
+	if err != nil {
+		return err
+	}
+	if err := rules.Check(ctx, &file); err != nil {
+		return cmp.Or(rules.Check(ctx, &spec.Template), err) // name the folder instead of the example
+	}
+	if err := rules.CheckTask(spec.Task); err != nil {
+		return err
+	}
+	for _, folder := range []string{spec.BackupDir, spec.ArchiveDir} {
+		if folder == "" {
+			continue
+		}
+		if err := rules.CheckURL(folder); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func syncAt(name string) record.Address { return record.Address{Kind: record.KindSync, ID: name} }
+
+func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.SyncCall) (*syncs.State, error) {
+	call.Caller = caller.Name(ctx)
+	res := &recordpb.Sync{}
+	err := entity.Ask(ctx, s.Router, syncAt(name), op, call, res)
+	if err != nil || res.GetId() == "" {
+		return nil, err
+	}
+	return s.decode(name, res)
+}
+
+func (s *Requests) decode(name string, res *recordpb.Sync) (*syncs.State, error) {
+	state, err := record.DecodeSync(res, s.Sealer)
+	if err != nil {
+		return nil, record.Quarantined(syncAt(name), err)
+	}
+	return state, nil
+}
+
+func (s *Requests) ask(ctx context.Context, name, op string) (*syncs.State, error) {
+	return s.call(ctx, name, op, &recordpb.SyncCall{})
+}
+
+// Get returns the current state of a sync.
+func (s *Requests) Get(ctx context.Context, name string) (*syncs.State, error) {
+	return s.ask(ctx, name, message.OpGet)
+}
+
+// getOrRead is like Get, but returns the recorded state of a sync whose owner this node cannot ask, as
+// when commands and a service share a data folder.
+func (s *Requests) getOrRead(ctx context.Context, name string) (*syncs.State, error) {
+	state, err := s.Get(ctx, name)
+	if !errcode.Has(err, errcode.NotOwner) {
+		return state, err
+	}
+	rec, failure := s.Records.ReadEntity(ctx, syncAt(name))
+	if failure != nil {
+		return nil, failure
+	}
+	if rec.Body == nil {
+		return nil, errcode.Errorf(errcode.SyncNotFound, "sync %s was removed", namespace.Plain(name))
+	}
+	recorded := &recordpb.Sync{}
+	if err := proto.Unmarshal(rec.Body, recorded); err != nil {
+		return nil, record.Quarantined(syncAt(name), err)
+	}
+	return s.decode(name, recorded)
+}
+
+// List returns the first syncs in the namespace of ctx after a name, and whether there are more.
+// Drafts are included. A sync that was set aside has only its name, and a failed run with the reason.
+func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
+	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.getOrRead, func(name string, why *errcode.Error) *syncs.State {
+		return &syncs.State{Spec: syncs.Spec{Name: name}, Runs: []syncs.Run{{Status: syncs.StatusFailed, Err: why}}}
+	})
+}
+
+// Run requests a run that lists the source after the call; see [syncs.State.Requested]. An unfinished
+// run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else. With
+// files, the run covers only those paths.
+func (s *Requests) Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error) {
+	if len(files) > 0 {
+		if err := s.RequireFormat(func() uint32 { return record.FormatMoves }); err != nil {
+			return nil, err
+		}
+	}
+	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun, Files: files})
+}
+
+// Pause stops the active run and the schedule until Resume.
+func (s *Requests) Pause(ctx context.Context, name string) (*syncs.State, error) {
+	return s.ask(ctx, name, message.OpPause)
+}
+
+// Resume ends a pause. An unfinished run is followed by a new one.
+func (s *Requests) Resume(ctx context.Context, name string) (*syncs.State, error) {
+	return s.ask(ctx, name, message.OpResume)
+}
+
+// Cancel ends the active run and drops a queued run.
+func (s *Requests) Cancel(ctx context.Context, name string) (*syncs.State, error) {
+	return s.ask(ctx, name, message.OpCancel)
+}
+
+// Approve executes the deletions that the last run held back. Unless run is 0, it must be the
+// number of the last run. A new run follows.
+func (s *Requests) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
+	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
+}
+
+// Delete removes a sync with its index, even if its record is unreadable. The files at the destination stay.
+func (s *Requests) Delete(ctx context.Context, name string) error {
+	_, err := s.ask(ctx, name, message.OpDelete)
+	if err != nil && backend.AsError(err).Code.Retryable() {
+		return s.explainSlowRemoval(ctx, name, err)
+	}
+	if !syncAt(name).Unreadable(err) {
+		return err
+	}
+	// The batches of the sync remove themselves when they find it gone.
+	owners, err := pages.Owners(ctx, s.Pages)
+	if err != nil {
+		return backend.StoreError(err)
+	}
+	if err := entity.Discard(ctx, s.Router, s.Records, syncAt(name)); err != nil {
+		return err
+	}
+	for _, owner := range owners {
+		if owner.Name != name {
+			continue
+		}
+		if err := pages.Open(s.Pages, owner.Prefix).Remove(ctx); err != nil {
+			return backend.StoreError(err)
+		}
+	}
+	return nil
+}
+
+// explainSlowRemoval returns the outcome of a removal that has ended with a temporary error.
+func (s *Requests) explainSlowRemoval(ctx context.Context, name string, cause error) error {
+	state, err := s.Get(ctx, name)
+	if err != nil || !state.BeingRemoved() {
+		return cause
+	}
+	return errcode.Errorf(errcode.State, "sync %s runs no more, and disappears when its unfinished files have been cleaned up; "+
+		"that takes a few minutes if a server does not respond", namespace.Plain(name))
+}
+
+// all returns the syncs and drafts in the namespace of ctx.
+func (s *Requests) all(ctx context.Context) (all []*syncs.State, _ error) {
+	for after := ""; ; {
+		page, more, err := s.List(ctx, after, 100)
+		all = append(all, page...)
+		if err != nil || !more || len(page) == 0 {
+			return all, err
+		}
+		after = page[len(page)-1].Spec.Name
+	}
+}
+
+// RemoveDrafts removes the drafts in the namespace of ctx, unless it also has a sync.
+func (s *Requests) RemoveDrafts(ctx context.Context) error {
+	all, err := s.all(ctx)
+	if err != nil || slices.ContainsFunc(all, func(state *syncs.State) bool { return !state.Draft }) {
+		return err
+	}
+	for _, draft := range all {
+		if _, err := s.ask(ctx, draft.Spec.Name, message.OpDelete); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Requests) pagesOf(state *syncs.State) *pages.Store {
+	return pages.Open(s.Pages, pages.Prefix(state.Spec.Name, state.Created))
+}
+
+// checkEnded refuses a run that does not exist or has not ended.
+func checkEnded(name string, run *syncs.Run) error {
+	if run == nil || !run.Status.Ended() {
+		return errcode.Errorf(errcode.State, "sync %s has no run that has ended, or a run is in progress; see 'godwit sync show %[1]s'", name)
+	}
+	return nil
+}
+
+// entries calls read with the state of a sync, and yields the resulting entries.
+func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.State) (iter.Seq2[[]syncs.Entry, error], error)) iter.Seq2[[]syncs.Entry, error] {
+	return func(yield func([]syncs.Entry, error) bool) {
+		state, err := s.Get(ctx, name)
+		var all iter.Seq2[[]syncs.Entry, error]
+		if err == nil {
+			all, err = read(state)
+		}
+		if err != nil {
+			yield(nil, backend.AsError(err))
+			return
+		}
+		for page, err := range all {
+			if pages.IsLost(err) {
+				err = errcode.Errorf(errcode.State, "the report or the index of sync %s is missing or damaged; 'godwit sync run %[1]s' makes both again", name)
+			}
+			if err != nil {
+				yield(nil, backend.AsError(err))
+				return
+			}
+			if !yield(page, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Report yields the entries of a run that have one of the outcomes, or all entries. See
+// [syncs.State.Reported] for the number.
+func (s *Requests) Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
+		run := state.Reported(number)
+		if err := checkEnded(name, run); err != nil {
+			return nil, err
+		}
+		return s.pagesOf(state).ReportWithEarlier(ctx, run, only), nil
+	})
+}
+
+// Verify compares the destination of a sync with its index. If content is set, Verify also reads
+// the files.
+func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
+		spec := &state.Spec
+		run := state.Last()
+		if err := checkEnded(name, run); err != nil {
+			return nil, err
+		}
+		if spec.RemoveSource && !state.Index.Counts().HasFiles() {
+			return nil, errcode.Errorf(errcode.State, "there is nothing to verify: sync %s remembers only the files of its last run, "+
+				"which has moved none; each copy was proven before its source was removed", name)
+		}
+		rules := spec.Rules(run.Number, run.Started)
+		m, err := syncio.New(s.Stores.For(ctx).BackendsOf(&spec.Template), spec, rules)
+		if err != nil {
+			return nil, err
+		}
+		return s.pagesOf(state).Verify(ctx, state.Index, &rules.Filter, m, content), nil
+	})
+}
+
+// Failures groups the failures of the last run by code.
+func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
+	run := state.Last()
+	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.Gaps)
+}

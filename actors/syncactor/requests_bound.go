@@ -1,0 +1,63 @@
+package syncactor
+
+import (
+	"context"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// CreateBound is like [Requests.Create] with a run, which is bound to a preview of any sync with the same folders.
+func (s *Requests) CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
+	binding, err := s.bind(ctx, spec, preview)
+	if err != nil {
+		return nil, err
+	}
+	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: true, Binding: binding})
+}
+
+// RunBound is like [Requests.Run], and binds the run to a preview. An unfinished run that it resumes is bound too.
+func (s *Requests) RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error) {
+	state, err := s.Get(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	binding, err := s.bind(ctx, &state.Spec, preview)
+	if err != nil {
+		return nil, err
+	}
+	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{Binding: binding})
+}
+
+// ApproveOnly is like [Requests.Approve], but no run follows.
+func (s *Requests) ApproveOnly(ctx context.Context, name string, run int64) (*syncs.State, error) {
+	if err := s.requireBindings(); err != nil {
+		return nil, err
+	}
+	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run, OnlyDeletions: true})
+}
+
+func (s *Requests) bind(ctx context.Context, spec *syncs.Spec, preview syncs.PreviewID) (*recordpb.SyncBinding, error) {
+	if err := s.requireBindings(); err != nil {
+		return nil, err
+	}
+	previewed, err := s.Get(ctx, preview.Sync)
+	if errcode.Has(err, errcode.SyncNotFound) {
+		return nil, syncs.PreviewGone(preview.Sync)
+	}
+	if err != nil {
+		return nil, err
+	}
+	binding, refusal := previewed.Bind(preview.Run, spec)
+	if refusal != nil {
+		return nil, refusal
+	}
+	return record.EncodeBinding(binding), nil
+}
+
+func (s *Requests) requireBindings() *errcode.Error {
+	return s.RequireFormat(func() uint32 { return record.FormatBound })
+}

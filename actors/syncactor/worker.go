@@ -1,0 +1,157 @@
+package syncactor
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// worker executes the calls of one job, one at a time, and its planner beside them. Both run outside
+// the actor.
+type worker struct {
+	// ctx ends with the job.
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	cfg *Config
+	// name is the name of the sync, and prefix is where its pages are.
+	name, prefix string
+	pages        *pages.Store
+	spans        tracing.Runs
+	// confirmMounts fails if a disk has been unmounted since checkMounts.
+	confirmMounts func() *errcode.Error
+}
+
+func newWorker(ctx context.Context, cfg *Config, name string, created time.Time) *worker {
+	w := &worker{cfg: cfg, name: name, prefix: pages.Prefix(name, created)}
+	w.ctx, w.cancel = context.WithCancel(ctx)
+	w.pages = pages.Open(cfg.Pages, w.prefix)
+	w.spans = tracing.Runs{Tracer: cfg.Tracer, Node: cfg.Self.Node, Sync: name, Created: created}
+	return w
+}
+
+// execute executes a call and returns its result.
+func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
+	var result syncs.Result = syncs.CallEnded{}
+	var err *errcode.Error
+	switch c := call.(type) {
+	case syncs.PinSource:
+		result, err = w.pinSource(ctx, &c.Pass)
+	case syncs.CheckMounts:
+		result, err = w.checkMounts(ctx, &c)
+	case syncs.ConfirmMounts:
+		result, err = w.confirmEnds(ctx, &c)
+	case syncs.RenameFolders:
+		result, err = w.renameFolders(ctx, &c)
+	case syncs.FinishFolders:
+		result = w.finishFolders(ctx, &c)
+	case syncs.PollBatches:
+		result = w.pollBatches(ctx, &c)
+	case syncs.PauseBatches:
+		w.cfg.tellBatches(ctx, c.IDs, message.OpPause)
+	case syncs.ReadRefs:
+		result, err = w.readRefs(ctx, &c)
+	case syncs.RearmPage:
+		result, err = w.rearmPage(ctx, &c)
+	case syncs.AppendPages:
+		result, err = w.appendPages(ctx, &c)
+	case syncs.CheckEvents:
+		result = w.checkEvents(ctx, &c)
+	case syncs.FindEventEnd:
+		result, err = w.findEventEnd(ctx, &c)
+	case syncs.ConfirmArrivals:
+		result, err = w.confirmArrivals(ctx, &c)
+	case syncs.Announce:
+		result = syncs.Announced{Events: w.announce(ctx, c.Arrivals, c.Table)}
+	case syncs.CopyPreview:
+		result, err = w.copyPreview(ctx, &c)
+	case syncs.CompleteIndex:
+		result, err = w.completeIndex(ctx, &c)
+	case syncs.RewriteIndex:
+		if c.RemoveTransfers {
+			w.removeTransfers(ctx)
+		}
+		result = w.rewriteIndex(ctx, &c)
+	case syncs.RemovePreviews:
+		w.tryPages(ctx, "old pages not removed", func() error { return w.pages.RemoveBetween(ctx, c.After, c.Before) })
+	case syncs.RemovePredecessor:
+		w.removeSync(ctx, c.Name)
+	case syncs.WrapUp:
+		w.wrapUp(ctx, &c)
+	case syncs.Purge:
+		if c.Ended != nil {
+			w.reportEnd(ctx, c.Ended)
+		}
+		w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
+		w.removeTransfers(ctx)
+		w.tryPages(ctx, "pages of a sync not removed", func() error { return w.pages.Remove(ctx) })
+	}
+	if err != nil {
+		return syncs.CallFailed{Err: err}
+	}
+	return result
+}
+
+func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
+	w.reportEnd(ctx, &c.Ended)
+	if c.Idle {
+		return
+	}
+	w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
+	if c.RemoveTransfers {
+		w.removeTransfers(ctx)
+	}
+	for _, t := range c.Tasks {
+		if err := groupactor.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &t); err != nil {
+			w.warn(ctx, "task not created", backend.AsError(err))
+		}
+	}
+	if c.Arrivals != nil {
+		w.announce(ctx, c.Arrivals, c.Ended.Run.Table)
+	}
+	w.tryPages(ctx, "old pages not removed", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
+}
+
+func (w *worker) removeTransfers(ctx context.Context) {
+	w.cfg.Transfers.RemoveAll(ctx, syncs.TransferPrefix(w.name))
+}
+
+// removeSync deletes another sync, and retries while it cannot be reached.
+func (w *worker) removeSync(ctx context.Context, name string) {
+	at := record.Address{Kind: record.KindSync, ID: name}
+	for {
+		err := entity.Ask(ctx, w.cfg.Cluster, at, message.OpDelete, &recordpb.SyncCall{}, nil)
+		if err == nil || errcode.Has(err, errcode.SyncNotFound) {
+			return
+		}
+		failure := backend.AsError(err)
+		if !failure.Code.Retryable() || retry.Sleep(ctx, entity.RetryInterval) != nil {
+			w.warn(ctx, "the sync of the earlier source was not removed", failure)
+			return
+		}
+	}
+}
+
+func (w *worker) warn(ctx context.Context, problem string, err *errcode.Error) {
+	w.cfg.warn(ctx, w.name, problem, err)
+}
+
+// warn logs a problem of a sync, unless err is nil or ctx has ended.
+func (c *Config) warn(ctx context.Context, sync, problem string, err *errcode.Error) {
+	if err != nil && ctx.Err() == nil {
+		c.Logger.WarnContext(ctx, "sync has a problem",
+			slog.String("sync", sync), slog.String("problem", problem), slog.Any("error", err))
+	}
+}

@@ -1,0 +1,66 @@
+package transferactor
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base32"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/tracing"
+	"godwit/transfer"
+	"godwit/transfer/namespace"
+	"godwit/transfer/task"
+)
+
+// announce creates a task for each notification. It is repeated until all the tasks exist, even
+// after a takeover.
+func (t *job) announce(ctx actor.Context) {
+	tasks := announcements(&t.state)
+	t.Go(ctx, func(c context.Context) any {
+		for i := range tasks {
+			if err := t.cfg.CreateTask(c, &tasks[i]); err != nil {
+				t.cfg.Logger.WarnContext(c, "notification not sent", slog.String("transfer", t.ID), slog.Any("error", err))
+			}
+		}
+		if c.Err() != nil {
+			return nil
+		}
+		return &eventReported{event: transfer.Announced{}}
+	})
+}
+
+// announcements returns the tasks for the notifications. Their ids are derived from the event, so
+// that a second owner creates no duplicates.
+func announcements(s *transfer.State) []task.State {
+	var out []task.State
+	notice, success := s.Notice()
+	for i, n := range s.Spec.Notifications {
+		template := n.Failure
+		if success {
+			template = n.Success
+		}
+		text, err := notice.Render(template)
+		if err != nil || text == "" {
+			continue
+		}
+		spec := task.Spec{Kind: task.Notification, Text: text, Channel: n.Channel, Tag: n.Tag}
+		spec.Headers = tracing.Carry(nil, s.Spec.Traceparent)
+		if n.TTL > 0 {
+			spec.Expires = s.Updated.Add(n.TTL).UTC()
+		}
+		out = append(out, task.State{ID: announcementID(s, i), Spec: spec, Transfer: s.Spec.ID})
+	}
+	return out
+}
+
+func announcementID(s *transfer.State, index int) string {
+	sum := sha256.Sum256([]byte(s.Spec.ID + "\x00" + s.Phase.Status() + "\x00" + s.Finished.UTC().Format(time.RFC3339Nano) + "\x00" +
+		s.AttentionDeadline.UTC().Format(time.RFC3339Nano)))
+	digest := base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:16])
+	return namespace.Qualify(namespace.Of(s.Spec.ID), fmt.Sprintf("note%d_%s", index, strings.ToLower(digest)))
+}

@@ -1,0 +1,110 @@
+package transferactor
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/trace"
+
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/copying/spool"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// Config is the configuration that all running transfers of a node share.
+type Config struct {
+	// Self is this incarnation of the node, and Started is when it started. Alone means that the
+	// node has no cluster.
+	Self    ownership.Owner
+	Started time.Time
+	Alone   bool
+	// OnDemand means that transfers of an earlier incarnation stay paused until a user resumes
+	// them.
+	OnDemand bool
+	// Checkpoint is the shortest time between two writes of progress to the record, for any
+	// destination.
+	Checkpoint time.Duration
+	Records    *record.Store
+	Stores     ends.Stores
+	// Memory holds small files.
+	Memory *admission.Memory
+	// Resolver may be nil.
+	Resolver Resolver
+	Meter    Meter
+	Logger   *slog.Logger
+	// Transferred counts bytes for the rates that users see. It may be nil.
+	Transferred func(namespace string, kind request.Kind, n int64)
+	// Tracer creates spans for the work on transfers; nil for none.
+	Tracer trace.Tracer
+	Random func() float64
+	// Claims decides which records may be written.
+	Claims *ownership.Claims
+	// AwaitLease blocks until the node holds its lease, and fails if this incarnation has ended. It
+	// may be nil.
+	AwaitLease func(ctx context.Context) error
+	// Crashed is the only incarnation that is considered to have crashed if OnDemand is set.
+	Crashed string
+	// Trials is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
+	// it during its trial run; see trial.go.
+	Trials chan struct{}
+	// NewScope returns the scope for an actor of this incarnation.
+	NewScope func() *owner.Scope
+	// Admission is the actor that grants slots.
+	Admission *actor.PID
+	// Syncing is a semaphore that limits how many small files may be flushed to disk after they
+	// have released their slots.
+	Syncing chan struct{}
+	// Links have the limits that all transfers share.
+	Links *admission.Links
+	// Shortage returns the resource that the node lacks for a transfer, "" for none. It may be nil.
+	Shortage func(spec *request.Spec) string
+	// Cordoned reports whether the node must not start new transfers.
+	Cordoned func() bool
+	// Readers connects readers with downloads that run here.
+	Readers *fetch.Readers
+	// Share returns the backend from which a transfer reads. That backend may copy the bytes of
+	// another transfer instead of reading from origin, and calls copies when it starts and stops
+	// doing so. Share is nil if transfers do not share downloads.
+	Share func(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener
+	// LastType returns the Content-Type of the last completed download to the destination of a
+	// spec, "" if none is known; it may be nil.
+	LastType func(ctx context.Context, spec *request.Spec) string
+	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
+	Publish func(id string, s *record.Snapshot)
+	// CreateTask records a task if there is none with its id.
+	CreateTask func(ctx context.Context, state *task.State) error
+	// Spool has the sources that were written for one transfer only.
+	Spool *spool.Spool
+	// CallTimeout is the timeout of store requests that are not retried, such as removing a spooled
+	// source or reading the record of an unknown transfer.
+	CallTimeout time.Duration
+}
+
+// Meter counts bytes and events of transfers. Implementations must be safe for concurrent use and
+// must not block.
+type Meter interface {
+	// Received counts bytes received from sources. Refetched counts bytes that had to be fetched
+	// again; its reason is "retry", "restart" or "takeover". Sent counts bytes of uploads,
+	// including repeated bytes.
+	Received(namespace, host string, n int64)
+	Sent(namespace, host string, n int64)
+	// HostFailed counts a failed request; wait is how long the host asked for no requests.
+	HostFailed(host string, wait time.Duration)
+	Refetched(reason string, n int64)
+	// Takeover counts a transfer that was claimed from another owner, for a reason such as
+	// "restart". after is how long after the start of the node the transfer ran again.
+	Takeover(reason string, after time.Duration)
+	// Waited records how long a transfer waited for a slot, and Ended records how a transfer ended.
+	Waited(namespace string, priority request.Priority, d time.Duration)
+	Ended(e End)
+}

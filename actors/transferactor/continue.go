@@ -1,0 +1,71 @@
+package transferactor
+
+import (
+	"context"
+	"log/slog"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// firstBytes is the beginning of the content, which another program has already downloaded and
+// stored.
+type firstBytes struct {
+	*fetch.Prefixed
+	log *slog.Logger
+}
+
+// firstBytes sets t.source for the next requests. If the transfer continues from bytes that another
+// program has stored, that source reads those bytes from the store.
+func (t *job) firstBytes() firstBytes {
+	spec := &t.state.Spec
+	t.source = t.cfg.Stores.Source(spec)
+	if !t.state.UsesFirstBytes() {
+		return firstBytes{}
+	}
+	store := t.cfg.Stores.Of(spec, spec.ContinueFrom.URL())
+	if store == nil {
+		return firstBytes{}
+	}
+	p := &fetch.Prefixed{
+		Source:      t.source,
+		Store:       store,
+		URL:         spec.ContinueFrom.URL(),
+		HasChecksum: spec.HasChecksum(),
+		Owned:       spec.ContinuesDestination(),
+	}
+	t.source = p
+	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
+}
+
+// confirm checks whether the source has the same first bytes. It returns an event if the request
+// must not be made.
+func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.Event {
+	if f.Prefixed == nil {
+		return nil
+	}
+	confirmed, err := f.Confirm(ctx, *req)
+	if err != nil {
+		failed := backend.AsError(err)
+		if !req.Whole || failed.Code.Class() != errcode.Permanent {
+			return transfer.OpenFailed{Err: failed}
+		}
+	}
+	switch {
+	case confirmed:
+		req.Whole = false
+	case f.Owned:
+		return transfer.StoreFailed{
+			Exists: true,
+			Err: &errcode.Error{
+				Code:    errcode.DestExists,
+				Message: "the destination exists, and the server does not confirm that it is the beginning of the file",
+			},
+		}
+	default:
+		f.log.InfoContext(ctx, "the first bytes are fetched too: the server does not confirm those that are there")
+	}
+	return nil
+}

@@ -1,0 +1,488 @@
+package transferactor
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http" //nolint:depguard // only for http.Header; no request is made here
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/parts"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Execute implements owner.Logic.
+func (t *job) Execute(ctx actor.Context, e any) {
+	if t.carryOutSending(ctx, e) {
+		return
+	}
+	switch e := e.(type) {
+	case transfer.Persist:
+		t.persist(ctx, false)
+	case transfer.Open:
+		if !t.describeSource(ctx, e) {
+			t.open(ctx, e)
+		}
+	case transfer.CheckSource:
+		t.checkSource(ctx)
+	case transfer.CheckDestination:
+		t.checkDestination(ctx)
+	case transfer.Begin:
+		t.begin(ctx, e)
+	case transfer.ListParts:
+		t.listParts(ctx, e)
+	case transfer.Fetch:
+		t.fetch(ctx)
+	case stopping:
+		t.awaitStopped(ctx, e.run)
+	case transfer.Digest:
+		t.digest(ctx, e)
+	case transfer.Complete:
+		t.complete(ctx, e)
+	case transfer.PrepareMove:
+		t.prepareMove(ctx)
+	case transfer.RemoveSource:
+		t.removeSource(ctx, e)
+	case transfer.Remove:
+		t.remove(ctx, e)
+	case transfer.Announce:
+		t.announce(ctx)
+	case transfer.Resolve:
+		t.resolve(ctx)
+	case transfer.Delete:
+		t.removeRecord(ctx)
+	case transfer.Queue:
+		t.queue(ctx, e)
+	case transfer.Release:
+		t.stopAwaitingTrial()
+		if !t.endSyncing() {
+			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+		}
+	case transfer.After:
+		t.Later(ctx, e.Delay, &effectDue{e.Effect})
+	case endTrial:
+		e.trial.end()
+	case stopSelf:
+		t.release(ctx)
+	}
+}
+
+// queue requests a slot. For a member of a transfer group, it first requests a turn in that group.
+func (t *job) queue(ctx actor.Context, e transfer.Queue) {
+	if t.state.Spec.Group != "" {
+		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
+		return
+	}
+	ctx.Send(t.cfg.Admission, &admission.Request{
+		ID:        t.ID,
+		ReplyTo:   t.Reports,
+		Host:      t.state.Spec.Server().Host(),
+		Login:     t.state.Spec.Login(),
+		Priority:  t.state.Spec.Priority,
+		Rank:      request.Rank(t.state.Spec.Priority, t.state.Created),
+		Started:   hasRun(&t.state),
+		NotBefore: e.NotBefore,
+	})
+}
+
+// persist writes the record. Pending effects wait for it.
+func (t *job) persist(ctx actor.Context, releasing bool) {
+	for len(t.Pending) > 0 && t.Pending[0] == any(transfer.Persist{}) {
+		t.Pending = t.Pending[1:]
+	}
+	owner := t.cfg.Records.Writer(t.cfg.Self.Record())
+	owner.Released = releasing
+	body, env, err := t.rec.Encode(&t.state, owner, t.epoch, t.cfg.Records.Sealer)
+	if err != nil {
+		panic(err)
+	}
+	key := t.rec.Key
+	version := t.rec.Version
+	phase := t.state.Phase
+	syncParts := t.syncParts(ctx)
+	dropSource := t.dropSource()
+	priority := t.writePriority(releasing)
+	t.Await(ctx, func(c context.Context) any {
+		syncParts(c)
+		v, err := t.cfg.Records.Write(storage.WithPriority(c, priority), key, version, body)
+		if err != nil && !errors.Is(err, record.ErrFenced) {
+			return nil // the actor is being stopped
+		}
+		if err == nil {
+			dropSource(c)
+		}
+		return &recordSaved{env: env, ver: v, phase: phase, released: releasing, fenced: err != nil}
+	})
+}
+
+// writePriority returns the priority of the next write.
+func (t *job) writePriority(releasing bool) storage.Priority {
+	switch {
+	case releasing, t.leaving, t.Interrupted && t.takeoverReason != "":
+		return storage.PriorityHandover
+	case t.onlyProgressed():
+		return storage.PriorityProgress
+	}
+	return storage.PriorityNormal
+}
+
+// onlyProgressed reports whether the next write records only progress, with nothing waiting for the
+// write.
+func (t *job) onlyProgressed() bool {
+	running := t.state.Phase == transfer.PhaseRunning && t.recorded == transfer.PhaseRunning
+	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
+}
+
+// syncParts returns a function that syncs the stored parts before they are recorded. If some could
+// not be written, the parts are listed again.
+func (t *job) syncParts(ctx actor.Context) func(context.Context) {
+	up := t.state.Gen.Upload
+	if !t.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
+		return func(context.Context) {}
+	}
+	store := t.store()
+	report := t.Reporter(ctx)
+	return func(c context.Context) {
+		err := store.Sync(c, backend.Upload(up))
+		if kind := storage.KindOf(err); kind == backend.ErrPartLost || kind == storage.ErrFull {
+			report(&eventReported{event: storeFailed(err)})
+		}
+	}
+}
+
+func (t *job) onSaved(ctx actor.Context, msg *recordSaved) {
+	switch {
+	case msg.fenced:
+		t.fenced(ctx)
+	case msg.released:
+		t.released(ctx)
+	default:
+		t.rec.Wrote(msg.env, msg.ver)
+		if msg.phase.Terminal() && t.ending != nil {
+			t.cfg.ReportEnd(*t.ending)
+			t.ending = nil
+		}
+		t.recorded = msg.phase
+		t.publishRecorded(ctx)
+	}
+}
+
+// fenced stops the actor's work because another owner has taken over the record.
+func (t *job) fenced(ctx actor.Context) {
+	t.cfg.Logger.Warn("transfer lost to another owner", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch))
+	t.run.Stop()
+	t.Lose(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
+	t.refusePurgers(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
+	ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+	ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
+}
+
+// workContext returns the context for requests of the current run. A transfer that runs again after
+// a refused login retries that login.
+func (t *job) workContext() context.Context {
+	if refused := t.state.LoginRefused(); !refused.IsZero() {
+		// Add a second, because the login began shortly after the attempt was recorded.
+		return backend.Retried(t.run.Context(), refused.Add(time.Second))
+	}
+	return t.run.Context()
+}
+
+// runWork runs I/O whose result is an event of the current run.
+func (t *job) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
+	run := t.run
+	workContext := t.workContext()
+	done := run.Begin()
+	t.Go(ctx, func(context.Context) any {
+		defer done()
+		ev := work(workContext)
+		if run.Context().Err() != nil || ev == nil {
+			return nil
+		}
+		return &eventReported{run: run, event: ev}
+	})
+}
+
+func (t *job) open(ctx actor.Context, e transfer.Open) {
+	t.useLinks()
+	run := t.run
+	req := RequestFor(&t.state, e.URL, e.Offset, content.UnknownSize)
+	req.Whole = e.Whole
+	if e.Offset > 0 {
+		req.Size = t.state.Gen.Plan.Size
+	}
+	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // else the digest decides whether the answer belongs to what is stored
+		req.Validator = t.state.Gen.Validator
+	}
+	body := t.storedBody()
+	first := t.firstBytes()
+	page := t.pageCheck(e.URL)
+	source := t.share(ctx)
+	check := t.writeCheck()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		body.sendWith(c, &req)
+		if ev := first.confirm(c, &req); ev != nil {
+			return ev
+		}
+		resp, err := check.open(c, run, source, req)
+		if ev := check.failed(); ev != nil {
+			return ev
+		}
+		if err != nil {
+			return body.failed(err)
+		}
+		ev := page.judge(c, resp, transfer.Opened{
+			Response:     resp.Shown,
+			Validator:    resp.Validator,
+			Size:         resp.Size,
+			Offset:       resp.Offset,
+			Ranges:       resp.Ranges,
+			Entire:       !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size,
+			Checksum:     resp.Checksum,
+			ReportedSize: resp.ReportedSize,
+			Metadata:     resp.Metadata(),
+		})
+		if !run.Keep(resp) {
+			return nil
+		}
+		return ev
+	})
+}
+
+// checkSource asks whether the source still has the version of the stored bytes.
+func (t *job) checkSource(ctx actor.Context) {
+	run := t.run
+	source := t.cfg.Stores.Source(&t.state.Spec)
+	req := RequestFor(&t.state, t.state.Server().URL(), 0, 0)
+	req.Size = t.state.Gen.Plan.Size
+	req.Validator = t.state.Gen.Validator
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		resp, err := run.Open(c, source, req)
+		if err == nil {
+			_ = resp.Body.Close() // it has no bytes
+			return transfer.SourceChecked{}
+		}
+		return transfer.SourceChecked{Err: backend.AsError(err)}
+	})
+}
+
+// RequestFor returns a request for length bytes from offset on. The endpoint decides which of the
+// user's headers are sent.
+func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
+	return backend.Request{
+		URL:               url,
+		Method:            s.Spec.Method,
+		Headers:           s.Spec.Server().Headers,
+		Home:              s.Spec.Source.URL(),
+		Network:           s.Spec.Server().Network,
+		Body:              s.Spec.Body,
+		Offset:            offset,
+		Length:            length,
+		Size:              content.UnknownSize,
+		Unprotected:       s.Spec.SHA256 != "",
+		Growing:           s.Spec.MayGrow(place.Of(url)),
+		HasChecksum:       s.Spec.HasChecksum(),
+		AcceptUnconfirmed: true,
+	}
+}
+
+func (t *job) checkDestination(ctx actor.Context) {
+	store := t.store()
+	at := backend.At(t.state.Spec.Destination.URL())
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		switch _, err := store.Stat(c, at); {
+		case err == nil:
+			return transfer.DestinationExists{}
+		case ends.IsFree(err):
+			return transfer.DestinationFree{}
+		default:
+			return storeFailed(err)
+		}
+	})
+}
+
+func (t *job) begin(ctx actor.Context, e transfer.Begin) {
+	store := t.store()
+	to := t.target()
+	inherit := t.inheritance()
+	opts := backend.BeginOptions{
+		Token:       e.Token,
+		Size:        e.Size,
+		Retry:       e.Retry,
+		Since:       e.Since,
+		Replace:     t.state.Spec.Replaces(),
+		ReplaceETag: to.ReplaceETag,
+		Header:      to.Header,
+		NoCRC64:     t.state.Gen.ServerSide,
+	}
+	do := t.runWork
+	if t.state.Phase.Terminal() { // it is looked for, to be removed
+		do = t.cleanUp
+		store = t.cfg.Stores.ForRemoval(&t.state.Spec)
+		inherit = inheritNothing
+		opts.ReplaceETag = ""
+	}
+	do(ctx, func(c context.Context) transfer.Event {
+		if err := inherit(c, &to); err != nil {
+			return storeFailed(err)
+		}
+		opts.Metadata = to.Metadata
+		opts.Inherited = to.Inherited
+		up, err := store.Begin(c, to.At, opts)
+		if err != nil {
+			return writeFailed(&to, err)
+		}
+		return transfer.Begun{Upload: transfer.UploadRef{Name: up.Name, ID: up.ID}}
+	})
+}
+
+// objectHeader returns the headers that the object is stored with.
+func objectHeader(spec *request.Spec) http.Header {
+	header := http.Header{}
+	for _, h := range spec.ObjectHeaders {
+		header.Set(h.Name, h.Value)
+	}
+	return header
+}
+
+func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
+	store := t.store()
+	recorded := t.state.Gen.Ledger.Parts()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		found, err := store.ListParts(c, backend.Upload(e.Upload))
+		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, storage.ErrUnsupported) {
+			// The store checks the parts when they are published.
+			return transfer.PartsFound{Parts: recorded}
+		}
+		if err != nil {
+			return storeFailed(err)
+		}
+		stored := make([]parts.Part, len(found))
+		for i, p := range found {
+			stored[i] = parts.Part(p)
+		}
+		return transfer.PartsFound{Parts: stored}
+	})
+}
+
+func (t *job) digest(ctx actor.Context, e transfer.Digest) {
+	store := t.store()
+	size := t.state.Gen.Plan.Size
+	digests := t.state.Digests()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		body, err := store.ReadBack(c, backend.Upload(e.Upload), size)
+		if err != nil {
+			return storeFailed(err)
+		}
+		defer func() { _ = body.Close() }()
+		h := content.NewDigester(digests...)
+		if _, err := io.CopyBuffer(h, readerOnly{body}, make([]byte, backend.StreamBuffer)); err != nil {
+			return storeFailed(err)
+		}
+		sum, other := h.Sums()
+		return transfer.Digested{SHA256: sum, Other: other}
+	})
+}
+
+// readerOnly hides all methods but Read, so that io.CopyBuffer uses the given buffer.
+type readerOnly struct{ io.Reader }
+
+func (t *job) complete(ctx actor.Context, e transfer.Complete) {
+	if t.state.Phase != transfer.PhaseCompleting {
+		return
+	}
+	store := t.store()
+	to := t.target()
+	to.Token = e.Token
+	to.Size = e.Size
+	to.Replace = e.Replace
+	to.Check = e.Check
+	to.NoCRC64 = t.state.Gen.ServerSide
+	if to.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
+		t.copyFile(ctx, to)
+		return
+	}
+	parts := make([]backend.Part, len(e.Parts))
+	for i, p := range e.Parts {
+		parts[i] = backend.Part(p)
+		to.CRC64 = backend.CombineCRC64(to.CRC64, p.CRC64, p.Size)
+	}
+	mismatch := t.state.CompareCRC64(to.CRC64)
+	held := t.held
+	inherit := t.inheritance()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		if mismatch != nil {
+			return transfer.StoreFailed{Err: mismatch}
+		}
+		if err := inherit(c, &to); err != nil {
+			return storeFailed(err)
+		}
+		if e.Upload == (transfer.UploadRef{}) {
+			return put(c, held, to)
+		}
+		info, err := store.Complete(c, backend.Upload(e.Upload), parts, to.CompleteOptions)
+		if err != nil {
+			return writeFailed(&to, err)
+		}
+		return published(info, to.CompleteOptions)
+	})
+}
+
+// fetch starts the connections.
+func (t *job) fetch(ctx actor.Context) {
+	if t.state.Gen.ServerSide {
+		t.copyParts(ctx)
+		return
+	}
+	if t.state.Gen.Upload == (transfer.UploadRef{}) {
+		t.receive(ctx)
+		return
+	}
+	run := t.run
+	report := t.Reporter(ctx)
+	state := &t.state
+	gen := state.Gen
+	req := RequestFor(state, state.Server().URL(), 0, content.UnknownSize)
+	gen.Ledger = state.Gen.Ledger.Clone()
+	cfg := fetch.Config{
+		Gen: gen,
+		Request: func(offset, length int64) backend.Request {
+			part := req
+			part.Offset = offset
+			part.Length = length
+			return part
+		},
+		Source:      t.source,
+		Store:       t.store(),
+		Connections: state.MaxConnections(),
+		MayOpenOnce: state.SourceScheme().ReadsUnchecked(),
+		Hash:        state.HashesOnTheFly(),
+		Digests:     state.Digests(),
+		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },
+		StoreFailed: func(err error) transfer.Event { return storeFailed(err) },
+		Received:    t.counter(t.cfg.Meter.Received),
+		Refetched:   t.cfg.Meter.Refetched,
+	}
+	if state.Spec.RandomAccess {
+		cfg.Readers = t.cfg.Readers
+		cfg.ID = t.ID
+		cfg.Serving = func() { report(&readable{}) }
+	}
+	done := run.Begin()
+	t.Go(ctx, func(context.Context) any {
+		defer done()
+		fetch.Fetch(run, cfg)
+		return nil
+	})
+}

@@ -1,0 +1,156 @@
+package transferactor
+
+import (
+	"bytes"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/actorstest"
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/copying/spool"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+const partSize = 64 << 10
+
+// meter records how long hosts asked for no requests.
+type meter struct {
+	mu     sync.Mutex
+	paused time.Duration
+}
+
+func (m *meter) HostFailed(_ string, wait time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.paused += wait
+}
+func (*meter) Received(string, string, int64)                 {}
+func (*meter) Sent(string, string, int64)                     {}
+func (*meter) Refetched(string, int64)                        {}
+func (*meter) Takeover(string, time.Duration)                 {}
+func (*meter) Waited(string, request.Priority, time.Duration) {}
+func (*meter) Ended(End)                                      {}
+func (*meter) Fenced()                                        {}
+func (*meter) StateWrite(string, string, time.Duration)       {}
+
+// shard starts one transfer, and grants it a slot when it requests one.
+type shard struct {
+	cfg   *Config
+	given *Created
+	pid   *actor.PID
+	sent  int
+}
+
+func (s *shard) Receive(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *actor.Started:
+		s.cfg.Admission = ctx.Self()
+		id := s.given.Snapshot.State.Spec.ID
+		start := Start{ID: id, Reports: ctx.Self(), Given: s.given, Gained: time.Now()}
+		s.pid = ctx.Spawn(actor.PropsFromProducer(func() actor.Actor { return New(s.cfg, start) }))
+		ctx.Send(ctx.Self(), &admission.Granted{ID: id, Connections: 2})
+	case *admission.Request:
+		owner.SendLater(ctx, max(0, time.Until(msg.NotBefore)), &admission.Granted{ID: msg.ID, Connections: 2})
+	case *admission.Granted:
+		s.sent++
+		ctx.Send(s.pid, &message.Numbered{Number: s.sent, Message: msg})
+	}
+}
+
+// run runs a download of two parts for a minute of virtual time, and returns the log.
+func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) []string {
+	t.Helper()
+	var log bytes.Buffer
+	logger := slog.New(slog.NewTextHandler(&log, nil))
+	store := actorstest.Records()
+	state := actorstest.Transfer(spec, transfer.PhaseQueued)
+	rec := actorstest.Write(store, &state, &recordpb.Owner{Node: "n", Incarnation: "1"})
+	objects := actorstest.NewObjects(backend.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 100, Checkpoint: time.Second})
+	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+	defer system.Shutdown()
+	parent := &shard{given: &Created{Record: rec, Snapshot: rec.Snapshot()}, cfg: &Config{
+		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
+		Stores: ends.Stores{Backends: actorstest.Backends(source, map[string]backend.PartWriter{"file": objects})},
+		Spool:  &spool.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
+		Claims:   &ownership.Claims{Serves: func(ownership.Owner) bool { return true }},
+		NewScope: func() *owner.Scope { return owner.NewScope(t.Context()) },
+		Publish:  func(string, *record.Snapshot) {},
+		Cordoned: func() bool { return false },
+		Links:    admission.NewLinks(),
+	}}
+	pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return parent }))
+	<-time.After(time.Minute)
+	synctest.Wait()
+	_ = system.Root.StopFuture(pid).Wait()
+	synctest.Wait()
+	return strings.Split(strings.TrimSpace(log.String()), "\n")
+}
+
+// TestLogTellsWhatBecameOfATransfer checks the two log lines of each transfer.
+func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
+	for name, tc := range map[string]struct {
+		spec request.Spec
+		want []string
+	}{
+		"completed": {
+			request.Spec{ID: "good", Source: place.EndAt("http://user.example/f?token=SECRET")},
+			[]string{`level=INFO msg="transfer started" transfer=good host=user.example`, `level=INFO msg="transfer completed" transfer=good host=user.example bytes=131072 seconds=`},
+		},
+		"failed": {
+			request.Spec{ID: "bad", Source: place.EndAt("https://origin.example/f"), SHA256: strings.Repeat("0", 64)},
+			[]string{`level=INFO msg="transfer started" transfer=bad host=`, `level=WARN msg="transfer failed" transfer=bad host=origin.example bytes=131072 seconds=`},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				log := run(t, actorstest.NewSource(2*partSize), &meter{}, tc.spec)
+				told := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !strings.Contains(line, " host=") })
+				if len(told) != len(tc.want) || !strings.Contains(told[0], tc.want[0]) || !strings.Contains(told[1], tc.want[1]) {
+					t.Errorf("%q", log)
+				}
+				if strings.Contains(strings.Join(log, " "), "SECRET") {
+					t.Errorf("a secret is logged: %q", log)
+				}
+				if name == "failed" && !strings.Contains(told[1], "code=checksum.mismatch") {
+					t.Errorf("no reason in %q", told[1])
+				}
+			})
+		})
+	}
+}
+
+// TestMeterHearsOfHostsThatThrottle: the first response asks for a pause.
+func TestMeterHearsOfHostsThatThrottle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := actorstest.NewSource(2 * partSize)
+		m := &meter{}
+		source.Script = func(request int, _ backend.Request) actorstest.Answer {
+			if request == 1 {
+				return actorstest.Answer{Err: &errcode.Error{Code: errcode.StatusRetry, Status: 429, RetryAfter: 10 * time.Second}}
+			}
+			return actorstest.Answer{}
+		}
+		log := run(t, source, m, request.Spec{ID: "t", Source: place.EndAt("https://origin.example/f")})
+		if m.paused != 10*time.Second || !strings.Contains(log[len(log)-1], "transfer completed") {
+			t.Errorf("paused for %s: %q", m.paused, log)
+		}
+	})
+}

@@ -1,0 +1,119 @@
+package transferactor
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/transfer"
+	"godwit/transfer/link"
+)
+
+// useLinks sets the network path for the next request.
+func (t *job) useLinks() {
+	t.path = t.cfg.Links.Path(t.state.Server().Host(), &t.state.Spec)
+	t.run.Through(t.path)
+}
+
+// mustWait pauses the transfer if it may not run now. It returns false if the transfer may run, or
+// can no longer be interrupted.
+func (t *job) mustWait(ctx actor.Context) bool {
+	answer := t.decide()
+	if answer.Pause == "" {
+		return false
+	}
+	_ = t.apply(ctx, transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message})
+	if !t.state.Waits() && t.path != nil {
+		t.path.Finish()
+	}
+	return t.state.Waits()
+}
+
+// decide returns whether the transfer may run.
+func (t *job) decide() link.Decision {
+	answer := t.cfg.decide(&t.state)
+	if answer.Pause == "" && t.state.Spec.WhileAttached && !t.attached(time.Now()) {
+		return link.Decision{
+			Pause:   transfer.PauseSystemPolicy,
+			Message: "no client is watching the transfer; it resumes when one does",
+		}
+	}
+	return answer
+}
+
+// decide returns whether a transfer may run on this node.
+func (c *Config) decide(s *transfer.State) link.Decision {
+	spec := &s.Spec
+	now := c.Links.Now()
+	if c.Shortage != nil {
+		if why := c.Shortage(spec); why != "" {
+			return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
+		}
+	}
+	if c.Cordoned() && !s.LastRanOn(c.Self.Node) {
+		why := "the node " + c.Self.Node + " is cordoned and starts no transfers; uncordon it or another node"
+		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
+	}
+	if spec.Start.After(now) {
+		why := "the transfer is scheduled to start at " + link.FormatTime(now.Local(), spec.Start.Local())
+		return link.Decision{Pause: transfer.PauseSystemPolicy, Until: spec.Start, Message: why}
+	}
+	if own := link.DecideOwn(spec, now); own.Pause != "" {
+		return own
+	}
+	return c.Links.Decide(s.Server().Host(), spec)
+}
+
+// PauseIfMustWait pauses a new transfer that may not run yet, so that it is recorded only once and
+// needs no actor.
+func (c *Config) PauseIfMustWait(s *transfer.State) {
+	if s.Phase != transfer.PhaseQueued {
+		return
+	}
+	if answer := c.decide(s); answer.Pause != "" {
+		ev := transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message}
+		// The effects can be ignored, because a new transfer holds nothing that they would release.
+		_, _ = s.Apply(ev, transfer.Context{Now: time.Now(), Random: c.Random(), Node: c.Self.Node})
+	}
+}
+
+// MayResume reports whether a waiting transfer may run on this node now. That happens if the
+// resource that it waited for was lacking only on another node, or only before this node restarted.
+func (c *Config) MayResume(s *transfer.State) bool {
+	return s.Waits() && !s.Spec.WhileAttached && c.decide(s).Pause == ""
+}
+
+// attachTimeout is how long a client is considered attached after its last request to follow the
+// transfer. A client repeats that request every 5 s, and may be disconnected for 30 s.
+const attachTimeout = 35 * time.Second
+
+// attached reports whether a client follows the transfer. Clients get some time to find a transfer
+// that is new or has moved from another node.
+func (t *job) attached(now time.Time) bool {
+	if last := t.Followed.Load(); last != nil && now.Sub(*last) < attachTimeout {
+		return true
+	}
+	return !t.state.Waits() && min(now.Sub(t.state.Created), now.Sub(t.Gained)) < attachTimeout
+}
+
+// limitRate applies the transfer's own rate limit, which may depend on the time.
+func (t *job) limitRate() { t.run.Limit(link.OwnRate(&t.state.Spec, t.cfg.Links.Now())) }
+
+// checkLinks pauses a running transfer if it may not run any more, and follows its rate schedule.
+func (t *job) checkLinks(ctx actor.Context) {
+	if t.state.Phase == transfer.PhaseRunning && !t.mustWait(ctx) {
+		t.limitRate()
+	}
+}
+
+// checkWait resumes a transfer that no longer needs to wait. It returns false if the transfer is
+// not waiting.
+func (t *job) checkWait(ctx actor.Context) bool {
+	if !t.state.Waits() {
+		return false
+	}
+	if !t.mustWait(ctx) {
+		_ = t.apply(ctx, transfer.MayRun{})
+	}
+	return true
+}

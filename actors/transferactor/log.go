@@ -1,0 +1,124 @@
+package transferactor
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// logChange logs a phase change. To keep secrets out of the log, it logs only the host of a URL.
+// The end is logged when it is recorded.
+func (t *job) logChange(before *transfer.State) {
+	s := &t.state
+	if s.Phase.Status() == before.Phase.Status() {
+		return
+	}
+	message := ""
+	switch s.Phase {
+	case transfer.PhaseRunning:
+		t.cfg.Meter.Waited(t.namespace(), s.Spec.Priority, t.sinceQueued())
+		if s.Failures > 0 || s.Outages > 0 {
+			return // the line before it said that it is tried again
+		}
+		message = "transfer started"
+	case transfer.PhaseQueued:
+		if s.Err == nil || s.NotBefore.IsZero() {
+			return
+		}
+		message = "transfer is tried again later"
+	case transfer.PhasePaused:
+		message = "transfer paused"
+	case transfer.PhaseCompleted, transfer.PhaseCanceled, transfer.PhaseFailed:
+		end := EndOf(s, before.Done())
+		t.ending = &end
+		return
+	default:
+		return
+	}
+	attrs := []slog.Attr{slog.String("transfer", t.ID), slog.String("host", s.Server().Host()), slog.Int64("bytes", s.Done())}
+	if s.Phase == transfer.PhaseRunning {
+		attrs = append(attrs, slog.Float64("queue_seconds", t.sinceQueued().Seconds()))
+	}
+	t.cfg.Logger.LogAttrs(context.Background(), slog.LevelInfo, message, append(attrs, errorAttrs(s.Err)...)...) //nolint:sloglint // one of the constants above
+	if s.Phase == transfer.PhaseRunning && s.Spec.Site == "" && t.cfg.Stores.SiteOf(&s.Spec) != "" {
+		t.cfg.Logger.Warn("the record does not say which S3 server the transfer belongs to: the transfer resumes with the configured server",
+			slog.String("transfer", t.ID))
+	}
+}
+
+// namespace returns the namespace of the transfer.
+func (t *job) namespace() string { return namespace.Of(t.ID) }
+
+// sinceQueued returns how long the transfer has waited for its slot.
+func (t *job) sinceQueued() time.Duration {
+	if t.state.Queued.IsZero() {
+		return 0 // a record of an earlier version
+	}
+	return max(0, time.Since(t.state.Queued))
+}
+
+func errorAttrs(err *errcode.Error) []slog.Attr {
+	if err == nil {
+		return nil
+	}
+	return []slog.Attr{slog.String("code", string(err.Code)), slog.String("error", err.Message)}
+}
+
+// End describes how a transfer ended.
+type End struct {
+	ID        string
+	Phase     transfer.Phase
+	Direction request.Direction
+	// Host is the server, with the port unless it is the default one.
+	Host string
+	// Bytes is the number of bytes stored or confirmed.
+	Bytes int64
+	// Took is the time since the transfer first ran, 0 if it never did.
+	Took time.Duration
+	Err  *errcode.Error
+}
+
+// EndOf returns the End for a terminal state; done is the number of bytes stored before.
+func EndOf(s *transfer.State, done int64) End {
+	end := End{
+		ID:        s.Spec.ID,
+		Phase:     s.Phase,
+		Direction: s.Spec.Direction,
+		Host:      s.Server().Host(),
+		Bytes:     done,
+		Err:       s.Err,
+	}
+	if s.Phase == transfer.PhaseCompleted {
+		end.Bytes = s.Done()
+	}
+	if !s.Started.IsZero() {
+		end.Took = max(0, s.Finished.Sub(s.Started))
+	}
+	return end
+}
+
+// ReportEnd logs and counts a recorded end.
+func (c *Config) ReportEnd(e End) {
+	c.Meter.Ended(e)
+	level := slog.LevelInfo
+	message := "transfer completed"
+	switch e.Phase {
+	case transfer.PhaseCanceled:
+		message = "transfer canceled"
+	case transfer.PhaseFailed:
+		level = slog.LevelWarn
+		message = "transfer failed"
+	}
+	if !c.Logger.Enabled(context.Background(), level) {
+		return
+	}
+	attrs := []slog.Attr{
+		slog.String("transfer", e.ID), slog.String("host", e.Host), slog.Int64("bytes", e.Bytes), slog.Float64("seconds", e.Took.Seconds()),
+	}
+	c.Logger.LogAttrs(context.Background(), level, message, append(attrs, errorAttrs(e.Err)...)...) //nolint:sloglint // one of the constants above
+}

@@ -1,0 +1,159 @@
+package transferactor
+
+import (
+	"context"
+	"errors"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
+	"godwit/transfer/syncs"
+)
+
+// maxSyncPut is the size in bytes up to which a sync sends a local file to a bucket in one request.
+const maxSyncPut = 32 << 20
+
+// maxPut returns the size up to which the content is kept in memory and published in one step.
+//
+// Parts gain little for a local file of a sync. Other files keep the network busy, and the parts would
+// all be sent at once, so that an interruption loses them all. That does not hold under a rate limit.
+func (t *job) maxPut() int64 {
+	spec := &t.state.Spec
+	_, ofSync := syncs.SyncOfTransfer(t.ID)
+	if !ofSync || !spec.Source.Scheme().IsLocal() || !spec.Destination.Scheme().HasBuckets() || spec.HasRateLimit() {
+		return t.state.Traits.MaxPut
+	}
+	affordable := int64(t.cfg.Memory.Largest() / 3) // a namespace can then hold four files at a time
+	return max(t.state.Traits.MaxPut, min(maxSyncPut, affordable))
+}
+
+// isLargePut reports whether content in memory is larger than what its store prefers to get in one step.
+func isLargePut(store backend.PartWriter, size int64) bool { return size > store.Limits().MaxPut }
+
+// withdrawFor abandons a large request for a command to pause or cancel, which could otherwise take effect
+// only after minutes on a slow link. The transfer is then queued.
+func (t *job) withdrawFor(ctx actor.Context, command transfer.Event) {
+	switch command.(type) {
+	case transfer.Pause, transfer.Cancel:
+		if t.putting() && t.held.withdraw() {
+			_ = t.apply(ctx, transfer.Revoked{Withdrawn: true})
+		}
+	}
+}
+
+// putting reports whether the transfer is being published in one step.
+func (t *job) putting() bool {
+	return t.state.Phase == transfer.PhaseCompleting && t.state.Gen.Upload == (transfer.UploadRef{}) && !t.state.Delivered
+}
+
+// receive fetches small content into memory.
+func (t *job) receive(ctx actor.Context) {
+	t.held.drop()
+	size := t.state.Gen.Plan.Size
+	t.held = &heldFile{revocable: isLargePut(t.store(), size)}
+	run := t.run
+	held := t.held
+	memory := t.cfg.Memory.Share(t.ID)
+	digests := t.state.Digests()
+	count := t.counter(t.cfg.Meter.Received)
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		body, err := run.Receive(size, count)
+		if err != nil {
+			return transfer.FetchFailed{Err: backend.AsError(err)}
+		}
+		defer func() { _ = body.Close() }()
+		file, err := filecopy.Load(c, memory, filecopy.NewReader(body, size))
+		if e, fromSource := errors.AsType[*errcode.Error](err); fromSource {
+			return transfer.FetchFailed{Err: e}
+		}
+		if err != nil {
+			return storeFailed(err)
+		}
+		// The transfer compares the digests itself, because a mismatch may make it try a mirror.
+		ev := transfer.PartStored{Part: parts.Part{Number: 1, Size: size, CRC64: file.CRC64()}}
+		if len(digests) > 0 {
+			h := content.NewDigester(digests...)
+			_, _ = h.Write(file.Bytes()) // never fails
+			ev.Hashed = h.State()
+			ev.HashedBytes = size
+		}
+		held.keep(file)
+		return ev
+	})
+}
+
+// releaseSlotEarly lets the next transfer start while a fully received small file waits for the
+// disk. The more files wait together, the fewer syncs they need.
+func (t *job) releaseSlotEarly(ctx actor.Context) {
+	if t.syncing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
+		return
+	}
+	select {
+	case t.cfg.Syncing <- struct{}{}:
+		t.syncing = true
+		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+	default:
+	}
+}
+
+// endSyncing reports whether the slot was released early, and stops counting the transfer.
+func (t *job) endSyncing() bool {
+	if !t.syncing {
+		return false
+	}
+	t.syncing = false
+	<-t.cfg.Syncing
+	return true
+}
+
+// put publishes the file that is held. Without a file, put can succeed only if an earlier attempt has
+// already published it.
+func put(ctx context.Context, held *heldFile, to filecopy.Target) transfer.Event {
+	file := held.take()
+	defer file.Release()
+	large := isLargePut(to.Backend.(backend.PartWriter), to.Size)
+	if large {
+		to.BeforeEnd = held.commit
+	}
+	sent := to
+	if large && file != nil && to.Replace && to.ReplaceETag == "" {
+		if err := nameReplaced(ctx, &sent); err != nil {
+			failed := storeFailed(err)
+			failed.UploadLost = failed.Err.Code.Class() == errcode.Transient
+			return failed
+		}
+	}
+	info, err := filecopy.Publish(ctx, file, sent)
+	_ = held.commit() // from here on, the result decides
+	if err != nil {
+		failed := writeFailed(&to, err)
+		kind := storage.KindOf(err)
+		temporary := kind != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient
+		// A proxy may limit the size of a request. The next attempt sends parts.
+		mayBeTooLarge := kind == storage.ErrInvalid && large
+		if file != nil && !failed.Exists && (temporary || mayBeTooLarge || kind == storage.ErrMismatch) {
+			failed.UploadLost = true // it must be fetched again
+		}
+		return failed
+	}
+	return published(info, to.CompleteOptions)
+}
+
+// nameReplaced makes a large request conditional on the version that it replaces, so that it cannot undo
+// a later run of its sync if its end is delayed. An object that is missing or may not be read has none.
+// It is for transfers whose sync has named no version, as in records of earlier versions.
+func nameReplaced(ctx context.Context, to *filecopy.Target) error {
+	there, err := to.Backend.Stat(ctx, to.At)
+	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, backend.ErrNotPermitted) {
+		return nil
+	}
+	to.ReplaceETag = there.ETag
+	return err
+}

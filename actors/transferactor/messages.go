@@ -1,0 +1,48 @@
+package transferactor
+
+import (
+	"time"
+
+	"godwit/storage"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// TurnWanted requests a turn for a member of a transfer group.
+type TurnWanted struct {
+	ID        string
+	NotBefore time.Time
+	Started   bool
+}
+
+// TurnRevoked makes a transfer wait for its turn again.
+type TurnRevoked struct{}
+
+// Changed reports a change of a transfer. Its end is recorded by then. The state is shared with
+// watchers and must not be changed.
+type Changed struct{ State *transfer.State }
+
+// Idle reports that the transfer has nothing to do, and names the last request that its actor has
+// seen. The actor may be stopped if no request was sent since.
+type Idle struct {
+	ID       string
+	LastSeen int
+	// EndedVersion is the version of the record if the transfer has ended.
+	EndedVersion storage.Version
+}
+
+// Released reports that the transfer was released: its actor can be stopped after its pending
+// messages.
+type Released struct{ ID string }
+
+// Lost reports that the transfer cannot run here: another owner has it, or its record is invalid.
+type Lost struct {
+	ID  string
+	Err *errcode.Error
+}
+
+// RetryRefused reports that an ended transfer is not retried.
+type RetryRefused struct{ ID string }
+
+// WakeUp wakes a paused transfer.
+type WakeUp struct{}

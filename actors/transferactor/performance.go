@@ -1,0 +1,26 @@
+package transferactor
+
+import (
+	"godwit/actors/internal/copying/fetch"
+	"godwit/transfer"
+)
+
+// performance returns the speed of a running transfer and its bottleneck.
+func (t *job) performance() fetch.BottleneckReport {
+	if t.state.Phase != transfer.PhaseRunning {
+		return fetch.BottleneckReport{}
+	}
+	most := t.run.Connections()
+	if n := t.state.MaxConnections(); n > 0 && (n < most || most == 0) {
+		most = n
+	}
+	recent := t.run.Sample()
+	report := recent.Report(most, t.uploads())
+	if report.Limit == fetch.Link {
+		report.Link = t.path.Slowest()
+	}
+	if f, ok := t.source.(fetch.Follower); ok {
+		report.Leader = f.Leader()
+	}
+	return report
+}

@@ -1,0 +1,100 @@
+package transferactor
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+const (
+	// minSample is how long a transfer runs before its speed is estimated.
+	minSample = 300 * time.Millisecond
+	// maxPartTime applies to destinations that keep only whole parts: such a transfer can move to
+	// another node only if a part takes at most this long. It is less than the time that a moving
+	// transfer gets to finish its parts.
+	maxPartTime = 5 * time.Second
+)
+
+// firstResponse is when a run got its first response, and how many bytes were left then.
+type firstResponse struct {
+	run       *fetch.Run
+	at        time.Time
+	remaining int64
+}
+
+// reportProgress tells admission how a transfer with a slot is doing, once its server has responded
+// or accepted bytes.
+func (t *job) reportProgress(ctx actor.Context, responded bool) {
+	s := &t.state
+	now := time.Now()
+	if s.Phase.Status() != string(transfer.PhaseRunning) || t.syncing {
+		return
+	}
+	p := &admission.Progress{
+		ID:        t.ID,
+		Priority:  s.Spec.Priority,
+		Size:      s.Size(),
+		Remaining: max(0, s.Size()-s.Done()-t.run.InFlight()),
+	}
+	if t.response.run != t.run {
+		if !responded && s.Phase == transfer.PhaseRunning && t.run.OnWire() == 0 {
+			return
+		}
+		t.response = firstResponse{t.run, now, p.Remaining}
+	}
+	if elapsed := now.Sub(t.response.at); elapsed >= minSample && t.resumable() {
+		perByte := elapsed.Seconds() / float64(max(1, t.response.remaining-p.Remaining))
+		timeFor := func(bytes int64) time.Duration {
+			return time.Duration(min(float64(bytes)*perByte, math.MaxInt32) * float64(time.Second))
+		}
+		// On average, the parts in flight are half complete.
+		p.Resumable = s.Traits.ReadBack || (s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime)
+		p.Left = timeFor(p.Remaining)
+		p.Connections = t.usefulConnections()
+	}
+	ctx.Send(t.cfg.Admission, p)
+}
+
+// usefulConnections returns how many connections a download could use. If the number of connections
+// is the bottleneck, that is twice the current number.
+func (t *job) usefulConnections() int {
+	report := t.performance()
+	if report.Limit != fetch.Connections {
+		return report.Connections
+	}
+	return min(2*report.Connections, cmp.Or(t.state.MaxConnections(), math.MaxInt32))
+}
+
+// resumable reports whether the transfer is a download that can be stopped and resumed, here or on
+// another node, without starting again and without disturbing a reader.
+func (t *job) resumable() bool {
+	s := &t.state
+	return s.Phase == transfer.PhaseRunning && !t.uploads() && s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) &&
+		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.Server().URL()) &&
+		!s.Spec.RandomAccess && !t.copying && t.trial == nil
+}
+
+// mayExpire reports whether a URL looks signed, and may therefore expire. A server may refuse a new
+// request for such a URL even while it keeps sending on an open connection.
+func mayExpire(url string) bool {
+	_, query, _ := strings.Cut(strings.ToLower(url), "?")
+	return slices.ContainsFunc([]string{"expires=", "signature=", "sig=", "token="}, func(parameter string) bool {
+		return strings.Contains(query, parameter)
+	})
+}
+
+// onPreempt queues a transfer again. It keeps its bytes.
+func (t *job) onPreempt(ctx actor.Context, msg *admission.Preempt) {
+	if (msg.AnyPriority || t.state.Spec.Priority == request.PriorityLow) && t.resumable() {
+		_ = t.apply(ctx, transfer.Revoked{})
+	}
+}

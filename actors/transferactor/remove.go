@@ -1,0 +1,80 @@
+package transferactor
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// removals counts the uploads that are being removed, or looked up for removal. The actor stays
+// until they are removed, because a command that reports the end must leave nothing behind.
+type removals struct {
+	pending int
+	// leaving means that the actor was asked to stop.
+	leaving bool
+}
+
+// remove aborts an object, or deletes an upload on the server.
+func (t *job) remove(ctx actor.Context, e transfer.Remove) {
+	abort := t.abort(e)
+	t.cleanUp(ctx, func(c context.Context) transfer.Event {
+		if err := abort(c); err != nil {
+			return transfer.RemoveFailed{Upload: e.Upload, Err: err}
+		}
+		return transfer.Removed(e)
+	})
+}
+
+// cleanUp runs work that does not end with the run.
+func (t *job) cleanUp(ctx actor.Context, work func(context.Context) transfer.Event) {
+	t.removals.pending++
+	t.Go(ctx, func(c context.Context) any {
+		ev := work(c)
+		if c.Err() != nil {
+			return nil
+		}
+		return &eventReported{event: ev, cleanup: true}
+	})
+}
+
+func (t *job) abort(e transfer.Remove) func(context.Context) *errcode.Error {
+	if t.uploads() {
+		return t.discard(e)
+	}
+	store := t.cfg.Stores.ForRemoval(&t.state.Spec)
+	return func(c context.Context) *errcode.Error {
+		err := store.Abort(c, backend.Upload(e.Upload))
+		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) {
+			t.cfg.Logger.WarnContext(c, "an unfinished upload stays: its removal is not permitted", slog.String("transfer", t.ID), slog.Any("error", err))
+			return nil
+		}
+		if err != nil {
+			return backend.StoreError(err)
+		}
+		return nil
+	}
+}
+
+// cleanedUp handles the end of a cleanUp. After the last cleanUp the actor may stop.
+func (t *job) cleanedUp() {
+	t.removals.pending--
+	if t.removals.leaving && t.removals.pending == 0 {
+		t.removals.leaving = false
+		t.Queue(stopSelf{})
+	}
+}
+
+// release releases the record, after all removals.
+func (t *job) release(ctx actor.Context) {
+	if t.removals.pending > 0 {
+		t.removals.leaving = true
+		return
+	}
+	t.persist(ctx, true)
+}

@@ -1,0 +1,136 @@
+package transferactor
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// This file handles requests of users, and the response to the request for a slot.
+
+// OnRequest implements owner.Logic.
+func (t *job) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
+	switch msg := request.(type) {
+	case *message.Command:
+		t.command(ctx, msg, sender)
+		t.checkWait(ctx)
+	case *message.Create:
+		t.recreate(ctx, msg, sender)
+	case *message.Get:
+		if msg.Attached {
+			t.checkWait(ctx)
+		}
+		ctx.Send(sender, &message.Result{
+			Snapshot:    t.snapshot(),
+			Performance: t.performance(),
+			WhyQueued:   t.whyQueued(),
+		})
+	case *WakeUp:
+		if !t.checkWait(ctx) {
+			_ = t.apply(ctx, transfer.Woken{})
+		}
+	case *admission.Granted:
+		t.onGranted(ctx, msg)
+	case *admission.ConnectionsChanged:
+		t.onShare(ctx, msg)
+	case *admission.Preempt:
+		t.onPreempt(ctx, msg)
+	case *TurnRevoked:
+		t.onTurnRevoked(ctx)
+	}
+}
+
+func (t *job) onGranted(ctx actor.Context, msg *admission.Granted) {
+	if t.syncing { // the shard does not know that it needs no slot any more
+		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+		return
+	}
+	t.connections = msg.Connections
+	t.run.Share(msg.Connections, nil)
+	if !t.awaitTrial(ctx) {
+		t.useSlot(ctx)
+	}
+}
+
+// useSlot starts the transfer, unless it must wait.
+func (t *job) useSlot(ctx actor.Context) {
+	if t.state.Phase != transfer.PhaseQueued || !t.mustWait(ctx) {
+		_ = t.apply(ctx, transfer.Granted{})
+	}
+}
+
+func (t *job) command(ctx actor.Context, msg *message.Command, sender *actor.PID) {
+	var err *errcode.Error
+	switch purge, _ := msg.Event.(transfer.Purge); {
+	case msg.ETag != "" && msg.ETag != t.etag():
+		err = record.StaleETag(t.ID)
+	case !purge.EndedBefore.IsZero() && t.state.HasLeftovers() && t.cfg.Stores.LacksCredentials(&t.state.Spec):
+		err = errcode.Errorf(errcode.State, "an expired transfer stays until a command with its settings can remove what it has stored")
+	default:
+		t.withdrawFor(ctx, msg.Event)
+		err = t.apply(ctx, msg.Event)
+	}
+	if _, retry := msg.Event.(transfer.Retry); retry && err != nil {
+		ctx.Send(t.Reports, &RetryRefused{ID: t.ID})
+	}
+	switch {
+	case err == nil && t.answerWhenGone(msg.Event, sender):
+	case sender == nil: // no answer is needed
+	case err != nil:
+		ctx.Send(sender, &message.Result{Err: err})
+	default:
+		t.Queue(owner.Reply{
+			To:      sender,
+			Through: t.Reports,
+			Make:    func() *message.Result { return &message.Result{Snapshot: t.snapshot()} },
+		})
+	}
+}
+
+// recreate handles a second creation with the same id: it is a conflict unless the specs are the
+// same.
+func (t *job) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID) {
+	begun := t.state.Spec.Site
+	wanted := msg.State.Spec.Site
+	other := place.IsOtherSite(begun, wanted) || place.IsOtherSite(wanted, begun) // either may be AWS
+	same := !other && record.SameSpec(&msg.State.Spec, &t.state.Spec)
+	switch {
+	case !same && msg.Replace && !other && t.mayTake(&msg.State.Spec):
+		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)
+	case !same:
+		ctx.Send(sender, &message.Result{Err: record.IDConflict(t.ID)})
+	default:
+		ctx.Send(sender, &message.Result{Snapshot: t.snapshot()})
+	}
+}
+
+// onTurnRevoked releases the slot. Publishing that is in progress continues.
+func (t *job) onTurnRevoked(ctx actor.Context) {
+	switch t.state.Phase {
+	case transfer.PhaseRunning, transfer.PhaseVerifying:
+		if unsent := t.unsent(); unsent || !t.state.Session.Sent {
+			_ = t.apply(ctx, transfer.Revoked{Unsent: unsent})
+		}
+	case transfer.PhaseQueued:
+		t.stopAwaitingTrial()
+		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
+	}
+}
+
+// mayTake reports whether the transfer can resume with a different spec. A download always can; an
+// upload can only if it would send the same content in the same way.
+func (t *job) mayTake(spec *request.Spec) bool {
+	if !t.uploads() {
+		return true
+	}
+	changed := t.state.Spec.WithOptionsOf(spec)
+	return record.SameSpec(spec, &changed)
+}

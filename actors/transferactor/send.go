@@ -1,0 +1,181 @@
+package transferactor
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/copying/send"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// Effects of uploads.
+
+// discardTimeout is the timeout for deleting an upload on a server. A node that releases the
+// transfer waits for it.
+const discardTimeout = 10 * time.Second
+
+func (t *job) uploads() bool { return t.state.Spec.Direction == request.Upload }
+
+// carryOutSending executes an effect of an upload. It returns false for any other effect.
+func (t *job) carryOutSending(ctx actor.Context, e any) bool {
+	if !t.uploads() {
+		return false
+	}
+	switch e := e.(type) {
+	case transfer.Open:
+		t.openSource(ctx, e)
+	case transfer.SpoolSource:
+		t.spoolSource(ctx)
+	case transfer.Probe:
+		t.sending(ctx, (*send.Sender).Probe)
+	case transfer.OpenSession:
+		t.sending(ctx, (*send.Sender).Open)
+	case transfer.FindSession:
+		t.sending(ctx, (*send.Sender).Find)
+	case transfer.Send:
+		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Send(c, e.From) })
+	case transfer.Digest:
+		digests := t.state.Digests()
+		t.withSender(ctx, nil, func(s *send.Sender, c context.Context) transfer.Event { return s.Digest(c, digests) })
+	default:
+		return false
+	}
+	return true
+}
+
+// unsent reports whether the last request in the state was never started.
+func (t *job) unsent() bool {
+	isSend := func(e any) bool {
+		_, ok := e.(transfer.Send)
+		return ok
+	}
+	return t.unsentRun == t.run || slices.ContainsFunc(t.Pending, isSend)
+}
+
+// sending runs requests to the destination.
+func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
+	t.useLinks()
+	server, e := t.cfg.Stores.UploadsOf(&t.state.Spec, t.state.SendURL())
+	if e != nil {
+		work = func(*send.Sender, context.Context) transfer.Event { return transfer.SendFailed{Err: e} }
+	}
+	t.withSender(ctx, server, work)
+}
+
+// withSender runs work with a new Sender; server is nil for work that sends nothing. It does nothing
+// if the run is finishing, because a new upload session might then not be recorded. Events are
+// reported before the run counts the work as ended.
+func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
+	if t.run.Finishing() {
+		t.unsentRun = t.run
+		return
+	}
+	run := t.run
+	reporter := t.Reporter(ctx)
+	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
+	sender := send.NewSender(server, run, t.content(run), t.upload(), report)
+	if sum, known := t.state.ExpectedCRC64(); known {
+		sender.Expect(sum)
+	}
+	done := run.Begin()
+	workContext := t.workContext()
+	t.Go(ctx, func(context.Context) any {
+		defer done()
+		if ev := work(sender, workContext); ev != nil && run.Context().Err() == nil {
+			report(ev)
+		}
+		return nil
+	})
+}
+
+func (t *job) content(run *fetch.Run) *send.Content {
+	spec := &t.state.Spec
+	sourceOf := func(s request.Segment) send.Source {
+		if spec.BetweenServers() {
+			return t.copySource(run)
+		}
+		return &send.Pinned{
+			Store:   t.cfg.Stores.Of(spec, s.Source.URL()),
+			URL:     s.Source.URL(),
+			Pin:     s.Pin,
+			What:    "the source",
+			Growing: spec.MayGrow(s.Source),
+		}
+	}
+	return send.NewContent(run, spec.Content(), sourceOf, t.counter(t.cfg.Meter.Sent))
+}
+
+// upload returns the upload for its protocol.
+func (t *job) upload() upload.Upload {
+	spec := &t.state.Spec
+	u := upload.Upload{
+		URL:             t.state.SendURL(),
+		Method:          spec.Method,
+		Headers:         spec.Destination.Headers,
+		Network:         spec.Destination.Network,
+		ContentType:     spec.ContentType(),
+		Replace:         spec.Replaces(),
+		SHA256:          t.state.SHA256,
+		Outgoing:        spec.Outgoing,
+		PartSize:        spec.PartSize,
+		Connections:     spec.Connections,
+		MostConnections: t.run.Connections,
+		Connected:       t.run.Connected,
+		Session:         t.state.Session,
+		Size:            spec.ContentSize(),
+	}
+	u.Outgoing.Spooled = u.Outgoing.Spooled || t.state.Spool != "" // its permissions are not those of the source
+	if source := t.state.Gen.Metadata; source.HasMode {            // the source is on another server
+		u.Mode = func() fs.FileMode { return fs.FileMode(source.Mode) }
+	}
+	pin := &u.Outgoing.SourcePin
+	pin.Modified = cmp.Or(pin.Original, pin.Modified) // the time that the file gets on the server
+	switch {
+	case spec.Outgoing.Name != "":
+		u.Name = path.Base(spec.Outgoing.Name)
+	case spec.BetweenServers():
+		u.Name = place.FileName(spec.Source.URL()) // without the query, which may be secret
+	case spec.Source.URL() != "":
+		u.Name = path.Base(spec.Source.Name())
+	}
+	return u
+}
+
+// discard returns a function that deletes an upload on the server.
+func (t *job) discard(e transfer.Remove) func(context.Context) *errcode.Error {
+	u := t.upload()
+	// The backend is the one that has created the session, because the upload's URL may have changed since.
+	url := e.Upload.ID
+	if !strings.Contains(url, "://") {
+		url = u.URL
+	}
+	uploads, unable := t.cfg.Stores.UploadsOf(&t.state.Spec, url)
+	u.Session = outgoing.Session{Protocol: outgoing.Protocol(e.Upload.Name), URL: e.Upload.ID}
+	return func(c context.Context) *errcode.Error {
+		if unable != nil {
+			return unable
+		}
+		c, cancel := context.WithTimeout(c, discardTimeout)
+		defer cancel()
+		return uploads.Discard(c, &u, e.Upload.ID)
+	}
+}
+
+// hasRun reports whether a transfer had a slot before and has made progress.
+func hasRun(s *transfer.State) bool {
+	return s.Gen.Number > 0 || (s.Session.Protocol != "" && s.Attempts > 0)
+}

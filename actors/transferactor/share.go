@@ -1,0 +1,45 @@
+package transferactor
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/storage/backend"
+	"godwit/transfer"
+)
+
+// copyingChanged reports that a run has started or stopped copying the bytes of another transfer.
+type copyingChanged struct {
+	run    *fetch.Run
+	copies bool
+}
+
+// share returns the source of the next requests, which may copy from another transfer.
+func (t *job) share(ctx actor.Context) backend.Opener {
+	if t.cfg.Share == nil {
+		return t.source
+	}
+	if t.copying { // later reports of the previous source are ignored
+		t.copying = false
+		ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: true})
+	}
+	run := t.run
+	report := t.Reporter(ctx)
+	t.source = t.cfg.Share(&t.state, t.source, func(copies bool) {
+		report(&copyingChanged{run: run, copies: copies})
+	})
+	return t.source
+}
+
+// onCopying releases the connections to the host while the transfer needs none.
+func (t *job) onCopying(ctx actor.Context, msg *copyingChanged) {
+	if msg.run != t.run {
+		return
+	}
+	t.copying = msg.copies
+	ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: !msg.copies})
+	if msg.copies {
+		_ = t.apply(ctx, transfer.Copied{})
+	}
+}

@@ -1,0 +1,121 @@
+package transferactor
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// outline has the fields of a transfer's state whose changes the actor reports.
+type outline struct {
+	status                 string
+	acknowledged           bool
+	wakeAt                 time.Time
+	group, completionGroup string
+	size                   int64
+	waits, whileAttached   bool
+	far, labels            string
+	priority               request.Priority
+}
+
+func outlineOf(s *transfer.State) outline {
+	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.Spec.Server().URL(), request.LabelText(s.Spec.Labels), s.Spec.Priority}
+}
+
+// visibleState returns the state to show. The end of a transfer is not shown before it is
+// recorded, because it would be lost if the node crashed.
+func (t *job) visibleState() *transfer.State {
+	if t.beforeEnd != nil && t.state.Phase.Terminal() && t.recorded != t.state.Phase {
+		return t.beforeEnd
+	}
+	return &t.state
+}
+
+// keepVisible preserves the state from before the transfer ended, until the end is recorded.
+func (t *job) keepVisible() {
+	t.beforeEnd = t.previous
+	t.previous = nil
+	if t.reported == (outline{}) {
+		t.reported = outlineOf(t.beforeEnd) // as the record says
+	}
+}
+
+// changed reports whether there is something to report. A new size can wait for the next tick.
+func (t *job) changed() bool {
+	now := outlineOf(t.visibleState())
+	if t.tickScheduled {
+		now.size = t.reported.size
+	}
+	return now != t.reported
+}
+
+// publish reports and publishes the current state.
+func (t *job) publish(ctx actor.Context) {
+	snap := t.snapshot()
+	if t.changed() && !t.keepsTurn() {
+		t.reported = outlineOf(&snap.State)
+		ctx.Send(t.Reports, &Changed{State: &snap.State})
+	}
+	t.cfg.Publish(t.ID, snap)
+	if !t.tickScheduled && t.hasProgress() {
+		t.tickScheduled = true
+		t.Later(ctx, publishInterval, &tick{})
+	}
+}
+
+// keepsTurn reports whether a member of a transfer group has stopped, but is still recorded as
+// running. If this node crashed, the next owner would resume the transfer, so the group must not
+// start another member yet.
+func (t *job) keepsTurn() bool {
+	running := string(transfer.PhaseRunning)
+	return t.state.Spec.Group != "" && t.recorded.Status() == running && t.state.Phase.Status() != running
+}
+
+// publishRecorded publishes changes that had to be recorded first.
+func (t *job) publishRecorded(ctx actor.Context) {
+	t.spans.Recorded()
+	ended := t.state.Phase.Terminal() && t.recorded == t.state.Phase
+	if ended {
+		t.beforeEnd = nil
+	}
+	if ended || (!t.state.Phase.Terminal() && t.state.Dormant()) || t.changed() {
+		t.publish(ctx)
+	}
+}
+
+func (t *job) onTick(ctx actor.Context) {
+	t.tickScheduled = false
+	if t.hasProgress() {
+		if t.state.FirstCheckpointDue(time.Now()) {
+			_ = t.apply(ctx, transfer.Lingered{})
+		}
+		t.run.Sample()
+		t.checkLinks(ctx)
+		t.reportProgress(ctx, false)
+		t.publish(ctx)
+	}
+}
+
+// hasProgress reports whether there may be progress to publish.
+func (t *job) hasProgress() bool {
+	return !t.state.Dormant() && !t.state.Phase.Terminal()
+}
+
+func (t *job) snapshot() *record.Snapshot {
+	known := t.visibleState()
+	s := &record.Snapshot{
+		State:    *known,
+		Node:     t.cfg.Self.Node,
+		Epoch:    t.epoch,
+		Sequence: t.rec.Envelope.GetSequence(),
+		ETag:     t.etag(),
+		InFlight: t.run.InFlight(),
+		OnWire:   known.OnWire + t.run.OnWire(),
+	}
+	s.State.Gen.Ledger = known.Gen.Ledger.Clone()
+	return s
+}

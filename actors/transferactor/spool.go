@@ -1,0 +1,70 @@
+package transferactor
+
+import (
+	"context"
+	"log/slog"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// spoolRemover returns a function that removes the spooled source, nil if there is none.
+func (t *job) spoolRemover() func(context.Context) error {
+	spec := &t.state.Spec
+	if spooled := t.cfg.Spool.CopyOf(&t.state); spooled != nil {
+		return spooled.Remove
+	}
+	if !t.cfg.Spool.Owns(spec) {
+		return nil
+	}
+	store := t.cfg.Stores.SourceStore(spec)
+	at := backend.At(spec.Source.URL())
+	if store == nil {
+		return nil
+	}
+	return func(ctx context.Context) error { return store.Remove(ctx, at) }
+}
+
+// dropSource returns a function that removes a spooled source once the record shows that the source
+// is no longer needed; a failed transfer may still be retried. If the removal fails, the source is
+// removed with the transfer.
+func (t *job) dropSource() func(context.Context) {
+	phase := t.state.Phase
+	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.recorded {
+		return func(context.Context) {}
+	}
+	remove := t.spoolRemover()
+	return func(c context.Context) {
+		if remove == nil {
+			return
+		}
+		c, cancel := context.WithTimeout(c, t.cfg.CallTimeout)
+		defer cancel()
+		if err := remove(c); err != nil {
+			t.cfg.Logger.WarnContext(c, "spooled source not removed yet", slog.String("transfer", t.ID), slog.Any("error", err))
+		}
+	}
+}
+
+// removeSpooled calls a spoolRemover for a transfer that is being deleted. It retries temporary
+// errors until the actor stops, and ignores permanent ones.
+func (t *job) removeSpooled(ctx context.Context, remove func(context.Context) error) error {
+	if remove == nil {
+		return nil
+	}
+	for failures := 1; ; failures++ {
+		err := remove(ctx)
+		if err == nil {
+			return nil
+		}
+		if ctx.Err() == nil && backend.StoreError(err).Code.Class() != errcode.Transient {
+			t.cfg.Logger.WarnContext(ctx, "spooled source not removed", slog.String("transfer", t.ID), slog.Any("error", err))
+			return nil
+		}
+		if err := retry.Wait(ctx, failures, t.cfg.Random); err != nil {
+			return err
+		}
+	}
+}

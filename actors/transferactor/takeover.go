@@ -1,0 +1,125 @@
+package transferactor
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/internal/panics"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// Consequences of an event for the meter, and for other transfers from the same host.
+
+// maxHostBusy limits how long one response may stop the other transfers from a host.
+const maxHostBusy = 5 * time.Minute
+
+// serverError returns the error of a failed request to a server, or nil for other events.
+func serverError(ev transfer.Event) *errcode.Error {
+	switch ev := ev.(type) {
+	case transfer.OpenFailed:
+		return ev.Err
+	case transfer.FetchFailed:
+		return ev.Err
+	case transfer.SendFailed:
+		return ev.Err
+	}
+	return nil
+}
+
+// raisePanic crashes the actor if the error in an event is a recovered panic. Goroutines that
+// several transfers share report their panics as errors, because they do not run in the context of
+// any one transfer.
+func raisePanic(ev transfer.Event) {
+	err := serverError(ev)
+	switch ev := ev.(type) {
+	case transfer.StoreFailed:
+		err = ev.Err
+	case transfer.RemoveFailed:
+		err = ev.Err
+	}
+	if err != nil {
+		panics.Raise(err)
+	}
+}
+
+// reportBusyHost tells other transfers that a host asked for no requests.
+func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
+	err := serverError(ev)
+	if err == nil {
+		return
+	}
+	host := t.state.Server().Host()
+	wait := min(err.RetryAfter, maxHostBusy)
+	t.cfg.Meter.HostFailed(host, wait)
+	if wait <= 0 {
+		return
+	}
+	busy := &admission.HostBusy{Host: host, Status: err.Status, Until: time.Now().Add(wait)}
+	if host == t.state.Spec.Server().Host() { // a mirror on another host gets no credentials
+		busy.Login = t.state.Spec.Login()
+	}
+	ctx.Send(t.cfg.Admission, busy)
+}
+
+// takeover is why a transfer was taken from another incarnation.
+type takeover string
+
+const (
+	// afterRestart means that an earlier incarnation of this node owned the transfer.
+	afterRestart takeover = "restart"
+	// afterRelease means that the previous owner gave the transfer away.
+	afterRelease takeover = "release"
+	// afterDeath means that the previous owner is gone.
+	afterDeath takeover = "death"
+)
+
+func takeoverFrom(owner *recordpb.Owner, node string) takeover {
+	switch {
+	case owner.GetNode() == node:
+		return afterRestart
+	case owner.GetReleased():
+		return afterRelease
+	}
+	return afterDeath
+}
+
+// runs reports whether the event shows that the server has responded.
+func runs(ev transfer.Event) bool {
+	switch ev.(type) {
+	case transfer.Opened, transfer.SessionOpened, transfer.SessionFound, transfer.Confirmed, transfer.PartSent, transfer.Answered:
+		return true
+	}
+	return false
+}
+
+// countTakeover measures how long a claimed transfer took to run again: from
+// the start of this node, or from when it was given the transfer.
+func (t *job) countTakeover(ev transfer.Event) {
+	if t.takeoverReason != "" && runs(ev) {
+		since := t.Gained
+		if t.takeoverReason == afterRestart {
+			since = t.cfg.Started
+		}
+		t.cfg.Meter.Takeover(string(t.takeoverReason), time.Since(since))
+		t.takeoverReason = ""
+	}
+}
+
+// HasOtherOwner reports whether a transfer still belongs to another owner. Ended transfers need no
+// owner until they change.
+func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
+	writer := c.Claims.Writer(rec.Envelope)
+	if writer == ownership.Nobody {
+		return false
+	}
+	state := rec.State()
+	ended := state.Phase.Terminal() && state.Dormant()
+	return !ended && !c.Claims.MayTake(ctx, writer)
+}

@@ -1,0 +1,82 @@
+package transferactor
+
+import (
+	"context"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// What a download publishes besides its content, and what it may replace.
+
+// target returns the destination with the options that all requests of the download share.
+func (t *job) target() filecopy.Target {
+	spec := &t.state.Spec
+	to := filecopy.Target{Backend: t.store(), At: backend.LocationOf(spec, spec.Destination)}
+	to.ReplaceETag = spec.ReplaceETag
+	to.Metadata = t.state.ResultMetadata()
+	to.Header = objectHeader(spec)
+	return to
+}
+
+// original returns the version of the source that the transfer copies.
+func (t *job) original() filecopy.Source {
+	spec := &t.state.Spec
+	return filecopy.Source{
+		Backend: t.cfg.Stores.Source(spec),
+		At:      backend.LocationOf(spec, spec.Source),
+		Version: t.state.Gen.Validator.Version(t.state.Gen.Plan.Size),
+	}
+}
+
+// inheritance returns the function that adds the attributes of a moved object to its target. They are read for each
+// request that needs them, so that no record has to hold them.
+func (t *job) inheritance() func(context.Context, *filecopy.Target) error {
+	spec := &t.state.Spec
+	if !spec.KeepsAttributes() {
+		return inheritNothing
+	}
+	source, _, unreachable := t.cfg.Stores.Files(spec)
+	return func(c context.Context, to *filecopy.Target) error {
+		if unreachable != nil {
+			return unreachable
+		}
+		return filecopy.Inherit(c, filecopy.Source{Backend: source.Backend, At: source.At}, to)
+	}
+}
+
+func inheritNothing(context.Context, *filecopy.Target) error { return nil }
+
+// attributeCheck returns the function that calls [filecopy.CheckAttributes] for a moved object and its copy.
+func (t *job) attributeCheck() func(c context.Context, src, dst filemove.File) (*errcode.Error, error) {
+	applies := t.state.Spec.KeepsAttributes()
+	version := t.state.CopiedVersion()
+	header := objectHeader(&t.state.Spec)
+	etag := t.state.Gen.Stored
+	return func(c context.Context, src, dst filemove.File) (*errcode.Error, error) {
+		if !applies {
+			return nil, nil
+		}
+		to := filecopy.Target{Backend: dst.Backend, At: dst.At}
+		to.Header = header
+		return filecopy.CheckAttributes(c, filecopy.Source{Backend: src.Backend, At: src.At, Version: version}, to, etag)
+	}
+}
+
+// writeFailed returns the event for the error of a request that begins or publishes a target.
+func writeFailed(to *filecopy.Target, err error) transfer.StoreFailed {
+	if to.ReplaceETag != "" && storage.KindOf(err) == storage.ErrMismatch {
+		return overtaken()
+	}
+	return storeFailed(to.Explain(err))
+}
+
+// overtaken returns the event for a destination that does not have the version to replace.
+func overtaken() transfer.StoreFailed {
+	err := errcode.Errorf(errcode.DestExists, "another writer has changed the object at the destination")
+	return transfer.StoreFailed{Exists: true, Err: err}
+}

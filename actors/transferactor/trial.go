@@ -1,0 +1,128 @@
+package transferactor
+
+import (
+	"context"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/transfer"
+)
+
+// Trials of transfers that are suspected of crashing their nodes; see transfer.Suspicion.
+
+// trial represents one trial run of a transfer that is suspected of crashing nodes. It lasts while
+// the transfer waits for Config.Trials and while it holds it. The transfer keeps its slot while it
+// waits.
+type trial struct {
+	begun bool
+	end   context.CancelFunc
+}
+
+type (
+	// trialDue reports that a trial may begin, trialSurvived that it has lasted long enough.
+	trialDue      struct{ trial *trial }
+	trialSurvived struct{ trial *trial }
+	// endTrial is the effect that lets the next trial begin.
+	endTrial struct{ trial *trial }
+)
+
+// ownerDied reports whether the previous owner of a record ended abnormally.
+func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
+	switch owner := rec.Envelope.GetOwner(); {
+	case owner.GetReleased() || owner.GetIncarnation() == c.Self.Incarnation:
+		return false
+	case c.OnDemand:
+		// Users routinely kill commands, and no transfer resumes without a user, so only a proven
+		// crash counts as a death.
+		return owner.GetIncarnation() == c.Crashed
+	case rec.Body.GetSuspicion().GetDeaths() == 0:
+		return true // a first death has no consequence, and is not worth a read of the lease
+	default:
+		ctx, cancel := context.WithTimeout(ctx, c.CallTimeout)
+		defer cancel()
+		return ownership.Died(ctx, c.Records.Records, owner.GetNode(), owner.GetIncarnation())
+	}
+}
+
+// awaitTrial makes a transfer that has a slot wait for its trial if it is suspected of crashing
+// nodes. It returns false for other transfers.
+func (t *job) awaitTrial(ctx actor.Context) bool {
+	delay, needed := t.state.NextTrial()
+	if !needed || t.trial != nil {
+		return needed
+	}
+	if t.cfg.OnDemand {
+		delay = 0 // the crashes are proven
+	}
+	c, end := context.WithCancel(t.Scope)
+	next := &trial{end: end}
+	report := t.Reporter(ctx)
+	t.trial = next
+	t.Go(ctx, func(context.Context) any {
+		if retry.Sleep(c, delay) != nil {
+			return nil
+		}
+		select {
+		case t.cfg.Trials <- struct{}{}:
+			defer func() { <-t.cfg.Trials }()
+		case <-c.Done():
+			return nil
+		}
+		report(&trialDue{next})
+		if retry.Sleep(c, transfer.TrialTime) == nil {
+			report(&trialSurvived{next})
+		}
+		<-c.Done()
+		return nil
+	})
+	return true
+}
+
+func (t *job) onTrialDue(ctx actor.Context, msg *trialDue) {
+	if msg.trial == t.trial {
+		t.trial.begun = true
+		t.useSlot(ctx)
+	}
+}
+
+func (t *job) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
+	if msg.trial == t.trial {
+		_ = t.apply(ctx, transfer.Survived{})
+	}
+}
+
+// reviewTrial ends a trial, or the wait for a trial, if the state no longer needs it.
+func (t *job) reviewTrial() {
+	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || (needed && !t.trial.begun) {
+		return
+	}
+	// End the trial only after the pending writes. If the next suspect crashes the node, this
+	// transfer's record must no longer show it as on trial.
+	t.Queue(endTrial{t.trial})
+	if !t.trial.begun {
+		t.Queue(transfer.Release{}) // the state does not know of the slot
+	}
+	t.trial = nil
+}
+
+// awaitsTrial reports whether the transfer has a slot and waits for its trial.
+func (t *job) awaitsTrial() bool { return t.trial != nil && !t.trial.begun }
+
+// stopAwaitingTrial ends the wait for a trial, for a transfer that loses its slot.
+func (t *job) stopAwaitingTrial() {
+	if t.awaitsTrial() {
+		t.trial.end()
+		t.trial = nil
+	}
+}
+
+// whyQueued returns why a queued transfer with a slot does not run, "" for other transfers.
+func (t *job) whyQueued() string {
+	if !t.awaitsTrial() {
+		return ""
+	}
+	return "a node stopped several times while running this transfer; such transfers start one at a time"
+}

@@ -1,0 +1,92 @@
+package transferactor
+
+import (
+	"context"
+	"errors"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/transfer"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+	"godwit/transfer/webpage"
+)
+
+// pageCheck tests the response to one request for a web page in place of the file.
+type pageCheck struct {
+	cfg *Config
+	run *fetch.Run
+	// spec is a copy whose source is the URL of the request.
+	spec request.Spec
+	// upload is the transfer's own spec if the transfer replaces a file on a file server, or nil.
+	upload *request.Spec
+}
+
+func (t *job) pageCheck(url string) *pageCheck {
+	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec}
+	p.spec.Source.Place = place.Of(url)
+	return p
+}
+
+// judge adds the verdict on a response to the event that reports the response. It returns a
+// different event if no verdict is possible. The body still delivers all its bytes afterwards.
+func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
+	var storeErr error
+	check := filecopy.PageCheck{
+		Spec: &p.spec,
+		Previous: func(ctx context.Context) (previous webpage.Previous, err error) {
+			previous, storeErr = p.previous(ctx)
+			return previous, storeErr
+		},
+	}
+	p.run.AwaitSource(1)
+	page, err := check.Judge(ctx, resp)
+	p.run.AwaitSource(-1)
+	switch {
+	case storeErr != nil:
+		return storeFailed(storeErr)
+	case err != nil:
+		return transfer.OpenFailed{Err: backend.AsError(err)}
+	}
+	opened.Page = page.Verdict
+	opened.PageErr = page.Cause
+	return opened
+}
+
+// previous describes the file that the download replaces or supersedes, or else the last download.
+func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
+	if p.upload != nil {
+		return p.previousOnServer(ctx), nil
+	}
+	place := p.spec.Previous.URL()
+	if place == "" && p.spec.Replaces() {
+		place = p.spec.Destination.URL()
+	}
+	if place != "" {
+		previous, err := filecopy.ReadPrevious(ctx, p.cfg.Stores.Of(&p.spec, place), backend.At(place))
+		switch {
+		case storage.KindOf(err) == storage.ErrDenied, errors.Is(err, backend.ErrNotPermitted):
+			return previous, nil
+		case previous.Exists:
+			return previous, err
+		}
+	}
+	if p.cfg.LastType == nil {
+		return webpage.Previous{}, nil
+	}
+	return webpage.Previous{Content: webpage.Content{Type: p.cfg.LastType(ctx, &p.spec)}}, nil
+}
+
+// previousOnServer describes the file that an upload replaces.
+func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
+	server, err := p.cfg.Stores.Destination(p.upload)
+	if err != nil {
+		return webpage.Previous{Exists: true, Unreadable: true}
+	}
+	at := backend.Location{End: p.upload.Destination}
+	at.Place = p.spec.Destination.Place
+	previous, _ := filecopy.ReadPrevious(ctx, server, at) // the upload reports what is wrong with the server
+	return previous
+}

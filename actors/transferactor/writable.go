@@ -1,0 +1,86 @@
+package transferactor
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// writeCheck keeps a source that its server may deliver only once unopened while the destination cannot take it.
+type writeCheck struct {
+	// to has no backend if there is nothing to check.
+	to filecopy.Target
+	// failure is the error of the destination, or nil.
+	failure error
+}
+
+// writeCheck returns the check for one request for the source.
+func (t *job) writeCheck() *writeCheck {
+	spec := &t.state.Spec
+	w := &writeCheck{}
+	switch {
+	case !t.state.SourceScheme().ReadsUnchecked() && !spec.Source.Scheme().ReadsUnchecked():
+		return w
+	case spec.Destination.Scheme().ServesFiles():
+		server, err := t.cfg.Stores.Destination(spec)
+		if err != nil { // the upload has reported that
+			return w
+		}
+		w.to = filecopy.Target{Backend: server, At: backend.LocationOf(spec, spec.Destination), InPlace: spec.Outgoing.InPlace}
+		w.to.At.Place = place.Of(t.state.SendURL())
+	case !spec.BetweenServers() && t.state.Gen.Upload == (transfer.UploadRef{}):
+		w.to = t.target()
+	}
+	sum := sha256.Sum256([]byte(t.ID))
+	w.to.Token = hex.EncodeToString(sum[:8])
+	w.to.Replace = spec.Replaces()
+	return w
+}
+
+// open opens the source. After an error, [writeCheck.failed] tells whether the destination is the cause.
+func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Opener, req backend.Request) (*backend.Response, error) {
+	if w.to.Backend == nil {
+		return run.Open(ctx, source, req)
+	}
+	postponed := false
+	req.BeforeOpen = func(info backend.Info) *errcode.Error {
+		w.to.Size = info.Size
+		postponed = w.to.At.Scheme().ServesFiles() // the check may need the connection that the source has
+		if !postponed {
+			w.failure = filecopy.CheckWritable(ctx, w.to)
+		}
+		if postponed || w.failure != nil {
+			return errcode.Errorf(errcode.State, "the file was not opened")
+		}
+		return nil
+	}
+	resp, err := run.Open(ctx, source, req)
+	if !postponed {
+		return resp, err
+	}
+	w.failure = filecopy.CheckWritable(ctx, w.to)
+	if w.failure != nil {
+		return nil, w.failure
+	}
+	req.BeforeOpen = nil
+	return run.Open(ctx, source, req)
+}
+
+// failed returns the event for a check that has failed, and nil otherwise.
+func (w *writeCheck) failed() transfer.Event {
+	if w.failure == nil {
+		return nil
+	}
+	e := backend.AsError(w.failure)
+	if w.to.At.Scheme().ServesFiles() && e.Code.Class() == errcode.Transient { // only a store is awaited without a limit
+		return transfer.OpenFailed{Err: e}
+	}
+	return storeFailed(w.failure)
+}

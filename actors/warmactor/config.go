@@ -1,0 +1,36 @@
+package warmactor
+
+import (
+	"context"
+
+	"godwit/actors/groupactor"
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/copying/children"
+	"godwit/transfer/completion"
+	"godwit/transfer/current"
+	"godwit/transfer/request"
+)
+
+// Config is the configuration that the warm sets of a node share.
+type Config struct {
+	*entity.Config
+	Cluster entity.Requester
+	// Transfers runs the downloads.
+	Transfers *children.Transfers
+	// Engine does the work of warm sets.
+	Engine Engine
+}
+
+// Engine is the part of the engine that warm sets need.
+type Engine interface {
+	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (groupactor.Completion, bool, error)
+	EnableCompletion(ctx context.Context, id string) (groupactor.Completion, error)
+	DeleteCompletion(ctx context.Context, id string) error
+	// ReadSource returns up to limit bytes of a download's source, and its size.
+	ReadSource(ctx context.Context, spec request.Spec, limit int64) (content []byte, size int64, err error)
+	// IsCurrent reports whether the destination of a download has the content of its source. The
+	// returned source is nil if the source was not queried.
+	IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error)
+	// RemoveResult deletes the destination of a download.
+	RemoveResult(ctx context.Context, spec *request.Spec) error
+}

@@ -1,0 +1,309 @@
+package warmactor
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"godwit/actors/groupactor"
+	"godwit/internal/manifest"
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/warm"
+)
+
+const (
+	// parallelItems is how many items of one host are checked, or other requests are sent, at a time.
+	parallelItems = 32
+	// parallelHosts is how many hosts are checked at a time.
+	parallelHosts = 16
+	// fewTries is the number of attempts for a list that does not respond, and for an item of a
+	// host on which another item has used up its retries.
+	fewTries = 3
+)
+
+// work implements the work of a warm set's goroutines. It shares no state with the actor.
+type work struct {
+	*Config
+	spec warm.Spec
+	log  *slog.Logger
+}
+
+// try repeats a request to a source a few times.
+func (w *work) try(ctx context.Context, do func() error) error {
+	for failures := 1; ; failures++ {
+		err := do()
+		if err == nil || !errcode.Retry(backend.AsError(err).Code.Class(), failures, fewTries-1) {
+			return err
+		}
+		if retry.Wait(ctx, failures, w.Random) != nil {
+			return err
+		}
+	}
+}
+
+// tryItem repeats a request for an item as often as its download would. The items of a host share
+// down, so that a host that stays unavailable does not cost all retries for each of them.
+func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) error {
+	for failures := 1; ; failures++ {
+		err := do()
+		switch {
+		case err == nil || !backend.AsError(err).Code.Retryable():
+			return err
+		case !errcode.Retry(backend.AsError(err).Code.Class(), failures, w.spec.Download.Retries):
+			down.Store(true)
+			return err
+		case down.Load() && failures >= fewTries, retry.Wait(ctx, failures, w.Random) != nil:
+			return err
+		}
+	}
+}
+
+// list reads the list of the set.
+func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
+	text := w.spec.List
+	if source := w.spec.Download; source.Source.URL() != "" {
+		source.ID = w.spec.Name
+		source.Destination.Place = place.Place{}
+		err := w.try(ctx, func() (err error) {
+			text, _, err = w.Engine.ReadSource(ctx, source, warm.MaxList+1)
+			return err
+		})
+		if err != nil {
+			return nil, nil, backend.AsError(err)
+		}
+	}
+	if len(text) > warm.MaxList {
+		return nil, nil, errcode.Errorf(errcode.TooLarge, "the list has more than 1 MiB")
+	}
+	parsed, err := manifest.Parse(text, manifest.Options{MaxBytes: warm.MaxList})
+	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
+		return nil, nil, listError(coded.Message)
+	} else if err != nil {
+		return nil, nil, listError(err.Error())
+	}
+	for _, warning := range parsed.Warnings {
+		w.log.WarnContext(ctx, "a field of a list is not used", slog.String("warning", warning))
+	}
+	entries := parsed.Entries
+	if len(entries) == 0 {
+		return nil, nil, listError("it contains no URL")
+	}
+	list := make([]warm.ListEntry, len(entries))
+	for i, e := range entries {
+		if !place.SchemeOf(e.URL).Known() {
+			return nil, nil, listError("entry " + strconv.Itoa(i+1) + " is not a URL")
+		}
+		list[i] = listEntry(e)
+	}
+	return list, parsed.Warnings, nil
+}
+
+func listError(why string) *errcode.Error {
+	return &errcode.Error{Code: errcode.List, Op: "read list", Message: "the list cannot be used: " + why}
+}
+
+func listEntry(e manifest.Entry) warm.ListEntry {
+	url, login := place.CutLogin(e.URL)
+	l := warm.ListEntry{
+		URL:      url,
+		Mirrors:  e.Mirrors,
+		Name:     e.Dest,
+		Checksum: e.Checksums.Strongest().String(),
+		Size:     e.Size,
+	}
+	if e.Dir != "" {
+		l.Name = e.Dir + "/" + e.Dest
+	}
+	for _, h := range e.Headers {
+		name, value, _ := strings.Cut(h, ":")
+		l.Headers = append(l.Headers, place.Header{Name: strings.TrimSpace(name), Value: strings.TrimSpace(value)})
+	}
+	if login != "" && !slices.ContainsFunc(l.Headers, place.Header.IsAuthorization) {
+		l.Headers = append(l.Headers, place.LoginHeader(login))
+	}
+	return l
+}
+
+// checkAll reports for each item whether it has changed. A host that does not respond delays only
+// its own items.
+func (w *work) checkAll(ctx context.Context, e warm.CheckItems, report func(any)) {
+	byHost := map[string][]warm.Download{}
+	for _, d := range e.Downloads {
+		host := ""
+		if u, err := url.Parse(d.Request.Source.URL()); err == nil {
+			host = u.Host
+		}
+		byHost[host] = append(byHost[host], d)
+	}
+	panics.ForEach(ctx, parallelHosts, slices.Collect(maps.Values(byHost)), func(_ int, items []warm.Download) {
+		var down atomic.Bool
+		panics.ForEach(ctx, parallelItems, items, func(_ int, d warm.Download) {
+			if ctx.Err() == nil {
+				checked := warm.ItemChecked{Check: e.Check, Download: d}
+				checked.Outcome, checked.Err = w.check(ctx, &checked.Download, &down)
+				report(checked)
+			}
+		})
+	})
+}
+
+// check returns the outcome for an item, or "" if it must be downloaded. It sets the size.
+func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (warm.Outcome, *errcode.Error) {
+	spec := d.Request
+	if d.Latest != nil {
+		var unchanged bool
+		var source *current.Source
+		spec.Destination.Place = place.Of(d.Latest.Destination)
+		err := w.tryItem(ctx, down, func() (err error) {
+			unchanged, source, err = w.Engine.IsCurrent(ctx, spec, d.Latest.Remembered())
+			return err
+		})
+		switch {
+		case err != nil:
+			return warm.Failed, backend.AsError(err)
+		case unchanged:
+			return warm.Unchanged, nil
+		case source != nil:
+			d.Size = source.Size
+			return "", nil
+		}
+	}
+	if w.spec.MaxBytes > 0 && d.Size < 0 {
+		spec.Method = "HEAD"
+		_ = w.try(ctx, func() error { // the download will report the error
+			_, size, err := w.Engine.ReadSource(ctx, spec, 0)
+			if err == nil {
+				d.Size = size
+			}
+			return err
+		})
+	}
+	return "", nil
+}
+
+// create creates the completion group of a run and downloads; see [children.Transfers.Create].
+func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.Created {
+	group := w.spec.Group
+	group.ID = e.Run
+	err := w.Transfers.Repeat(wanted, func() error {
+		_, _, err := w.Engine.CreateCompletionAgain(ctx, group)
+		return err
+	})
+	created := warm.Created{Refused: map[string]*errcode.Error{}}
+	for _, spec := range e.Requests {
+		created.Transfers = append(created.Transfers, spec.ID)
+	}
+	switch {
+	case err == nil, errcode.Has(err, errcode.IDConflict): // an earlier release has begun the run
+		created.Refused = w.Transfers.Create(ctx, wanted, e.Requests)
+	case backend.AsError(err).Code.Class() != errcode.Transient:
+		for _, id := range created.Transfers {
+			created.Refused[id] = backend.AsError(err)
+		}
+	}
+	return created
+}
+
+// closeGroup enables the completion group of a run, or deletes it if it is empty.
+func (w *work) closeGroup(ctx context.Context, group warm.Group) (err error) {
+	if group.ID == "" {
+		return nil
+	}
+	if !group.HasMembers {
+		err = w.Engine.DeleteCompletion(ctx, group.ID)
+	}
+	if group.HasMembers || errcode.Has(err, errcode.State) {
+		_, err = w.Engine.EnableCompletion(ctx, group.ID)
+	}
+	if errcode.Has(err, errcode.CompletionNotFound) || errcode.Has(err, errcode.State) {
+		return nil
+	}
+	return err
+}
+
+// find returns the downloads that are missing, and adds the others to their completion group.
+func (w *work) find(ctx context.Context, e warm.FindDownloads) warm.Found {
+	missing := w.Transfers.Missing(ctx, e.Transfers)
+	existing := slices.DeleteFunc(e.Transfers, func(id string) bool { return slices.Contains(missing, id) })
+	w.join(ctx, e.Run, existing)
+	return warm.Found{Missing: missing}
+}
+
+// join adds the downloads of a run to its completion group, in case their creation was
+// interrupted. It waits for the group's response, because an enabled group would refuse them.
+func (w *work) join(ctx context.Context, run string, transfers []string) {
+	panics.ForEach(ctx, parallelItems, transfers, func(_ int, id string) {
+		if !strings.HasPrefix(id, run+"-") {
+			return
+		}
+		_ = w.Transfers.Repeat(ctx, func() error { // a download that is refused ends, and follow reports that
+			if e := groupactor.Join(ctx, w.Cluster, run, id); e != nil {
+				return e
+			}
+			return nil
+		})
+	})
+}
+
+// cancel cancels downloads, and returns the states of those that exist.
+func (w *work) cancel(ctx context.Context, transfers []string, reason string) ([]*transfer.State, error) {
+	why := transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason}
+	return w.Transfers.Cancel(ctx, transfers, why)
+}
+
+// dropPartial removes the partial file of a download that has failed, because the next run begins
+// another download. The state is nil for a download that does not exist.
+func (w *work) dropPartial(ctx context.Context, end *transfer.State) {
+	if end == nil || end.Phase != transfer.PhaseFailed || !end.HasLeftovers() {
+		return
+	}
+	if _, err := w.cancel(ctx, []string{end.Spec.ID}, "it has failed"); err != nil && ctx.Err() == nil {
+		w.log.WarnContext(ctx, "the partial file of a failed download was not removed", slog.Any("error", err))
+	}
+}
+
+// stop cancels the downloads of a run and closes their group.
+func (w *work) stop(ctx context.Context, e warm.Stop) ([]*transfer.State, error) {
+	ends, err := w.cancel(ctx, e.Transfers, "the set was changed or removed")
+	if err == nil {
+		err = w.closeGroup(ctx, e.Group)
+	}
+	for _, end := range ends {
+		if e.Discard && end.Phase == transfer.PhaseCompleted {
+			w.remove(ctx, []string{end.Spec.Destination.URL()})
+		}
+	}
+	return ends, err
+}
+
+// remove deletes versions, and returns those that are gone.
+func (w *work) remove(ctx context.Context, destinations []string) (removed []string) {
+	errs := make([]error, len(destinations))
+	panics.ForEach(ctx, parallelItems, destinations, func(i int, destination string) {
+		spec := w.spec.Download
+		spec.ID = w.spec.Name
+		spec.Destination.Place = place.Of(destination)
+		errs[i] = w.Engine.RemoveResult(ctx, &spec)
+	})
+	for i, err := range errs {
+		if err == nil {
+			removed = append(removed, destinations[i])
+		} else if ctx.Err() == nil {
+			w.log.WarnContext(ctx, "an old version was not removed", slog.Any("error", err))
+		}
+	}
+	return removed
+}
