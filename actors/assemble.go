@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/batchactor"
+	"godwit/actors/completionactor"
 	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/local"
@@ -17,6 +18,7 @@ import (
 	"godwit/actors/internal/requests/access"
 	"godwit/actors/internal/requests/admin"
 	"godwit/actors/internal/requests/explain"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/inspect"
 	"godwit/actors/internal/requests/intake"
 	"godwit/actors/internal/requests/lists"
@@ -28,6 +30,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/shardactor"
 	"godwit/actors/syncactor"
+	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
 	"godwit/actors/warmactor"
 	"godwit/cluster/placement"
@@ -96,7 +99,7 @@ func newSystem(cfg Config) *System {
 		}
 		return s.router.RequireFormat(func() uint32 { return record.TaskFormat(spec) })
 	}
-	s.Requests = groupactor.NewRequests(s.allNodes(), cfg.Sealer, checkTask, cfg.RouteTimeout)
+	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, checkTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
 	s.explainer = &explain.Explainer{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router, Lister: s.lists, Groups: s.Requests}
 	s.spool = &spool.Spool{
@@ -330,14 +333,21 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			CallTimeout: cfg.CallTimeout,
 			AwaitLease:  func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
 			CreateTask: func(ctx context.Context, state *task.State) error {
-				return groupactor.CreateTask(ctx, s.router, cfg.Sealer, state)
+				return groups.CreateTask(ctx, s.router, cfg.Sealer, state)
 			},
 		},
 		Entities: entities,
-		Groups: &groupactor.Config{
+		Groups:   &groupactor.Config{Config: entities, Cluster: s.allNodes()},
+		Completions: &completionactor.Config{
 			Config:  entities,
 			Cluster: s.allNodes(),
-			Delivery: &groupactor.Deliverer{
+			Meter:   cfg.Meter,
+			Reached: cfg.Reached,
+		},
+		Tasks: &taskactor.Config{
+			Config:  entities,
+			Cluster: s.router,
+			Delivery: &taskactor.Deliverer{
 				Node:    self.Node,
 				Cluster: s.router,
 				Intake:  s.intake,

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/groupactor"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"
@@ -361,7 +361,7 @@ func TestCompletionWaitsForPaused(t *testing.T) {
 // enabled. The decision must never be lost.
 func TestCompletionKilledAtEachPoint(t *testing.T) {
 	t.Parallel()
-	for _, point := range groupactor.Points() {
+	for _, point := range firingPoints {
 		t.Run(point, func(t *testing.T) {
 			inCluster(t, 2, 0, func(c *testCluster) {
 				r := c.withReceiver()
@@ -482,4 +482,17 @@ func TestCompletionWaitsCheaply(t *testing.T) {
 			c.Errorf("%d calls in an hour", got)
 		}
 	})
+}
+
+// firingPoints are the steps between the end of a last member and the delivery of the task, in order.
+var firingPoints = []string{
+	groups.PointMemberRecorded,
+	groups.PointMemberReported,
+	groups.PointGroupDecided,
+	groups.PointTaskCreated,
+	groups.PointGroupTriggered,
+	groups.PointAttemptBegun,
+	groups.PointAttemptMade,
+	groups.PointAttemptRecorded,
+	groups.PointGroupEnded,
 }

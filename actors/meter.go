@@ -3,11 +3,12 @@ package actors
 import (
 	"time"
 
-	"godwit/actors/groupactor"
+	"godwit/actors/completionactor"
 	"godwit/actors/internal/requests/intake"
 	"godwit/actors/internal/requests/lists"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
+	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
@@ -16,7 +17,8 @@ import (
 // Meter counts events. Implementations must be safe for concurrent use and must not block.
 type Meter interface {
 	transferactor.Meter
-	groupactor.Meter
+	completionactor.Meter
+	taskactor.Meter
 	record.Meter
 	index.Meter
 	intake.Meter

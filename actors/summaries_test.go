@@ -11,7 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/groupactor"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/storage"
@@ -231,13 +231,13 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 		}
 		ids := idsOnPage(endedCount)
 		c.start("n1")
-		const groups = 5 // their tasks are on other pages
-		for _, id := range ids[:groups] {
+		const groupCount = 5 // their tasks are on other pages
+		for _, id := range ids[:groupCount] {
 			c.fired(id, 1)
 		}
 		for _, id := range ids {
 			c.create(c.any(0), c.spec(id), true)
-			if err := groupactor.CreateTask(c.Context(), c.any(0), actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
+			if err := groups.CreateTask(c.Context(), c.any(0), actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
 				c.Fatal(err)
 			}
 		}
@@ -247,11 +247,11 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 		settle(10 * time.Second)
 		c.kill("n1", true)
 		settle(20 * time.Second)
-		c.wantCompleted(c.any(0), endedCount+groups, true)
-		if n := counts.reads.Load(); n >= maxUnsummarized+3*groups {
+		c.wantCompleted(c.any(0), endedCount+groupCount, true)
+		if n := counts.reads.Load(); n >= maxUnsummarized+3*groupCount {
 			c.Errorf("%d records were read", n)
 		}
-		if tasks, _, err := c.any(0).Entities(c.Context(), record.KindTask, "", 2*endedCount); len(tasks) != endedCount+groups {
+		if tasks, _, err := c.any(0).Entities(c.Context(), record.KindTask, "", 2*endedCount); len(tasks) != endedCount+groupCount {
 			c.Errorf("%d tasks are listed, %v", len(tasks), err)
 		}
 		if got := c.getCompletion(ids[0]).State.Phase; !got.Ended() {

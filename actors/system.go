@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/local"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
@@ -13,6 +12,7 @@ import (
 	"godwit/actors/internal/copying/spool"
 	"godwit/actors/internal/requests/admin"
 	"godwit/actors/internal/requests/explain"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/inspect"
 	"godwit/actors/internal/requests/intake"
 	"godwit/actors/internal/requests/lists"
@@ -32,7 +32,7 @@ import (
 // concurrent use; their errors are *errcode.Error.
 type System struct {
 	// Requests has the methods for groups, completion groups and tasks.
-	*groupactor.Requests
+	*groups.Requests
 
 	cfg    Config
 	actors *local.Actors

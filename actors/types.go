@@ -3,11 +3,11 @@ package actors
 import (
 	"context"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/tracing"
 	"godwit/actors/internal/requests/access"
 	"godwit/actors/internal/requests/admin"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/inspect"
 	"godwit/actors/internal/requests/intake"
 	"godwit/actors/internal/requests/lists"
@@ -17,6 +17,7 @@ import (
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/internal/sharding/router"
 	"godwit/actors/syncactor"
+	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
 	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -56,15 +57,15 @@ type (
 	// Syncs has the methods for the syncs of all nodes.
 	Syncs = syncactor.Requests
 	// Completion is a completion group as users see it.
-	Completion = groupactor.Completion
+	Completion = groups.Completion
 	// Group is a transfer group as users see it.
-	Group = groupactor.Group
+	Group = groups.Group
 	// Task is a task as users see it.
-	Task = groupactor.Task
+	Task = groups.Task
 	// TaskActions provides the operations that tasks execute.
-	TaskActions = groupactor.Actions
+	TaskActions = taskactor.Actions
 	// CommandResult is how a command of a task ended.
-	CommandResult = groupactor.CommandResult
+	CommandResult = taskactor.CommandResult
 	// Links enforces the limits of a node's network links.
 	Links = admission.Links
 	// LinksConfig is the configuration of Links.

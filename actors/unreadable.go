@@ -8,7 +8,7 @@ import (
 )
 
 // These methods remove a record that a user has named, even if it is unreadable. The methods of
-// [groupactor.Requests] that they hide never do that.
+// [groups.Requests] that they hide never do that.
 
 // DeleteCompletion removes a completion group that has ended, has no members or is unreadable.
 func (s *System) DeleteCompletion(ctx context.Context, id string) error {

@@ -3,12 +3,14 @@ package shardactor
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/completionactor"
 	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/actors/syncactor"
+	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
 	"godwit/actors/warmactor"
 )
@@ -17,11 +19,13 @@ import (
 type Config struct {
 	// The configuration of transfers.
 	transferactor.Config
-	// Entities is for all kinds of entities. Groups, Syncs and Warm add what one kind needs.
-	Entities *entity.Config
-	Groups   *groupactor.Config
-	Syncs    *syncactor.Config
-	Warm     *warmactor.Config
+	// Entities is for all kinds of entities. The next five fields add what one kind needs.
+	Entities    *entity.Config
+	Groups      *groupactor.Config
+	Completions *completionactor.Config
+	Tasks       *taskactor.Config
+	Syncs       *syncactor.Config
+	Warm        *warmactor.Config
 	// Registry is the actor that shards report to.
 	Registry *actor.PID
 	// Pool runs the actors.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/groupactor"
+	"godwit/actors/completionactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
@@ -55,7 +55,7 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
 	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At})
 	r := s.findOrAdd(summary.At)
-	if time.Since(summary.Finished()) < 2*groupactor.MemberCheckInterval {
+	if time.Since(summary.Finished()) < 2*completionactor.MemberCheckInterval {
 		s.start(ctx, r)
 		return
 	}

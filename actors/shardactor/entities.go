@@ -7,12 +7,14 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/batchactor"
+	"godwit/actors/completionactor"
 	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/record"
 	"godwit/actors/syncactor"
+	"godwit/actors/taskactor"
 	"godwit/actors/warmactor"
 )
 
@@ -88,9 +90,9 @@ func (s *shard) start(ctx actor.Context, r *entityRow) {
 func (c *Config) newEntity(start entity.Start) actor.Actor {
 	switch start.At.Kind {
 	case record.KindCompletion:
-		return groupactor.NewCompletion(c.Groups, start)
+		return completionactor.New(c.Completions, start)
 	case record.KindGroup:
-		return groupactor.NewGroup(c.Groups, start)
+		return groupactor.New(c.Groups, start)
 	case record.KindSync:
 		return syncactor.New(c.Syncs, start)
 	case record.KindBatch:
@@ -98,7 +100,7 @@ func (c *Config) newEntity(start entity.Start) actor.Actor {
 	case record.KindWarm:
 		return warmactor.New(c.Warm, start)
 	}
-	return groupactor.NewTask(c.Groups, start)
+	return taskactor.New(c.Tasks, start)
 }
 
 func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {

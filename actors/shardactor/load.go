@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"golang.org/x/sync/errgroup"
 
-	"godwit/actors/groupactor"
+	"godwit/actors/completionactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
@@ -215,7 +215,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 // reportEndAgain reports the end of a transfer to its completion group, because the node that
 // recorded the end may have stopped before reporting it. The group discovers older ends on its own.
 func (s *shard) reportEndAgain(e *index.Entry) {
-	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*groupactor.MemberCheckInterval {
+	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*completionactor.MemberCheckInterval {
 		s.reportToCompletion(e.CompletionGroup(), e.ID, e.Phase())
 	}
 }

@@ -7,10 +7,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/actors/transferactor"
 	"godwit/internal/panics"
@@ -69,7 +69,7 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 		defer cancel()
 		msg := &joined{id: id, completion: completion, err: record.OutcomeUnknown(id)}
 		defer root.Send(self, msg) // after a panic too, so that the join is retried
-		msg.err = groupactor.Join(c, s.cfg.Groups.Cluster, completion, id)
+		msg.err = groups.Join(c, s.cfg.Completions.Cluster, completion, id)
 	})
 }
 
@@ -216,8 +216,8 @@ func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) 
 		defer cancel()
 		call := &clusterpb.MemberCall{Id: id, Status: string(phase)}
 		// A group that no longer exists refuses the report.
-		if err := entity.Ask(c, s.cfg.Groups.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
-			s.cfg.Groups.Reached(groupactor.PointMemberReported)
+		if err := entity.Ask(c, s.cfg.Completions.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
+			s.cfg.Completions.Reached(groups.PointMemberReported)
 		}
 	})
 }

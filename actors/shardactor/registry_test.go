@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/actorstest"
+	"godwit/actors/completionactor"
 	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
@@ -20,6 +21,7 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
+	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
 	"godwit/cluster/placement"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -75,7 +77,9 @@ func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture))
 						Claims: claims, CallTimeout: time.Second,
 						Publish: func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},
-					Entities: entities, Groups: &groupactor.Config{Config: entities}, Registry: parent,
+					Entities: entities, Groups: &groupactor.Config{Config: entities},
+					Completions: &completionactor.Config{Config: entities},
+					Tasks:       &taskactor.Config{Config: entities}, Registry: parent,
 					OnUnreadable: func(record.Address, record.Reason) {},
 				}
 			},

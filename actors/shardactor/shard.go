@@ -9,9 +9,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/ownership"
@@ -366,7 +366,7 @@ func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transfer
 	ended := t.entry.Terminal() && !before.Terminal()
 	revived := before.Terminal() && !t.entry.Terminal()
 	if ended && t.entry.CompletionGroup() != "" {
-		s.cfg.Groups.Reached(groupactor.PointMemberRecorded)
+		s.cfg.Completions.Reached(groups.PointMemberRecorded)
 	}
 	if t.entry.CompletionGroup() != "" && (ended || (revived && before.CompletionGroup() == t.entry.CompletionGroup())) {
 		s.reportToCompletion(t.entry.CompletionGroup(), t.entry.ID, t.entry.Phase())

@@ -15,6 +15,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/actorstest"
+	"godwit/actors/completionactor"
 	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
@@ -23,6 +24,7 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
+	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
@@ -123,9 +125,11 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				CallTimeout: time.Second,
 				Publish:     func(string, *record.Snapshot) {},
 			},
-			Entities: w.entities,
-			Groups:   &groupactor.Config{Config: w.entities, Cluster: w.parent},
-			Registry: parent, Index: w.parent,
+			Entities:    w.entities,
+			Groups:      &groupactor.Config{Config: w.entities, Cluster: w.parent},
+			Completions: &completionactor.Config{Config: w.entities, Cluster: w.parent},
+			Tasks:       &taskactor.Config{Config: w.entities, Cluster: w.parent},
+			Registry:    parent, Index: w.parent,
 			OnUnreadable: func(record.Address, record.Reason) {},
 		}, 0)))
 		defer func() {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"godwit/actors/groupactor"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
@@ -47,7 +47,7 @@ func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, tab
 func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) (events int, _ error) {
 	for event, err := range arrivals.Events(w.arrivals(ctx, table, arrivals.After())) {
 		if err == nil {
-			err = groupactor.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &event)
+			err = groups.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &event)
 		}
 		if err != nil && !record.IsUnreadable(backend.AsError(err)) { // an unreadable task exists
 			return 0, err
@@ -79,7 +79,7 @@ func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.Ev
 	for _, series := range c.Events {
 		for part := series.Part; ; part++ {
 			id := syncs.EventID(series.First, part)
-			state, err := groupactor.ReadTask(ctx, w.cfg.Cluster, id)
+			state, err := groups.ReadTask(ctx, w.cfg.Cluster, id)
 			if errcode.Has(err, errcode.TaskNotFound) {
 				break
 			}

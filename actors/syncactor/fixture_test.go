@@ -15,7 +15,6 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/batchactor"
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/internal/copying/children"
@@ -24,6 +23,7 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/record"
 	"godwit/actors/syncactor"
+	"godwit/actors/taskactor"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/pages"
@@ -110,9 +110,9 @@ func (f *fixture) start() {
 		Meter:   unmetered{},
 		Endings: &syncactor.Endings{},
 	}
-	tasks := &groupactor.Config{
+	tasks := &taskactor.Config{
 		Config:   host.Config,
-		Delivery: &groupactor.Deliverer{Logger: host.Config.Logger},
+		Delivery: &taskactor.Deliverer{Logger: host.Config.Logger},
 		Meter:    unmetered{},
 		Reached:  func(string) {},
 	}
@@ -121,7 +121,7 @@ func (f *fixture) start() {
 		case record.KindBatch:
 			return batchactor.New(batches, start)
 		case record.KindTask:
-			return groupactor.NewTask(tasks, start)
+			return taskactor.New(tasks, start)
 		}
 		return syncactor.New(cfg, start)
 	})

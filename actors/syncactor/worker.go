@@ -5,10 +5,10 @@ import (
 	"log/slog"
 	"time"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -114,7 +114,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		w.removeTransfers(ctx)
 	}
 	for _, t := range c.Tasks {
-		if err := groupactor.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &t); err != nil {
+		if err := groups.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &t); err != nil {
 			w.warn(ctx, "task not created", backend.AsError(err))
 		}
 	}

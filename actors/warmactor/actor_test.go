@@ -14,11 +14,11 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/actorstest"
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/internal/copying/children/childrentest"
 	"godwit/actors/internal/requests/access"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/warmactor"
 	"godwit/internal/retry"
 	"godwit/storage/storagetest"
@@ -84,15 +84,15 @@ func (f *fixture) isOpen(group string) bool {
 	return f.groups[group]
 }
 
-func (f *fixture) CreateCompletionAgain(_ context.Context, spec completion.Spec) (groupactor.Completion, bool, error) {
+func (f *fixture) CreateCompletionAgain(_ context.Context, spec completion.Spec) (groups.Completion, bool, error) {
 	f.setGroup(spec.ID, true)
-	return groupactor.Completion{}, true, nil
+	return groups.Completion{}, true, nil
 }
 
-func (f *fixture) EnableCompletion(ctx context.Context, id string) (groupactor.Completion, error) {
+func (f *fixture) EnableCompletion(ctx context.Context, id string) (groups.Completion, error) {
 	err := retry.Sleep(ctx, time.Duration(f.groupDelay.Load()))
 	f.setGroup(id, false)
-	return groupactor.Completion{}, err
+	return groups.Completion{}, err
 }
 
 func (f *fixture) DeleteCompletion(_ context.Context, id string) error {

@@ -3,9 +3,9 @@ package warmactor
 import (
 	"context"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/copying/children"
+	"godwit/actors/internal/requests/groups"
 	"godwit/transfer/completion"
 	"godwit/transfer/current"
 	"godwit/transfer/request"
@@ -23,8 +23,8 @@ type Config struct {
 
 // Engine is the part of the engine that warm sets need.
 type Engine interface {
-	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (groupactor.Completion, bool, error)
-	EnableCompletion(ctx context.Context, id string) (groupactor.Completion, error)
+	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (groups.Completion, bool, error)
+	EnableCompletion(ctx context.Context, id string) (groups.Completion, error)
 	DeleteCompletion(ctx context.Context, id string) error
 	// ReadSource returns up to limit bytes of a download's source, and its size.
 	ReadSource(ctx context.Context, spec request.Spec, limit int64) (content []byte, size int64, err error)

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"godwit/actors/groupactor"
+	"godwit/actors/internal/requests/groups"
 	"godwit/internal/manifest"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
@@ -250,7 +250,7 @@ func (w *work) join(ctx context.Context, run string, transfers []string) {
 			return
 		}
 		_ = w.Transfers.Repeat(ctx, func() error { // a download that is refused ends, and follow reports that
-			if e := groupactor.Join(ctx, w.Cluster, run, id); e != nil {
+			if e := groups.Join(ctx, w.Cluster, run, id); e != nil {
 				return e
 			}
 			return nil

@@ -68,3 +68,14 @@ func Discard(ctx context.Context, through Requester, records *record.Store, at r
 	_, _ = through.Request(ctx, &message.EntityRequest{At: at, Op: message.OpGet})
 	return nil
 }
+
+// Conflict returns the error for creating an entity whose id is taken. What names its kind.
+func Conflict(what, id string) *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.IDConflict,
+		Op:      "create " + what,
+		Subject: id,
+		Field:   "id",
+		Message: "there is another " + what + " with this ID and different settings",
+	}
+}

@@ -7,8 +7,8 @@ import (
 	"context"
 	"time"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/lists"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/internal/sharding/router"
@@ -26,7 +26,7 @@ type Explainer struct {
 	Slots  message.Asker
 	Router *router.Router
 	Lister *lists.Lister
-	Groups *groupactor.Requests
+	Groups *groups.Requests
 }
 
 // Explain returns the reasons why a transfer does not run, the most important first. For a running

@@ -3,8 +3,8 @@ package intake
 import (
 	"context"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/requests/access"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -25,7 +25,7 @@ func (in *Intake) Command(ctx context.Context, id string, ev transfer.Event, eta
 }
 
 func (in *Intake) purge(ctx context.Context, id string, ev transfer.Purge, etag string) (*record.Snapshot, error) {
-	if err := groupactor.CheckPurge(ctx, in.Groups, id); err != nil {
+	if err := groups.CheckPurge(ctx, in.Groups, id); err != nil {
 		return nil, err
 	}
 	snap, err := in.Router.Command(ctx, id, ev, etag)

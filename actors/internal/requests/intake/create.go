@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/spool"
 	"godwit/actors/internal/requests/access"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/inspect"
 	"godwit/actors/internal/requests/lists"
 	"godwit/actors/internal/sharding/router"
@@ -25,7 +25,7 @@ import (
 type Intake struct {
 	Router    *router.Router
 	Lister    *lists.Lister
-	Groups    *groupactor.Requests
+	Groups    *groups.Requests
 	Inspector *inspect.Inspector
 	Access    access.Namespaces
 	Quota     *Quota
@@ -85,7 +85,7 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 		return nil, false, err
 	}
 	if !res.Created {
-		err = groupactor.Rejoin(ctx, in.Groups, &res.Snapshot.State)
+		err = groups.Rejoin(ctx, in.Groups, &res.Snapshot.State)
 	}
 	return res.Snapshot, res.Created, err
 }
@@ -105,7 +105,7 @@ func (in *Intake) checkDownload(ctx context.Context, t *transfer.State) error {
 	if err := in.Spool.CheckStored(ctx, spec); err != nil {
 		return err
 	}
-	if err := groupactor.CheckNew(ctx, in.Groups, spec); err != nil {
+	if err := groups.CheckNew(ctx, in.Groups, spec); err != nil {
 		return err
 	}
 	// A move compares an existing destination with its source when it runs.
@@ -119,7 +119,7 @@ func (in *Intake) checkUpload(ctx context.Context, t *transfer.State) error {
 	if err := in.Spool.CheckUpload(ctx, &t.Spec); err != nil {
 		return err
 	}
-	return groupactor.CheckNew(ctx, in.Groups, &t.Spec)
+	return groups.CheckNew(ctx, in.Groups, &t.Spec)
 }
 
 // checkMove refuses a move whose source is known to be protected.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/actors/groupactor"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/requests/inspect"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
@@ -145,7 +145,7 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	if last != nil {
 		return last, nil
 	}
-	if err := groupactor.CheckNew(ctx, in.Groups, &t.Spec); err != nil {
+	if err := groups.CheckNew(ctx, in.Groups, &t.Spec); err != nil {
 		return nil, err
 	}
 	t.FindResult(there, c.Response, c.Source.Validator)

@@ -1,10 +1,11 @@
-package groupactor
+package taskactor
 
 import (
 	"context"
 	"io"
 	"time"
 
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage/backend"
@@ -26,8 +27,8 @@ type Actions struct {
 	Member func(*record.Snapshot) ([]byte, error)
 	// Finished returns the event for a finished group, including all its members. Summary returns
 	// the same event with a link to the members instead.
-	Finished func(id string, at time.Time, c *Completion, members [][]byte) (webhook.Event, error)
-	Summary  func(id string, at time.Time, c *Completion) (webhook.Event, error)
+	Finished func(id string, at time.Time, c *groups.Completion, members [][]byte) (webhook.Event, error)
+	Summary  func(id string, at time.Time, c *groups.Completion) (webhook.Event, error)
 	// Notice returns the event for a notification, or for the task of a sync.
 	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)
 }

@@ -17,7 +17,7 @@ import (
 // Counting the members of a transfer group.
 
 // count requests the members from all nodes.
-func (l *groupLogic) count(ctx actor.Context) {
+func (l *logic) count(ctx actor.Context) {
 	if l.counting {
 		return
 	}
@@ -33,12 +33,12 @@ func (l *groupLogic) count(ctx actor.Context) {
 const recountRate = 4000
 
 // recountDelay returns the time between two regular counts.
-func (l *groupLogic) recountDelay() time.Duration {
+func (l *logic) recountDelay() time.Duration {
 	return max(recountInterval, time.Duration(l.members.Len())*time.Second/recountRate)
 }
 
 // countLater schedules the next count, unless an earlier one is scheduled.
-func (l *groupLogic) countLater(ctx actor.Context, after time.Duration) {
+func (l *logic) countLater(ctx actor.Context, after time.Duration) {
 	due := time.Now().Add(after)
 	if l.timer != nil && !due.Before(l.due) {
 		return
@@ -47,7 +47,7 @@ func (l *groupLogic) countLater(ctx actor.Context, after time.Duration) {
 	l.due = due
 }
 
-func (l *groupLogic) Stopped(ctx actor.Context) {
+func (l *logic) Stopped(ctx actor.Context) {
 	entity.StopTimers(l.timer)
 	for _, a := range l.waitingReplies {
 		owner.Refuse(ctx, a.to, record.NotHere(l.At.ID))
@@ -56,7 +56,7 @@ func (l *groupLogic) Stopped(ctx actor.Context) {
 }
 
 // onCounted applies the result of a count, except for members with newer reports.
-func (l *groupLogic) onCounted(ctx actor.Context, msg *counted) {
+func (l *logic) onCounted(ctx actor.Context, msg *counted) {
 	l.counting = false
 	if msg.err != nil {
 		l.countLater(ctx, recountRetryDelay)
@@ -91,13 +91,13 @@ func (l *groupLogic) onCounted(ctx actor.Context, msg *counted) {
 	}
 }
 
-func (l *groupLogic) answerCountedLater(ctx actor.Context, r countedReply) {
+func (l *logic) answerCountedLater(ctx actor.Context, r countedReply) {
 	r.early = l.counting
 	l.waitingReplies = append(l.waitingReplies, r)
 	l.count(ctx)
 }
 
-func (l *groupLogic) answerCounted(ctx actor.Context) {
+func (l *logic) answerCounted(ctx actor.Context) {
 	asking := l.waitingReplies
 	l.waitingReplies = nil
 	for _, a := range asking {

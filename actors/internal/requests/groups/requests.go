@@ -1,10 +1,11 @@
-package groupactor
+package groups
 
 import (
 	"context"
 	"time"
 
 	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -34,4 +35,11 @@ type Router interface {
 	entity.Lister
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
+}
+
+// Cluster sends requests to transfers, groups and tasks on all nodes.
+type Cluster interface {
+	entity.Requester
+	// Members returns all transfers of a group, including ended ones.
+	Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error)
 }

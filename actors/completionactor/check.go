@@ -1,4 +1,4 @@
-package groupactor
+package completionactor
 
 import (
 	"context"
@@ -21,22 +21,22 @@ import (
 // checkMembers reads the phases of members that are not known to have ended, or may have been
 // retried. A node's response is not proof that a member has ended; only the record is
 // authoritative.
-func (l *completionLogic) checkMembers(ctx actor.Context) {
-	if l.checking || (l.state.Phase != completion.PhaseEnabled && l.state.Phase != completion.PhaseOpen) {
+func (a *aggregator) checkMembers(ctx actor.Context) {
+	if a.checking || (a.state.Phase != completion.PhaseEnabled && a.state.Phase != completion.PhaseOpen) {
 		return
 	}
-	l.checking = true
+	a.checking = true
 	open := map[string]bool{}
 	failed := map[string]bool{}
-	for id, phase := range l.state.Members {
+	for id, phase := range a.state.Members {
 		failed[id] = phase == transfer.PhaseFailed
 		if !phase.Terminal() {
 			open[id] = true
 		}
 	}
-	l.Go(ctx, func(c context.Context) any {
+	a.Go(ctx, func(c context.Context) any {
 		out := &membersFound{ended: map[string]transfer.Phase{}}
-		found, err := l.cfg.Cluster.Members(c, l.At)
+		found, err := a.cfg.Cluster.Members(c, a.At)
 		if err != nil {
 			out.incomplete = true
 			return out
@@ -50,22 +50,22 @@ func (l *completionLogic) checkMembers(ctx actor.Context) {
 				out.retried = append(out.retried, m.ID)
 			}
 		}
-		l.readEnds(c, open, out)
+		a.readEnds(c, open, out)
 		return out
 	})
 }
 
 // checkLater schedules the next check, since reports may be lost.
-func (l *completionLogic) checkLater(ctx actor.Context, after time.Duration) {
-	if l.state.Phase == completion.PhaseEnabled {
-		l.checkTimer = l.Reschedule(ctx, l.checkTimer, after, &checkAgain{})
+func (a *aggregator) checkLater(ctx actor.Context, after time.Duration) {
+	if a.state.Phase == completion.PhaseEnabled {
+		a.checkTimer = a.Reschedule(ctx, a.checkTimer, after, &checkAgain{})
 	}
 }
 
-func (l *completionLogic) Stopped(actor.Context) { entity.StopTimers(l.timer, l.checkTimer) }
+func (a *aggregator) Stopped(actor.Context) { entity.StopTimers(a.timer, a.checkTimer) }
 
 // readEnds reads the records of members that seem to have ended, or that no node knows.
-func (l *completionLogic) readEnds(ctx context.Context, ids map[string]bool, out *membersFound) {
+func (a *aggregator) readEnds(ctx context.Context, ids map[string]bool, out *membersFound) {
 	type end struct {
 		id            string
 		phase         transfer.Phase
@@ -74,7 +74,7 @@ func (l *completionLogic) readEnds(ctx context.Context, ids map[string]bool, out
 	ends := make(chan end, len(ids))
 	panics.ForEach(ctx, entity.ParallelRequests, slices.Collect(maps.Keys(ids)), func(_ int, id string) {
 		e := end{id: id}
-		rec, err := l.cfg.Records.Read(ctx, id)
+		rec, err := a.cfg.Records.Read(ctx, id)
 		switch {
 		case err == nil:
 			e.phase = transfer.Phase(rec.Body.GetPhase())

@@ -1,4 +1,4 @@
-package groupactor
+package groups
 
 import (
 	"context"

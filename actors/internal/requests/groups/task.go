@@ -1,4 +1,4 @@
-package groupactor
+package groups
 
 import (
 	"context"
@@ -29,7 +29,7 @@ func ReadTask(ctx context.Context, through entity.Requester, id string) (task.St
 	if err := entity.Ask(ctx, through, at, message.OpGet, &clusterpb.Empty{}, &res); err != nil {
 		return task.State{}, err
 	}
-	return decodeTask(&res).State, nil
+	return DecodeTask(&res).State, nil
 }
 
 // RedeliverTask delivers a task again under the same id.
@@ -62,7 +62,7 @@ func (s *Requests) UpdateTask(ctx context.Context, id string, spec task.Spec) (T
 	if err := entity.Ask(ctx, s.cluster, at, message.OpChange, &recordpb.Task{Sealed: sealed}, &res); err != nil {
 		return Task{}, err
 	}
-	return decodeTask(&res), nil
+	return DecodeTask(&res), nil
 }
 
 // DeleteTask deletes an ended task. The task's group is notified of the end first, because it would
@@ -73,7 +73,7 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 		return err
 	}
 	t := &found.State
-	if to, report := endOfTask(t); report != nil {
+	if to, report := EndOfTask(t); report != nil {
 		var res clusterpb.CompletionState
 		err := entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, &res)
 		phase := completion.Phase(res.GetGroup().GetPhase())
@@ -107,7 +107,7 @@ func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 	if err != nil {
 		return Task{}, err
 	}
-	return decodeTask(&res), nil
+	return DecodeTask(&res), nil
 }
 
 // Tasks lists tasks by id.
@@ -117,9 +117,9 @@ func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, 
 	})
 }
 
-// endOfTask returns the report of a task to its group. It is nil if no group waits for the task, or if the
+// EndOfTask returns the report of a task to its group. It is nil if no group waits for the task, or if the
 // task has not ended: it may have been redelivered since the report was queued.
-func endOfTask(t *task.State) (record.Address, *recordpb.Task) {
+func EndOfTask(t *task.State) (record.Address, *recordpb.Task) {
 	if !t.Phase.Ended() || t.CompletionGroup == "" || t.Spec.Kind == task.Notification {
 		return record.Address{}, nil
 	}

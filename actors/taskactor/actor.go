@@ -1,4 +1,4 @@
-package groupactor
+package taskactor
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -19,9 +20,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// taskLogic runs one background task: see package task. Attempts run in goroutines, which end with
+// logic runs one background task: see package task. Attempts run in goroutines, which end with
 // the actor.
-type taskLogic struct {
+type logic struct {
 	*entity.Shell
 	cfg    *Config
 	body   *recordpb.Task
@@ -32,11 +33,18 @@ type taskLogic struct {
 	stop context.CancelFunc
 }
 
+// New returns the actor of a task.
+func New(cfg *Config, start entity.Start) actor.Actor {
+	l := &logic{cfg: cfg}
+	l.Shell = entity.New(cfg.Config, start, l)
+	return l
+}
+
 type (
 	taskDue struct{}
 )
 
-func (l *taskLogic) Restore(ctx actor.Context, body []byte) error {
+func (l *logic) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(l.timer)
 	l.body = &recordpb.Task{}
 	l.exists = body != nil
@@ -61,11 +69,11 @@ func (l *taskLogic) Restore(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-func (l *taskLogic) Encode() (proto.Message, error) {
+func (l *logic) Encode() (proto.Message, error) {
 	return l.body, record.EncodeTask(l.body, &l.state, l.cfg.Records.Sealer)
 }
 
-func (l *taskLogic) Idle() (bool, time.Time) {
+func (l *logic) Idle() (bool, time.Time) {
 	if !l.exists || !l.state.Phase.Ended() {
 		return !l.exists, time.Time{}
 	}
@@ -73,7 +81,7 @@ func (l *taskLogic) Idle() (bool, time.Time) {
 }
 
 // apply applies an event. It is the only place where the state changes.
-func (l *taskLogic) apply(ev task.Event) *errcode.Error {
+func (l *logic) apply(ev task.Event) *errcode.Error {
 	c := task.Context{Now: time.Now().UTC(), Node: l.cfg.Self.Node, Random: l.cfg.Random()}
 	state, effects, refused := task.Apply(l.state, ev, c)
 	l.state = state
@@ -88,9 +96,9 @@ func (l *taskLogic) apply(ev task.Event) *errcode.Error {
 }
 
 // report applies an event that cannot be refused.
-func (l *taskLogic) report(ev task.Event) { _ = l.apply(ev) }
+func (l *logic) report(ev task.Event) { _ = l.apply(ev) }
 
-func (l *taskLogic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !l.exists && r.Op != message.OpCreate {
 		return taskNotFound(l.At.ID)
 	}
@@ -119,7 +127,7 @@ func (l *taskLogic) HandleRequest(_ actor.Context, r *message.EntityRequest, to 
 }
 
 // answerAfter applies an event, and responds when the result is recorded.
-func (l *taskLogic) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
+func (l *logic) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
 	if err := l.apply(ev); err != nil {
 		return err
 	}
@@ -128,7 +136,7 @@ func (l *taskLogic) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
 }
 
 // change changes how the task's webhook is called.
-func (l *taskLogic) change(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *logic) change(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	asked := &recordpb.Task{}
 	if err := entity.Decode(r, asked); err != nil {
 		return err
@@ -142,7 +150,7 @@ func (l *taskLogic) change(r *message.EntityRequest, to *actor.PID) *errcode.Err
 }
 
 // create creates the task, unless it exists.
-func (l *taskLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *logic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if l.exists {
 		l.Answer(to, nil)
 		return nil
@@ -166,18 +174,18 @@ func (l *taskLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Err
 	return nil
 }
 
-func (l *taskLogic) HandleResult(ctx actor.Context, msg any) {
+func (l *logic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *taskDue:
 		l.report(task.Due{})
 	case *deliveryOutcome:
-		l.cfg.Reached(pointAttemptMade)
+		l.cfg.Reached(groups.PointAttemptMade)
 		l.count(&msg.Attempt)
 		l.report(task.Delivered{Number: msg.Number, Attempt: msg.Attempt, Submitted: msg.Submitted})
 	}
 }
 
-func (l *taskLogic) count(a *task.Attempt) {
+func (l *logic) count(a *task.Attempt) {
 	outcome := "ok"
 	if a.Err != nil {
 		outcome = "failed"
@@ -185,25 +193,25 @@ func (l *taskLogic) count(a *task.Attempt) {
 	l.cfg.Meter.TaskDelivery(outcome)
 }
 
-func (l *taskLogic) Perform(ctx actor.Context, effect any) {
+func (l *logic) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case taskDue:
 		l.report(task.Due{})
 	case task.Deliver:
-		l.cfg.Reached(pointAttemptBegun)
+		l.cfg.Reached(groups.PointAttemptBegun)
 		l.deliver(ctx, e.Number)
 	case task.Stop:
 		l.stop()
 	case task.Wait:
 		l.wait(ctx, e.Until)
 	case task.Report:
-		l.cfg.Reached(pointAttemptRecorded)
+		l.cfg.Reached(groups.PointAttemptRecorded)
 		l.reportEnd()
 	}
 }
 
 // deliver starts an attempt, which ends with the actor.
-func (l *taskLogic) deliver(ctx actor.Context, number int) {
+func (l *logic) deliver(ctx actor.Context, number int) {
 	state := l.state
 	c, stop := context.WithCancel(l.Scope)
 	l.stop = stop
@@ -215,8 +223,8 @@ func (l *taskLogic) deliver(ctx actor.Context, number int) {
 
 // reportEnd reports the end of the task to its group, even if this actor stops meanwhile. If the
 // message is lost, the group queries the task.
-func (l *taskLogic) reportEnd() {
-	if to, ended := endOfTask(&l.state); ended != nil {
+func (l *logic) reportEnd() {
+	if to, ended := groups.EndOfTask(&l.state); ended != nil {
 		c, cancel := context.WithTimeout(context.WithoutCancel(l.Scope), entity.AskTimeout)
 		panics.Go(c, func() {
 			defer cancel()
@@ -225,13 +233,13 @@ func (l *taskLogic) reportEnd() {
 	}
 }
 
-func (l *taskLogic) wait(ctx actor.Context, until time.Time) {
+func (l *logic) wait(ctx actor.Context, until time.Time) {
 	l.timer = l.Reschedule(ctx, l.timer, time.Until(until), &taskDue{})
 }
 
-func (l *taskLogic) Stopped(actor.Context) { entity.StopTimers(l.timer) }
+func (l *logic) Stopped(actor.Context) { entity.StopTimers(l.timer) }
 
-func (l *taskLogic) show() proto.Message {
+func (l *logic) show() proto.Message {
 	body := &recordpb.Task{}
 	record.EncodePublicTask(body, &l.state)
 	shown := &clusterpb.TaskState{Task: body, Etag: l.ETag()}

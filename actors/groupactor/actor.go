@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -24,10 +25,10 @@ const (
 	recountRetryDelay = 500 * time.Millisecond
 )
 
-// groupLogic grants turns to the members of one transfer group; see package group. Turns are not
+// logic grants turns to the members of one transfer group; see package group. Turns are not
 // recorded, because each member knows its own turn. A new owner therefore asks all nodes before it
 // grants any turn.
-type groupLogic struct {
+type logic struct {
 	*entity.Shell
 	cfg    *Config
 	body   *recordpb.Group
@@ -52,6 +53,13 @@ type groupLogic struct {
 	// planScheduled means that this planning is scheduled for that time.
 	nextPlan      time.Time
 	planScheduled bool
+}
+
+// New returns the actor of a transfer group.
+func New(cfg *Config, start entity.Start) actor.Actor {
+	l := &logic{cfg: cfg}
+	l.Shell = entity.New(cfg.Config, start, l)
+	return l
 }
 
 // memberReport describes the last report of a member. Reports may arrive out of order. A member is
@@ -80,7 +88,7 @@ type countedReply struct {
 type (
 	counted struct {
 		members []message.Member
-		// step is the value of groupLogic.step when the count began.
+		// step is the value of logic.step when the count began.
 		step uint64
 		err  *errcode.Error
 	}
@@ -92,7 +100,7 @@ type (
 	revokeSent struct{ id string }
 )
 
-func (l *groupLogic) Restore(ctx actor.Context, body []byte) error {
+func (l *logic) Restore(ctx actor.Context, body []byte) error {
 	l.body = &recordpb.Group{}
 	l.exists = body != nil
 	l.members = group.NewMembers()
@@ -114,18 +122,18 @@ func (l *groupLogic) Restore(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-func (l *groupLogic) Encode() (proto.Message, error) {
+func (l *logic) Encode() (proto.Message, error) {
 	record.EncodeGroup(l.body, &l.state)
 	return l.body, nil
 }
 
 // Idle reports whether the actor may stop. The actor of a group with members keeps running to grant
 // turns.
-func (l *groupLogic) Idle() (bool, time.Time) {
+func (l *logic) Idle() (bool, time.Time) {
 	return !l.exists || (l.complete && l.members.Len() == 0 && len(l.waitingReplies) == 0 && !l.counting), time.Time{}
 }
 
-func (l *groupLogic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *logic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !l.exists && r.Op != message.OpCreate && r.Op != message.OpMember {
 		return groupNotFound(l.At.ID)
 	}
@@ -148,7 +156,7 @@ func (l *groupLogic) HandleRequest(ctx actor.Context, r *message.EntityRequest, 
 	return nil
 }
 
-func (l *groupLogic) create(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *logic) create(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	asked := &recordpb.Group{}
 	if err := entity.Decode(r, asked); err != nil {
 		return err
@@ -156,7 +164,7 @@ func (l *groupLogic) create(ctx actor.Context, r *message.EntityRequest, to *act
 	spec := record.DecodeGroup(asked).Spec
 	switch {
 	case l.exists && !record.SameGroup(&spec, &l.state.Spec):
-		return entityConflict("group", l.At.ID)
+		return entity.Conflict("group", l.At.ID)
 	case l.exists:
 		l.answerCountedLater(ctx, countedReply{to: to})
 		return nil
@@ -171,7 +179,7 @@ func (l *groupLogic) create(ctx actor.Context, r *message.EntityRequest, to *act
 }
 
 // begin creates the group.
-func (l *groupLogic) begin(ctx actor.Context, spec group.Spec) {
+func (l *logic) begin(ctx actor.Context, spec group.Spec) {
 	l.state = group.New(spec, time.Now().UTC())
 	l.exists = true
 	l.body = &recordpb.Group{}
@@ -181,7 +189,7 @@ func (l *groupLogic) begin(ctx actor.Context, spec group.Spec) {
 
 // onMemberReport handles a report of a member. A transfer may be in a group that does not exist
 // yet.
-func (l *groupLogic) onMemberReport(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (l *logic) onMemberReport(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	m := &clusterpb.Member{}
 	if err := entity.Decode(r, m); err != nil {
 		return err
@@ -213,7 +221,7 @@ func (l *groupLogic) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 }
 
 // newReport returns the last report of a member with a new step.
-func (l *groupLogic) newReport(id string) memberReport {
+func (l *logic) newReport(id string) memberReport {
 	l.step++
 	h := l.reports[id]
 	h.step = l.step
@@ -221,13 +229,13 @@ func (l *groupLogic) newReport(id string) memberReport {
 }
 
 // isMember reports whether a transfer has neither ended nor left the group.
-func (l *groupLogic) isMember(m *message.Member) bool {
+func (l *logic) isMember(m *message.Member) bool {
 	return !m.Phase.Terminal() && m.Group == l.At.ID
 }
 
 // put sets the state of a member. The report of a member that has ended or left is kept until the
 // next count, since older reports may still arrive.
-func (l *groupLogic) put(m message.Member, h memberReport) {
+func (l *logic) put(m message.Member, h memberReport) {
 	if !l.isMember(&m) {
 		l.members.Remove(m.ID)
 		l.reports[m.ID] = h
@@ -242,7 +250,7 @@ func (l *groupLogic) put(m message.Member, h memberReport) {
 	l.reports[m.ID] = h
 }
 
-func (l *groupLogic) forgetMember(id string) {
+func (l *logic) forgetMember(id string) {
 	l.members.Remove(id)
 	delete(l.reports, id)
 }
@@ -274,7 +282,7 @@ func groupMember(m *message.Member) group.Member {
 	return out
 }
 
-func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *actor.PID, counted bool) *errcode.Error {
+func (l *logic) change(ctx actor.Context, r *message.EntityRequest, to *actor.PID, counted bool) *errcode.Error {
 	c := &clusterpb.GroupChange{}
 	if err := entity.Decode(r, c); err != nil {
 		return err
@@ -288,7 +296,7 @@ func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *act
 		l.answerCountedLater(ctx, countedReply{to: to, move: r})
 		return nil
 	}
-	state, err := group.ApplyChange(l.state, l.members, decodeChange(c), time.Now().UTC())
+	state, err := group.ApplyChange(l.state, l.members, groups.DecodeChange(c), time.Now().UTC())
 	if err != nil {
 		return err
 	}
@@ -298,7 +306,7 @@ func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *act
 	return nil
 }
 
-func (l *groupLogic) HandleResult(ctx actor.Context, msg any) {
+func (l *logic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recount:
 		l.timer = nil

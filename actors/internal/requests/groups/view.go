@@ -1,4 +1,4 @@
-package groupactor
+package groups
 
 import (
 	"google.golang.org/protobuf/proto"
@@ -42,8 +42,8 @@ type Group struct {
 	Err *errcode.Error
 }
 
-// decodeCompletion decodes the response of a group's owner.
-func decodeCompletion(res *clusterpb.CompletionState) Completion {
+// DecodeCompletion decodes the response of a group's owner.
+func DecodeCompletion(res *clusterpb.CompletionState) Completion {
 	return Completion{
 		State:     record.DecodePublicCompletion(res.GetGroup()),
 		ETag:      res.GetEtag(),
@@ -55,8 +55,8 @@ func decodeCompletion(res *clusterpb.CompletionState) Completion {
 	}
 }
 
-// decodeTask decodes the response of a task's owner.
-func decodeTask(res *clusterpb.TaskState) Task {
+// DecodeTask decodes the response of a task's owner.
+func DecodeTask(res *clusterpb.TaskState) Task {
 	return Task{State: record.DecodePublicTask(res.GetTask()), ETag: res.GetEtag(), Sync: res.GetSync()}
 }
 
@@ -91,8 +91,8 @@ func encodeChange(c *group.Change, etag string) *clusterpb.GroupChange {
 	return out
 }
 
-// decodeChange is the inverse of encodeChange.
-func decodeChange(c *clusterpb.GroupChange) group.Change {
+// DecodeChange is the inverse of encodeChange.
+func DecodeChange(c *clusterpb.GroupChange) group.Change {
 	out := group.Change{
 		Behavior:    (*group.Behavior)(c.Behavior),
 		StrictOrder: c.StrictOrder,

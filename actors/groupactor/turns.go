@@ -27,7 +27,7 @@ const (
 type planDue struct{}
 
 // updateTurnsSoon updates the turns as soon as the pause after the last plan is over.
-func (l *groupLogic) updateTurnsSoon(ctx actor.Context) {
+func (l *logic) updateTurnsSoon(ctx actor.Context) {
 	switch wait := time.Until(l.nextPlan); {
 	case l.planScheduled:
 	case wait < time.Millisecond:
@@ -41,14 +41,14 @@ func (l *groupLogic) updateTurnsSoon(ctx actor.Context) {
 // updateTurns is queued after a write.
 type updateTurns struct{}
 
-func (l *groupLogic) Perform(ctx actor.Context, effect any) {
+func (l *logic) Perform(ctx actor.Context, effect any) {
 	if _, ok := effect.(updateTurns); ok {
 		l.updateTurns(ctx)
 	}
 }
 
 // updateTurns grants and revokes turns.
-func (l *groupLogic) updateTurns(ctx actor.Context) {
+func (l *logic) updateTurns(ctx actor.Context) {
 	if !l.complete {
 		return
 	}
@@ -80,7 +80,7 @@ func (l *groupLogic) updateTurns(ctx actor.Context) {
 	l.nextPlan = time.Now().Add(min(planPauseFactor*time.Since(now), maxPlanPause))
 }
 
-func (l *groupLogic) sendTurns(ctx actor.Context, ids []string, granted bool) {
+func (l *logic) sendTurns(ctx actor.Context, ids []string, granted bool) {
 	if len(ids) == 0 {
 		return
 	}

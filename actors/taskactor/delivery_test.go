@@ -1,8 +1,9 @@
-package groupactor
+package taskactor
 
 import (
 	"testing"
 
+	"godwit/actors/internal/requests/groups"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -10,7 +11,7 @@ import (
 // TestCompletionTally checks that the counts in a delivery come from the delivered members, and not
 // from a group that has just been taken over.
 func TestCompletionTally(t *testing.T) {
-	c := Completion{Total: 4, Completed: 1, WaitingOn: []string{"b"}}
+	c := groups.Completion{Total: 4, Completed: 1, WaitingOn: []string{"b"}}
 	r := newReport(&c, "task")
 	for _, phase := range []transfer.Phase{transfer.PhaseCompleted, transfer.PhaseCompleted, transfer.PhaseFailed, transfer.PhaseCanceled, transfer.PhaseRunning} {
 		r.count(&transfer.State{Phase: phase})
@@ -25,7 +26,7 @@ func TestCommonTrace(t *testing.T) {
 		"00-0af7651916cd43dd8448eb211c80319c-00f067aa0ba902b7-01", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 	for want, cases := range map[string][][]string{one: {{one}, {one, same}}, "": {{}, {""}, {one, other}, {one, ""}, {"", one}, {one, other, one}}} {
 		for _, traces := range cases {
-			r := newReport(&Completion{}, "task")
+			r := newReport(&groups.Completion{}, "task")
 			for i := range traces {
 				r.count(&transfer.State{Spec: request.Spec{Traceparent: traces[i]}})
 			}

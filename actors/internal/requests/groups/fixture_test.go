@@ -1,4 +1,4 @@
-package groupactor_test
+package groups_test
 
 import (
 	"context"
@@ -15,11 +15,14 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/actorstest"
+	"godwit/actors/completionactor"
 	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
+	"godwit/actors/taskactor"
 	"godwit/internal/webhook"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/storagetest"
@@ -37,13 +40,13 @@ type fixture struct {
 	store *record.Store
 	// hook and actions apply to the next node. hook returns the fault for each call to the state store.
 	hook    func(storagetest.Call) storagetest.Fault
-	actions groupactor.Actions
+	actions taskactor.Actions
 	// answer returns the response to the n-th delivery, counted from 1; nil accepts all.
 	answer func(n int) (webhook.Answer, error)
 
 	// host is the node, and requests sends requests to it. lives counts the nodes.
 	host     *entitytest.Host
-	requests *groupactor.Requests
+	requests *groups.Requests
 	lives    int
 
 	mu         sync.Mutex
@@ -63,16 +66,16 @@ type deliveredEvent struct {
 func inBubble(t *testing.T, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		event := func(id string, _ time.Time, c *groupactor.Completion, members [][]byte) (webhook.Event, error) {
+		event := func(id string, _ time.Time, c *groups.Completion, members [][]byte) (webhook.Event, error) {
 			data, err := json.Marshal(deliveredEvent{c.State.Spec.ID, c.Total, members})
 			return webhook.Event{ID: id, Data: data}, err
 		}
 		f := &fixture{T: t, store: actorstest.Records()}
-		f.actions = groupactor.Actions{
+		f.actions = taskactor.Actions{
 			Deliver:  f.deliver,
 			Member:   func(m *record.Snapshot) ([]byte, error) { return []byte(m.State.Spec.ID), nil },
 			Finished: event,
-			Summary: func(id string, at time.Time, c *groupactor.Completion) (webhook.Event, error) {
+			Summary: func(id string, at time.Time, c *groups.Completion) (webhook.Event, error) {
 				return event(id, at, c, nil)
 			},
 		}
@@ -97,10 +100,11 @@ func (f *fixture) start() {
 	f.host = entitytest.NewHost(f.T, faults.Records(f.store.Records), fmt.Sprint("life-", f.lives))
 	node := cluster{f.host}
 	shared := f.host.Config
-	cfg := &groupactor.Config{
+	completions := &completionactor.Config{Config: shared, Cluster: node, Meter: unmetered{}, Reached: func(string) {}}
+	tasks := &taskactor.Config{
 		Config:  shared,
 		Cluster: node,
-		Delivery: &groupactor.Deliverer{
+		Delivery: &taskactor.Deliverer{
 			Node:    shared.Self.Node,
 			Cluster: node,
 			Records: shared.Records,
@@ -113,14 +117,14 @@ func (f *fixture) start() {
 	f.host.Start(func(start entity.Start) actor.Actor {
 		switch start.At.Kind {
 		case record.KindGroup:
-			return groupactor.NewGroup(cfg, start)
+			return groupactor.New(&groupactor.Config{Config: shared, Cluster: node}, start)
 		case record.KindCompletion:
-			return groupactor.NewCompletion(cfg, start)
+			return completionactor.New(completions, start)
 		}
-		return groupactor.NewTask(cfg, start)
+		return taskactor.New(tasks, start)
 	})
 	allow := func(string, *task.Spec) *errcode.Error { return nil }
-	f.requests = groupactor.NewRequests(node, shared.Records.Sealer, allow, time.Minute)
+	f.requests = groups.NewRequests(node, shared.Records.Sealer, allow, time.Minute)
 }
 
 // cluster is a node that knows no transfer.
@@ -180,7 +184,7 @@ func (f *fixture) record(group, id string, phase transfer.Phase) {
 func (f *fixture) join(group, id string, phase transfer.Phase) {
 	f.Helper()
 	f.record(group, id, phase)
-	if err := groupactor.Join(f.Context(), f.host, group, id); err != nil {
+	if err := groups.Join(f.Context(), f.host, group, id); err != nil {
 		f.Fatal(err)
 	}
 	at := record.Address{Kind: record.KindCompletion, ID: group}
@@ -201,7 +205,7 @@ func (f *fixture) fired(id string, members int, change ...func(*completion.Spec)
 }
 
 // wantCompletion waits until a group is in a phase.
-func (f *fixture) wantCompletion(id string, want completion.Phase) groupactor.Completion {
+func (f *fixture) wantCompletion(id string, want completion.Phase) groups.Completion {
 	f.Helper()
 	for end := time.Now().Add(10 * time.Minute); ; entitytest.Settle(time.Second) {
 		got := f.getCompletion(id)
@@ -233,7 +237,7 @@ func (f *fixture) enable(id string) {
 	}
 }
 
-func (f *fixture) getCompletion(id string) groupactor.Completion {
+func (f *fixture) getCompletion(id string) groups.Completion {
 	f.Helper()
 	got, err := f.requests.Completion(f.Context(), id)
 	if err != nil {

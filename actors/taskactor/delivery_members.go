@@ -1,4 +1,4 @@
-package groupactor
+package taskactor
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -33,7 +34,7 @@ const (
 
 // report is the data that a task delivers about its group.
 type report struct {
-	group *Completion
+	group *groups.Completion
 	ids   []string
 	// members has the rendered members. It is empty if their size in bytes exceeds the limit.
 	members [][]byte
@@ -45,13 +46,13 @@ type report struct {
 
 // newReport returns a report of the group as it was when it fired, so that every delivery has the
 // same content.
-func newReport(c *Completion, taskID string) *report {
+func newReport(c *groups.Completion, taskID string) *report {
 	c.State.Phase = completion.PhaseTriggered
 	c.State.TaskID = taskID
 	c.State.Finished = time.Time{}
 	c.State.Err = nil
 	c.ETag = ""
-	c.Task = &Task{State: task.State{ID: taskID, Phase: task.PhaseRunning}}
+	c.Task = &groups.Task{State: task.State{ID: taskID, Phase: task.PhaseRunning}}
 	c.Completed = 0
 	c.Failed = 0
 	c.Canceled = 0
@@ -137,14 +138,14 @@ func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(co
 }
 
 // groupOf returns the group of a task and the ids of its members.
-func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*Completion, []string, *errcode.Error) {
+func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*groups.Completion, []string, *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	var res clusterpb.CompletionState
 	if err := entity.Ask(ctx, d.Cluster, record.Address{Kind: record.KindCompletion, ID: t.CompletionGroup}, message.OpMembers, &clusterpb.Empty{}, &res); err != nil {
 		return nil, nil, backend.AsError(err)
 	}
-	c := decodeCompletion(&res)
+	c := groups.DecodeCompletion(&res)
 	if completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
 		return nil, nil, replaced(t)
 	}

@@ -1,4 +1,4 @@
-package groupactor
+package groups
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func (s *Requests) createCompletion(ctx context.Context, op string, state comple
 	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: state.Spec.ID}, op, body, &res); err != nil {
 		return Completion{}, false, err
 	}
-	c, err := s.withTask(ctx, decodeCompletion(&res))
+	c, err := s.withTask(ctx, DecodeCompletion(&res))
 	return c, res.GetCreated(), err
 }
 
@@ -59,7 +59,7 @@ func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion
 	if err := entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, op, &clusterpb.Empty{}, &res); err != nil {
 		return Completion{}, err
 	}
-	return s.withTask(ctx, decodeCompletion(&res))
+	return s.withTask(ctx, DecodeCompletion(&res))
 }
 
 // Completions lists completion groups by id.

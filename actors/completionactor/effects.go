@@ -1,4 +1,4 @@
-package groupactor
+package completionactor
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
@@ -24,65 +25,65 @@ import (
 
 // Perform executes an effect of the group. Requests to other actors are retried until they succeed,
 // even after a takeover.
-func (l *completionLogic) Perform(ctx actor.Context, effect any) {
+func (a *aggregator) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case completion.ReadMembers:
-		l.readMembers(ctx)
+		a.readMembers(ctx)
 	case savePage:
-		l.savePage(ctx)
+		a.savePage(ctx)
 	case completion.CheckMembers:
-		l.checkMembers(ctx)
+		a.checkMembers(ctx)
 	case completion.StartMembers:
-		l.startMembers(ctx, e.IDs)
+		a.startMembers(ctx, e.IDs)
 	case completion.CancelMembers:
-		l.cancelMembers(ctx, e.IDs)
+		a.cancelMembers(ctx, e.IDs)
 	case completion.CreateTask:
-		l.cfg.Reached(pointGroupDecided)
-		l.submitTask(ctx, e.ID, e.Spec, completion.TaskCreated{})
+		a.cfg.Reached(groups.PointGroupDecided)
+		a.submitTask(ctx, e.ID, e.Spec, completion.TaskCreated{})
 	case completion.AskTask:
-		l.askTask(ctx, e.ID)
+		a.askTask(ctx, e.ID)
 	case completion.Notify:
-		l.submitTask(ctx, e.ID, e.Spec, completion.Notified{Index: e.Index})
+		a.submitTask(ctx, e.ID, e.Spec, completion.Notified{Index: e.Index})
 	case completion.Adopt:
-		l.adopt(ctx, e.IDs)
+		a.adopt(ctx, e.IDs)
 	case phaseRecorded:
-		l.onPhaseRecorded(e.phase)
+		a.onPhaseRecorded(e.phase)
 	case completion.WakeAt:
-		l.wakeAt(ctx, e.Time)
+		a.wakeAt(ctx, e.Time)
 	case completion.Remove:
-		l.Pending = append([]any{entity.Forget{}, removePages{}}, l.Pending...)
+		a.Pending = append([]any{entity.Forget{}, removePages{}}, a.Pending...)
 	case removePages:
-		l.removePages(ctx)
+		a.removePages(ctx)
 	}
 }
 
 // onPhaseRecorded updates the meter once the group's decision is recorded.
-func (l *completionLogic) onPhaseRecorded(phase completion.Phase) {
+func (a *aggregator) onPhaseRecorded(phase completion.Phase) {
 	switch {
 	case phase == completion.PhaseTriggered:
-		l.cfg.Reached(pointGroupTriggered)
-		l.cfg.Meter.GroupTrigger("fired")
-	case phase == completion.PhaseDone && l.state.TaskID == "":
-		l.cfg.Meter.GroupTrigger("fired")
-	case phase == completion.PhaseFailed && l.state.TaskID == "":
-		l.cfg.Meter.GroupTrigger("failed")
+		a.cfg.Reached(groups.PointGroupTriggered)
+		a.cfg.Meter.GroupTrigger("fired")
+	case phase == completion.PhaseDone && a.state.TaskID == "":
+		a.cfg.Meter.GroupTrigger("fired")
+	case phase == completion.PhaseFailed && a.state.TaskID == "":
+		a.cfg.Meter.GroupTrigger("failed")
 	}
 	if phase.Ended() {
-		l.cfg.Reached(pointGroupEnded)
+		a.cfg.Reached(groups.PointGroupEnded)
 	}
 }
 
-func (l *completionLogic) wakeAt(ctx actor.Context, at time.Time) {
-	entity.StopTimers(l.timer)
+func (a *aggregator) wakeAt(ctx actor.Context, at time.Time) {
+	entity.StopTimers(a.timer)
 	if !at.IsZero() {
-		l.timer = l.Reschedule(ctx, l.timer, time.Until(at), &completionEvent{completion.Tick{}})
+		a.timer = a.Reschedule(ctx, a.timer, time.Until(at), &completionEvent{completion.Tick{}})
 	}
 }
 
 // startMembers starts idle members.
-func (l *completionLogic) startMembers(ctx actor.Context, ids []string) {
-	l.Go(ctx, func(c context.Context) any {
-		found, err := l.cfg.Cluster.Members(c, l.At)
+func (a *aggregator) startMembers(ctx actor.Context, ids []string) {
+	a.Go(ctx, func(c context.Context) any {
+		found, err := a.cfg.Cluster.Members(c, a.At)
 		known := map[string]transfer.Phase{}
 		for _, m := range found {
 			known[m.ID] = m.Phase
@@ -91,17 +92,17 @@ func (l *completionLogic) startMembers(ctx actor.Context, ids []string) {
 			if phase, ok := known[id]; err == nil && ok && phase != transfer.PhaseIdle {
 				return
 			}
-			_ = l.cfg.command(c, id, transfer.Start{}) // the next check of members shows the result
+			_ = a.cfg.command(c, id, transfer.Start{}) // the next check of members shows the result
 		})
 		return nil
 	})
 }
 
-func (l *completionLogic) cancelMembers(ctx actor.Context, ids []string) {
-	l.Go(ctx, func(c context.Context) any {
+func (a *aggregator) cancelMembers(ctx actor.Context, ids []string) {
+	a.Go(ctx, func(c context.Context) any {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
-			_ = l.cfg.command(c, id, transfer.Cancel{
-				By:     "completion group " + l.At.ID,
+			_ = a.cfg.command(c, id, transfer.Cancel{
+				By:     "completion group " + a.At.ID,
 				Reason: "its deadline has passed",
 			})
 		})
@@ -110,24 +111,24 @@ func (l *completionLogic) cancelMembers(ctx actor.Context, ids []string) {
 }
 
 // submitTask creates the record of a task, and retries until it exists.
-func (l *completionLogic) submitTask(ctx actor.Context, id string, spec task.Spec, then completion.Event) {
-	state := task.State{ID: id, Spec: spec, CompletionGroup: l.At.ID}
-	l.Go(ctx, func(c context.Context) any {
-		if err := CreateTask(c, l.cfg.Cluster, l.cfg.Records.Sealer, &state); err != nil {
-			l.cfg.Logger.WarnContext(c, "task not created", slog.String("task", id), slog.Any("error", err))
+func (a *aggregator) submitTask(ctx actor.Context, id string, spec task.Spec, then completion.Event) {
+	state := task.State{ID: id, Spec: spec, CompletionGroup: a.At.ID}
+	a.Go(ctx, func(c context.Context) any {
+		if err := groups.CreateTask(c, a.cfg.Cluster, a.cfg.Records.Sealer, &state); err != nil {
+			a.cfg.Logger.WarnContext(c, "task not created", slog.String("task", id), slog.Any("error", err))
 			return nil
 		}
-		l.cfg.Reached(pointTaskCreated)
+		a.cfg.Reached(groups.PointTaskCreated)
 		return &completionEvent{then}
 	})
 }
 
 // askTask asks whether the task has ended, in case its report was lost.
-func (l *completionLogic) askTask(ctx actor.Context, id string) {
-	l.Go(ctx, func(c context.Context) any {
+func (a *aggregator) askTask(ctx actor.Context, id string) {
+	a.Go(ctx, func(c context.Context) any {
 		var res clusterpb.TaskState
-		err := entity.Ask(c, l.cfg.Cluster, record.Address{Kind: record.KindTask, ID: id}, message.OpGet, &clusterpb.Empty{}, &res)
-		t := decodeTask(&res)
+		err := entity.Ask(c, a.cfg.Cluster, record.Address{Kind: record.KindTask, ID: id}, message.OpGet, &clusterpb.Empty{}, &res)
+		t := groups.DecodeTask(&res)
 		switch {
 		case err != nil && backend.AsError(err).Code == errcode.TaskNotFound:
 			return &completionEvent{completion.TaskEnded{Err: backend.AsError(err)}}
@@ -140,18 +141,18 @@ func (l *completionLogic) askTask(ctx actor.Context, id string) {
 
 // adopt moves failed members to this group from its parent, the group that it retries, and retries
 // those members.
-func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
-	report := l.Reporter(ctx)
-	id := l.At.ID
-	l.Go(ctx, func(c context.Context) any {
+func (a *aggregator) adopt(ctx actor.Context, ids []string) {
+	report := a.Reporter(ctx)
+	id := a.At.ID
+	a.Go(ctx, func(c context.Context) any {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, member string) {
 			var ev completion.Event = completion.Adopted{ID: member}
-			err := l.cfg.adopt(c, id, member)
+			err := a.cfg.adopt(c, id, member)
 			if c.Err() != nil {
 				return
 			}
 			if err != nil {
-				l.cfg.Logger.WarnContext(c, "member not adopted", slog.String("completion_group", id), slog.String("transfer", member), slog.Any("error", err))
+				a.cfg.Logger.WarnContext(c, "member not adopted", slog.String("completion_group", id), slog.String("transfer", member), slog.Any("error", err))
 				ev = completion.AdoptFailed{ID: member}
 			}
 			report(&completionEvent{ev})
@@ -171,20 +172,20 @@ func (c *Config) adopt(ctx context.Context, completionID, id string) *errcode.Er
 }
 
 // show returns the group for users.
-func (l *completionLogic) show() proto.Message { return l.shown() }
+func (a *aggregator) show() proto.Message { return a.shown() }
 
-func (l *completionLogic) shown() *clusterpb.CompletionState {
+func (a *aggregator) shown() *clusterpb.CompletionState {
 	body := &recordpb.CompletionGroup{}
 	// Secrets are omitted.
-	record.EncodePublicCompletion(body, &l.state)
+	record.EncodePublicCompletion(body, &a.state)
 	out := &clusterpb.CompletionState{
 		Group:     body,
-		Etag:      l.ETag(),
-		Total:     int32(len(l.state.Members)),
-		Completed: int32(l.state.Completed),
-		Failed:    int32(l.state.Failed),
-		Canceled:  int32(l.state.Canceled),
-		WaitingOn: l.state.WaitingOn(maxWaitingShown),
+		Etag:      a.ETag(),
+		Total:     int32(len(a.state.Members)),
+		Completed: int32(a.state.Completed),
+		Failed:    int32(a.state.Failed),
+		Canceled:  int32(a.state.Canceled),
+		WaitingOn: a.state.WaitingOn(maxWaitingShown),
 	}
 	return out
 }

@@ -1,4 +1,4 @@
-package groupactor
+package completionactor
 
 import (
 	"errors"
@@ -24,12 +24,15 @@ import (
 // lost.
 const MemberCheckInterval = 20 * time.Second
 
+// recheckDelay is the delay before the members are checked again after an error.
+const recheckDelay = 500 * time.Millisecond
+
 // maxWaitingShown is the limit for members in WaitingOn.
 const maxWaitingShown = 100
 
-// completionLogic runs one completion group: it turns messages into events, and executes the
+// aggregator runs one completion group: it turns messages into events, and executes the
 // effects of package completion.
-type completionLogic struct {
+type aggregator struct {
 	*entity.Shell
 	cfg   *Config
 	body  *recordpb.CompletionGroup
@@ -44,6 +47,13 @@ type completionLogic struct {
 	recorded completion.Phase
 	// joined tracks the members that have joined. It is kept while the group is open.
 	joined *joinedMembers
+}
+
+// New returns the actor of a completion group.
+func New(cfg *Config, start entity.Start) actor.Actor {
+	a := &aggregator{cfg: cfg}
+	a.Shell = entity.New(cfg.Config, start, a)
+	return a
 }
 
 // Results of the group's goroutines.
@@ -63,128 +73,128 @@ type (
 	phaseRecorded struct{ phase completion.Phase }
 )
 
-func (l *completionLogic) Restore(ctx actor.Context, body []byte) error {
-	entity.StopTimers(l.timer, l.checkTimer)
-	l.checking = false // what an earlier instance counts is not reported any more
-	l.body = &recordpb.CompletionGroup{}
-	l.exists = body != nil
-	if !l.exists {
-		l.state = completion.State{}
+func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
+	entity.StopTimers(a.timer, a.checkTimer)
+	a.checking = false // what an earlier instance counts is not reported any more
+	a.body = &recordpb.CompletionGroup{}
+	a.exists = body != nil
+	if !a.exists {
+		a.state = completion.State{}
 		return nil
 	}
-	if err := proto.Unmarshal(body, l.body); err != nil {
+	if err := proto.Unmarshal(body, a.body); err != nil {
 		return errors.New("its record is not readable")
 	}
-	state, err := record.DecodeCompletion(l.body, l.cfg.Records.Sealer)
+	state, err := record.DecodeCompletion(a.body, a.cfg.Records.Sealer)
 	if err != nil {
 		return err
 	}
-	l.state = state
-	l.recorded = state.Phase
-	l.joined = &joinedMembers{
-		pages:     l.body.GetMemberPages(),
-		recent:    l.body.GetMembers(),
-		inMarkers: !l.body.GetSealedMembers(),
+	a.state = state
+	a.recorded = state.Phase
+	a.joined = &joinedMembers{
+		pages:     a.body.GetMemberPages(),
+		recent:    a.body.GetMembers(),
+		inMarkers: !a.body.GetSealedMembers(),
 	}
-	l.report(completion.Recovered{})
-	if l.state.Phase.Ended() && time.Now().After(l.ExpiresAt(l.state.Finished)) {
-		l.report(completion.Delete{})
+	a.report(completion.Recovered{})
+	if a.state.Phase.Ended() && time.Now().After(a.ExpiresAt(a.state.Finished)) {
+		a.report(completion.Delete{})
 	}
 	return nil
 }
 
-func (l *completionLogic) Encode() (proto.Message, error) {
-	if l.state.Phase == completion.PhaseOpen || l.state.MembersUnread {
-		l.body.Members = l.joined.recent
-		l.body.MemberPages = l.joined.pages
-		l.body.SealedMembers = !l.joined.inMarkers
+func (a *aggregator) Encode() (proto.Message, error) {
+	if a.state.Phase == completion.PhaseOpen || a.state.MembersUnread {
+		a.body.Members = a.joined.recent
+		a.body.MemberPages = a.joined.pages
+		a.body.SealedMembers = !a.joined.inMarkers
 	} else {
-		record.EncodeMembers(l.body, &l.state)
+		record.EncodeMembers(a.body, &a.state)
 	}
-	return l.body, record.EncodeCompletion(l.body, &l.state, l.cfg.Records.Sealer)
+	return a.body, record.EncodeCompletion(a.body, &a.state, a.cfg.Records.Sealer)
 }
 
 // Idle reports whether the actor may stop. The actor of a group that has not ended keeps running to
 // receive reports from the members.
-func (l *completionLogic) Idle() (bool, time.Time) {
-	if !l.exists || !l.state.Phase.Ended() {
-		return !l.exists, time.Time{}
+func (a *aggregator) Idle() (bool, time.Time) {
+	if !a.exists || !a.state.Phase.Ended() {
+		return !a.exists, time.Time{}
 	}
-	return true, l.ExpiresAt(l.state.Finished)
+	return true, a.ExpiresAt(a.state.Finished)
 }
 
-func (l *completionLogic) apply(ev completion.Event) *errcode.Error {
-	state, effects, err := completion.Apply(l.state, ev, completion.Context{Now: time.Now()})
-	l.state = state
-	l.queueEffects(effects)
+func (a *aggregator) apply(ev completion.Event) *errcode.Error {
+	state, effects, err := completion.Apply(a.state, ev, completion.Context{Now: time.Now()})
+	a.state = state
+	a.queueEffects(effects)
 	return err
 }
 
 // report applies an event that cannot be refused.
-func (l *completionLogic) report(ev completion.Event) {
-	if l.exists {
-		_ = l.apply(ev)
+func (a *aggregator) report(ev completion.Event) {
+	if a.exists {
+		_ = a.apply(ev)
 	}
 }
 
 // queueEffects queues effects.
-func (l *completionLogic) queueEffects(effects []completion.Effect) {
+func (a *aggregator) queueEffects(effects []completion.Effect) {
 	for _, e := range effects {
 		if _, ok := e.(completion.Persist); !ok {
 			_, gone := e.(completion.Remove) // from here on it answers that there is no such group
-			l.exists = l.exists && !gone
-			l.Queue(e)
+			a.exists = a.exists && !gone
+			a.Queue(e)
 			continue
 		}
-		l.Queue(savePage{}, entity.Save{})
-		if l.state.Phase != l.recorded {
-			l.recorded = l.state.Phase
-			l.Queue(phaseRecorded{l.state.Phase})
+		a.Queue(savePage{}, entity.Save{})
+		if a.state.Phase != a.recorded {
+			a.recorded = a.state.Phase
+			a.Queue(phaseRecorded{a.state.Phase})
 		}
 	}
 }
 
-func (l *completionLogic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if !l.exists && r.Op != message.OpCreate && r.Op != message.OpCreateAgain {
-		return completionNotFound(l.At.ID)
+func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	if !a.exists && r.Op != message.OpCreate && r.Op != message.OpCreateAgain {
+		return completionNotFound(a.At.ID)
 	}
 	switch r.Op {
 	case message.OpCreate, message.OpCreateAgain:
-		return l.create(r, to)
+		return a.create(r, to)
 	case message.OpGet:
-		l.Answer(to, l.show)
+		a.Answer(to, a.show)
 	case message.OpExists:
-		return l.answerPhase(r, to)
+		return a.answerPhase(r, to)
 	case message.OpRetrySource:
-		l.Answer(to, func() proto.Message {
-			out := l.shown()
-			out.Group = proto.CloneOf(l.body)
+		a.Answer(to, func() proto.Message {
+			out := a.shown()
+			out.Group = proto.CloneOf(a.body)
 			return out
 		})
 	case message.OpMembers:
-		l.Answer(to, func() proto.Message {
-			out := l.shown()
-			out.Group.Members = slices.Sorted(maps.Keys(l.state.Members))
+		a.Answer(to, func() proto.Message {
+			out := a.shown()
+			out.Group.Members = slices.Sorted(maps.Keys(a.state.Members))
 			return out
 		})
 	case message.OpJoin, message.OpMember:
-		return l.onMemberReport(r, to)
+		return a.onMemberReport(r, to)
 	case message.OpEnable:
-		return l.answerAfter(to, completion.Enable{})
+		return a.answerAfter(to, completion.Enable{})
 	case message.OpDelete:
-		return l.answerAfter(to, completion.Delete{})
+		return a.answerAfter(to, completion.Delete{})
 	case message.OpTaskEnded:
 		var c recordpb.Task
 		if err := entity.Decode(r, &c); err != nil {
 			return err
 		}
-		if c.GetId() == completion.TaskID(l.At.ID, l.state.Run) {
-			return l.answerAfter(to, completion.TaskEnded{
+		if c.GetId() == completion.TaskID(a.At.ID, a.state.Run) {
+			return a.answerAfter(to, completion.TaskEnded{
 				Succeeded: c.GetError() == nil,
 				Err:       record.DecodeError(c.GetError()),
 			})
 		}
-		l.Answer(to, nil) // of an earlier group of this id
+		a.Answer(to, nil) // of an earlier group of this id
 	default:
 		return entity.Unreadable(r.Op)
 	}
@@ -193,14 +203,14 @@ func (l *completionLogic) HandleRequest(_ actor.Context, r *message.EntityReques
 
 // answerPhase responds with the phase, and with the given transfer if it is a member. It is called
 // for every member, so it omits the other members.
-func (l *completionLogic) answerPhase(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var c clusterpb.MemberCall
 	if err := entity.Decode(r, &c); err != nil {
 		return err
 	}
-	l.Answer(to, func() proto.Message {
-		out := &recordpb.CompletionGroup{Id: l.At.ID, Phase: string(l.state.Phase)}
-		if _, member := l.state.Members[c.GetId()]; member {
+	a.Answer(to, func() proto.Message {
+		out := &recordpb.CompletionGroup{Id: a.At.ID, Phase: string(a.state.Phase)}
+		if _, member := a.state.Members[c.GetId()]; member {
 			out.Members = []string{c.GetId()}
 		}
 		return &clusterpb.CompletionState{Group: out}
@@ -209,43 +219,43 @@ func (l *completionLogic) answerPhase(r *message.EntityRequest, to *actor.PID) *
 }
 
 // create creates a group, or compares the request with the existing one.
-func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (a *aggregator) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var c recordpb.CompletionGroup
 	if err := entity.Decode(r, &c); err != nil {
 		return err
 	}
-	asked, err := record.DecodeCompletion(&c, l.cfg.Records.Sealer)
-	again := l.exists && r.Op == message.OpCreateAgain
-	replaces := again && l.state.Phase.Ended()
-	if old := l.state.Spec.Task; replaces && asked.Spec.Task.LacksSecret() && old != nil && old.URL == asked.Spec.Task.URL {
+	asked, err := record.DecodeCompletion(&c, a.cfg.Records.Sealer)
+	again := a.exists && r.Op == message.OpCreateAgain
+	replaces := again && a.state.Phase.Ended()
+	if old := a.state.Spec.Task; replaces && asked.Spec.Task.LacksSecret() && old != nil && old.URL == asked.Spec.Task.URL {
 		asked.Spec.Task.Secret = old.Secret
 	}
 	switch {
 	case err != nil:
-		return record.Quarantined(l.At, err)
-	case (!l.exists || replaces) && asked.Spec.Task.LacksSecret():
-		return completionNotFound(l.At.ID)
+		return record.Quarantined(a.At, err)
+	case (!a.exists || replaces) && asked.Spec.Task.LacksSecret():
+		return completionNotFound(a.At.ID)
 	case replaces:
-	case again && l.state.Phase != completion.PhaseOpen:
-		return notEnded(&l.state)
-	case l.exists && !record.SameCompletion(&asked.Spec, &l.state.Spec):
-		return entityConflict("completion group", l.At.ID)
-	case l.exists:
-		l.Answer(to, l.show)
+	case again && a.state.Phase != completion.PhaseOpen:
+		return notEnded(&a.state)
+	case a.exists && !record.SameCompletion(&asked.Spec, &a.state.Spec):
+		return entity.Conflict("completion group", a.At.ID)
+	case a.exists:
+		a.Answer(to, a.show)
 		return nil
 	}
 	state, effects := completion.New(asked.Spec, time.Now().UTC(), asked.Adopting...)
 	state.Run = record.NewNonce()
-	entity.StopTimers(l.timer, l.checkTimer)
-	l.checking = false
-	l.state = state
-	l.exists = true
-	l.body = &recordpb.CompletionGroup{}
-	l.joined = &joinedMembers{}
-	l.Queue(removePages{})
-	l.queueEffects(effects)
-	l.Answer(to, func() proto.Message {
-		out := l.shown()
+	entity.StopTimers(a.timer, a.checkTimer)
+	a.checking = false
+	a.state = state
+	a.exists = true
+	a.body = &recordpb.CompletionGroup{}
+	a.joined = &joinedMembers{}
+	a.Queue(removePages{})
+	a.queueEffects(effects)
+	a.Answer(to, func() proto.Message {
+		out := a.shown()
 		out.Created = true
 		return out
 	})
@@ -253,7 +263,7 @@ func (l *completionLogic) create(r *message.EntityRequest, to *actor.PID) *errco
 }
 
 // onMemberReport handles a report about a member.
-func (l *completionLogic) onMemberReport(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (a *aggregator) onMemberReport(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var c clusterpb.MemberCall
 	if err := entity.Decode(r, &c); err != nil {
 		return err
@@ -267,52 +277,52 @@ func (l *completionLogic) onMemberReport(r *message.EntityRequest, to *actor.PID
 	default:
 		ev = completion.Retried{ID: c.GetId()}
 	}
-	before := len(l.state.Members)
-	if err := l.apply(ev); err != nil {
+	before := len(a.state.Members)
+	if err := a.apply(ev); err != nil {
 		return err
 	}
-	if _, adopting := slices.BinarySearch(l.state.Adopting, c.GetId()); !adopting && len(l.state.Members) > before {
-		l.joined.recent = append(l.joined.recent, c.GetId())
+	if _, adopting := slices.BinarySearch(a.state.Adopting, c.GetId()); !adopting && len(a.state.Members) > before {
+		a.joined.recent = append(a.joined.recent, c.GetId())
 	}
-	l.Answer(to, nil)
+	a.Answer(to, nil)
 	return nil
 }
 
 // answerAfter applies an event, and responds when the result is recorded.
-func (l *completionLogic) answerAfter(to *actor.PID, ev completion.Event) *errcode.Error {
-	if err := l.apply(ev); err != nil {
+func (a *aggregator) answerAfter(to *actor.PID, ev completion.Event) *errcode.Error {
+	if err := a.apply(ev); err != nil {
 		return err
 	}
-	l.Answer(to, l.show)
+	a.Answer(to, a.show)
 	return nil
 }
 
-func (l *completionLogic) HandleResult(ctx actor.Context, msg any) {
+func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *membersRead:
-		l.onMembersRead(msg)
+		a.onMembersRead(msg)
 	case *pageSaved:
-		l.onPageSaved(msg)
+		a.onPageSaved(msg)
 	case *membersFound:
-		l.checking = false
+		a.checking = false
 		for id, phase := range msg.ended {
-			l.report(completion.Ended{ID: id, Phase: phase})
+			a.report(completion.Ended{ID: id, Phase: phase})
 		}
 		for _, id := range msg.gone {
-			l.report(completion.Left{ID: id})
+			a.report(completion.Left{ID: id})
 		}
 		for _, id := range msg.retried {
-			l.report(completion.Retried{ID: id})
+			a.report(completion.Retried{ID: id})
 		}
 		if msg.incomplete {
-			l.checkLater(ctx, recountRetryDelay)
+			a.checkLater(ctx, recheckDelay)
 			return
 		}
-		l.checkLater(ctx, MemberCheckInterval)
+		a.checkLater(ctx, MemberCheckInterval)
 	case *checkAgain:
-		l.checkMembers(ctx)
+		a.checkMembers(ctx)
 	case *completionEvent:
-		l.report(msg.event)
+		a.report(msg.event)
 	}
 }
 
@@ -339,14 +349,4 @@ func notEnded(s *completion.State) *errcode.Error {
 			"); to cancel the task: godwit task cancel " + s.TaskID
 	}
 	return e
-}
-
-func entityConflict(what, id string) *errcode.Error {
-	return &errcode.Error{
-		Code:    errcode.IDConflict,
-		Op:      "create " + what,
-		Subject: id,
-		Field:   "id",
-		Message: "there is another " + what + " with this ID and different settings",
-	}
 }

@@ -1,4 +1,4 @@
-package groupactor
+package taskactor
 
 import (
 	"bytes"

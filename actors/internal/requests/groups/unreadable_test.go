@@ -1,4 +1,4 @@
-package groupactor_test
+package groups_test
 
 import (
 	"testing"

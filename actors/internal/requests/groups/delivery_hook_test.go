@@ -1,4 +1,4 @@
-package groupactor_test
+package groups_test
 
 import (
 	"bytes"
@@ -12,9 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"godwit/actors/groupactor"
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
+	"godwit/actors/taskactor"
 	"godwit/internal/webhook"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -113,19 +114,19 @@ func TestLargeInput(t *testing.T) {
 					}
 					return fmt.Appendf(nil, `"%s%s"`, m.State.Spec.ID, strings.Repeat(" ", size)), nil
 				}
-				f.actions.Finished = func(_ string, _ time.Time, _ *groupactor.Completion, members [][]byte) (webhook.Event, error) {
+				f.actions.Finished = func(_ string, _ time.Time, _ *groups.Completion, members [][]byte) (webhook.Event, error) {
 					return webhook.Event{Data: fmt.Appendf(nil, "[%s]", bytes.Join(members, []byte(",")))}, nil
 				}
-				f.actions.Run = func(ctx context.Context, _ string, stdin io.Reader, _ string, _ int) groupactor.CommandResult {
+				f.actions.Run = func(ctx context.Context, _ string, stdin io.Reader, _ string, _ int) taskactor.CommandResult {
 					if n := rendered.Load(); n > 3 {
 						f.Errorf("%d members were rendered before any was read", n)
 					}
 					var input unpadded
 					_, _ = io.CopyN(&input, stdin, tt.read)
 					if ctx.Err() != nil {
-						return groupactor.CommandResult{Output: "ended"}
+						return taskactor.CommandResult{Output: "ended"}
 					}
-					return groupactor.CommandResult{HasExit: true, Output: string(input)}
+					return taskactor.CommandResult{HasExit: true, Output: string(input)}
 				}
 				f.start()
 				f.fired("g", members, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Exec, Command: "index"} })

@@ -13,7 +13,7 @@ import (
 const maxOrderShown = 1000
 
 // shown returns the group for users.
-func (l *groupLogic) shown() *clusterpb.GroupState {
+func (l *logic) shown() *clusterpb.GroupState {
 	body := &recordpb.Group{}
 	record.EncodeGroup(body, &l.state)
 	body.Places = nil

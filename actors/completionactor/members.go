@@ -1,4 +1,4 @@
-package groupactor
+package completionactor
 
 import (
 	"context"
@@ -40,14 +40,14 @@ type (
 )
 
 // savePage writes the recent members to a page; pending effects wait.
-func (l *completionLogic) savePage(ctx actor.Context) {
-	joined := l.joined
-	ids := l.joined.recent
-	if l.state.Phase != completion.PhaseOpen || len(ids) < pageMembers {
+func (a *aggregator) savePage(ctx actor.Context) {
+	joined := a.joined
+	ids := a.joined.recent
+	if a.state.Phase != completion.PhaseOpen || len(ids) < pageMembers {
 		return
 	}
-	l.Await(ctx, func(c context.Context) any {
-		name, err := l.cfg.Records.AddPage(c, l.At.ID, ids)
+	a.Await(ctx, func(c context.Context) any {
+		name, err := a.cfg.Records.AddPage(c, a.At.ID, ids)
 		if err != nil {
 			return nil // this actor is being stopped
 		}
@@ -55,24 +55,24 @@ func (l *completionLogic) savePage(ctx actor.Context) {
 	})
 }
 
-func (l *completionLogic) onPageSaved(msg *pageSaved) {
+func (a *aggregator) onPageSaved(msg *pageSaved) {
 	msg.joined.pages = append(msg.joined.pages, msg.name)
 	msg.joined.recent = msg.joined.recent[msg.members:]
 }
 
 // readMembers reads the members that are not in the group's own record.
-func (l *completionLogic) readMembers(ctx actor.Context) {
-	pages := l.joined.pages
-	inMarkers := l.joined.inMarkers
-	l.Go(ctx, func(c context.Context) any {
+func (a *aggregator) readMembers(ctx actor.Context) {
+	pages := a.joined.pages
+	inMarkers := a.joined.inMarkers
+	a.Go(ctx, func(c context.Context) any {
 		if inMarkers {
-			ids, err := l.cfg.Records.ReadMarkers(c, l.At.ID)
+			ids, err := a.cfg.Records.ReadMarkers(c, a.At.ID)
 			if err != nil {
 				return nil
 			}
 			return &membersRead{ids}
 		}
-		ids, err := l.cfg.Records.ReadPages(c, l.At.ID, pages)
+		ids, err := a.cfg.Records.ReadPages(c, a.At.ID, pages)
 		if err != nil {
 			return nil // they are asked for again
 		}
@@ -80,19 +80,19 @@ func (l *completionLogic) readMembers(ctx actor.Context) {
 	})
 }
 
-func (l *completionLogic) onMembersRead(msg *membersRead) {
-	if l.joined.inMarkers {
-		l.joined.recent = msg.ids
-		l.joined.inMarkers = false
+func (a *aggregator) onMembersRead(msg *membersRead) {
+	if a.joined.inMarkers {
+		a.joined.recent = msg.ids
+		a.joined.inMarkers = false
 	}
-	l.report(completion.MembersRead{IDs: msg.ids})
+	a.report(completion.MembersRead{IDs: msg.ids})
 }
 
 // removePages deletes all pages and markers, and retries until it succeeds; pending effects wait.
-func (l *completionLogic) removePages(ctx actor.Context) {
-	l.Await(ctx, func(c context.Context) any {
-		for failures := 1; l.cfg.Records.RemoveMembers(c, l.At.ID) != nil; failures++ {
-			if retry.Wait(c, failures, l.cfg.Random) != nil {
+func (a *aggregator) removePages(ctx actor.Context) {
+	a.Await(ctx, func(c context.Context) any {
+		for failures := 1; a.cfg.Records.RemoveMembers(c, a.At.ID) != nil; failures++ {
+			if retry.Wait(c, failures, a.cfg.Random) != nil {
 				return nil
 			}
 		}
