@@ -193,7 +193,7 @@ func (s *System) allNodes() allNodes { return allNodes{s.router, s.lists} }
 
 // spawn starts the top-level actors.
 func (s *System) spawn() error {
-	options := []actor.PropsOption{owner.LogCrashes(s.cfg.Logger), actor.WithGuardian(&supervisor{s}), actor.WithDispatcher(s.pool)}
+	options := []actor.PropsOption{owner.LogCrashes(s.cfg.Logger), actor.WithGuardian(&guardian{s}), actor.WithDispatcher(s.pool)}
 	if err := s.actors.Slots.Spawn(admission.NewSlots(s.admissionConfig()), options...); err != nil {
 		return err
 	}
@@ -383,7 +383,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Config:    entities,
 			Cluster:   s.allNodes(),
 			Transfers: transfers,
-			Engine:    warmEngine{s},
+			Node:      warmNode{s},
 		},
 		OnUnreadable: cfg.OnUnreadable,
 		Registry:     registry,

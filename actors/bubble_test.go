@@ -288,7 +288,7 @@ func (m *meter) StateWrite(op, result string, _ time.Duration) { m.add("write "+
 func (m *meter) Waited(_ string, p request.Priority, d time.Duration) {
 	m.add("waited "+string(p), int(d.Seconds()))
 }
-func (m *meter) Ended(e transferactor.End) { m.add("ended "+string(e.Phase), 1) }
+func (m *meter) Ended(e transferactor.Outcome) { m.add("ended "+string(e.Phase), 1) }
 func (m *meter) Transfers(s, direction string, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

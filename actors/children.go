@@ -26,25 +26,25 @@ func (l childEngine) WithPrefix(ctx context.Context, prefix string) ([]string, e
 	return l.lists.WithPrefix(ctx, prefix)
 }
 
-// warmEngine implements warmactor.WarmEngine.
-type warmEngine struct{ *System }
+// warmNode implements warmactor.WarmEngine.
+type warmNode struct{ *System }
 
 // DeleteCompletion leaves an unreadable group alone, because no user has named it.
-func (w warmEngine) DeleteCompletion(ctx context.Context, id string) error {
+func (w warmNode) DeleteCompletion(ctx context.Context, id string) error {
 	return w.Requests.DeleteCompletion(ctx, id)
 }
 
-func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
+func (w warmNode) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
 	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)
 	return found.Content, found.Size, err
 }
 
-func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error) {
+func (w warmNode) IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error) {
 	c, err := w.inspector.Compare(ctx, spec, remembered, current.Policy{TrustHidden: true})
 	return c.Unchanged, c.Source, err
 }
 
-func (w warmEngine) RemoveResult(ctx context.Context, d *request.Spec) error {
+func (w warmNode) RemoveResult(ctx context.Context, d *request.Spec) error {
 	if err := w.cfg.stores().For(ctx).DestinationStore(d).Remove(ctx, backend.At(d.Destination.URL())); err != nil {
 		return backend.StoreError(err)
 	}

@@ -19,7 +19,7 @@ func (c *testCluster) replace(id string) {
 	c.Helper()
 	spec := completion.Spec{ID: id, Policy: completion.AllFinished, StartOnEnable: true, Task: hookTask()}
 	spec.Task.Secret = "" // the one that its receiver knows
-	got, created, err := c.any(2).CreateCompletionAgain(c.Context(), spec)
+	got, created, err := c.any(2).RecreateCompletion(c.Context(), spec)
 	if err != nil || !created || got.State.Phase != completion.PhaseOpen || got.Total != 0 {
 		c.Fatalf("%s again: %+v, created %v, %v", id, got, created, err)
 	}
@@ -82,7 +82,7 @@ func TestCompletionAgainTooEarly(t *testing.T) {
 		c.completion("g", func(s *completion.Spec) { s.Task = nil })
 		c.create(c.any(0), c.spec("t", inGroup("g"), oneConnection), true)
 		c.enable("g")
-		_, _, err := c.any(0).CreateCompletionAgain(c.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished})
+		_, _, err := c.any(0).RecreateCompletion(c.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished})
 		c.code(err, errcode.State)
 		c.wantCompletion("g", completion.PhaseDone)
 		_, _, err = c.any(0).Create(c.Context(), c.spec("late", inGroup("g")), true)
@@ -98,7 +98,7 @@ func TestCompletionAgainTooEarly(t *testing.T) {
 
 func (c *testCluster) replacePlain(id string) {
 	c.Helper()
-	if _, _, err := c.any(0).CreateCompletionAgain(c.Context(), completion.Spec{ID: id, Policy: completion.AllFinished}); err != nil {
+	if _, _, err := c.any(0).RecreateCompletion(c.Context(), completion.Spec{ID: id, Policy: completion.AllFinished}); err != nil {
 		c.Fatal(err)
 	}
 }

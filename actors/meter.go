@@ -57,7 +57,7 @@ func (nopMeter) NamespaceTransfers(string, string, string, int) {}
 func (nopMeter) Fenced()                                        {}
 func (nopMeter) StateWrite(string, string, time.Duration)       {}
 func (nopMeter) Waited(string, request.Priority, time.Duration) {}
-func (nopMeter) Ended(transferactor.End)                        {}
+func (nopMeter) Ended(transferactor.Outcome)                    {}
 func (nopMeter) Transfers(string, string, int)                  {}
 func (nopMeter) SyncRemoved(int64)                              {}
 func (nopMeter) SyncEnded(syncs.Status)                         {}

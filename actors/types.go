@@ -53,7 +53,7 @@ type (
 	// Ended holds the transfers whose records need not be read immediately.
 	Ended = index.Ended
 	// End describes the end of a transfer for the Meter.
-	End = transferactor.End
+	End = transferactor.Outcome
 	// Syncs has the methods for the syncs of all nodes.
 	Syncs = syncactor.Requests
 	// Completion is a completion group as users see it.

@@ -22,19 +22,19 @@ import (
 
 // copyLarge copies an entry with a transfer.
 func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
-	job := &largeCopy{CopyLarge: e, cfg: l.cfg, spec: l.state.Spec, report: l.Reporter(ctx)}
+	large := &largeCopy{CopyLarge: e, cfg: l.cfg, spec: l.state.Spec, report: l.Reporter(ctx)}
 	if e.Begun {
-		job.since = l.state.Created
+		large.since = l.state.Created
 	}
 	open := l.boundOpener(e.Entry)
 	scope := l.Scope
 	l.stopLarge[e.Index] = l.start(ctx, func(c context.Context) batch.Event {
 		syncer, err := open(c)
 		if err == nil {
-			err = job.run(scope, c, syncer)
+			err = large.run(scope, c, syncer)
 		}
 		panics.Raise(err)
-		ended := batch.LargeEnded{Index: e.Index, Entry: job.Entry, Exhausted: job.exhausted, Internal: job.internal}
+		ended := batch.LargeEnded{Index: e.Index, Entry: large.Entry, Exhausted: large.exhausted, Internal: large.internal}
 		if err != nil && c.Err() == nil {
 			ended.Err = backend.AsError(err)
 		}

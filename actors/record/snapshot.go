@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Snapshot is a copy of a transfer at one time.
+// Snapshot is a copy of a transfer at one time. Its actor persists the State in a [Transfer] record, and
+// sends newer snapshots to watchers between two writes.
 type Snapshot struct {
 	State transfer.State
 	// Node and Epoch identify the transfer's owner.

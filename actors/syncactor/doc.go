@@ -1,4 +1,4 @@
-// Package syncactor has the actor of a sync. [syncs.Apply] makes the decisions; the actor (sync.go)
+// Package syncactor has the actor of a sync. [syncs.Apply] makes the decisions; the actor (actor.go)
 // turns requests and results into its events, and executes its effects.
 //
 // A worker (worker.go) executes the calls of one job outside the actor: it reads and writes pages,

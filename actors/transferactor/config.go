@@ -106,5 +106,5 @@ type Meter interface {
 	Takeover(reason string, after time.Duration)
 	// Waited records how long a transfer waited for a slot, and Ended records how a transfer ended.
 	Waited(namespace string, priority request.Priority, d time.Duration)
-	Ended(e End)
+	Ended(e Outcome)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"net/http" //nolint:depguard // only for http.Header; no request is made here
 	"time"
 
@@ -13,7 +12,6 @@ import (
 	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/internal/scheduling/admission"
-	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -24,7 +22,7 @@ import (
 )
 
 // Execute implements owner.Logic.
-func (t *job) Execute(ctx actor.Context, e any) {
+func (t *logic) Execute(ctx actor.Context, e any) {
 	if t.carryOutSending(ctx, e) {
 		return
 	}
@@ -80,7 +78,7 @@ func (t *job) Execute(ctx actor.Context, e any) {
 }
 
 // queue requests a slot. For a member of a transfer group, it first requests a turn in that group.
-func (t *job) queue(ctx actor.Context, e transfer.Queue) {
+func (t *logic) queue(ctx actor.Context, e transfer.Queue) {
 	if t.state.Spec.Group != "" {
 		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
 		return
@@ -97,101 +95,9 @@ func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 	})
 }
 
-// persist writes the record. Pending effects wait for it.
-func (t *job) persist(ctx actor.Context, releasing bool) {
-	for len(t.Pending) > 0 && t.Pending[0] == any(transfer.Persist{}) {
-		t.Pending = t.Pending[1:]
-	}
-	owner := t.cfg.Records.Writer(t.cfg.Self.Record())
-	owner.Released = releasing
-	body, env, err := t.rec.Encode(&t.state, owner, t.epoch, t.cfg.Records.Sealer)
-	if err != nil {
-		panic(err)
-	}
-	key := t.rec.Key
-	version := t.rec.Version
-	phase := t.state.Phase
-	syncParts := t.syncParts(ctx)
-	dropSource := t.dropSource()
-	priority := t.writePriority(releasing)
-	t.Await(ctx, func(c context.Context) any {
-		syncParts(c)
-		v, err := t.cfg.Records.Write(storage.WithPriority(c, priority), key, version, body)
-		if err != nil && !errors.Is(err, record.ErrFenced) {
-			return nil // the actor is being stopped
-		}
-		if err == nil {
-			dropSource(c)
-		}
-		return &recordSaved{env: env, ver: v, phase: phase, released: releasing, fenced: err != nil}
-	})
-}
-
-// writePriority returns the priority of the next write.
-func (t *job) writePriority(releasing bool) storage.Priority {
-	switch {
-	case releasing, t.leaving, t.Interrupted && t.takeoverReason != "":
-		return storage.PriorityHandover
-	case t.onlyProgressed():
-		return storage.PriorityProgress
-	}
-	return storage.PriorityNormal
-}
-
-// onlyProgressed reports whether the next write records only progress, with nothing waiting for the
-// write.
-func (t *job) onlyProgressed() bool {
-	running := t.state.Phase == transfer.PhaseRunning && t.recorded == transfer.PhaseRunning
-	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
-}
-
-// syncParts returns a function that syncs the stored parts before they are recorded. If some could
-// not be written, the parts are listed again.
-func (t *job) syncParts(ctx actor.Context) func(context.Context) {
-	up := t.state.Gen.Upload
-	if !t.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
-		return func(context.Context) {}
-	}
-	store := t.store()
-	report := t.Reporter(ctx)
-	return func(c context.Context) {
-		err := store.Sync(c, backend.Upload(up))
-		if kind := storage.KindOf(err); kind == backend.ErrPartLost || kind == storage.ErrFull {
-			report(&eventReported{event: storeFailed(err)})
-		}
-	}
-}
-
-func (t *job) onSaved(ctx actor.Context, msg *recordSaved) {
-	switch {
-	case msg.fenced:
-		t.fenced(ctx)
-	case msg.released:
-		t.released(ctx)
-	default:
-		t.rec.Wrote(msg.env, msg.ver)
-		if msg.phase.Terminal() && t.ending != nil {
-			t.cfg.ReportEnd(*t.ending)
-			t.ending = nil
-		}
-		t.recorded = msg.phase
-		t.publishRecorded(ctx)
-	}
-}
-
-// fenced stops the actor's work because another owner has taken over the record.
-func (t *job) fenced(ctx actor.Context) {
-	t.cfg.Logger.Warn("transfer lost to another owner", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch))
-	t.run.Stop()
-	t.Lose(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
-	t.refusePurgers(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
-	ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
-	ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
-}
-
 // workContext returns the context for requests of the current run. A transfer that runs again after
 // a refused login retries that login.
-func (t *job) workContext() context.Context {
+func (t *logic) workContext() context.Context {
 	if refused := t.state.LoginRefused(); !refused.IsZero() {
 		// Add a second, because the login began shortly after the attempt was recorded.
 		return backend.Retried(t.run.Context(), refused.Add(time.Second))
@@ -200,7 +106,7 @@ func (t *job) workContext() context.Context {
 }
 
 // runWork runs I/O whose result is an event of the current run.
-func (t *job) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
+func (t *logic) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
 	run := t.run
 	workContext := t.workContext()
 	done := run.Begin()
@@ -214,7 +120,7 @@ func (t *job) runWork(ctx actor.Context, work func(context.Context) transfer.Eve
 	})
 }
 
-func (t *job) open(ctx actor.Context, e transfer.Open) {
+func (t *logic) open(ctx actor.Context, e transfer.Open) {
 	t.useLinks()
 	run := t.run
 	req := RequestFor(&t.state, e.URL, e.Offset, content.UnknownSize)
@@ -261,7 +167,7 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 }
 
 // checkSource asks whether the source still has the version of the stored bytes.
-func (t *job) checkSource(ctx actor.Context) {
+func (t *logic) checkSource(ctx actor.Context) {
 	run := t.run
 	source := t.cfg.Stores.Source(&t.state.Spec)
 	req := RequestFor(&t.state, t.state.Server().URL(), 0, 0)
@@ -297,7 +203,7 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 	}
 }
 
-func (t *job) checkDestination(ctx actor.Context) {
+func (t *logic) checkDestination(ctx actor.Context) {
 	store := t.store()
 	at := backend.At(t.state.Spec.Destination.URL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {
@@ -312,7 +218,7 @@ func (t *job) checkDestination(ctx actor.Context) {
 	})
 }
 
-func (t *job) begin(ctx actor.Context, e transfer.Begin) {
+func (t *logic) begin(ctx actor.Context, e transfer.Begin) {
 	store := t.store()
 	to := t.target()
 	inherit := t.inheritance()
@@ -356,7 +262,7 @@ func objectHeader(spec *request.Spec) http.Header {
 	return header
 }
 
-func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
+func (t *logic) listParts(ctx actor.Context, e transfer.ListParts) {
 	store := t.store()
 	recorded := t.state.Gen.Ledger.Parts()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
@@ -376,7 +282,7 @@ func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
 	})
 }
 
-func (t *job) digest(ctx actor.Context, e transfer.Digest) {
+func (t *logic) digest(ctx actor.Context, e transfer.Digest) {
 	store := t.store()
 	size := t.state.Gen.Plan.Size
 	digests := t.state.Digests()
@@ -398,7 +304,7 @@ func (t *job) digest(ctx actor.Context, e transfer.Digest) {
 // readerOnly hides all methods but Read, so that io.CopyBuffer uses the given buffer.
 type readerOnly struct{ io.Reader }
 
-func (t *job) complete(ctx actor.Context, e transfer.Complete) {
+func (t *logic) complete(ctx actor.Context, e transfer.Complete) {
 	if t.state.Phase != transfer.PhaseCompleting {
 		return
 	}
@@ -440,7 +346,7 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 }
 
 // fetch starts the connections.
-func (t *job) fetch(ctx actor.Context) {
+func (t *logic) fetch(ctx actor.Context) {
 	if t.state.Gen.ServerSide {
 		t.copyParts(ctx)
 		return

@@ -13,7 +13,7 @@ import (
 
 // logChange logs a phase change. To keep secrets out of the log, it logs only the host of a URL.
 // The end is logged when it is recorded.
-func (t *job) logChange(before *transfer.State) {
+func (t *logic) logChange(before *transfer.State) {
 	s := &t.state
 	if s.Phase.Status() == before.Phase.Status() {
 		return
@@ -34,7 +34,7 @@ func (t *job) logChange(before *transfer.State) {
 	case transfer.PhasePaused:
 		message = "transfer paused"
 	case transfer.PhaseCompleted, transfer.PhaseCanceled, transfer.PhaseFailed:
-		end := EndOf(s, before.Done())
+		end := OutcomeOf(s, before.Done())
 		t.ending = &end
 		return
 	default:
@@ -52,10 +52,10 @@ func (t *job) logChange(before *transfer.State) {
 }
 
 // namespace returns the namespace of the transfer.
-func (t *job) namespace() string { return namespace.Of(t.ID) }
+func (t *logic) namespace() string { return namespace.Of(t.ID) }
 
 // sinceQueued returns how long the transfer has waited for its slot.
-func (t *job) sinceQueued() time.Duration {
+func (t *logic) sinceQueued() time.Duration {
 	if t.state.Queued.IsZero() {
 		return 0 // a record of an earlier version
 	}
@@ -69,8 +69,8 @@ func errorAttrs(err *errcode.Error) []slog.Attr {
 	return []slog.Attr{slog.String("code", string(err.Code)), slog.String("error", err.Message)}
 }
 
-// End describes how a transfer ended.
-type End struct {
+// Outcome describes how a transfer ended.
+type Outcome struct {
 	ID        string
 	Phase     transfer.Phase
 	Direction request.Direction
@@ -83,9 +83,9 @@ type End struct {
 	Err  *errcode.Error
 }
 
-// EndOf returns the End for a terminal state; done is the number of bytes stored before.
-func EndOf(s *transfer.State, done int64) End {
-	end := End{
+// OutcomeOf returns the End for a terminal state; done is the number of bytes stored before.
+func OutcomeOf(s *transfer.State, done int64) Outcome {
+	end := Outcome{
 		ID:        s.Spec.ID,
 		Phase:     s.Phase,
 		Direction: s.Spec.Direction,
@@ -103,7 +103,7 @@ func EndOf(s *transfer.State, done int64) End {
 }
 
 // ReportEnd logs and counts a recorded end.
-func (c *Config) ReportEnd(e End) {
+func (c *Config) ReportEnd(e Outcome) {
 	c.Meter.Ended(e)
 	level := slog.LevelInfo
 	message := "transfer completed"

@@ -33,7 +33,7 @@ type firstResponse struct {
 
 // reportProgress tells admission how a transfer with a slot is doing, once its server has responded
 // or accepted bytes.
-func (t *job) reportProgress(ctx actor.Context, responded bool) {
+func (t *logic) reportProgress(ctx actor.Context, responded bool) {
 	s := &t.state
 	now := time.Now()
 	if s.Phase.Status() != string(transfer.PhaseRunning) || t.syncing {
@@ -66,7 +66,7 @@ func (t *job) reportProgress(ctx actor.Context, responded bool) {
 
 // usefulConnections returns how many connections a download could use. If the number of connections
 // is the bottleneck, that is twice the current number.
-func (t *job) usefulConnections() int {
+func (t *logic) usefulConnections() int {
 	report := t.performance()
 	if report.Limit != fetch.Connections {
 		return report.Connections
@@ -76,7 +76,7 @@ func (t *job) usefulConnections() int {
 
 // resumable reports whether the transfer is a download that can be stopped and resumed, here or on
 // another node, without starting again and without disturbing a reader.
-func (t *job) resumable() bool {
+func (t *logic) resumable() bool {
 	s := &t.state
 	return s.Phase == transfer.PhaseRunning && !t.uploads() && s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) &&
 		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.Server().URL()) &&
@@ -93,7 +93,7 @@ func mayExpire(url string) bool {
 }
 
 // onPreempt queues a transfer again. It keeps its bytes.
-func (t *job) onPreempt(ctx actor.Context, msg *admission.Preempt) {
+func (t *logic) onPreempt(ctx actor.Context, msg *admission.Preempt) {
 	if (msg.AnyPriority || t.state.Spec.Priority == request.PriorityLow) && t.resumable() {
 		_ = t.apply(ctx, transfer.Revoked{})
 	}

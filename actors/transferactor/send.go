@@ -28,10 +28,10 @@ import (
 // transfer waits for it.
 const discardTimeout = 10 * time.Second
 
-func (t *job) uploads() bool { return t.state.Spec.Direction == request.Upload }
+func (t *logic) uploads() bool { return t.state.Spec.Direction == request.Upload }
 
 // carryOutSending executes an effect of an upload. It returns false for any other effect.
-func (t *job) carryOutSending(ctx actor.Context, e any) bool {
+func (t *logic) carryOutSending(ctx actor.Context, e any) bool {
 	if !t.uploads() {
 		return false
 	}
@@ -58,7 +58,7 @@ func (t *job) carryOutSending(ctx actor.Context, e any) bool {
 }
 
 // unsent reports whether the last request in the state was never started.
-func (t *job) unsent() bool {
+func (t *logic) unsent() bool {
 	isSend := func(e any) bool {
 		_, ok := e.(transfer.Send)
 		return ok
@@ -67,7 +67,7 @@ func (t *job) unsent() bool {
 }
 
 // sending runs requests to the destination.
-func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
+func (t *logic) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	t.useLinks()
 	server, e := t.cfg.Stores.UploadsOf(&t.state.Spec, t.state.SendURL())
 	if e != nil {
@@ -79,7 +79,7 @@ func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context
 // withSender runs work with a new Sender; server is nil for work that sends nothing. It does nothing
 // if the run is finishing, because a new upload session might then not be recorded. Events are
 // reported before the run counts the work as ended.
-func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
+func (t *logic) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.unsentRun = t.run
 		return
@@ -102,7 +102,7 @@ func (t *job) withSender(ctx actor.Context, server backend.StreamWriter, work fu
 	})
 }
 
-func (t *job) content(run *fetch.Run) *send.Content {
+func (t *logic) content(run *fetch.Run) *send.Content {
 	spec := &t.state.Spec
 	sourceOf := func(s request.Segment) send.Source {
 		if spec.BetweenServers() {
@@ -120,7 +120,7 @@ func (t *job) content(run *fetch.Run) *send.Content {
 }
 
 // upload returns the upload for its protocol.
-func (t *job) upload() upload.Upload {
+func (t *logic) upload() upload.Upload {
 	spec := &t.state.Spec
 	u := upload.Upload{
 		URL:             t.state.SendURL(),
@@ -156,7 +156,7 @@ func (t *job) upload() upload.Upload {
 }
 
 // discard returns a function that deletes an upload on the server.
-func (t *job) discard(e transfer.Remove) func(context.Context) *errcode.Error {
+func (t *logic) discard(e transfer.Remove) func(context.Context) *errcode.Error {
 	u := t.upload()
 	// The backend is the one that has created the session, because the upload's URL may have changed since.
 	url := e.Upload.ID

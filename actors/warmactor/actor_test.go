@@ -35,7 +35,7 @@ import (
 // fixture has the set "w" on a node that has only warm sets. It implements [warmactor.Engine].
 type fixture struct {
 	*testing.T
-	warmactor.Engine
+	warmactor.Node
 	sets      *warmactor.Requests
 	downloads *childrentest.Engine
 	// isCurrent responds to the check of an item. Without it, all items have changed.
@@ -60,7 +60,7 @@ func inBubble(t *testing.T, test func(f *fixture)) {
 			return storagetest.Fault{}
 		}}
 		host := entitytest.NewHost(t, faults.Records(storagetest.NewMemory()), "life-1")
-		cfg := &warmactor.Config{Config: host.Config, Cluster: host, Transfers: f.downloads.Transfers(), Engine: f}
+		cfg := &warmactor.Config{Config: host.Config, Cluster: host, Transfers: f.downloads.Transfers(), Node: f}
 		host.Start(func(start entity.Start) actor.Actor { return warmactor.New(cfg, start) })
 		f.sets = &warmactor.Requests{
 			RequireFormat: func(func() uint32) *errcode.Error { return nil },
@@ -84,7 +84,7 @@ func (f *fixture) isOpen(group string) bool {
 	return f.groups[group]
 }
 
-func (f *fixture) CreateCompletionAgain(_ context.Context, spec completion.Spec) (groups.Completion, bool, error) {
+func (f *fixture) RecreateCompletion(_ context.Context, spec completion.Spec) (groups.Completion, bool, error) {
 	f.setGroup(spec.ID, true)
 	return groups.Completion{}, true, nil
 }

@@ -17,13 +17,12 @@ type Config struct {
 	Cluster entity.Requester
 	// Transfers runs the downloads.
 	Transfers *children.Transfers
-	// Engine does the work of warm sets.
-	Engine Engine
+	Node      Node
 }
 
-// Engine is the part of the engine that warm sets need.
-type Engine interface {
-	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (groups.Completion, bool, error)
+// Node is what a warm set asks of its node: a completion group for each run, and access to sources and results.
+type Node interface {
+	RecreateCompletion(ctx context.Context, spec completion.Spec) (groups.Completion, bool, error)
 	EnableCompletion(ctx context.Context, id string) (groups.Completion, error)
 	DeleteCompletion(ctx context.Context, id string) error
 	// ReadSource returns up to limit bytes of a download's source, and its size.

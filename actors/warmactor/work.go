@@ -78,7 +78,7 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 		source.ID = w.spec.Name
 		source.Destination.Place = place.Place{}
 		err := w.try(ctx, func() (err error) {
-			text, _, err = w.Engine.ReadSource(ctx, source, warm.MaxList+1)
+			text, _, err = w.Node.ReadSource(ctx, source, warm.MaxList+1)
 			return err
 		})
 		if err != nil {
@@ -168,7 +168,7 @@ func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (
 		var source *current.Source
 		spec.Destination.Place = place.Of(d.Latest.Destination)
 		err := w.tryItem(ctx, down, func() (err error) {
-			unchanged, source, err = w.Engine.IsCurrent(ctx, spec, d.Latest.Remembered())
+			unchanged, source, err = w.Node.IsCurrent(ctx, spec, d.Latest.Remembered())
 			return err
 		})
 		switch {
@@ -184,7 +184,7 @@ func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (
 	if w.spec.MaxBytes > 0 && d.Size < 0 {
 		spec.Method = "HEAD"
 		_ = w.try(ctx, func() error { // the download will report the error
-			_, size, err := w.Engine.ReadSource(ctx, spec, 0)
+			_, size, err := w.Node.ReadSource(ctx, spec, 0)
 			if err == nil {
 				d.Size = size
 			}
@@ -199,7 +199,7 @@ func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.
 	group := w.spec.Group
 	group.ID = e.Run
 	err := w.Transfers.Repeat(wanted, func() error {
-		_, _, err := w.Engine.CreateCompletionAgain(ctx, group)
+		_, _, err := w.Node.RecreateCompletion(ctx, group)
 		return err
 	})
 	created := warm.Created{Refused: map[string]*errcode.Error{}}
@@ -223,10 +223,10 @@ func (w *work) closeGroup(ctx context.Context, group warm.Group) (err error) {
 		return nil
 	}
 	if !group.HasMembers {
-		err = w.Engine.DeleteCompletion(ctx, group.ID)
+		err = w.Node.DeleteCompletion(ctx, group.ID)
 	}
 	if group.HasMembers || errcode.Has(err, errcode.State) {
-		_, err = w.Engine.EnableCompletion(ctx, group.ID)
+		_, err = w.Node.EnableCompletion(ctx, group.ID)
 	}
 	if errcode.Has(err, errcode.CompletionNotFound) || errcode.Has(err, errcode.State) {
 		return nil
@@ -296,7 +296,7 @@ func (w *work) remove(ctx context.Context, destinations []string) (removed []str
 		spec := w.spec.Download
 		spec.ID = w.spec.Name
 		spec.Destination.Place = place.Of(destination)
-		errs[i] = w.Engine.RemoveResult(ctx, &spec)
+		errs[i] = w.Node.RemoveResult(ctx, &spec)
 	})
 	for i, err := range errs {
 		if err == nil {

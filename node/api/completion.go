@@ -52,7 +52,7 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	create := s.sets.CreateCompletion
 	unsigned := spec
 	if again {
-		create = s.sets.CreateCompletionAgain
+		create = s.sets.RecreateCompletion
 	}
 	if *made == "" {
 		return create(ctx, spec)

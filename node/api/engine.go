@@ -52,8 +52,8 @@ type Sets interface {
 	// webhook in spec has no secret, it matches an existing group with any secret. If no such group
 	// exists, the call fails with completion.not_found instead of creating one.
 	CreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
-	// CreateCompletionAgain is like CreateCompletion, but replaces a group that has ended.
-	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
+	// RecreateCompletion is like CreateCompletion, but replaces a group that has ended.
+	RecreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
 	Completion(ctx context.Context, id string) (actors.Completion, error)
 	Completions(ctx context.Context, after string, limit int) (page []actors.Completion, more bool, err error)
 	EnableCompletion(ctx context.Context, id string) (actors.Completion, error)

@@ -59,7 +59,7 @@ func (f *fakeSets) CreateCompletion(_ context.Context, spec completion.Spec) (ac
 	return old, false, nil
 }
 
-func (f *fakeSets) CreateCompletionAgain(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error) {
+func (f *fakeSets) RecreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error) {
 	f.mu.Lock()
 	if old, there := f.completions[spec.ID]; there && old.State.Phase.Ended() {
 		if spec.Task != nil && spec.Task.Secret == "" {

@@ -11,11 +11,11 @@ import (
 	"godwit/internal/panics"
 )
 
-// CrashLimit is how many consecutive panics an actor may have before it is abandoned. Memory is the
+// CrashLimit is how many consecutive panics an actor may have before it is abandoned. CrashWindow is the
 // longest time between two crashes that count as consecutive.
 const (
-	CrashLimit = 5
-	Memory     = time.Hour
+	CrashLimit  = 5
+	CrashWindow = time.Hour
 )
 
 // CrashMessage is the level at which messages to actors are logged.

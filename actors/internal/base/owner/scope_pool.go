@@ -11,12 +11,12 @@ const maxIdle = 512
 type Pool struct {
 	mu sync.Mutex // guards what follows
 	// idle has the channel of each idle goroutine. The last one is used first: its stack is cached.
-	idle   []chan task
+	idle   []chan workItem
 	closed bool
 }
 
-// task is the work of a goroutine, and its last step, which may be nil.
-type task struct{ work, last func() }
+// workItem is the work of a goroutine, and its last step, which may be nil.
+type workItem struct{ work, last func() }
 
 // Close ends the idle goroutines. Later functions still run, each on a new goroutine.
 func (p *Pool) Close() {
@@ -37,7 +37,7 @@ func (p *Pool) Schedule(work func()) { p.scheduleThen(work, nil) }
 // then, so last must not block. If last sends a message to an actor, the same goroutine runs that
 // actor next, and no other has to be woken.
 func (p *Pool) scheduleThen(work, last func()) {
-	t := task{work, last}
+	t := workItem{work, last}
 	if next := p.pop(); next != nil {
 		next <- t
 	} else {
@@ -49,8 +49,8 @@ func (p *Pool) scheduleThen(work, last func()) {
 // is the actor library's default.
 func (*Pool) Throughput() int { return 300 }
 
-func (p *Pool) run(t task) {
-	next := make(chan task, 1)
+func (p *Pool) run(t workItem) {
+	next := make(chan workItem, 1)
 	for ; t.work != nil; t = <-next {
 		t.work()
 		needed := p.push(next)
@@ -64,7 +64,7 @@ func (p *Pool) run(t task) {
 }
 
 // push adds an idle goroutine; false if it is not needed.
-func (p *Pool) push(next chan task) bool {
+func (p *Pool) push(next chan workItem) bool {
 	if p == nil {
 		return false
 	}
@@ -78,7 +78,7 @@ func (p *Pool) push(next chan task) bool {
 }
 
 // pop removes an idle goroutine; nil if there is none.
-func (p *Pool) pop() (next chan task) {
+func (p *Pool) pop() (next chan workItem) {
 	if p == nil {
 		return nil
 	}

@@ -41,7 +41,7 @@ func TestPool(t *testing.T) {
 	})
 }
 
-// TestLastStepKeepsItsGoroutine: what the last step of a task schedules needs no further goroutine.
+// TestLastStepKeepsItsGoroutine: what the last step of a workItem schedules needs no further goroutine.
 func TestLastStepKeepsItsGoroutine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p Pool

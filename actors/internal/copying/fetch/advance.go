@@ -4,7 +4,7 @@ import "time"
 
 // This file decides what a worker does after it has finished a part.
 
-func (s *session) onAdvance(m advance) {
+func (s *fetcher) onAdvance(m advance) {
 	s.measure(m.worker)
 	next, ok := s.dispatcher.Advance(m.worker.id, m.part)
 	if other := s.workers[s.dispatcher.Holder(m.part+1)]; !ok && m.more && other != nil && !other.answered {
@@ -18,7 +18,7 @@ func (s *session) onAdvance(m advance) {
 // release resumes the workers in s.held. Unless all is set, a worker stays held while the worker
 // that has the following part still waits for a response. If the server refused that other worker,
 // the resumed worker reads the parts from its own open response.
-func (s *session) release(all bool) {
+func (s *fetcher) release(all bool) {
 	held := s.held
 	s.held = nil
 	for _, m := range held {
@@ -33,7 +33,7 @@ func (s *session) release(all bool) {
 // working counts the workers that have a response from the server. The other workers are not
 // counted because the server may still refuse them, and a working connection must not be closed to
 // make room for them.
-func (s *session) working() int {
+func (s *fetcher) working() int {
 	n := 0
 	for _, w := range s.workers {
 		if w.answered {
@@ -44,7 +44,7 @@ func (s *session) working() int {
 }
 
 // reply answers a worker that has finished a part.
-func (s *session) reply(m advance, next int, ok bool) {
+func (s *fetcher) reply(m advance, next int, ok bool) {
 	_, hasReadAhead := s.nextReadAhead()
 	isRest := m.worker.wanted.Load() < 0
 	tooMany := isRest && (s.working() > s.target() || (hasReadAhead && s.working() > 1 && !s.isReadAhead(next)))
@@ -60,7 +60,7 @@ func (s *session) reply(m advance, next int, ok bool) {
 }
 
 // measure notes how long a worker took for the part that it has finished.
-func (s *session) measure(w *worker) {
+func (s *fetcher) measure(w *worker) {
 	took := time.Since(w.partBegan)
 	w.partBegan = time.Now()
 	if w.begun {

@@ -12,7 +12,7 @@ import (
 
 // startFirst starts the first worker. The worker uses the run's open response if that response
 // starts where a part's missing bytes start.
-func (s *session) startFirst() {
+func (s *fetcher) startFirst() {
 	if resp := s.run.Take(); resp != nil {
 		s.page = content.IsPage(resp.ContentType)
 		if n, ok := s.partAt(resp.Offset); ok && s.dispatcher.Take(1, n) {
@@ -25,7 +25,7 @@ func (s *session) startFirst() {
 }
 
 // partAt returns the part whose missing bytes start at offset.
-func (s *session) partAt(offset int64) (n int, ok bool) {
+func (s *fetcher) partAt(offset int64) (n int, ok bool) {
 	for n = 1; ; n++ {
 		at, size := s.Gen.Plan.Part(n)
 		if at > offset || size == 0 {
@@ -40,14 +40,14 @@ func (s *session) partAt(offset int64) (n int, ok bool) {
 // start starts a worker on a run of parts. If connections added later may take over some of the
 // parts, the first request omits those parts, so that no response is cut short. A source that is
 // slow to respond gets one request for the whole run.
-func (s *session) start(id, first, last int, resp *backend.Response) {
+func (s *fetcher) start(id, first, last int, resp *backend.Response) {
 	if s.share > 0 && last-first+1 >= 2*s.share && s.run.latency.Load() < int64(longLatency) {
 		last = first + s.share - 1
 	}
 	s.startWorker(id, s.assign(first, last), resp)
 }
 
-func (s *session) startWorker(id int, work assignment, resp *backend.Response) {
+func (s *fetcher) startWorker(id int, work assignment, resp *backend.Response) {
 	w := newWorker(s, id, work, resp)
 	s.workers[id] = w
 	s.lastWorker = max(s.lastWorker, id)
@@ -56,7 +56,7 @@ func (s *session) startWorker(id int, work assignment, resp *backend.Response) {
 
 // assign returns the assignment for a run of parts. It ends before the next part with stored
 // bytes.
-func (s *session) assign(first, last int) assignment {
+func (s *fetcher) assign(first, last int) assignment {
 	for _, begun := range s.Gen.Ledger.Beginnings() {
 		if first < begun.Number && begun.Number <= last {
 			last = begun.Number - 1
@@ -65,7 +65,7 @@ func (s *session) assign(first, last int) assignment {
 	return assignment{part: first, last: last, beginning: backend.Part(s.Gen.Ledger.Beginning(first)), ok: true}
 }
 
-func (s *session) startNext() bool {
+func (s *fetcher) startNext() bool {
 	id := s.lastWorker + 1
 	if part, ok := s.nextReadAhead(); ok && s.dispatcher.TakeFrom(id, part) {
 		s.start(id, part, s.dispatcher.Last(id), nil)
@@ -85,10 +85,10 @@ func (s *session) startNext() bool {
 }
 
 // maxWorkers returns how many connections the transfer may have.
-func (s *session) maxWorkers() int { return s.withinShare(min(s.connectionLimit, s.tuner.Max())) }
+func (s *fetcher) maxWorkers() int { return s.withinShare(min(s.connectionLimit, s.tuner.Max())) }
 
 // spareWorkers returns how many extra workers may exist temporarily.
-func (s *session) spareWorkers() int {
+func (s *fetcher) spareWorkers() int {
 	if share := int(s.run.share.Load()); s.Connections > 0 || s.tuner.Max() < s.connectionLimit || (share > 0 && share < s.connectionLimit+spareConnections) {
 		return 0
 	}
@@ -97,7 +97,7 @@ func (s *session) spareWorkers() int {
 
 // stopNewest stops the newest connection that no reader waits for, once it has stored its bytes. It
 // does nothing if a connection is already stopping.
-func (s *session) stopNewest() {
+func (s *fetcher) stopNewest() {
 	var newest *worker
 	for _, w := range s.workers {
 		switch {
@@ -114,11 +114,11 @@ func (s *session) stopNewest() {
 }
 
 // target returns how many connections there should be.
-func (s *session) target() int { return s.withinShare(s.tuner.Target()) }
+func (s *fetcher) target() int { return s.withinShare(s.tuner.Target()) }
 
 // withinShare limits n to the transfer's share of connections, minus the connections that direct
 // readers use.
-func (s *session) withinShare(n int) int {
+func (s *fetcher) withinShare(n int) int {
 	s.run.Connected(len(s.workers) + 1)
 	if s.follows() != nil {
 		return min(n, 1)
@@ -131,7 +131,7 @@ func (s *session) withinShare(n int) int {
 
 // adjust adds connections. Excess connections stop after their current part, or immediately if
 // other transfers wait for them.
-func (s *session) adjust() {
+func (s *fetcher) adjust() {
 	if len(s.workers) > s.withinShare(len(s.workers)) {
 		s.stopNewest()
 	}

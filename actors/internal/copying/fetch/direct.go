@@ -62,7 +62,7 @@ type chunk struct {
 // is nil if this node is not fetching the transfer, or if the transfer's store is readable, in
 // which case [Readers.Await] applies.
 func (r *Readers) ReadDirect(ctx context.Context, id string, w ReadRequest) (data []byte, gen *transfer.Generation) {
-	s := r.session(id)
+	s := r.fetcher(id)
 	if s == nil || !s.buffered {
 		return nil, nil
 	}
@@ -141,7 +141,7 @@ func (d *directReaders) begin(ctx context.Context, work func()) bool {
 
 // read waits for the next chunk; nil if none arrives before the context ends, or after an error of
 // the origin.
-func (r *directReader) read(ctx context.Context, s *session, w ReadRequest) []byte {
+func (r *directReader) read(ctx context.Context, s *fetcher, w ReadRequest) []byte {
 	r.reading <- struct{}{}
 	defer func() { <-r.reading }()
 	for {
@@ -168,7 +168,7 @@ func (r *directReader) read(ctx context.Context, s *session, w ReadRequest) []by
 }
 
 // ask starts a request for the bytes. It returns false if no request is allowed now.
-func (r *directReader) ask(s *session, w ReadRequest) bool {
+func (r *directReader) ask(s *fetcher, w ReadRequest) bool {
 	if r.stop != nil {
 		r.stop()
 	}
@@ -189,7 +189,7 @@ func (r *directReader) ask(s *session, w ReadRequest) bool {
 }
 
 // streamDirect sends the origin's response in chunks.
-func (s *session) streamDirect(ctx context.Context, offset, length int64, chunks chan<- chunk) {
+func (s *fetcher) streamDirect(ctx context.Context, offset, length int64, chunks chan<- chunk) {
 	deliver := func(c chunk) bool {
 		select {
 		case chunks <- c:

@@ -1,7 +1,7 @@
 package fetch
 
-// drain stops a session that has panicked, so that no worker waits for its loop.
-func (s *session) drain() {
+// drain stops a fetcher that has panicked, so that no worker waits for its loop.
+func (s *fetcher) drain() {
 	s.run.Stop()
 	for _, m := range s.held {
 		m.worker.next <- assignment{}

@@ -24,8 +24,8 @@ import (
 
 const partSize = 64 << 10
 
-// rig is a test fixture that runs one session in virtual time and records everything that the
-// session reports.
+// rig is a test fixture that runs one fetcher in virtual time and records everything that the
+// fetcher reports.
 type rig struct {
 	source  *actorstest.Source
 	objects *actorstest.Objects
@@ -77,7 +77,7 @@ func (r *rig) report(ev transfer.Event) {
 	r.events = append(r.events, ev)
 }
 
-// fetch runs one session to its end; a panic is kept.
+// fetch runs one fetcher to its end; a panic is kept.
 func (r *rig) fetch() {
 	done := r.run.Begin()
 	defer done()
@@ -86,7 +86,7 @@ func (r *rig) fetch() {
 	Fetch(r.run, r.cfg)
 }
 
-// again starts a new run from the stored parts, as the owner of a failed session does.
+// again starts a new run from the stored parts, as the owner of a failed fetcher does.
 func (r *rig) again() {
 	r.run.Stop()
 	r.run.Wait()
@@ -243,7 +243,7 @@ func TestShareBoundsConnections(t *testing.T) {
 	}
 }
 
-// TestShareFalls takes connections away from a running session.
+// TestShareFalls takes connections away from a running fetcher.
 func TestShareFalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(512, false)
@@ -319,7 +319,7 @@ func TestRateLimit(t *testing.T) {
 }
 
 // TestPanicsReachTheOwner has the source and the store panic in a worker, or in the background. The
-// panic must reach the session's caller, and no goroutine may leak.
+// panic must reach the fetcher's caller, and no goroutine may leak.
 func TestPanicsReachTheOwner(t *testing.T) {
 	type fault struct {
 		op   storagetest.Op
@@ -370,7 +370,7 @@ func TestPanicsReachTheOwner(t *testing.T) {
 	}
 }
 
-// TestStop stops a session at any time. The session must return immediately; the synctest bubble
+// TestStop stops a fetcher at any time. The fetcher must return immediately; the synctest bubble
 // detects leaked goroutines.
 func TestStop(t *testing.T) {
 	for _, after := range []time.Duration{0, time.Millisecond, 70 * time.Millisecond, 3 * time.Second} {
@@ -392,7 +392,7 @@ func TestStop(t *testing.T) {
 				}
 				for _, ev := range r.take() {
 					if _, ok := ev.(transfer.PartStored); !ok {
-						t.Errorf("a stopped session reported %T", ev)
+						t.Errorf("a stopped fetcher reported %T", ev)
 					}
 				}
 				if now, _ := r.source.Active(); now != 0 {
@@ -403,7 +403,7 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// TestInterruptionsCostNoBytes stops a slow session repeatedly and checks that nothing is fetched
+// TestInterruptionsCostNoBytes stops a slow fetcher repeatedly and checks that nothing is fetched
 // twice. It also checks what a kill would lose: at any moment, the store lags behind the received
 // bytes by half a second's worth of data per connection.
 func TestInterruptionsCostNoBytes(t *testing.T) {
@@ -463,7 +463,7 @@ func TestSlowPartsMakeShortJournals(t *testing.T) {
 	})
 }
 
-// TestFinishStoresWhatThereIs ends a slow session gracefully. The session must end immediately and
+// TestFinishStoresWhatThereIs ends a slow fetcher gracefully. The fetcher must end immediately and
 // keep the received bytes.
 func TestFinishStoresWhatThereIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

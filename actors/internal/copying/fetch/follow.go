@@ -25,7 +25,7 @@ type Follower interface {
 var ErrNotAvailable = errors.New("there are no more bytes yet")
 
 // follows returns the source if it copies from another transfer, or nil.
-func (s *session) follows() Follower {
+func (s *fetcher) follows() Follower {
 	if f, ok := s.Source.(Follower); ok && f.Leader() != "" {
 		return f
 	}
@@ -33,7 +33,7 @@ func (s *session) follows() Follower {
 }
 
 // takeOffered assigns the first missing parts that can be copied now to a worker.
-func (s *session) takeOffered(worker int) (part int, ok bool) {
+func (s *fetcher) takeOffered(worker int) (part int, ok bool) {
 	f := s.follows()
 	if f == nil || s.needsOrder() {
 		return 0, false
@@ -48,7 +48,7 @@ func (s *session) takeOffered(worker int) (part int, ok bool) {
 
 // isOffered reports whether the part numbered instead cannot be copied from the leader yet, but
 // some other part can.
-func (s *session) isOffered(instead int) bool {
+func (s *fetcher) isOffered(instead int) bool {
 	f := s.follows()
 	if f == nil || s.needsOrder() || s.offers(f, instead) {
 		return false
@@ -61,7 +61,7 @@ func (s *session) isOffered(instead int) bool {
 	return false
 }
 
-func (s *session) offers(f Follower, part int) bool {
+func (s *fetcher) offers(f Follower, part int) bool {
 	offset, _ := s.Gen.Plan.Part(part)
 	return !s.Gen.Ledger.Has(part) && f.Has(offset+s.Gen.Ledger.Beginning(part).Size)
 }

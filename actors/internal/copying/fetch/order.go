@@ -8,12 +8,12 @@ import (
 )
 
 // needsOrder reports whether the parts must be fetched from first to last.
-func (s *session) needsOrder() bool { return s.Hash || s.appends != nil }
+func (s *fetcher) needsOrder() bool { return s.Hash || s.appends != nil }
 
 // appendQueue lets the next part arrive while a part is sent to a store that accepts parts only in order. It
-// belongs to the only worker of its session.
+// belongs to the only worker of its fetcher.
 type appendQueue struct {
-	// last delivers the result of the latest commit, after the session has received that result.
+	// last delivers the result of the latest commit, after the fetcher has received that result.
 	last chan error
 }
 

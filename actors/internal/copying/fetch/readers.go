@@ -9,11 +9,11 @@ import (
 	"godwit/transfer"
 )
 
-// Readers connects readers of running downloads with the sessions that fetch them. The zero value
+// Readers connects readers of running downloads with the fetchers that fetch them. The zero value
 // is ready; it is safe for concurrent use.
 type Readers struct {
 	mu       sync.Mutex
-	sessions map[string]*session
+	fetchers map[string]*fetcher
 }
 
 // ReadRequest is what a reader needs next.
@@ -28,7 +28,7 @@ type ReadRequest struct {
 // end of the readable bytes, or 0 if the context ended first. gen is the generation of the bytes,
 // without its ledger, or nil if the transfer is not fetched here.
 func (r *Readers) Await(ctx context.Context, id string, w ReadRequest) (end int64, gen *transfer.Generation) {
-	s := r.session(id)
+	s := r.fetcher(id)
 	if s == nil {
 		return 0, nil
 	}
@@ -52,7 +52,7 @@ func (r *Readers) Await(ctx context.Context, id string, w ReadRequest) (end int6
 
 // Leave removes the request of a reader.
 func (r *Readers) Leave(id, reader string) {
-	if s := r.session(id); s != nil {
+	if s := r.fetcher(id); s != nil {
 		s.direct.left(reader)
 		select {
 		case s.messages <- readerLeft{reader}:
@@ -61,26 +61,26 @@ func (r *Readers) Leave(id, reader string) {
 	}
 }
 
-func (r *Readers) session(id string) *session {
+func (r *Readers) fetcher(id string) *fetcher {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.sessions[id]
+	return r.fetchers[id]
 }
 
-// serve makes a session available to readers until the returned function is called.
-func (r *Readers) serve(id string, s *session) (end func()) {
+// serve makes a fetcher available to readers until the returned function is called.
+func (r *Readers) serve(id string, s *fetcher) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.sessions == nil {
-		r.sessions = map[string]*session{}
+	if r.fetchers == nil {
+		r.fetchers = map[string]*fetcher{}
 	}
-	r.sessions[id] = s
+	r.fetchers[id] = s
 	return func() {
 		close(s.done)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.sessions[id] == s {
-			delete(r.sessions, id)
+		if r.fetchers[id] == s {
+			delete(r.fetchers, id)
 		}
 	}
 }
@@ -126,7 +126,7 @@ type reader struct {
 	asked time.Time
 }
 
-func (s *session) onReadRequest(m readRequested) {
+func (s *fetcher) onReadRequest(m readRequested) {
 	if s.readers[m.Reader] == nil && len(s.readers) >= maxReaders {
 		m.Ahead = 0
 	}
@@ -136,7 +136,7 @@ func (s *session) onReadRequest(m readRequested) {
 
 // serveReaders responds to readers whose bytes are available, and fetches the bytes for the other
 // readers.
-func (s *session) serveReaders() {
+func (s *fetcher) serveReaders() {
 	s.updateWanted() // workers of earlier requests are free
 	for name, r := range s.readers {
 		if r.found == nil {
@@ -157,7 +157,7 @@ func (s *session) serveReaders() {
 }
 
 // readable returns the end of the bytes that can be read from offset on.
-func (s *session) readable(offset int64) int64 {
+func (s *fetcher) readable(offset int64) int64 {
 	end := offset
 	for next := s.readableInPart(end); next > end && end-offset < maxReadable; next = s.readableInPart(end) {
 		end = next
@@ -166,7 +166,7 @@ func (s *session) readable(offset int64) int64 {
 }
 
 // readableInPart is like readable, but stays within one part.
-func (s *session) readableInPart(at int64) int64 {
+func (s *fetcher) readableInPart(at int64) int64 {
 	n := s.partOf(at)
 	from, size := s.Gen.Plan.Part(n)
 	if s.Gen.Ledger.Has(n) {
@@ -183,10 +183,10 @@ func (s *session) readableInPart(at int64) int64 {
 
 // partOf returns the part that contains offset. The size of the content is known, so all parts but
 // the last have the same size.
-func (s *session) partOf(offset int64) int { return int(offset/s.Gen.Plan.PartSize) + 1 }
+func (s *fetcher) partOf(offset int64) int { return int(offset/s.Gen.Plan.PartSize) + 1 }
 
 // workerSpan returns the range that a worker fetches.
-func (s *session) workerSpan(w *worker) span {
+func (s *fetcher) workerSpan(w *worker) span {
 	first, last := s.dispatcher.Run(w.id)
 	from, _ := s.Gen.Plan.Part(first)
 	if tail, ok := s.tails[w.id]; ok {
@@ -196,7 +196,7 @@ func (s *session) workerSpan(w *worker) span {
 }
 
 // deliversSoon reports whether a worker will deliver a byte before a new connection could.
-func (s *session) deliversSoon(w *worker, offset int64) bool {
+func (s *fetcher) deliversSoon(w *worker, offset int64) bool {
 	passed := time.Since(s.began).Seconds()
 	if passed == 0 {
 		passed = 1
@@ -210,7 +210,7 @@ func (s *session) deliversSoon(w *worker, offset int64) bool {
 	return r.from <= offset && offset < r.to && offset-w.at.Load() <= near && !w.retired.Load()
 }
 
-func (s *session) isComing(offset int64) bool {
+func (s *fetcher) isComing(offset int64) bool {
 	for _, w := range s.workers {
 		if s.deliversSoon(w, offset) {
 			return true
@@ -221,7 +221,7 @@ func (s *session) isComing(offset int64) bool {
 
 // fetchFrom starts a connection at a byte. If there are too many connections, another one is
 // stopped.
-func (s *session) fetchFrom(offset int64) {
+func (s *fetcher) fetchFrom(offset int64) {
 	if len(s.workers) >= s.maxWorkers() {
 		s.stopNewest()
 	}
@@ -250,7 +250,7 @@ func (s *session) fetchFrom(offset int64) {
 
 // updateWanted tells workers which of their bytes readers are waiting for, so that those bytes are
 // flushed immediately.
-func (s *session) updateWanted() {
+func (s *fetcher) updateWanted() {
 	for _, w := range s.workers {
 		wanted := int64(-1)
 		for _, r := range s.readers {
@@ -264,7 +264,7 @@ func (s *session) updateWanted() {
 	}
 }
 
-func (s *session) onFlushed(m bytesFlushed) {
+func (s *fetcher) onFlushed(m bytesFlushed) {
 	for i, seen := range s.flushed {
 		if seen.from == m.from {
 			s.flushed[i].to = max(seen.to, m.to)
@@ -279,7 +279,7 @@ func (s *session) onFlushed(m bytesFlushed) {
 
 // nextReadAhead returns a part that a reader will need soon and that another connection could
 // fetch. The reader with the fewest connections comes first.
-func (s *session) nextReadAhead() (part int, ok bool) {
+func (s *fetcher) nextReadAhead() (part int, ok bool) {
 	fewest := 0
 	for _, r := range s.readers {
 		if r.Ahead == 0 {
@@ -301,7 +301,7 @@ func (s *session) nextReadAhead() (part int, ok bool) {
 }
 
 // isReadAhead reports whether a reader will need a part soon.
-func (s *session) isReadAhead(part int) bool {
+func (s *fetcher) isReadAhead(part int) bool {
 	for _, r := range s.readers {
 		if s.partOf(r.Offset) <= part && part <= s.partOf(r.Offset+r.Ahead) {
 			return true

@@ -101,7 +101,7 @@ func (r *Run) end() {
 	}
 }
 
-// Keep stores an open response for the session that follows. It closes the response and returns
+// Keep stores an open response for the fetcher that follows. It closes the response and returns
 // false if the run was stopped.
 func (r *Run) Keep(resp *backend.Response) bool {
 	r.mu.Lock()

@@ -16,7 +16,7 @@ const startSize = 512
 // headers claim the requested range. The start of the content is kept to detect this.
 
 // readStart reads the start of the content if it is stored already.
-func (s *session) readStart(ctx context.Context) {
+func (s *fetcher) readStart(ctx context.Context) {
 	if !s.Gen.Resumable || s.buffered || (!s.Gen.Ledger.Has(1) && s.Gen.Ledger.Beginning(1).Size < startSize) {
 		return
 	}
@@ -33,7 +33,7 @@ func (s *session) readStart(ctx context.Context) {
 
 // setFirstBytes keeps the start of the content, unless those bytes are repetitive, in which case
 // later parts may legitimately start the same way.
-func (s *session) setFirstBytes(start []byte) {
+func (s *fetcher) setFirstBytes(start []byte) {
 	if !bytes.Contains(start[1:], start[:startSize/8]) {
 		s.firstBytes.Store(&start)
 	}
@@ -41,7 +41,7 @@ func (s *session) setFirstBytes(start []byte) {
 
 // checkStart rejects a response that begins with the start of the content although a later range
 // was requested.
-func (s *session) checkStart(resp *backend.Response) *errcode.Error {
+func (s *fetcher) checkStart(resp *backend.Response) *errcode.Error {
 	if resp == nil || resp.Exact || !s.Gen.Resumable {
 		return nil
 	}

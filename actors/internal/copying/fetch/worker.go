@@ -32,7 +32,7 @@ var errStoreDue = errors.New("bytes are due to be stored")
 // worker is one connection. It fetches a run of parts, one after another. If the store can resume
 // parts, the worker stores a slow part in several steps.
 type worker struct {
-	*session
+	*fetcher
 	id int
 	assignment
 	next chan assignment
@@ -58,9 +58,9 @@ type worker struct {
 	urgent chan struct{}
 }
 
-func newWorker(s *session, id int, work assignment, resp *backend.Response) *worker {
+func newWorker(s *fetcher, id int, work assignment, resp *backend.Response) *worker {
 	w := &worker{
-		session:    s,
+		fetcher:    s,
 		id:         id,
 		assignment: work,
 		next:       make(chan assignment, 1),
@@ -264,8 +264,8 @@ func (w *worker) open(offset int64) *errcode.Error {
 	return nil
 }
 
-// openAt requests length bytes from offset on, of the content that the session fetches.
-func (s *session) openAt(ctx context.Context, offset, length int64) (*backend.Response, *errcode.Error) {
+// openAt requests length bytes from offset on, of the content that the fetcher fetches.
+func (s *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Response, *errcode.Error) {
 	req := s.Request(offset, length)
 	req.Size = s.Gen.Plan.Size
 	req.Validator = s.Gen.Validator
@@ -286,7 +286,7 @@ func (s *session) openAt(ctx context.Context, offset, length int64) (*backend.Re
 
 // fullAnswerError returns the error for a response with the whole content where a range was
 // requested.
-func (s *session) fullAnswerError(resp *backend.Response) *errcode.Error {
+func (s *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
 	change := s.Gen.Validator.Change(resp.Validator)
 	switch {
 	case content.IsPage(resp.ContentType) && !s.page:
@@ -329,7 +329,7 @@ func (w *worker) commitBeginning(pw backend.PartSink) bool {
 	return done.err == nil && !w.run.finishing.Load() && !w.retired.Load()
 }
 
-// store commits a part with size new bytes. A panic of the store is passed on to the session's
+// store commits a part with size new bytes. A panic of the store is passed on to the fetcher's
 // loop.
 func (w *worker) store(pw backend.PartSink, done committed, size int64) (out committed) {
 	ctx := w.run.ctx

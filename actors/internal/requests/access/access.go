@@ -52,7 +52,7 @@ type Resolver struct {
 	Rules Namespaces
 }
 
-// Resolve implements job.Resolver.
+// Resolve implements transferactor.Resolver.
 func (r Resolver) Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error) {
 	found, err := r.Unchecked.Resolve(ctx, question)
 	if err != nil {

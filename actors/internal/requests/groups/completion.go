@@ -23,8 +23,8 @@ func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (
 	return s.createCompletion(ctx, message.OpCreate, completion.State{Spec: spec})
 }
 
-// CreateCompletionAgain is like CreateCompletion, but replaces a group that has ended.
-func (s *Requests) CreateCompletionAgain(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
+// RecreateCompletion is like CreateCompletion, but replaces a group that has ended.
+func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
 	return s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
 }
 

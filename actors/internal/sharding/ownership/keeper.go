@@ -72,12 +72,12 @@ type Keeper struct {
 	// began is when Run started. complete means that Orders.Complete was sent.
 	began    time.Time
 	complete bool
-	// unsettled is when the Keeper last had work to do.
-	unsettled time.Time
+	// lastBusy is when the Keeper last had work to do.
+	lastBusy time.Time
 	// conflicts counts write conflicts.
 	conflicts int
-	// settled means that nothing is left to do for the current table and topology.
-	settled bool
+	// idle means that nothing is left to do for the current table and topology.
+	idle bool
 	// giving are the shards that this node gives away, with their recipients.
 	giving map[int]Owner
 	// contacts are the owners to which this node has no connection, and which have not ended.
@@ -177,16 +177,16 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 			return k.retryAfter(ctx, "read", err)
 		}
 	}
-	if k.settled && k.complete && k.version == before {
-		if time.Since(k.unsettled) < alertTime || k.expectsShards() {
+	if k.idle && k.complete && k.version == before {
+		if time.Since(k.lastBusy) < alertTime || k.expectsShards() {
 			return readInterval
 		}
 		return idleReadInterval
 	}
-	k.settled = false
-	k.unsettled = time.Now()
-	view, doubts := k.view(ctx, topology)
-	doubts = k.addGifts(view, topology) || doubts
+	k.idle = false
+	k.lastBusy = time.Now()
+	view, recheck := k.view(ctx, topology)
+	recheck = k.addGifts(view, topology) || recheck
 	k.applyTable(view)
 	plan, wanted := k.shards.plan(k.table, view)
 	if wanted {
@@ -203,10 +203,10 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 		k.complete = true
 		k.cfg.Order(Orders{Complete: true})
 	}
-	if doubts || !k.complete {
+	if recheck || !k.complete {
 		return leaseCheckInterval
 	}
-	k.settled = !wanted
+	k.idle = !wanted
 	return readInterval
 }
 
@@ -223,7 +223,7 @@ func (k *Keeper) takeUpdates() (topology *placement.Topology, changed bool) {
 	}
 	topology = k.updates.topology
 	changed = k.updates.tableChanged
-	k.settled = k.settled && !k.updates.topologyChanged && len(k.updates.finished)+len(k.updates.gifts) == 0
+	k.idle = k.idle && !k.updates.topologyChanged && len(k.updates.finished)+len(k.updates.gifts) == 0
 	k.updates.finished = nil
 	k.updates.tableChanged = false
 	k.updates.topologyChanged = false

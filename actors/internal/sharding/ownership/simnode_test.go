@@ -256,7 +256,7 @@ func (p *simNode) evidence(o Owner) evidence {
 	return e
 }
 
-// writeLeases wakes and revokes the leases of doubted nodes.
+// writeLeases wakes and revokes the leases of suspects nodes.
 func (p *simNode) writeLeases() {
 	for i, other := range p.nodes {
 		seen := p.seen[other.self.Node]

@@ -10,11 +10,11 @@ import (
 )
 
 // view returns the current input for Plan. It examines the leases of owners that are not alive
-// according to gossip. If there are such owners, doubts is true, and the view must be refreshed
+// according to gossip. If there are such owners, recheck is true, and the view must be refreshed
 // soon even if nothing changes.
-func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doubts bool) {
+func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, recheck bool) {
 	ended := map[Owner]bool{Nobody: false, k.cfg.Self: false}
-	var doubted []Owner
+	var suspects []Owner
 	for _, row := range k.table {
 		for _, o := range []Owner{row.Owner, row.Next} {
 			if _, known := ended[o]; known {
@@ -22,13 +22,13 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doub
 			}
 			ended[o] = false
 			if !isAlive(t, o) {
-				doubted = append(doubted, o)
+				suspects = append(suspects, o)
 			}
 		}
 	}
 	var unconnected []Owner
-	for i, hasEnded := range k.resolve(ctx, t, doubted) {
-		o := doubted[i]
+	for i, hasEnded := range k.resolve(ctx, t, suspects) {
+		o := suspects[i]
 		ended[o] = hasEnded
 		if m := member(t, o); !hasEnded && (m == nil || !m.Reachable()) {
 			unconnected = append(unconnected, o)
@@ -55,7 +55,7 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doub
 		},
 		Barred: func(o Owner) bool { return others.silent[o] || sidelined[o.Node] },
 		Yields: func(int) bool { return leaving || k.cutOff },
-	}, len(doubted) > 0
+	}, len(suspects) > 0
 }
 
 // member returns the member that is an incarnation, or nil.
@@ -79,10 +79,10 @@ func isAlive(t *placement.Topology, o Owner) bool {
 }
 
 // resolve reports for each suspected owner whether it has ended.
-func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, doubted []Owner) []bool {
-	ended := make([]bool, len(doubted))
+func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, suspects []Owner) []bool {
+	ended := make([]bool, len(suspects))
 	var all sync.WaitGroup
-	for i, o := range doubted {
+	for i, o := range suspects {
 		m := member(t, o)
 		e := evidence{Known: k.read, Refused: m != nil && m.Gone}
 		all.Go(panics.Guard(ctx, func() { ended[i] = k.cfg.Nodes.Resolve(ctx, o, e) }))

@@ -76,7 +76,7 @@ func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, 
 // countCrash counts a crash. The count is reset only by the passing of time, because a transfer may
 // wait in the queue between two crashes.
 func (t *transferRow) countCrash(now time.Time) int {
-	if t.crashed != nil && now.Sub(*t.crashed) > owner.Memory {
+	if t.crashed != nil && now.Sub(*t.crashed) > owner.CrashWindow {
 		t.crashes = 0
 	}
 	t.crashes++
@@ -127,7 +127,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 		if err := s.write(ctx, rec, state, rec.Envelope.GetEpoch()); err != nil {
 			return nil, err
 		}
-		s.cfg.ReportEnd(transferactor.EndOf(state, state.Done()))
+		s.cfg.ReportEnd(transferactor.OutcomeOf(state, state.Done()))
 	}
 	return &record.Snapshot{
 		State:    *state,

@@ -8,16 +8,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// supervisor supervises the top-level actors. A node cannot work without its registry or its
+// guardian supervises the top-level actors. A node cannot work without its registry or its
 // lease, so a failure of either actor stops the node. Any other actor is restarted together with
 // all work that depends on it, just as when the node loses its lease.
-type supervisor struct{ *System }
+type guardian struct{ *System }
 
 // HandleFailure implements [actor.SupervisorStrategy].
-func (s *supervisor) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
+func (s *guardian) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
 	crashes.Fail()
 	essential := child.Equal(s.actors.Registry.PID) || child.Equal(s.actors.Lease.PID)
-	if essential || crashes.NumberOfFailures(owner.Memory) > owner.CrashLimit {
+	if essential || crashes.NumberOfFailures(owner.CrashWindow) > owner.CrashLimit {
 		sup.StopChildren(child)
 		s.fail(errcode.Errorf(errcode.Internal, "actor %s failed: %v", child.Id, reason))
 		return

@@ -1,8 +1,6 @@
 package transferactor
 
 import (
-	"context"
-	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -11,7 +9,6 @@ import (
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
-	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/internal/copying/tracing"
 	"godwit/actors/internal/scheduling/admission"
@@ -53,9 +50,9 @@ type Created struct {
 	Snapshot *record.Snapshot
 }
 
-// job owns one transfer.State. It turns messages into events, applies them, and executes the
+// logic owns one transfer.State. It turns messages into events, applies them, and executes the
 // effects in order; all I/O runs in goroutines that report back.
-type job struct {
+type logic struct {
 	*owner.Actor
 	Start
 	cfg *Config
@@ -103,7 +100,7 @@ type job struct {
 	// beforeEnd is the state before the transfer ended, until the end is recorded.
 	beforeEnd *transfer.State
 	// ending describes the end that is not yet recorded, for the log and the meter.
-	ending   *End
+	ending   *Outcome
 	removals removals
 	spans    tracing.Spans
 	// unsentRun is the run whose last request was not started because the run was finishing.
@@ -160,13 +157,13 @@ type (
 
 // New returns the actor of a transfer.
 func New(cfg *Config, start Start) actor.Actor {
-	t := &job{Start: start, cfg: cfg}
+	t := &logic{Start: start, cfg: cfg}
 	t.Actor = owner.New(t, cfg.NewScope)
 	return t
 }
 
 // Receive implements actor.Actor.
-func (t *job) Receive(ctx actor.Context) {
+func (t *logic) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.StopAll:
 		t.onStopAll(ctx, msg)
@@ -179,45 +176,8 @@ func (t *job) Receive(ctx actor.Context) {
 	t.Actor.Receive(ctx)
 }
 
-// Load implements owner.Logic.
-func (t *job) Load(ctx actor.Context) {
-	t.run = fetch.NewRun(t.Scope)
-	t.run.Require(t.cfg.AwaitLease)
-	t.spans = tracing.Spans{Tracer: t.cfg.Tracer, Node: t.cfg.Self.Node}
-	if t.First != nil {
-		t.Hold(*t.First)
-		t.First = nil
-	}
-	if given := t.Given; given != nil {
-		t.Given = nil
-		t.onLoaded(ctx, &recordLoaded{rec: given.Record, state: &given.Snapshot.State})
-		return
-	}
-	rec := t.Read
-	priority := storage.PriorityNormal
-	t.Read = nil
-	if t.Interrupted {
-		priority = storage.PriorityHandover
-	}
-	t.Go(ctx, func(c context.Context) any {
-		c = storage.WithPriority(c, priority)
-		if rec == nil {
-			var err *errcode.Error
-			if rec, err = t.cfg.Records.ReadWithRetry(c, t.ID); err != nil {
-				return &recordLoaded{err: err}
-			}
-		}
-		return &recordLoaded{
-			rec:    rec,
-			state:  rec.State(),
-			theirs: t.cfg.HasOtherOwner(c, rec),
-			died:   t.cfg.ownerDied(c, rec),
-		}
-	})
-}
-
 // OnResult implements owner.Logic.
-func (t *job) OnResult(ctx actor.Context, msg any) {
+func (t *logic) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recordLoaded:
 		t.onLoaded(ctx, msg)
@@ -249,7 +209,7 @@ func (t *job) OnResult(ctx actor.Context, msg any) {
 }
 
 // OnIdle implements owner.Logic.
-func (t *job) OnIdle(ctx actor.Context, lastSeen int) {
+func (t *logic) OnIdle(ctx actor.Context, lastSeen int) {
 	if t.state.Dormant() && !t.awaitsTrial() {
 		idle := &Idle{ID: t.ID, LastSeen: lastSeen}
 		if t.state.Phase.Terminal() && t.recorded == t.state.Phase {
@@ -260,7 +220,7 @@ func (t *job) OnIdle(ctx actor.Context, lastSeen int) {
 }
 
 // OnStop implements owner.Logic.
-func (t *job) OnStop(ctx actor.Context) {
+func (t *logic) OnStop(ctx actor.Context) {
 	t.run.Stop()
 	t.held.drop()
 	t.endSyncing()
@@ -268,57 +228,13 @@ func (t *job) OnStop(ctx actor.Context) {
 	t.refusePurgers(ctx, record.OutcomeUnknown(t.ID))
 }
 
-// onLoaded starts the actor's work with the loaded record. A record of a different incarnation is
-// claimed by the first write, which the Recovered event triggers.
-func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
-	if msg.err != nil {
-		t.Lose(ctx, msg.err)
-		ctx.Send(t.Reports, &Lost{ID: t.ID, Err: msg.err})
-		return
-	}
-	owner := msg.rec.Envelope.GetOwner()
-	if msg.theirs {
-		t.Lose(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
-		ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
-		return
-	}
-	t.rec = msg.rec
-	t.state = *msg.state
-	record.UseMonotonicClock(&t.state, time.Now())
-	t.recorded = t.state.Phase
-	if store := t.store(); store != nil {
-		t.state.Traits = ends.Traits(store)
-	}
-	t.state.Traits.MaxPut = t.maxPut()
-	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
-	t.epoch = t.rec.Envelope.Epoch
-	mine := owner.GetNode() == t.cfg.Self.Node && owner.GetIncarnation() == t.cfg.Self.Incarnation && !owner.GetReleased()
-	if !mine {
-		t.epoch++
-	}
-	// An ended transfer needs no owner until it changes.
-	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.Recovered) {
-		if !mine {
-			t.takeoverReason = takeoverFrom(owner, t.cfg.Self.Node)
-			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch),
-				slog.String("from", owner.GetNode()), slog.String("reason", string(t.takeoverReason)),
-				slog.String("host", t.state.Server().Host()), slog.Int64("bytes", t.state.Done()))
-		}
-		held := !mine && t.cfg.Holds(t.rec)
-		t.spans.TakeOver(t.rec, &t.state, held)
-		_ = t.apply(ctx, transfer.Recovered{Hold: held, Died: msg.died})
-	}
-	t.Recovered = false
-	t.Own(ctx)
-}
-
-func (t *job) onShare(ctx actor.Context, msg *admission.ConnectionsChanged) {
+func (t *logic) onShare(ctx actor.Context, msg *admission.ConnectionsChanged) {
 	t.connections = msg.Connections
 	root := ctx.ActorSystem().Root
 	t.run.Share(msg.Connections, func() { root.Send(t.cfg.Admission, &admission.ConnectionsClosed{Change: msg}) })
 }
 
-func (t *job) onEvent(ctx actor.Context, msg *eventReported) {
+func (t *logic) onEvent(ctx actor.Context, msg *eventReported) {
 	if msg.run != nil && msg.run != t.run {
 		return
 	}
@@ -347,7 +263,7 @@ func endsWithRun(e any) bool {
 }
 
 // apply applies an event. It is the only place where the state changes.
-func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
+func (t *logic) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	stored := t.state.Gen.Ledger.Bytes()
 	restarts := t.state.Restarts
@@ -389,9 +305,9 @@ func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 }
 
 // etag returns the ETag of the record.
-func (t *job) etag() string { return t.rec.ETag() }
+func (t *logic) etag() string { return t.rec.ETag() }
 
 // store returns the destination's store; nil for an upload.
-func (t *job) store() backend.PartWriter {
+func (t *logic) store() backend.PartWriter {
 	return t.cfg.Stores.DestinationStore(&t.state.Spec)
 }

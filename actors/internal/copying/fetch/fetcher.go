@@ -34,11 +34,11 @@ const (
 	retryDelay = time.Second
 )
 
-// Config is the configuration of a session.
+// Config is the configuration of a fetcher.
 type Config struct {
 	// Gen is a copy of the generation to fetch; its ledger has the stored parts.
 	Gen transfer.Generation
-	// Request returns the request for length bytes from offset on. The session adds the validator.
+	// Request returns the request for length bytes from offset on. The fetcher adds the validator.
 	Request func(offset, length int64) backend.Request
 	Source  backend.Opener
 	Store   backend.PartWriter
@@ -59,17 +59,17 @@ type Config struct {
 	// or "seek".
 	Received  func(n int64)
 	Refetched func(reason string, n int64)
-	// Readers, if not nil, makes the session available to readers of the download with this ID. The
-	// bytes that those readers wait for are fetched first. Serving is called once the session is
+	// Readers, if not nil, makes the fetcher available to readers of the download with this ID. The
+	// bytes that those readers wait for are fetched first. Serving is called once the fetcher is
 	// available.
 	Readers *Readers
 	ID      string
 	Serving func()
 }
 
-// session fetches all missing parts of one generation. Its loop owns the dispatcher, the tuner and
+// fetcher fetches all missing parts of one generation. Its loop owns the dispatcher, the tuner and
 // the set of workers; workers communicate with it by messages.
-type session struct {
+type fetcher struct {
 	Config
 	run        *Run
 	dispatcher *parts.Dispatcher
@@ -94,7 +94,7 @@ type session struct {
 	held      []advance
 	heldSince time.Time
 	// inOrder means that only the first worker has received a response so far, and that the last
-	// part was not already stored when the session began.
+	// part was not already stored when the fetcher began.
 	inOrder bool
 	// page means that the content is a web page.
 	page bool
@@ -118,7 +118,7 @@ type session struct {
 	flushed []span
 	// direct are the readers that get bytes from the origin.
 	direct directReaders
-	// began is when the session started, and totalBefore is the number of bytes received before
+	// began is when the fetcher started, and totalBefore is the number of bytes received before
 	// then.
 	began       time.Time
 	totalBefore int64
@@ -187,7 +187,7 @@ func Fetch(run *Run, cfg Config) {
 	if run.opensOnce() {
 		cfg.Connections = 1
 	}
-	s := &session{
+	s := &fetcher{
 		Config:      cfg,
 		run:         run,
 		messages:    make(chan message),
@@ -231,7 +231,7 @@ func Fetch(run *Run, cfg Config) {
 	s.loop()
 }
 
-func (s *session) loop() {
+func (s *fetcher) loop() {
 	defer func() {
 		if cause := recover(); cause != nil {
 			s.drain()
@@ -276,7 +276,7 @@ func (s *session) loop() {
 	}
 }
 
-func (s *session) handle(m message) {
+func (s *fetcher) handle(m message) {
 	switch m := m.(type) {
 	case advance:
 		s.onAdvance(m)
@@ -310,7 +310,7 @@ func (s *session) handle(m message) {
 	}
 }
 
-func (s *session) onCommitted(m committed) {
+func (s *fetcher) onCommitted(m committed) {
 	if m.background {
 		s.commits--
 	}
@@ -335,15 +335,15 @@ func (s *session) onCommitted(m committed) {
 	}
 }
 
-// fail reports the event that ends the session, once.
-func (s *session) fail(ev transfer.Event) {
+// fail reports the event that ends the fetcher, once.
+func (s *fetcher) fail(ev transfer.Event) {
 	if !s.ended {
 		s.ended = true
 		s.Report(ev)
 	}
 }
 
-func (s *session) onFinished(m finished) {
+func (s *fetcher) onFinished(m finished) {
 	delete(s.workers, m.worker.id)
 	delete(s.tails, m.worker.id)
 	s.dispatcher.Release(m.worker.id)

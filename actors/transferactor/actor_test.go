@@ -47,7 +47,7 @@ func (*meter) Sent(string, string, int64)                     {}
 func (*meter) Refetched(string, int64)                        {}
 func (*meter) Takeover(string, time.Duration)                 {}
 func (*meter) Waited(string, request.Priority, time.Duration) {}
-func (*meter) Ended(End)                                      {}
+func (*meter) Ended(Outcome)                                  {}
 func (*meter) Fenced()                                        {}
 func (*meter) StateWrite(string, string, time.Duration)       {}
 
