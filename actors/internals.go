@@ -1,0 +1,21 @@
+package actors
+
+import (
+	"godwit/actors/internal/base/local"
+	"godwit/actors/internal/requests/intake"
+	"godwit/actors/internal/requests/lists"
+	"godwit/actors/internal/sharding/router"
+)
+
+// Internals are the parts of a [System] that package systemtest inspects or crashes.
+type Internals struct {
+	Actors *local.Actors
+	Router *router.Router
+	Intake *intake.Intake
+	Lister *lists.Lister
+}
+
+// Internals is for tests only.
+func (s *System) Internals() Internals {
+	return Internals{Actors: s.actors, Router: s.router, Intake: s.intake, Lister: s.lists}
+}

@@ -1,0 +1,267 @@
+package systemtest
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/storage/backend"
+	"godwit/storage/storagetest"
+	"godwit/transfer"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// balanced is a cluster of three nodes that report their loads, with a store that is 50 ms away.
+type balanced struct {
+	*testCluster
+	loadsMu     sync.Mutex
+	loads       map[string]placement.Load
+	ownerWrites atomic.Int64
+	ids         int
+	// cutOff makes the store unreachable for n3; constrained gives n3 a resource shortage.
+	cutOff, constrained atomic.Bool
+}
+
+// gossip is the gossip of one node.
+type gossip struct {
+	cluster *balanced
+	node    string
+}
+
+func (g gossip) SetLoad(l placement.Load) {
+	g.cluster.loadsMu.Lock()
+	defer g.cluster.loadsMu.Unlock()
+	g.cluster.loads[g.node] = l
+}
+
+func (g gossip) Loads() map[string]placement.Load {
+	g.cluster.loadsMu.Lock()
+	defer g.cluster.loadsMu.Unlock()
+	return maps.Clone(g.cluster.loads)
+}
+
+// inBalanced runs a test whose downloads take a minute. Downloads with "once" in their ids cannot
+// resume. The argument old names a node that does not report its load.
+func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
+	t.Helper()
+	inCluster(t, 8, 0, func(tc *testCluster) {
+		c := &balanced{testCluster: tc, loads: map[string]placement.Load{}}
+		c.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+			return actorstest.Answer{Rate: 8 * partSize / 60, NoRanges: strings.Contains(req.URL, "once")}
+		}
+		c.hook = func(call storagetest.Call) storagetest.Fault {
+			if call.Name == ownership.Key && call.Op == storagetest.OpSwap {
+				c.ownerWrites.Add(1)
+			}
+			return storagetest.Fault{Delay: 50 * time.Millisecond}
+		}
+		for _, name := range []string{"n1", "n2", "n3"} {
+			c.config = func(cfg *actors.Config) {
+				if name == "n3" {
+					cfg.Constrained = c.constrained.Load
+					cfg.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+						if c.cutOff.Load() {
+							return storagetest.Refused()
+						}
+						return storagetest.Fault{}
+					}}).Records(cfg.Records)
+				}
+				cfg.Slots = slots
+				if name != old {
+					cfg.Gossip = gossip{c, name}
+				}
+			}
+			c.start(name)
+		}
+		settle(5 * time.Second)
+		c.ownerWrites.Store(0)
+		test(c)
+	})
+}
+
+// createOn creates downloads whose shards the hash places on a node.
+func (c *balanced) createOn(node, prefix string, n int, priority request.Priority) (ids []string) {
+	c.Helper()
+	home := placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}, record.Shards)
+	for len(ids) < n {
+		c.ids++
+		if id := fmt.Sprint(prefix, c.ids); home[record.ShardOf(id)] == node {
+			c.create(c.any(0), c.spec(id, oneConnection, func(s *request.Spec) { s.Priority = priority }), true)
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+func (c *balanced) wantRunning(ids []string, want map[string]int) {
+	c.Helper()
+	got := map[string]int{}
+	for _, snap := range c.getAll(ids) {
+		if snap.State.Phase == transfer.PhaseRunning {
+			got[snap.Node]++
+		}
+	}
+	if !maps.Equal(got, want) {
+		c.Fatalf("running: %v, want %v", got, want)
+	}
+}
+
+var twoOnEach = map[string]int{"n1": 2, "n2": 2, "n3": 2}
+
+func TestWaitingTransfersMoveAndShardsReturn(t *testing.T) {
+	t.Parallel()
+	inBalanced(t, 2, "", func(c *balanced) {
+		ids := c.createOn("n1", "once", 6, request.PriorityDefault)
+		settle(3 * time.Second)
+		c.wantRunning(ids, twoOnEach)
+		writes := c.ownerWrites.Load()
+		settle(50 * time.Second)
+		if n := c.ownerWrites.Load() - writes; n > 0 {
+			c.Errorf("the owners were written %d times while the shards had work", n)
+		}
+		for _, id := range ids {
+			c.completed(c.any(0), id)
+		}
+		if n := len(c.source.Requests()); n != len(ids) {
+			c.Errorf("%d requests for %d downloads", n, len(ids))
+		}
+		settle(40 * time.Second)
+		writes = c.ownerWrites.Load()
+		settle(time.Minute)
+		if n := c.ownerWrites.Load() - writes; n > 0 {
+			c.Errorf("the idle cluster wrote the owners %d times", n)
+		}
+		for _, id := range ids {
+			c.command(c.any(0), id, transfer.Purge{})
+			c.create(c.any(0), c.spec(id, func(s *request.Spec) { s.Destination.Place = place.Of(s.Destination.URL() + "-again") }), false)
+		}
+		if owners := c.owners(ids); owners["n1"] != len(ids) {
+			c.Errorf("the shards are on %v, want all on n1 again", owners)
+		}
+	})
+}
+
+func TestRunningTransfersMoveOnlyIfTheyResume(t *testing.T) {
+	t.Parallel()
+	inBalanced(t, 32, "", func(c *balanced) {
+		once := c.createOn("n1", "once", 2, request.PriorityDefault)
+		ids := append(c.createOn("n1", "t", 4, request.PriorityDefault), once...)
+		settle(5 * time.Second)
+		c.wantRunning(ids, twoOnEach)
+		c.wantRunning(once, map[string]int{"n1": 2})
+		for _, id := range ids {
+			if s := c.completed(c.any(0), id).State; s.Restarts > 0 {
+				c.Errorf("%s started again", id)
+			}
+		}
+		if got, want := c.source.Served(), int64(len(ids))*8*partSize; got != want {
+			c.Errorf("%d bytes were fetched, want %d", got, want)
+		}
+	})
+}
+
+func TestHighPriorityTakesTheSlotOfLowOnAnotherNode(t *testing.T) {
+	t.Parallel()
+	inBalanced(t, 1, "", func(c *balanced) {
+		once := c.createOn("n3", "once", 1, request.PriorityLow)
+		low := c.createOn("n2", "low", 1, request.PriorityLow)
+		high := c.createOn("n1", "high", 2, request.PriorityHigh)
+		settle(5 * time.Second)
+		c.wantRunning(high, map[string]int{"n1": 1, "n2": 1})
+		c.wantRunning(once, map[string]int{"n3": 1})
+		if s := c.completed(c.any(0), low[0]).State; s.Restarts > 0 {
+			c.Error("the preempted download started again")
+		}
+	})
+}
+
+func TestNothingMovesBesideANodeThatReportsNoLoad(t *testing.T) {
+	t.Parallel()
+	inBalanced(t, 2, "n3", func(c *balanced) {
+		ids := c.createOn("n1", "t", 6, request.PriorityDefault)
+		settle(5 * time.Second)
+		c.wantRunning(ids, map[string]int{"n1": 2})
+	})
+}
+
+func TestNodeThatCannotWorkAttractsNothing(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"store", "shortage"} {
+		inBalanced(t, 2, "", func(c *balanced) {
+			c.cutOff.Store(fault == "store")
+			c.constrained.Store(fault == "shortage")
+			settle(8 * time.Second)
+			ids := c.createOn("n1", "once", 6, request.PriorityDefault)
+			settle(5 * time.Second)
+			if owners, want := c.owners(ids), map[string]int{"n1": 4, "n2": 2}; !maps.Equal(owners, want) {
+				c.Errorf("%s: the owners are %v, want %v", fault, owners, want)
+			}
+		})
+	}
+}
+
+func TestLostHintIsRepeated(t *testing.T) {
+	t.Parallel()
+	inBalanced(t, 2, "", func(c *balanced) {
+		settle(30 * time.Second) // idle nodes read the owners seldom
+		var hints atomic.Int64
+		c.refused.set(func(_, kind string) bool { return kind == "owners" && hints.Add(1) <= 2 })
+		c.createOn("n1", "once", 6, request.PriorityDefault)
+		settle(3 * time.Second)
+		if active, _ := c.source.Active(); active != 6 {
+			c.Errorf("%d downloads run, want 6", active)
+		}
+	})
+}
+
+func TestNewIDsFallOnNodesWithRoom(t *testing.T) {
+	t.Parallel()
+	inBalanced(t, 2, "", func(c *balanced) {
+		ids := c.createOn("n1", "once", 2, request.PriorityDefault)
+		settle(time.Second)
+		for range 4 {
+			ids = append(ids, c.any(0).NewID(c.Context()))
+		}
+		for _, id := range ids[2:] {
+			c.create(c.any(0), c.spec(id), true)
+		}
+		settle(2 * time.Second)
+		c.wantRunning(ids, twoOnEach)
+		if n := c.ownerWrites.Load(); n > 0 {
+			c.Errorf("the owners were written %d times", n)
+		}
+	})
+}
+
+func TestSilentHostDoesNotHoldSlots(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 2, func(b *bubble) {
+		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+			if strings.Contains(req.URL, "origin.example") {
+				return actorstest.Answer{Delay: 10 * time.Minute}
+			}
+			return actorstest.Answer{Rate: partSize / 4}
+		}
+		b.config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.node()
+		silent := b.createMany(sys, 2)
+		for _, host := range []string{"first", "second"} {
+			b.create(sys, b.spec(host, oneConnection, func(s *request.Spec) { s.Source.Place = place.Of("https://" + host + ".example/") }), true)
+			settle(time.Millisecond)
+		}
+		settle(8 * time.Second)
+		b.want(sys, silent[1], transfer.PhaseQueued)
+		b.want(sys, "first", transfer.PhaseRunning)
+		b.want(sys, "second", transfer.PhaseQueued) // a host that responds keeps its slot
+	})
+}

@@ -1,0 +1,143 @@
+package systemtest
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/actorstest"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/storagetest"
+	"godwit/transfer/completion"
+)
+
+// TestCompletionJoinsTogether adds many transfers to a completion group concurrently while writes
+// are slow. It then kills the group's node, and kills each next owner while that owner reads the
+// members. All accepted members must be recorded, with only a few writes.
+func TestCompletionJoinsTogether(t *testing.T) {
+	t.Parallel()
+	const members = 2500
+	inCluster(t, 1, 0, func(c *testCluster) {
+		c.source = actorstest.NewSource(100)
+		r := c.withReceiver()
+		count := c.hook
+		c.hook = func(call storagetest.Call) storagetest.Fault {
+			count(call)
+			switch {
+			case call.Op == storagetest.OpSwap && strings.HasSuffix(call.Name, "/g/g"):
+				return storagetest.Fault{Delay: 100 * time.Millisecond}
+			case call.Op == storagetest.OpGet && strings.HasPrefix(call.Name, "members/g/"):
+				return storagetest.Fault{Delay: 5 * time.Second}
+			}
+			return storagetest.Fault{}
+		}
+		c.start("n1")
+		c.completion("g")
+		var all sync.WaitGroup
+		for i := range members {
+			all.Go(func() { c.create(c.any(0), c.spec(fmt.Sprintf("t%04d", i), inGroup("g")), false) })
+		}
+		all.Wait()
+		if n := r.writesTo("/g/g"); n > 10 {
+			t.Errorf("the group's record was written %d times", n)
+		}
+		if keys, err := c.records.List(c.Context(), "members/g/", "", 10); err != nil || len(keys) == 0 {
+			t.Errorf("no member is in a page: %v", err)
+		}
+		for i := range 3 {
+			c.kill(fmt.Sprintf("n%d", i+1), true)
+			c.start(fmt.Sprintf("n%d", i+2))
+			c.enable("g")
+		}
+		if got := c.wantCompletion("g", completion.PhaseDone); got.Completed != members || got.Total != members {
+			t.Errorf("%d of %d completed", got.Completed, got.Total)
+		}
+	})
+}
+
+// older converts the record of a completion group to the format of an older version, with a marker
+// for each member.
+func (c *testCluster) older(id string) {
+	c.Helper()
+	key := record.Address{Kind: record.KindCompletion, ID: id}.Key()
+	rec, err := c.records.Get(c.Context(), key)
+	if err != nil {
+		c.Fatal(err)
+	}
+	env, err := record.OpenEnvelope(rec.Body)
+	if err != nil {
+		c.Fatal(err)
+	}
+	var g recordpb.CompletionGroup
+	if err := proto.Unmarshal(env.Body, &g); err != nil {
+		c.Fatal(err)
+	}
+	for _, member := range g.Members {
+		if _, err := c.records.Create(c.Context(), "members/"+id+"/"+member, []byte(member)); err != nil {
+			c.Fatal(err)
+		}
+	}
+	g.Members = nil
+	g.SealedMembers = false
+	if env.Body, err = proto.Marshal(&g); err != nil {
+		c.Fatal(err)
+	}
+	env.Format = 1
+	env.Checksum = xxhash.Sum64(env.Body)
+	raw, err := proto.Marshal(env)
+	if err == nil {
+		_, err = c.records.CompareAndSwap(c.Context(), key, raw, rec.Version)
+	}
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
+// TestCompletionOfAnOlderVersion resumes an open group whose members have markers. The markers are
+// read once.
+func TestCompletionOfAnOlderVersion(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 0, func(c *testCluster) {
+		c.withReceiver()
+		count := c.hook
+		lists := 0
+		var mu sync.Mutex
+		c.hook = func(call storagetest.Call) storagetest.Fault {
+			mu.Lock()
+			defer mu.Unlock()
+			if call.Op == storagetest.OpList && call.Name == "members/g/" {
+				lists++
+			}
+			return count(call)
+		}
+		c.start("n1")
+		c.completion("g")
+		for _, id := range []string{"a", "b"} {
+			c.create(c.any(0), c.spec(id, inGroup("g")), false)
+		}
+		c.kill("n1", true)
+		c.older("g")
+		mu.Lock()
+		lists = 0
+		mu.Unlock()
+		c.start("n2")
+		c.create(c.any(0), c.spec("c", inGroup("g")), false)
+		c.kill("n2", true)
+		c.start("n3")
+		c.enable("g")
+		if got := c.wantCompletion("g", completion.PhaseDone); got.Completed != 3 || got.Total != 3 {
+			t.Errorf("%d of %d completed", got.Completed, got.Total)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if lists != 1 {
+			t.Errorf("the markers were listed %d times", lists)
+		}
+	})
+}

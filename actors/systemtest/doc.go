@@ -1,0 +1,3 @@
+// Package systemtest has the tests that run whole actor systems, on one node or several, mostly in virtual
+// time. world_test.go sets up one node, and cluster_test.go a cluster.
+package systemtest

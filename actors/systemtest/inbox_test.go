@@ -1,0 +1,359 @@
+package systemtest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/internal/webhook"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+	"godwit/transfer/task"
+)
+
+// inbox is a move between two servers in memory, with the recipient of its events.
+type inbox struct {
+	*bubble
+	sys      *actors.System
+	spec     syncs.Spec
+	onDemand bool
+
+	// mu is held during each call to a server and each delivery. It guards the fields below.
+	mu       sync.Mutex
+	from, to moveServer
+	// room is the number of files that the destination can hold, and stalls a file that is never uploaded.
+	room   int
+	stalls string
+	// status is the recipient's response. With sweeps it takes the named files and removes all others.
+	status int
+	sweeps bool
+	// named has the paths in the accepted events, and taken the files that the recipient has found.
+	named []string
+	taken files
+}
+
+func inInbox(t *testing.T, test func(*inbox)) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		server := func(host string) moveServer {
+			p := &serverPlace{scheme: "sftp", host: host, keepsTimes: true, faults: &sourceFaults{}, nodes: map[string]*serverFile{}}
+			hooks := placeHooks{
+				refuses: func(string, bool) bool { return false },
+				writing: func(string) {},
+				looking: func(string) {},
+				storing: func(_, text string) string { return text },
+			}
+			return moveServer{p, hooks}
+		}
+		in := &inbox{bubble: b, from: server("from.example"), to: server("to.example"), room: never, status: http.StatusOK, taken: files{}}
+		in.spec = syncs.Spec{Name: "s", Task: hookTask()}
+		in.spec.RemoveSource = true
+		in.spec.Template = request.Spec{Source: place.EndAt(in.from.url() + inboxDir), Destination: place.EndAt(in.to.url() + arrivalDir), Retries: 1}
+		test(in)
+	})
+}
+
+func (in *inbox) change(do func()) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	do()
+}
+
+// put gives the source files whose content is their name.
+func (in *inbox) put(names ...string) {
+	in.change(func() {
+		for _, name := range names {
+			in.from.write(inboxDir+name, name, preservedTime)
+		}
+	})
+}
+
+func (in *inbox) empty() {
+	in.change(func() { in.to.removeFolder(arrivalDir) })
+}
+
+// limitedServer is the destination of an inbox.
+type limitedServer struct {
+	moveClient
+	in *inbox
+}
+
+func (s limitedServer) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
+	var full, stalls bool
+	s.in.change(func() {
+		stalls = s.in.stalls != "" && strings.HasSuffix(u.URL, s.in.stalls)
+		if !isProbe(u.URL) {
+			s.in.room--
+			full = s.in.room < 0
+		}
+	})
+	if full {
+		return nil, &upload.Failure{Err: errcode.Errorf(errcode.StoreFull, "no space left")}
+	}
+	for stalls {
+		select {
+		case <-ctx.Done():
+			return nil, &upload.Failure{Err: backend.AsError(ctx.Err())}
+		case <-time.After(time.Second):
+			s.in.change(func() { stalls = s.in.stalls != "" })
+		}
+	}
+	return s.moveClient.Send(ctx, u, from, p)
+}
+
+func (in *inbox) start() {
+	spec, invalid := syncs.Normalize(in.spec)
+	if invalid != nil {
+		in.Fatal(invalid)
+	}
+	l := &life{around: func(_ context.Context, do func() error) (err error) {
+		in.change(func() { err = do() })
+		return err
+	}}
+	l.steps.Store(never)
+	backends := &backend.Resolver{}
+	backends.Register(func(at backend.Location, _ backend.Guard) (backend.Backend, error) {
+		if strings.HasPrefix(at.URL(), in.from.url()) {
+			return in.from.backend(l), nil
+		}
+		return limitedServer{in.to.backend(l).(moveClient), in}, nil
+	}, "sftp")
+	in.config = func(cfg *actors.Config) {
+		cfg.Backends = backends
+		cfg.OnDemand = in.onDemand
+		cfg.TaskActions.Notice = func(id string, _ time.Time, t *task.State) (webhook.Event, error) {
+			return webhook.Event{ID: id, Data: []byte(t.Spec.Text)}, nil
+		}
+		cfg.TaskActions.Deliver = in.deliver
+		rareRenewals(cfg)
+	}
+	in.sys = in.node()
+	if _, err := in.sys.Syncs().Create(in.Context(), &spec, false, false); err != nil {
+		in.Fatal(err)
+	}
+}
+
+func (in *inbox) deliver(_ context.Context, d webhook.Delivery) (webhook.Answer, error) {
+	var event struct {
+		Data struct{ Files []announcedFile }
+	}
+	if err := json.Unmarshal(d.Body, &event); err != nil {
+		in.Error(err)
+	}
+	pass(time.Second) // the recipient works
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.status == http.StatusGone {
+		return webhook.Answer{Status: in.status}, errcode.Errorf(errcode.WebhookGone, "never again")
+	}
+	if in.status != http.StatusOK {
+		return webhook.Answer{Status: in.status}, &errcode.Error{Code: errcode.WebhookStatus, Status: in.status, Message: "not now"}
+	}
+	there := in.to.files()
+	for _, f := range event.Data.Files {
+		in.named = append(in.named, f.Path)
+		if text, found := there[arrivalDir+f.Path]; found {
+			in.taken[f.Path] = text
+		}
+	}
+	if in.sweeps {
+		in.to.removeFolder(arrivalDir)
+	}
+	return webhook.Answer{Status: in.status}, nil
+}
+
+// request starts a run, and lets some time pass.
+func (in *inbox) request() *syncs.Run {
+	in.Helper()
+	if _, err := in.sys.Syncs().Run(in.Context(), "s", false); err != nil {
+		in.Fatal(err)
+	}
+	return in.after(30 * time.Second)
+}
+
+// after returns the last run after a time.
+func (in *inbox) after(d time.Duration) *syncs.Run {
+	in.Helper()
+	pass(d)
+	state, err := in.sys.Syncs().Get(in.Context(), "s")
+	if err != nil {
+		in.Fatal(err)
+	}
+	return state.Last()
+}
+
+// want checks the status of a run, the files at the source, and all paths that events have named.
+func (in *inbox) want(run *syncs.Run, status syncs.Status, left, named string) {
+	in.Helper()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	gotLeft := strings.Join(slices.Sorted(maps.Values(in.from.files())), " ")
+	gotNamed := strings.Join(in.named, " ")
+	if run.Status != status || gotLeft != left || gotNamed != named {
+		in.Fatalf("the run is %s (%s %v), the source has %q, and events have named %q; want %s, %q and %q",
+			run.Status, run.Reason, run.Err, gotLeft, gotNamed, status, left, named)
+	}
+}
+
+func TestInboxCopiesALostFileAgain(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a", "b", "large")
+		in.stalls = "large"
+		in.start()
+		in.request()
+		in.empty()
+		in.change(func() { in.stalls = "" })
+		in.want(in.after(time.Minute), syncs.StatusIncomplete, "a b", "large")
+		in.want(in.request(), syncs.StatusSucceeded, "", "large a b")
+	})
+}
+
+func TestOutboxSendsACollectedFileOnce(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a", "b", "large")
+		in.stalls = "large"
+		in.spec.Outbox = true
+		in.start()
+		in.request()
+		in.empty()
+		in.change(func() { in.stalls = "" })
+		in.want(in.after(time.Minute), syncs.StatusSucceeded, "", "a b large")
+	})
+}
+
+func TestCanceledRunNamesOnlyCopiesThatExist(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a", "b", "large")
+		in.stalls = "large"
+		in.sweeps = true
+		in.start()
+		in.request()
+		in.change(func() { in.to.unlink(arrivalDir + "a") })
+		if _, err := in.sys.Syncs().Cancel(in.Context(), "s"); err != nil {
+			in.Fatal(err)
+		}
+		in.want(in.after(time.Minute), syncs.StatusCanceled, "a b large", "b")
+		in.change(func() { in.stalls = "" })
+		in.want(in.request(), syncs.StatusSucceeded, "", "b a large")
+	})
+}
+
+func TestInboxWaitsForItsOpenEvent(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a")
+		in.status = http.StatusServiceUnavailable
+		in.start()
+		first := in.request()
+		in.put("b")
+		second := in.request()
+		in.want(second, syncs.StatusRunning, "b", "")
+		if !strings.Contains(second.Reason, "godwit task redeliver "+first.TaskID) {
+			in.Errorf("the reason is %q", second.Reason)
+		}
+		in.change(func() { in.status = http.StatusOK })
+		in.want(in.after(10*time.Minute), syncs.StatusSucceeded, "", "a b")
+	})
+}
+
+func TestCommandDoesNotWaitLongForAnOpenEvent(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a")
+		in.status = http.StatusServiceUnavailable
+		in.onDemand = true
+		in.start()
+		in.request()
+		in.put("b")
+		in.want(in.request(), syncs.StatusFailed, "b", "")
+	})
+}
+
+func TestEventOfAFailedRunDoesNotOvertakeAnOpenEvent(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a")
+		in.status = http.StatusServiceUnavailable
+		in.sweeps = true
+		in.onDemand = true
+		in.start()
+		in.request()
+		in.change(func() { in.status = http.StatusOK })
+		if failed := in.request(); failed.Status != syncs.StatusFailed || failed.TaskID != "" {
+			in.Errorf("the run is %s and has the event %q", failed.Status, failed.TaskID)
+		}
+		in.want(in.after(10*time.Minute), syncs.StatusFailed, "", "a")
+		in.change(func() {
+			if len(in.taken) != 1 {
+				in.Error("the file was cleared before its event")
+			}
+		})
+	})
+}
+
+func TestInboxStopsAfterTheLastAttemptOfAnEvent(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a")
+		in.status = http.StatusGone
+		in.sweeps = true
+		in.start()
+		first := in.request()
+		in.change(func() { in.status = http.StatusOK })
+		in.put("b")
+		second := in.request()
+		in.want(second, syncs.StatusFailed, "b", "")
+		if !strings.Contains(second.Err.Message, "godwit task rm "+first.TaskID) {
+			in.Errorf("the error is %v", second.Err)
+		}
+		if err := in.sys.DeleteTask(in.Context(), first.TaskID); err != nil {
+			in.Fatal(err)
+		}
+		in.want(in.request(), syncs.StatusSucceeded, "", "b")
+	})
+}
+
+// One event names at most 1,000 files, and its recipient removes the copies of the others.
+func TestRecipientClearsTheDestinationOfALargeRun(t *testing.T) {
+	const count = 1100
+	inInbox(t, func(in *inbox) {
+		for i := range count {
+			in.put(fmt.Sprintf("%02d/%04d", i/50, i))
+		}
+		in.sweeps = true
+		in.start()
+		first := in.request()
+		second := in.request()
+		in.change(func() {
+			if len(in.taken) != count || len(in.named) != count || len(in.from.files()) > 0 {
+				in.Errorf("the runs are %s and %s: %d files were named, %d taken, and %d are left",
+					first.Status, second.Status, len(in.named), len(in.taken), len(in.from.files()))
+			}
+		})
+	})
+}
+
+func TestFullDestinationFreesTheSourcesOfCompleteCopies(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a", "b", "c", "d")
+		in.room = 2
+		in.spec.Template.Connections = 1
+		in.start()
+		in.request()
+		run := in.after(10 * time.Minute)
+		in.want(run, syncs.StatusFailed, "c d", "a b")
+		if run.Err.Code != errcode.StoreFull {
+			in.Errorf("the error is %v", run.Err)
+		}
+		in.change(func() { in.room = never })
+		in.want(in.request(), syncs.StatusSucceeded, "", "a b c d")
+	})
+}

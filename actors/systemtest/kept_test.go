@@ -1,0 +1,109 @@
+package systemtest
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/transfer"
+)
+
+// TestClusterMeets lets two nodes accept transfers for all shards before they know each other. That
+// happens when all nodes start together, or after a partition that outlasts the retention of dead
+// members. Once they meet, the transfers that each accepted for the other's shards run.
+func TestClusterMeets(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 0, func(c *testCluster) {
+		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
+		c.start("n1")
+		c.start("n2")
+		c.mu.Lock()
+		for _, self := range []string{"n1", "n2"} {
+			c.version++
+			c.systems[self].SetTopology(actors.Topology{Version: c.version, Members: []actors.Member{*c.members[self]}})
+		}
+		c.mu.Unlock()
+		settle(time.Second)
+		c.slow()
+		var ids []string
+		for i := range 12 {
+			id := fmt.Sprintf("t%03d", i)
+			c.create(c.systems[[]string{"n1", "n2"}[i%2]], c.spec(id, oneConnection), true)
+			ids = append(ids, id)
+		}
+		c.announceTopology()
+		settle(20 * time.Second)
+		page, err := c.any(0).List(c.Context(), actors.Query{Limit: 100})
+		if err != nil || len(page.Transfers) != len(ids) {
+			c.Errorf("%d of %d are listed, %v", len(page.Transfers), len(ids), err)
+		}
+		for i, id := range ids {
+			if got := c.get(c.any(i), id); got.State.Phase != transfer.PhaseCompleted {
+				c.Errorf("%s is %s on %s", id, got.State.Phase, got.Node)
+			}
+		}
+	})
+}
+
+// TestClusterOverlookedRunsOnce makes a node run transfers from shards that it had released to
+// another node, which it considers dead. The other node does not also run these transfers when it
+// gets a request for them.
+func TestClusterOverlookedRunsOnce(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 20, 0, func(c *testCluster) {
+		c.start("n2")
+		c.start("n1")
+		settle(2 * time.Second)
+		c.slow()
+		heal := c.partitionFrom("n2", "n1")
+		var ids []string
+		for i := range 12 {
+			id := fmt.Sprintf("t%03d", i)
+			c.create(c.systems["n2"], c.spec(id, oneConnection), true)
+			ids = append(ids, id)
+		}
+		settle(2 * time.Second)
+		for _, id := range ids {
+			c.get(c.systems["n1"], id)
+		}
+		settle(3 * time.Second)
+		for _, id := range ids {
+			if got := c.get(c.systems["n2"], id); got.Epoch > 1 {
+				t.Errorf("%s was taken by %s", id, got.Node)
+			}
+		}
+		heal()
+		for i, id := range ids {
+			c.completed(c.any(i), id)
+		}
+	})
+}
+
+// TestClusterOverlookedTakesOnce makes a node take over the running transfers of a node that it
+// considers dead, with a store that rejects stale owners. The other node does not take them back
+// before the two see each other.
+func TestClusterOverlookedTakesOnce(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 30, 0, func(c *testCluster) {
+		c.objects = actorstest.NewObjects(s3Limits())
+		c.start("n2")
+		c.start("n1")
+		settle(2 * time.Second)
+		c.slow()
+		ids := c.createMany(12, oneConnection)
+		settle(2 * time.Second)
+		heal := c.partitionFrom("n2", "n1")
+		settle(20 * time.Second)
+		for _, id := range ids {
+			if got := c.get(c.systems["n2"], id); got.Epoch > 2 {
+				t.Errorf("%s was taken %d times", id, got.Epoch-1)
+			}
+		}
+		heal()
+		for i, id := range ids {
+			c.completed(c.any(i), id)
+		}
+	})
+}

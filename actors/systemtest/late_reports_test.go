@@ -1,0 +1,123 @@
+package systemtest
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/internal/base/owner"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
+	"godwit/storage/storagetest"
+	"godwit/transfer"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// slowMessages makes actors take 0.1 s for each message of some types.
+type slowMessages struct {
+	slog.Handler
+	types []string
+}
+
+func (slowMessages) Enabled(context.Context, slog.Level) bool { return true }
+func (h slowMessages) WithAttrs([]slog.Attr) slog.Handler     { return h }
+
+func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
+	if r.Level != owner.CrashMessage {
+		return h.Handler.Handle(ctx, r)
+	}
+	r.Attrs(func(a slog.Attr) bool {
+		if a.Key == "type" && slices.Contains(h.types, a.Value.String()) {
+			pass(100 * time.Millisecond)
+		}
+		return true
+	})
+	return nil
+}
+
+// TestListsShowAnsweredCommands lists transfers by status right after a command has returned, while
+// the shard lags behind the reports of its transfers.
+func TestListsShowAnsweredCommands(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 4, func(b *bubble) {
+		b.config = func(c *actors.Config) {
+			c.Logger = slog.New(slowMessages{b.log, []string{"*job.Changed", "*job.Purged"}})
+		}
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Minute} }
+		sys := b.node()
+		b.create(sys, b.spec("a"), true)
+		settle(time.Second)
+		for _, step := range []struct {
+			event transfer.Event
+			want  []string
+		}{
+			{transfer.Pause{}, []string{"PAUSED"}},
+			{transfer.Resume{}, []string{"QUEUED", "RUNNING"}},
+			{transfer.Cancel{}, []string{"CANCELED"}},
+			{transfer.Purge{}, nil},
+		} {
+			b.command(sys, "a", step.event)
+			page, err := sys.List(b.Context(), actors.Query{Limit: 10, Brief: true})
+			if err != nil {
+				b.Fatal(err)
+			}
+			var listed []string
+			for _, snap := range page.Transfers {
+				listed = append(listed, snap.State.Phase.Status())
+			}
+			if len(listed) != min(len(step.want), 1) || (len(listed) == 1 && !slices.Contains(step.want, listed[0])) {
+				b.Errorf("%T was answered, and the list shows %v", step.event, listed)
+			}
+		}
+	})
+}
+
+// TestDestinationFreeAfterRead gets a transfer that is not running yet, and delays the read of its
+// record until the transfer has ended. The client thus sees the end before the shard does, and must
+// still be able to reuse the destination.
+func TestDestinationFreeAfterRead(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		same := func(s *request.Spec) {
+			s.Destination.Place = place.Of(dest("shared"))
+			s.IfExists = request.IfExistsOverwrite
+		}
+		ended := make(chan struct{})
+		var first atomic.Bool
+		b.hook = func(call storagetest.Call) storagetest.Fault {
+			if call.Op == storagetest.OpGet && strings.HasSuffix(call.Name, "/t/a") && first.CompareAndSwap(true, false) {
+				return storagetest.Fault{Until: ended}
+			}
+			return storagetest.Fault{}
+		}
+		b.config = func(c *actors.Config) {
+			c.Logger = slog.New(slowMessages{b.log, []string{"*admission.Request", "*owner.workResult"}})
+		}
+		sys := b.node()
+		b.create(sys, b.spec("a", same), false)
+		b.command(sys, "a", transfer.Start{})
+		settle(time.Millisecond) // it waits without an actor
+		first.Store(true)
+		go func() {
+			defer close(ended)
+			for phase := ""; phase != string(transfer.PhaseCompleted); pass(time.Millisecond) {
+				rec, err := b.records.Get(b.Context(), record.TransferKey("a"))
+				if err != nil {
+					b.Error(err)
+					return
+				}
+				envelope(func(_ *recordpb.Envelope, body *recordpb.Transfer) { phase = body.Phase })(rec.Body)
+			}
+		}()
+		b.want(sys, "a", transfer.PhaseCompleted)
+		b.create(sys, b.spec("b", same), true)
+	})
+}

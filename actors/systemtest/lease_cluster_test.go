@@ -1,0 +1,183 @@
+package systemtest
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/storage"
+	"godwit/storage/storagetest"
+)
+
+// startWith starts nodes whose requests to the stores pass through hook.
+func (c *testCluster) startWith(hook func(storagetest.Call) storagetest.Fault, names ...string) {
+	c.hook = hook
+	for _, name := range names {
+		c.start(name)
+	}
+}
+
+// misjudge makes the other nodes believe that a living node is dead.
+func (c *testCluster) misjudge(name string, refused bool) {
+	c.mu.Lock()
+	c.members[name].State = actors.MemberDead
+	c.members[name].Gone = refused
+	c.mu.Unlock()
+	c.announceTopologyExceptTo(name)
+}
+
+// revocations counts the leases that nodes have revoked.
+func (c *testCluster) revocations() (n int) {
+	for _, line := range c.log.all() {
+		if strings.Contains(line, "lease revoked") {
+			n++
+		}
+	}
+	return n
+}
+
+// TestIdleClusterOnlyReads checks that three idle nodes write nothing and stay within 40 reads per
+// minute, and that a transfer still starts immediately.
+func TestIdleClusterOnlyReads(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 0, func(c *testCluster) {
+		var reads, others atomic.Int32
+		c.startWith(func(call storagetest.Call) storagetest.Fault {
+			if call.Op == storagetest.OpGet {
+				reads.Add(1)
+			} else {
+				others.Add(1)
+			}
+			return storagetest.Fault{}
+		}, "n1", "n2", "n3")
+		settle(time.Minute)
+		reads.Store(0)
+		others.Store(0)
+		settle(10 * time.Minute)
+		if reads.Load() > 400 || others.Load() > 0 {
+			c.Errorf("%d reads and %d other requests in 10 minutes", reads.Load(), others.Load())
+		}
+		began := time.Now()
+		c.create(c.any(0), c.spec("a"), true)
+		if took := time.Since(began); took > 0 {
+			c.Errorf("creating a transfer took %v", took)
+		}
+		c.completed(c.any(0), "a")
+	})
+}
+
+// TestIdleNodes checks that an unreachable idle node keeps its lease while it is alive. After its
+// death, it loses the lease as quickly as a working node would.
+func TestIdleNodes(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 3, func(c *testCluster) {
+		settle(time.Minute)
+		c.misjudge("n1", false)
+		settle(2 * time.Minute)
+		if n := c.revocations(); n > 0 {
+			c.Fatalf("%d leases of living nodes were revoked", n)
+		}
+		c.kill("n2", false)
+		settle(8500 * time.Millisecond)
+		if n := c.revocations(); n != 1 {
+			c.Errorf("%d leases were revoked 8.5 s after the death of a node", n)
+		}
+	})
+}
+
+// TestMisleadingRefusal checks that a live node whose port refuses connections loses its lease only
+// once.
+func TestMisleadingRefusal(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 60, 2, func(c *testCluster) {
+		c.slow()
+		ids := c.createMany(6, oneConnection)
+		for range 3 {
+			c.misjudge("n1", true)
+			settle(15 * time.Second)
+		}
+		if n := c.revocations(); n != 1 {
+			c.Errorf("the lease was revoked %d times", n)
+		}
+		c.kill("n1", true)
+		for _, id := range ids {
+			c.completed(c.any(0), id)
+		}
+	})
+}
+
+// TestOutageForAllNodes makes the store unavailable to all nodes for 30 s. Afterwards no node may
+// revoke a lease, not even the lease of an unreachable node, and no transfer may be claimed or read
+// again.
+func TestOutageForAllNodes(t *testing.T) {
+	t.Parallel()
+	for name, refuses := range map[string]func(storagetest.Call) bool{
+		"all requests": func(storagetest.Call) bool { return true },
+		"writes":       func(call storagetest.Call) bool { return call.Op != storagetest.OpGet },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 30, 0, func(c *testCluster) {
+				var away, back atomic.Bool
+				c.slow()
+				c.startWith(func(call storagetest.Call) storagetest.Fault {
+					isRecord := call.Name == "owners" || strings.HasPrefix(call.Name, "nodes/") || strings.HasPrefix(call.Name, "shards/")
+					if away.Load() && isRecord && refuses(call) {
+						return storagetest.Refused()
+					}
+					if back.Load() && strings.HasPrefix(call.Name, "shards/") && (call.Op == storagetest.OpGet || call.Op == storagetest.OpList) {
+						c.Errorf("%s %s after the outage", call.Op, call.Name)
+					}
+					return storagetest.Fault{}
+				}, "n1", "n2", "n3")
+				ids := c.createMany(6, oneConnection)
+				settle(5 * time.Second)
+				away.Store(true)
+				c.misjudge("n1", false)
+				settle(30 * time.Second)
+				back.Store(true)
+				away.Store(false)
+				settle(15 * time.Second)
+				back.Store(false)
+				for _, id := range ids {
+					if snap := c.completed(c.any(1), id); snap.Epoch != 1 {
+						c.Errorf("%s completed in epoch %d", id, snap.Epoch)
+					}
+				}
+				if n := c.revocations(); n > 0 {
+					c.Errorf("%d leases were revoked", n)
+				}
+			})
+		})
+	}
+}
+
+// TestStoreErrorsAreNoFailures has the store reject reads while a node takes over: the records are
+// read when it accepts them again.
+func TestStoreErrorsAreNoFailures(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []storage.Kind{storage.ErrDenied, storage.ErrInvalid, storage.ErrUnsupported} {
+		t.Run(string(kind), func(t *testing.T) {
+			inCluster(t, 10, 0, func(c *testCluster) {
+				var rejects atomic.Bool
+				c.slow()
+				c.startWith(func(call storagetest.Call) storagetest.Fault {
+					if rejects.Load() && call.Op == storagetest.OpGet && strings.HasPrefix(call.Name, "shards/") {
+						return storagetest.Fault{Kind: kind}
+					}
+					return storagetest.Fault{}
+				}, "n1", "n2")
+				ids := c.createMany(6, oneConnection)
+				settle(2 * time.Second)
+				rejects.Store(true)
+				c.kill("n1", true)
+				settle(5 * time.Second)
+				rejects.Store(false)
+				for _, id := range ids {
+					c.completed(c.any(0), id)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,405 @@
+package systemtest
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/storagetest"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+const ownLease = "nodes/n1"
+
+// TestLeaseNotRenewable makes the lease fail while transfers run: the node suspends all of them,
+// writes nothing, and resumes them without reading a record when the lease can be written again.
+func TestLeaseNotRenewable(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 8, func(b *bubble) {
+		var away, watched atomic.Bool
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			if away.Load() && c.Name == ownLease {
+				return storagetest.Refused()
+			}
+			if watched.Load() && away.Load() && c.Op != storagetest.OpGet {
+				b.Errorf("%s %s while the lease was late", c.Op, c.Name)
+			}
+			if watched.Load() && (c.Op == storagetest.OpList || (c.Name == record.TransferKey("a") && c.Op == storagetest.OpGet)) {
+				b.Errorf("%s %s after the lease was late", c.Op, c.Name)
+			}
+			return storagetest.Fault{}
+		}
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize / 4} }
+		b.config = func(c *actors.Config) { c.Slots = 2 }
+		sys := b.node()
+		for _, id := range []string{"a", "b", "c"} {
+			b.create(sys, b.spec(id, func(s *request.Spec) { s.Connections = 1 }), true)
+		}
+		settle(10 * time.Second)
+		away.Store(true)
+		settle(12 * time.Second)
+		watched.Store(true)
+		served := b.source.Served()
+		settle(time.Minute)
+		if now := b.source.Served(); now != served {
+			b.Errorf("%d bytes were read while the lease was late", now-served)
+		}
+		b.want(sys, "a", transfer.PhaseRunning)
+		away.Store(false)
+		settle(10 * time.Second)
+		watched.Store(false)
+		for _, id := range []string{"a", "b", "c"} {
+			if snap := b.completed(sys, id); snap.Epoch != 1 {
+				b.Errorf("%s completed in epoch %d, want 1", id, snap.Epoch)
+			}
+		}
+		if got := b.meter.count("received"); got != 24*partSize {
+			b.Errorf("received %d bytes for %d", got, 24*partSize)
+		}
+		if left := b.objects.Uploads(); len(left) > 0 {
+			b.Errorf("left behind: %v", left)
+		}
+	})
+}
+
+// TestLooksWhileReloading queries a node that reloads its records after its lease was revoked.
+// Records that are not read yet are neither reported as unknown nor omitted.
+func TestLooksWhileReloading(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		var slow atomic.Bool
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			if slow.Load() && c.Op == storagetest.OpList {
+				return storagetest.Fault{Delay: time.Second}
+			}
+			return storagetest.Fault{}
+		}
+		sys := b.node()
+		b.create(sys, b.spec("a"), false)
+		slow.Store(true)
+		b.revoke()
+		refused := false
+		for range 60 {
+			settle(time.Second / 2)
+			if _, err := sys.Get(b.Context(), "a"); err != nil {
+				refused = true
+				b.code(err, errcode.ShuttingDown)
+				_, _, err = sys.Create(b.Context(), b.spec("b"), false)
+				b.code(err, errcode.ShuttingDown)
+			}
+			if page, err := sys.List(b.Context(), actors.Query{Limit: 10}); err != nil {
+				b.code(err, errcode.ShuttingDown)
+			} else if len(page.Transfers) != 1 {
+				b.Fatalf("%d transfers are listed, want 1", len(page.Transfers))
+			}
+		}
+		if !refused {
+			b.Error("the node did not read its records again")
+		}
+		settle(time.Minute)
+		b.get(sys, "a")
+	})
+}
+
+// TestLeaseWriteLost leaves one lease write without a response for as long as a store may take. The
+// next attempt runs in parallel, and nothing stops.
+func TestLeaseWriteLost(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]storagetest.Fault{
+		"before it arrived": {Kind: storage.ErrUnknown, Delay: 8 * time.Second},
+		"and arrives late":  {Delay: 8 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 60, func(b *bubble) {
+				var armed atomic.Bool
+				b.hook = func(c storagetest.Call) storagetest.Fault {
+					if c.Name == ownLease && c.Op == storagetest.OpSwap && armed.CompareAndSwap(true, false) {
+						return fault
+					}
+					return storagetest.Fault{}
+				}
+				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+				sys := b.node()
+				b.create(sys, b.spec("a", oneConnection), true)
+				settle(10 * time.Second)
+				armed.Store(true)
+				if snap := b.completed(sys, "a"); snap.Epoch != 1 {
+					b.Errorf("it went on in epoch %d: the node had stopped it", snap.Epoch)
+				}
+			})
+		})
+	}
+}
+
+// TestLeaseRegainedOnce delays lease writes until another node revokes the lease. When the store
+// responds again, the node starts one new incarnation.
+func TestLeaseRegainedOnce(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 60, func(b *bubble) {
+		var away atomic.Bool
+		answers := make(chan struct{})
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			if away.Load() && c.Name == ownLease {
+				return storagetest.Fault{Until: answers}
+			}
+			return storagetest.Fault{}
+		}
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		sys := b.node()
+		b.create(sys, b.spec("a", oneConnection), true)
+		settle(10 * time.Second)
+		away.Store(true)
+		settle(20 * time.Second)
+		b.revoke()
+		away.Store(false)
+		close(answers)
+		settle(10 * time.Second)
+		b.completed(sys, "a")
+		fenced := 0
+		for _, line := range b.log.all() {
+			if strings.Contains(line, "could not renew its lease") {
+				fenced++
+			}
+		}
+		if fenced != 1 {
+			b.Errorf("the node stopped its work %d times", fenced)
+		}
+	})
+}
+
+// TestLeaseTaken starts a second process under the same name. The first process stops and reports
+// the reason.
+func TestLeaseTaken(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 4, func(b *bubble) {
+		first := b.node()
+		settle(10 * time.Second)
+		second := b.node()
+		select {
+		case err := <-first.Failed():
+			b.code(err, errcode.NotOwner)
+		case <-time.After(time.Minute):
+			b.Fatal("the first process did not notice")
+		}
+		_, err := first.Get(b.Context(), "a")
+		b.code(err, errcode.ShuttingDown)
+		ctx, cancel := context.WithTimeout(b.Context(), 10*time.Second)
+		defer cancel()
+		if err := first.Stop(ctx); err != nil {
+			b.Errorf("it has no lease to release, yet stopping waits for one: %v", err)
+		}
+		settle(time.Minute)
+		select {
+		case err := <-second.Failed():
+			b.Errorf("the second process failed: %v", err)
+		default:
+		}
+		b.create(second, b.spec("a"), true)
+		b.completed(second, "a")
+	})
+}
+
+// TestLeaseTakenWhileStopping stops a node whose lease another process has just taken. The node
+// notices only when it releases the lease.
+func TestLeaseTakenWhileStopping(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		first := b.node()
+		b.node()
+		ctx, cancel := context.WithTimeout(b.Context(), 10*time.Second)
+		defer cancel()
+		if err := first.Stop(ctx); err != nil {
+			b.Errorf("stopping waits for a lease that is another's: %v", err)
+		}
+	})
+}
+
+// TestLeaseReplyLost loses the responses to renewals, so that the node does not know the state of
+// its lease. The node reads the lease and keeps running.
+func TestLeaseReplyLost(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 4, func(b *bubble) {
+		var lost atomic.Int32
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			switch {
+			case c.Name != ownLease:
+			case c.Op == storagetest.OpSwap && lost.CompareAndSwap(0, 1):
+				return storagetest.LostReply()
+			case c.Op == storagetest.OpGet && lost.CompareAndSwap(1, 2):
+				return storagetest.Refused()
+			}
+			return storagetest.Fault{}
+		}
+		sys := b.node()
+		settle(time.Minute)
+		if lost.Load() != 2 {
+			b.Fatal("no reply was lost")
+		}
+		select {
+		case err := <-sys.Failed():
+			b.Fatalf("the node gave up: %v", err)
+		default:
+		}
+		b.create(sys, b.spec("a"), true)
+		if snap := b.completed(sys, "a"); snap.Epoch != 1 {
+			b.Errorf("completed in epoch %d, want 1", snap.Epoch)
+		}
+	})
+}
+
+func (b *bubble) lease() *recordpb.Lease {
+	b.Helper()
+	rec, err := b.records.Get(b.Context(), ownLease)
+	if err != nil {
+		b.Fatal(err)
+	}
+	var l recordpb.Lease
+	if err := proto.Unmarshal(rec.Body, &l); err != nil {
+		b.Fatal(err)
+	}
+	return &l
+}
+
+// revoke revokes the lease of n1, as another node would.
+func (b *bubble) revoke() {
+	b.Helper()
+	rec, err := b.records.Get(b.Context(), ownLease)
+	if err != nil {
+		b.Fatal(err)
+	}
+	body, err := proto.Marshal(ownership.Revoked(b.lease(), ownership.Nobody, "n9", false))
+	if err == nil {
+		_, err = b.records.CompareAndSwap(b.Context(), ownLease, body, rec.Version)
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+// TestStopReleases stops a node while transfers run. The node must release its records and its
+// lease, and its next incarnation must not fetch stored data again.
+func TestStopReleases(t *testing.T) {
+	t.Parallel()
+	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 8, func(b *bubble) {
+				b.objects = actorstest.NewObjects(limits)
+				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+				sys := b.node()
+				b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
+				settle(3100 * time.Millisecond)
+				commits := b.objects.Commits()
+				began := time.Now()
+				if err := sys.Stop(b.Context()); err != nil {
+					b.Fatal(err)
+				}
+				if took := time.Since(began); took > 2*time.Second {
+					b.Errorf("stopping took %v", took)
+				}
+				if !b.lease().Released {
+					b.Error("the lease was not released")
+				}
+				rec, err := b.records.Get(b.Context(), record.TransferKey("a"))
+				if err != nil {
+					b.Fatal(err)
+				}
+				envelope(func(env *recordpb.Envelope, _ *recordpb.Transfer) {
+					if !env.Owner.Released {
+						b.Error("the record was not released")
+					}
+				})(rec.Body)
+				if commits == 0 {
+					b.Fatal("nothing was stored before the stop")
+				}
+				sys = b.node()
+				b.completed(sys, "a")
+				if got := b.objects.Commits(); got != 8 {
+					b.Errorf("%d parts were stored, want each of 8 once", got)
+				}
+			})
+		})
+	}
+}
+
+// TestStopWhileRenewing ends a node while its lease is being written, and while
+// the store refuses to write it for some time.
+func TestStopWhileRenewing(t *testing.T) {
+	t.Parallel()
+	faults := map[string]storagetest.Fault{"slow": {Delay: 900 * time.Millisecond}, "refused": storagetest.Refused()}
+	for name, fault := range faults {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 4, func(b *bubble) {
+				since := time.Now()
+				b.hook = func(c storagetest.Call) storagetest.Fault {
+					if at := time.Since(since); c.Name == ownLease && c.Op == storagetest.OpSwap && at < 5*time.Second {
+						return fault
+					}
+					return storagetest.Fault{}
+				}
+				sys := b.node()
+				settle(3600 * time.Millisecond)
+				ctx, cancel := context.WithTimeout(b.Context(), time.Minute)
+				defer cancel()
+				if err := sys.Stop(ctx); err != nil {
+					b.Fatal(err)
+				}
+				if !b.lease().Released {
+					b.Error("the lease was not released")
+				}
+				select {
+				case err := <-sys.Failed():
+					b.Errorf("the node failed: %v", err)
+				default:
+				}
+			})
+		})
+	}
+}
+
+// TestStopTwice: a second Stop does nothing.
+func TestStopTwice(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		sys := b.node()
+		if err := sys.Stop(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		err := sys.Stop(b.Context())
+		b.code(err, errcode.ShuttingDown)
+		_, err = sys.Get(b.Context(), "a")
+		b.code(err, errcode.ShuttingDown)
+	})
+}
+
+// TestStartGivesUp checks that Start ends with its context if the store does not respond.
+func TestStartGivesUp(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			if c.Op == storagetest.OpList {
+				return storagetest.Refused()
+			}
+			return storagetest.Fault{}
+		}
+		ctx, cancel := context.WithTimeout(b.Context(), 30*time.Second)
+		defer cancel()
+		if _, err := b.tryNode(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			b.Errorf("error %v, want the context's", err)
+		}
+		pass(time.Minute)
+	})
+}

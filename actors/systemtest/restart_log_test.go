@@ -1,0 +1,52 @@
+package systemtest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/storage/backend"
+)
+
+// TestLifeOverNodes checks that a single log field identifies a transfer in the logs of both
+// processes that owned it. The reported wait for a slot must include the time spent waiting in the
+// first process.
+func TestLifeOverNodes(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
+		b.config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.node()
+		b.create(sys, b.spec("first"), true)
+		settle(time.Second)
+		b.create(sys, b.spec("second"), true)
+		settle(10 * time.Second)
+		sys.Abandon()
+		sys = b.node()
+		b.completed(sys, "first")
+		b.completed(sys, "second")
+		var life []string
+		for _, line := range b.log.all() {
+			if strings.Contains(line, "transfer=first ") {
+				life = append(life, line)
+			}
+		}
+		for i, want := range []string{"INFO transfer started ", "INFO transfer claimed ", "INFO transfer started ", "INFO transfer completed "} {
+			if len(life) != 4 || !strings.HasPrefix(life[i], want) {
+				b.Fatalf("%q", life)
+			}
+		}
+		if !strings.Contains(life[1], "reason=restart host=origin.example bytes=0") {
+			b.Errorf("%q", life[1])
+		}
+		// One transfer resumes after 11 s, the other 20 s later; the first had stored nothing yet.
+		if got := b.meter.count("waited DEFAULT"); got < 40 || got > 45 {
+			b.Errorf("%d s in the queue", got)
+		}
+		if got := b.meter.count("ended COMPLETED"); got != 2 {
+			b.Errorf("%d ended", got)
+		}
+	})
+}

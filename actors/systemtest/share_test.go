@@ -1,0 +1,293 @@
+package systemtest
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/storage/backend"
+	"godwit/storage/backend/s3"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// share creates n transfers of one URL and waits until all of them run. Transfer s0 is created
+// first and fetches the content for all. The source takes 250 ms per part on each connection.
+func (b *bubble) share(sys *actors.System, n int, change ...func(*request.Spec)) {
+	b.Helper()
+	for i := range n {
+		b.create(sys, b.sharedSpec(fmt.Sprint("s", i), change...), true)
+		settle(100 * time.Millisecond)
+	}
+}
+
+func (b *bubble) sharedSpec(id string, change ...func(*request.Spec)) request.Spec {
+	b.Helper()
+	return b.spec(id, append(change, func(s *request.Spec) {
+		s.Source.Place = place.Of("https://origin.example/shared")
+		s.Connections = 1
+	})...)
+}
+
+func limitedRate(int, backend.Request) actorstest.Answer {
+	return actorstest.Answer{Rate: 4 * partSize}
+}
+
+// served fails the test unless the source has served its content the given number of times, plus at
+// most two parts for each of n transfers.
+func (b *bubble) served(times, n int64) {
+	b.Helper()
+	size := b.source.Content().Size
+	served := b.source.Served()
+	if served < times*size || served > times*size+2*n*partSize {
+		b.Errorf("the source has served %d bytes to %d transfers, its content has %d", served, n, size)
+	}
+}
+
+// digest is the SHA-256 of the content.
+func (b *bubble) digest() string {
+	b.Helper()
+	h := sha256.New()
+	if _, err := io.Copy(h, b.source.Content().Reader(0)); err != nil {
+		b.Fatal(err)
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+// TestShare downloads one URL to several places at the same time: it is fetched once.
+func TestShare(t *testing.T) {
+	t.Parallel()
+	for name, limits := range map[string]func(*bubble){
+		"files": func(*bubble) {},
+		"S3":    func(b *bubble) { b.objects = actorstest.NewObjects(s3Limits()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 32, func(b *bubble) {
+				limits(b)
+				b.source.Script = limitedRate
+				sys := b.node()
+				b.share(sys, 5, func(s *request.Spec) { s.WantSHA256 = true })
+				_, reasons, err := sys.Explain(b.Context(), "s3")
+				if text := strings.Join(reasons, "\n"); err != nil || !strings.Contains(text, "transfer s0 downloads") {
+					b.Errorf("%q, %v", text, err)
+				}
+				for i := range 5 {
+					if snap := b.completed(sys, fmt.Sprint("s", i)); snap.State.SHA256 != b.digest() {
+						b.Errorf("s%d has the digest %q", i, snap.State.SHA256)
+					}
+				}
+				b.served(1, 5)
+			})
+		})
+	}
+}
+
+// TestShareWithoutLeader removes the transfer that fetches for the others. Another transfer
+// immediately resumes from the available data.
+func TestShareWithoutLeader(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]transfer.Event{
+		"canceled": transfer.Cancel{}, "paused": transfer.Pause{}, "slowed": transfer.Update{RateLimit: ref(int64(1 << 10))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 32, func(b *bubble) {
+				b.source.Script = limitedRate
+				sys := b.node()
+				b.share(sys, 4)
+				pass(4 * time.Second)
+				b.command(sys, "s0", end)
+				began := time.Now()
+				for _, id := range []string{"s1", "s2", "s3"} {
+					b.completed(sys, id)
+				}
+				if took := time.Since(began); took > 8*time.Second {
+					b.Errorf("it took %v", took)
+				}
+				if served := b.source.Served(); served > 44*partSize {
+					b.Errorf("%d parts were served", served/partSize)
+				}
+			})
+		})
+	}
+}
+
+func ref[T any](v T) *T { return &v }
+
+// TestShareChecksums gives one of the transfers a wrong checksum. Only that transfer fails, after
+// fetching the content itself.
+func TestShareChecksums(t *testing.T) {
+	t.Parallel()
+	for _, wrong := range []string{"s0", "s2"} {
+		t.Run(wrong, func(t *testing.T) {
+			inBubble(t, 32, func(b *bubble) {
+				b.source.Script = limitedRate
+				sys := b.node()
+				right := b.digest()
+				b.share(sys, 4, func(s *request.Spec) {
+					s.SHA256 = right
+					if s.ID == wrong {
+						s.SHA256 = strings.Repeat("0", 64)
+					}
+				})
+				for i := range 4 {
+					if id := fmt.Sprint("s", i); id != wrong {
+						b.completed(sys, id)
+					}
+				}
+				b.await(sys, wrong)
+				if snap := b.want(sys, wrong, transfer.PhaseFailed); snap.State.Err.Code != errcode.Mismatch {
+					b.Error(snap.State.Err)
+				}
+				b.served(2, 4)
+			})
+		})
+	}
+}
+
+// TestShareAmongWrongChecksums gives most transfers of a URL a wrong checksum. The other transfers
+// do not fail.
+func TestShareAmongWrongChecksums(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 16, func(b *bubble) {
+		b.source.Script = limitedRate
+		sys := b.node()
+		b.share(sys, 8, func(s *request.Spec) {
+			if s.ID != "s7" {
+				s.SHA256 = strings.Repeat("0", 64)
+			}
+		})
+		b.completed(sys, "s7")
+		b.await(sys, "s3")
+		b.want(sys, "s3", transfer.PhaseFailed)
+	})
+}
+
+// TestShareFilesAndS3 starts a download to S3, which cannot be read before it is complete, then a
+// download to a file, and then another download to S3.
+func TestShareFilesAndS3(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 32, func(b *bubble) {
+		b.source.Script = limitedRate
+		b.config = func(c *actors.Config) { actorstest.UseStore(c.Backends, "s3", actorstest.NewObjects(s3Limits())) }
+		sys := b.node()
+		for i, destination := range []string{"s3://results/s0", "file:///results/s1", "s3://results/s2"} {
+			b.create(sys, b.sharedSpec(fmt.Sprint("s", i), func(s *request.Spec) { s.Destination.Place = place.Of(destination) }), true)
+			settle(time.Second)
+		}
+		began := time.Now()
+		b.completed(sys, "s1")
+		if took := time.Since(began); took > 9*time.Second {
+			b.Errorf("the file took %v", took)
+		}
+		for _, id := range []string{"s0", "s2"} {
+			b.await(sys, id)
+			b.want(sys, id, transfer.PhaseCompleted)
+		}
+		b.served(2, 3)
+	})
+}
+
+// TestShareChangedResult replaces the result as soon as it is published. The other transfers do not
+// copy the replacement.
+func TestShareChangedResult(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 32, func(b *bubble) {
+		b.source.Script = limitedRate
+		sys := b.node()
+		b.share(sys, 3)
+		b.await(sys, "s0")
+		b.objects.Publish("/results/s0", make([]byte, b.source.Content().Size))
+		b.completed(sys, "s1")
+		b.completed(sys, "s2")
+		b.served(1, 3)
+	})
+}
+
+// TestShareLittleMemory makes transfers to S3 wait for the transfer that fetches their content. The
+// waiting transfers must leave enough memory for the parts of that transfer.
+func TestShareLittleMemory(t *testing.T) {
+	t.Parallel()
+	const size, n = 11 << 20, 5
+	w := newWorld(t, "s3", size)
+	var err error
+	w.objects, err = s3.New(s3.Config{
+		Endpoint: w.fake.Endpoint, Keys: s3.Keys{ID: "k", Secret: "s"}, Pool: backend.NewBufferPool(12 << 20),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sys := w.node(nil)
+	for i := range n {
+		spec := w.spec(fmt.Sprint("s", i))
+		spec.Source.Place = place.Of(w.origin.URL("/shared"))
+		if _, _, err := sys.Create(t.Context(), spec, true); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i := range n {
+		id := fmt.Sprint("s", i)
+		if end := w.await(sys, id); end.State.Phase != transfer.PhaseCompleted {
+			t.Errorf("%s is %s: %v", id, end.State.Phase, end.State.Err)
+		}
+		if sum := sha256.Sum256(w.result(id)); hex.EncodeToString(sum[:]) != w.origin.SHA256() {
+			t.Errorf("%s has other content", id)
+		}
+	}
+	// Socket buffers hold some megabytes of an abandoned response.
+	if served := w.origin.PathBytes("/shared"); served > 3*size {
+		t.Errorf("%d bytes were served", served)
+	}
+}
+
+// TestShareNothing runs transfers that must not share content with others.
+func TestShareNothing(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*request.Spec){
+		"private header": func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Authorization", Value: "Bearer a"}} },
+		"other header":   func(s *request.Spec) { s.Server().Headers = []place.Header{{Name: "Accept-Language", Value: s.ID}} },
+		"--no-share":     func(s *request.Spec) { s.NoShare = true },
+		"POST":           func(s *request.Spec) { s.Method = "POST" },
+		"rate limit":     func(s *request.Spec) { s.RateLimit = 1 << 30 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 8, func(b *bubble) {
+				b.source.Script = limitedRate
+				sys := b.node()
+				b.share(sys, 2, change)
+				b.completed(sys, "s0")
+				b.completed(sys, "s1")
+				b.served(2, 0)
+			})
+		})
+	}
+}
+
+// TestClusterShare downloads one URL nine times on three nodes, and kills the node that
+// fetches it.
+func TestClusterShare(t *testing.T) {
+	t.Parallel()
+	for _, kill := range []bool{false, true} {
+		t.Run(fmt.Sprint("kill ", kill), func(t *testing.T) {
+			inCluster(t, 64, 3, func(c *testCluster) {
+				c.source.Script = limitedRate
+				c.share(c.any(0), 9)
+				pass(4 * time.Second)
+				if kill {
+					c.kill(c.get(c.any(0), "s0").Node, true)
+				}
+				for i := range 9 {
+					c.completed(c.any(i), fmt.Sprint("s", i))
+				}
+				c.served(1, 9)
+			})
+		})
+	}
+}

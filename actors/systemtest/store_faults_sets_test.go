@@ -1,0 +1,128 @@
+package systemtest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/storage/storagetest"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+)
+
+// TestSetsWithStoreFaults injects a fault at the k-th call to the state store, for all k: the call
+// fails in one of four ways, or a node is killed. Meanwhile members of a transfer group join a
+// completion group, which is then enabled and fires. In every case the group must fire once and
+// count every accepted member.
+func TestSetsWithStoreFaults(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]*storagetest.Fault{
+		"refused":      ptr(storagetest.Refused()),
+		"lost request": ptr(storagetest.LostRequest()),
+		"lost reply":   ptr(storagetest.LostReply()),
+		"conflict":     {Kind: "conflicting operation"},
+		"death":        nil,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for k := 1; runSetsWithFault(t, k, fault); k++ {
+			}
+		})
+	}
+}
+
+func ptr[T any](v T) *T { return &v }
+
+// runSetsWithFault runs one completion group, and at the k-th store call injects fault or kills the
+// node. It returns false if there are fewer than k calls.
+func runSetsWithFault(t *testing.T, k int, fault *storagetest.Fault) (more bool) {
+	inNodes(t, 2, 0, func(c *testCluster, r *receiver) {
+		calls := 0
+		dead := make(chan struct{}, 1)
+		count := c.hook
+		c.hook = func(call storagetest.Call) storagetest.Fault {
+			count(call)
+			if (!strings.HasPrefix(call.Name, "shards/") && !strings.HasPrefix(call.Name, "members/")) || call.Op == storagetest.OpList {
+				return storagetest.Fault{}
+			}
+			r.mu.Lock()
+			calls++
+			armed := calls == k
+			r.mu.Unlock()
+			switch {
+			case armed && fault != nil:
+				return *fault
+			case armed:
+				dead <- struct{}{}
+				return storagetest.LostRequest()
+			}
+			return storagetest.Fault{}
+		}
+		c.start("n1")
+		if fault == nil {
+			c.start("n2")
+			go func() {
+				select {
+				case <-dead:
+					c.kill("n1", true)
+				case <-c.Context().Done():
+				}
+			}()
+		}
+		accepted := c.createGroupWithRetry()
+		got := c.wantCompletion("g", completion.PhaseDone)
+		settle(time.Minute)
+		if got.Completed != accepted || !slices.Equal(r.distinct(), []string{got.State.TaskID}) {
+			c.Errorf("call %d: %d of %d completed, delivered %v", k, got.Completed, accepted, r.ids())
+		}
+		if told := r.last(); len(told.Members) != accepted {
+			c.Errorf("call %d: told of %v", k, told.Members)
+		}
+		r.mu.Lock()
+		more = calls >= k && !t.Failed()
+		r.mu.Unlock()
+	})
+	return more
+}
+
+// createGroupWithRetry creates and enables a group with two members, and retries temporary errors.
+// It returns how many members were accepted.
+func (c *testCluster) createGroupWithRetry() (accepted int) {
+	c.Helper()
+	c.again("create the group", func() error {
+		_, _, err := c.any(0).CreateCompletion(c.Context(), completion.Spec{
+			ID: "g", Policy: completion.AllFinished, StartOnEnable: true, Task: hookTask(),
+		})
+		return err
+	})
+	for i := range 2 {
+		c.again("create a member", func() error {
+			_, _, err := c.any(0).Create(c.Context(), c.spec(fmt.Sprint("t", i), inGroup("g"), ofGroup("q")), true)
+			return err
+		})
+		accepted++
+	}
+	c.again("enable the group", func() error {
+		_, err := c.any(0).EnableCompletion(c.Context(), "g")
+		return err
+	})
+	return accepted
+}
+
+// again repeats a call that fails because of the store or a node.
+func (c *testCluster) again(what string, try func() error) {
+	c.Helper()
+	for range 100 {
+		err := try()
+		if err == nil {
+			return
+		}
+		if code := codeOf(err); code.Class() != errcode.Transient {
+			c.Fatalf("%s: %v", what, err)
+		}
+		settle(time.Second)
+	}
+	c.Fatalf("%s: it never works", what)
+}

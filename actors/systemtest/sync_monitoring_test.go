@@ -1,0 +1,348 @@
+package systemtest
+
+import (
+	"context"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/internal/scheduling/admission"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/link"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/syncs"
+	"godwit/transfer/warm"
+)
+
+// syncMeter keeps the health of one sync, and counts successful runs.
+type syncMeter struct {
+	health    atomic.Pointer[syncs.Health]
+	succeeded atomic.Int32
+}
+
+func (m *syncMeter) SyncHealth(_ string, health *syncs.Health) { m.health.Store(health) }
+
+func (m *syncMeter) SyncRemoved(int64) {}
+
+func (m *syncMeter) SyncEnded(status syncs.Status) {
+	if status == syncs.StatusSucceeded {
+		m.succeeded.Add(1)
+	}
+}
+
+// writeLarge creates a sparse file that a transfer has to copy.
+func (f *batchFixture) writeLarge() {
+	f.Helper()
+	f.write(f.from, "large", 1, 1)
+	if err := os.Truncate(filepath.Join(f.from, "large000"), syncs.LargeFile+1); err != nil {
+		f.Fatal(err)
+	}
+}
+
+func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		m := &syncMeter{}
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.SyncMeter = m
+		}
+		f.settings.Every = time.Minute
+		sys := b.node()
+		f.runSync(sys, syncs.StatusSucceeded)
+		settle(150 * time.Second)
+		if h := m.health.Load(); m.succeeded.Load() != 3 || !h.Overdue.After(time.Now()) {
+			b.Errorf("%d runs have succeeded, the health is %+v", m.succeeded.Load(), h)
+		}
+		if err := os.Remove(f.from); err != nil {
+			b.Fatal(err)
+		}
+		settle(2 * time.Minute)
+		if h := m.health.Load(); h.Overdue.IsZero() || h.Overdue.After(time.Now()) || h.LastStatus != syncs.StatusFailed {
+			b.Errorf("the health is %+v at %v", h, time.Now())
+		}
+		f.wantNoTrace(sys)
+		if h := m.health.Load(); h != nil {
+			b.Errorf("a deleted sync has the health %+v", h)
+		}
+	})
+}
+
+func TestUnreadableSyncHasNoHealth(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		m := &syncMeter{}
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.SyncMeter = m
+		}
+		f.settings.Every = time.Minute
+		f.runSync(b.node(), syncs.StatusSucceeded)
+		key := record.Address{Kind: record.KindSync, ID: "s"}.Key()
+		rec, err := b.records.Get(b.Context(), key)
+		if err == nil {
+			_, err = b.records.CompareAndSwap(b.Context(), key, []byte("damaged"), rec.Version)
+		}
+		if err != nil {
+			b.Fatal(err)
+		}
+		settle(2 * time.Minute)
+		if h := m.health.Load(); h != nil {
+			b.Errorf("the health is still %+v", h)
+		}
+	})
+}
+
+func TestOnlyTheOwnerReportsASync(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 0, func(c *testCluster) {
+		f := newBatchFixture(c.bubble, 0)
+		f.settings.Every = 24 * time.Hour
+		meters := map[string]*syncMeter{}
+		start := func(name string) {
+			meters[name] = &syncMeter{}
+			c.config = func(cfg *actors.Config) {
+				cfg.Backends = f.backends
+				cfg.SyncMeter = meters[name]
+			}
+			c.start(name)
+		}
+		for _, name := range []string{"n1", "n2", "n3"} {
+			start(name)
+		}
+		settle(5 * time.Second)
+		f.runSync(c.any(0), syncs.StatusSucceeded)
+		ownerNow := func() string { return f.mustSync(c.any(0).Syncs().Get(c.Context(), "s")).Node }
+		want := *meters[ownerNow()].health.Load()
+		if want.LastSuccess.IsZero() || want.LastStatus != syncs.StatusSucceeded {
+			c.Fatalf("the health is %+v", want)
+		}
+		check := func(after string) {
+			settle(time.Minute)
+			var reporters []string
+			for name, m := range meters { // before any request wakes the sync
+				h := m.health.Load()
+				if h == nil {
+					continue
+				}
+				reporters = append(reporters, name)
+				if !h.LastSuccess.Equal(want.LastSuccess) || h.LastStatus != want.LastStatus || !h.Deadline.Equal(want.Deadline) {
+					c.Errorf("after %s, %s reports %+v, want %+v", after, name, h, want)
+				}
+			}
+			if !slices.Equal(reporters, []string{ownerNow()}) {
+				c.Errorf("after %s, %q report the sync of %s", after, reporters, ownerNow())
+			}
+		}
+		first := ownerNow()
+		c.kill(first, true) // its shards stop without a handover, as after the loss of a lease
+		check("a takeover")
+		start(first)
+		check("a restart and a handover")
+		if ownerNow() != first {
+			c.Error("the sync has not moved back")
+		}
+		if _, err := c.any(0).Drain(c.Context(), first); err != nil {
+			c.Fatal(err)
+		}
+		check("a drain")
+		if ownerNow() == first {
+			c.Error("the sync has stayed on a drained node")
+		}
+	})
+}
+
+func TestARunHasOneSpanAboveItsTransfers(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 10<<10)
+		f.write(f.from, "small", 2, 10)
+		f.writeLarge()
+		out := tracetest.NewInMemoryExporter()
+		provider := sdk.NewTracerProvider(sdk.WithSyncer(out), sdk.WithIDGenerator(actors.SpanIDs{}))
+		b.config = func(c *actors.Config) {
+			c.Backends = f.backends
+			c.Tracer = provider.Tracer("test")
+		}
+		sys := b.node()
+		started := f.mustSync(f.startSync(sys)).Last().Started
+		settle(5 * time.Second)
+		sys.Abandon()
+		sys = b.node()
+		settle(5 * time.Second)
+		f.mustSync(sys.Syncs().Cancel(b.Context(), "s"))
+		f.awaitRun(sys, syncs.StatusCanceled)
+
+		spans := out.GetSpans()
+		i := slices.IndexFunc(spans, func(s tracetest.SpanStub) bool { return s.Name == "sync" })
+		if i < 0 || len(spans) != 3 {
+			b.Fatalf("want a span for the run, and one for each owner of the transfer: %+v", spans)
+		}
+		run := spans[i]
+		if !run.StartTime.Equal(started) ||
+			!slices.Contains(run.Attributes, attribute.String("godwit.sync.status", "CANCELED")) ||
+			!slices.Contains(run.Attributes, attribute.Int64("godwit.sync.files.new", 2)) {
+			b.Errorf("the span of the run is %+v", run)
+		}
+		for _, s := range slices.Delete(spans, i, i+1) {
+			if !s.Parent.WithRemote(false).Equal(run.SpanContext) {
+				b.Errorf("%s is below %v, not below %v", s.Name, s.Parent, run.SpanContext)
+			}
+		}
+	})
+}
+
+func wantLimit(b *bubble, limits []string, words string) {
+	b.Helper()
+	if len(limits) != 1 || !strings.Contains(limits[0], words) {
+		b.Errorf("the limits are %q, want only one with %q", limits, words)
+	}
+}
+
+func TestLimitsOfASyncAreNamed(t *testing.T) {
+	t.Parallel()
+	oneRunning := func(_ *bubble, c *actors.Config) {
+		c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}}
+	}
+	for name, c := range map[string]struct {
+		limit func(*bubble, *actors.Config)
+		large bool
+		want  string
+	}{
+		"quota":            {oneRunning, false, "--max-running 1"},
+		"quota, transfers": {oneRunning, true, "--max-running 1"},
+		"slots":            {func(_ *bubble, c *actors.Config) { c.Slots = 1 }, false, "all slots"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 1, func(b *bubble) {
+				slow := newBatchFixture(b, 1024)
+				slow.settings.Name = "slow"
+				slow.write(slow.from, "f", 1, 1<<20)
+				f := newBatchFixture(b, 0)
+				if c.large {
+					f.writeLarge()
+				} else {
+					f.write(f.from, "f", 1, 10)
+				}
+				b.config = func(cfg *actors.Config) {
+					cfg.Backends = f.backends
+					c.limit(b, cfg)
+				}
+				sys := b.node()
+				slow.mustSync(slow.startSync(sys))
+				settle(time.Second)
+				f.mustSync(f.startSync(sys))
+				settle(2 * time.Second)
+				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), c.want)
+				if limits := sys.Syncs().SyncLimits(b.Context(), "slow"); limits != nil {
+					b.Errorf("the sync that runs has the limits %q", limits)
+				}
+			})
+		})
+	}
+}
+
+func TestSharedResourcesOfASyncAreNamed(t *testing.T) {
+	t.Parallel()
+	for want, limit := range map[string]func(*batchFixture, *actors.Config){
+		"--memory-budget": func(f *batchFixture, c *actors.Config) {
+			f.settings.Template.RateLimit = 1 << 20
+			c.Buffers = backend.NewBufferPool(4 << 20)
+		},
+		"--total-rate 1K": func(f *batchFixture, c *actors.Config) { f.settings.Template.TotalRate = "1K" },
+	} {
+		t.Run(want, func(t *testing.T) {
+			inBubble(t, 1, func(b *bubble) {
+				f := newBatchFixture(b, 0)
+				f.write(f.from, "f", 12, 512<<10)
+				b.config = func(c *actors.Config) {
+					c.Backends = f.backends
+					limit(f, c)
+				}
+				sys := b.node()
+				f.mustSync(f.startSync(sys))
+				settle(2 * time.Second)
+				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), want)
+			})
+		})
+	}
+}
+
+// folderServer has one folder with eight files.
+type folderServer struct{ *actorstest.Source }
+
+func (s folderServer) List(context.Context, backend.Location, backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return func(yield func(backend.Info, error) bool) {
+		for _, name := range "abcdefgh" {
+			if !yield(backend.Info{Path: string(name), Size: s.Content().Size}, nil) {
+				return
+			}
+		}
+	}
+}
+
+func TestLimitsOfAServerAreNamed(t *testing.T) {
+	t.Parallel()
+	busy := &errcode.Error{Code: errcode.StatusRetry, Status: 429, RetryAfter: time.Minute}
+	for want, c := range map[string]struct {
+		answer      actorstest.Answer
+		connections int
+		linkRate    string
+	}{
+		"wait for connections to origin.example": {answer: actorstest.Answer{Rate: 64 << 10}, connections: 1},
+		"origin.example asked for no requests":   {answer: actorstest.Answer{Err: busy}},
+		"the link lte":                           {linkRate: "1K"},
+	} {
+		t.Run(want, func(t *testing.T) {
+			inBubble(t, 1, func(b *bubble) {
+				server := folderServer{actorstest.NewSource(256 << 10)}
+				server.Script = func(int, backend.Request) actorstest.Answer { return c.answer }
+				f := newBatchFixture(b, 0)
+				f.settings.Template.Source = place.EndAt("ftp://origin.example/folder/")
+				actorstest.UseSource(f.backends, server)
+				b.config = func(cfg *actors.Config) {
+					cfg.Backends = f.backends
+					cfg.HostConnections = c.connections
+					cfg.Links = admission.NewLinks()
+					if c.linkRate != "" {
+						b.setLink(cfg.Links, link.Link{}, c.linkRate)
+					}
+				}
+				sys := b.node()
+				f.mustSync(f.startSync(sys))
+				settle(6 * time.Second) // the first file is copied alone
+				wantLimit(b, sys.Syncs().SyncLimits(b.Context(), "s"), want)
+			})
+		})
+	}
+}
+
+func TestQuotaOfAWarmSetIsNamed(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		b.config = func(c *actors.Config) { c.Namespaces = &namespace.Fixed{{Name: namespace.Default, MaxRunning: 1}} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 1024} }
+		sys := b.node()
+		b.createWarmSet(sys, warm.Spec{}, strings.Split("abcdefghijkl", "")...)
+		settle(5 * time.Second)
+		set := b.warmSet(sys)
+		limits := sys.WarmLimits(b.Context(), &set)
+		wantLimit(b, slices.DeleteFunc(limits, func(s string) bool { return strings.Contains(s, "speed") }), "--max-running 1")
+	})
+}

@@ -1,0 +1,206 @@
+package systemtest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/storage/storagetest"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+	"godwit/transfer/warm"
+)
+
+// createWarmSet creates the set "w" of some files of the source.
+func (b *bubble) createWarmSet(sys *actors.System, spec warm.Spec, names ...string) {
+	b.Helper()
+	spec.Name = "w"
+	spec.Download = request.Spec{Destination: place.EndAt(dest("")), Size: content.UnknownSize, Retries: 5}
+	for _, name := range names {
+		spec.List = fmt.Appendf(spec.List, "https://%[1]s.example/%[1]s\n", name)
+	}
+	if _, _, err := sys.CreateWarmSet(b.Context(), spec, true, ""); err != nil {
+		b.Fatal(err)
+	}
+}
+
+func (b *bubble) warmSet(sys *actors.System) warm.State {
+	b.Helper()
+	s, err := sys.WarmSet(b.Context(), "w")
+	if err != nil {
+		b.Fatal(err)
+	}
+	return s
+}
+
+// hangWhile makes the file "slow" hang while the flag is set.
+func (b *bubble) hangWhile(hangs *atomic.Bool) {
+	b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+		if hangs.Load() && strings.HasSuffix(req.URL, "/slow") {
+			return actorstest.Answer{Delay: 10 * time.Minute}
+		}
+		return actorstest.Answer{}
+	}
+}
+
+func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		var calls atomic.Int64
+		b.config = rareRenewals
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			if strings.HasPrefix(c.Name, record.WarmPrefix) {
+				calls.Add(1)
+			}
+			return storagetest.Fault{}
+		}
+		sys := b.node()
+		b.createWarmSet(sys, warm.Spec{Every: time.Hour}, "a")
+		settle(5 * time.Second)
+		sys.Abandon()
+		b.node()
+		settle(5 * time.Second)
+		calls.Store(0)
+		b.source.Change()
+		settle(59 * time.Minute)
+		if n := calls.Load(); n > 0 {
+			t.Errorf("%d requests to the store between two runs", n)
+		}
+		settle(time.Minute)
+		b.checkResult("a")
+	})
+}
+
+func TestCommandDoesNotRunWarmSets(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		sys := b.node()
+		b.createWarmSet(sys, warm.Spec{Every: time.Minute}, "a")
+		settle(5 * time.Second)
+		before := b.warmSet(sys)
+		sys.Abandon()
+		b.config = func(c *actors.Config) { c.OnDemand = true }
+		sys = b.node()
+		settle(2 * time.Minute)
+		if after := b.warmSet(sys); after.Run != before.Run {
+			t.Errorf("the run %s has begun", after.Run)
+		}
+	})
+}
+
+func TestWarmSetRestartsAfterAPanic(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		b.source.Script = func(n int, _ backend.Request) actorstest.Answer {
+			if n == 1 {
+				return actorstest.Answer{Panic: "while asking for the size"}
+			}
+			return actorstest.Answer{}
+		}
+		sys := b.node()
+		b.createWarmSet(sys, warm.Spec{MaxBytes: 1 << 30}, "a")
+		settle(time.Minute)
+		b.checkResult("a")
+		if s := b.warmSet(sys); s.Running || s.Succeeded.IsZero() {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
+// crashInRun starts a run of a warm set and kills the node at its n-th write to a store. The run
+// replaces an old version, and one of its downloads hangs. crashInRun returns false if the run
+// makes fewer than n writes.
+func (b *bubble) crashInRun(n int64, hangs *atomic.Bool) bool {
+	var left atomic.Int64
+	left.Store(1 << 40)
+	b.hangWhile(hangs)
+	b.hook = func(c storagetest.Call) storagetest.Fault {
+		changes := []storagetest.Op{storagetest.OpCreate, storagetest.OpSwap, storagetest.OpPut, storagetest.OpRemove}
+		if slices.Contains(changes, c.Op) && !strings.HasPrefix(c.Name, actors.LeasePrefix) && left.Add(-1) < 0 {
+			return storagetest.Fault{Delay: time.Hour, Kind: storagetest.Refused().Kind}
+		}
+		return storagetest.Fault{}
+	}
+	sys := b.node()
+	for bound := range int64(2) {
+		b.source.Change()
+		b.createWarmSet(sys, warm.Spec{Keep: 2, MaxBytes: bound << 30}, "a")
+		settle(3 * time.Second)
+	}
+	b.source.Change()
+	hangs.Store(true)
+	left.Store(n + 1)
+	b.createWarmSet(sys, warm.Spec{Keep: 2}, "a", "slow")
+	settle(4 * time.Second)
+	for _, item := range b.warmSet(sys).Items {
+		for _, v := range item.Versions {
+			if b.objects.Result(strings.TrimPrefix(v.Destination, "file://")) == nil {
+				b.Errorf("%s was removed while the record names it", v.Destination)
+			}
+		}
+	}
+	crashed := left.Load() < 0
+	sys.Abandon()
+	b.hook = nil
+	return crashed
+}
+
+// wantNothingOpen fails the test if a transfer or a completion group has not ended.
+func (b *bubble) wantNothingOpen(sys *actors.System) {
+	b.Helper()
+	keys, err := b.records.List(b.Context(), "shards/", "", 1000)
+	if err != nil {
+		b.Fatal(err)
+	}
+	transfers, entities := record.SplitKeys(keys)
+	for _, id := range transfers {
+		if phase := b.get(sys, id).State.Phase; phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled {
+			b.Errorf("%s is %s", id, phase)
+		}
+	}
+	for _, at := range entities {
+		if group, err := sys.Completion(b.Context(), at.ID); err != nil || group.State.Finished.IsZero() {
+			b.Errorf("%s is %s, %v", at, group.State.Phase, err)
+		}
+	}
+}
+
+func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
+	t.Parallel()
+	for n, crashed := int64(0), true; crashed && !t.Failed(); n++ {
+		remove := n%2 == 1
+		inBubble(t, 1, func(b *bubble) {
+			var hangs atomic.Bool
+			crashed = b.crashInRun(n/2, &hangs)
+			hangs.Store(remove)
+			sys := b.node()
+			if remove {
+				if err := sys.DeleteWarmSet(b.Context(), "w"); err != nil {
+					b.Fatal(err)
+				}
+			}
+			settle(time.Minute)
+			b.wantNothingOpen(sys)
+			files := b.objects.Published("/results/")
+			if remove {
+				_, err := sys.WarmSet(b.Context(), "w")
+				b.code(err, errcode.WarmNotFound)
+				if len(files) != 2 {
+					b.Errorf("crash %d: two versions should stay: %q", n/2, files)
+				}
+			} else if s := b.warmSet(sys); !s.Succeeded.Equal(s.Started) || len(s.Obsolete) > 0 || len(files) != 3 {
+				b.Errorf("crash %d: files %q, first item %s (%v)\n%s", n/2, files, s.Items[0].Outcome, s.Items[0].Err, strings.Join(b.log.all(), "\n"))
+			}
+		})
+	}
+}
