@@ -4,16 +4,14 @@ package godwit_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"go/ast"
+	"go/build"
 	"go/parser"
 	"go/token"
 	"go/types"
-	"io"
+	"io/fs"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -29,8 +27,6 @@ type pkg struct {
 	Dir        string
 	GoFiles    []string
 	Imports    []string
-	// Standard is set in listings of the standard library only.
-	Standard bool
 }
 
 // path is the import path within the module, "transfer" for example.
@@ -38,22 +34,24 @@ func (p pkg) path() string { return strings.TrimPrefix(p.ImportPath, "godwit/") 
 
 // load lists all packages of the module once.
 var load = sync.OnceValues(func() ([]pkg, error) {
-	output, err := exec.Command("go", "list", "-e", "-json=ImportPath,Dir,GoFiles,Imports", "./...").Output()
-	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
-	}
 	var found []pkg
-	for decoder := json.NewDecoder(bytes.NewReader(output)); ; {
-		var p pkg
-		if err := decoder.Decode(&p); errors.Is(err, io.EOF) {
-			return found, nil
-		} else if err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
+	err := filepath.WalkDir(".", func(dir string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() || dir == "." {
+			return err
+		}
+		if entry.Name() == "testdata" || strings.HasPrefix(entry.Name(), ".") {
+			return fs.SkipDir
+		}
+		p, err := build.ImportDir(dir, 0)
+		if _, empty := errors.AsType[*build.NoGoError](err); empty {
+			return nil
 		}
 		if len(p.GoFiles) > 0 {
-			found = append(found, p)
+			found = append(found, pkg{ImportPath: path.Join("godwit", dir), Dir: dir, GoFiles: p.GoFiles, Imports: p.Imports})
 		}
-	}
+		return err
+	})
+	return found, err
 })
 
 func packages(t *testing.T) []pkg {

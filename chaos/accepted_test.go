@@ -13,6 +13,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
@@ -52,6 +53,7 @@ var acceptedURLs = []struct {
 // TestAcceptedURLs creates the same transfer with every spelling of its URL, over JSON, gRPC and
 // both modes of the command line.
 func TestAcceptedURLs(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	api := godwitv1connect.NewTransferServiceClient(h2c(t), s.url, connect.WithGRPC())

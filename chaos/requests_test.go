@@ -19,12 +19,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
 
 // TestBadRequests sends requests that are invalid regardless of their content.
 func TestBadRequests(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	var zipped bytes.Buffer
@@ -81,6 +83,7 @@ func TestBadRequests(t *testing.T) {
 
 // TestBadFraming writes broken HTTP to the API.
 func TestBadFraming(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	addr := strings.TrimPrefix(s.url, "http://")
@@ -123,6 +126,7 @@ func TestBadFraming(t *testing.T) {
 // encoding disagree about where it ends, with a second request hidden behind it. The hidden request
 // must not be executed, whichever header comes first.
 func TestTwoLengths(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	addr := strings.TrimPrefix(s.url, "http://")

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
@@ -22,6 +23,7 @@ func placed(where string) string { return "SECRET-" + where + "-8d1f" }
 // TestSecrets puts a secret in every place that can hold one, and runs transfers with every kind of
 // end. It searches for the secrets in all output, logs, responses and stored data.
 func TestSecrets(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	h := newHaystack(t)
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 11})

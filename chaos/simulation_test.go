@@ -6,12 +6,17 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"godwit/internal/speedtest"
 )
 
-// TestSimulation injects 100 faults into simulated clusters.
+// TestSimulation injects 20 faults into simulated clusters, or 100 in the gate.
 func TestSimulation(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
-	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: 2, Mix: MixOptions{Faults: 50}})
+	const seeds = 2
+	faults := speedtest.Cases(20, 100, 100)
+	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Seeds: seeds, Mix: MixOptions{Faults: faults / seeds}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,12 +29,13 @@ func TestSimulation(t *testing.T) {
 	for _, state := range r.Missed() {
 		t.Error(state)
 	}
-	if _, total := r.Faults(); total < 100 {
+	if _, total := r.Faults(); total < faults {
 		t.Errorf("only %d faults were judged", total)
 	}
 }
 
 func TestCrashedSeedKeepsItsLog(t *testing.T) {
+	speedtest.Slow(t)
 	program := filepath.Join(t.TempDir(), "worker")
 	if err := os.WriteFile(program, []byte("#!/bin/sh\necho 'panic: on purpose'\nexit 2\n"), 0o700); err != nil {
 		t.Fatal(err)

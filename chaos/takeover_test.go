@@ -61,9 +61,9 @@ func completedElsewhere(ctx context.Context, t *testing.T, c *nodes.Cluster, id 
 	}
 }
 
-// TestAnotherNodeGoesOn kills the one of three nodes that runs a download. Another node completes
+// TestKillNodeMidTransfer kills the one of three nodes that runs a download. Another node completes
 // the download without restarting it.
-func TestAnotherNodeGoesOn(t *testing.T) {
+func TestKillNodeMidTransfer(t *testing.T) {
 	t.Parallel()
 	const size = 40 * mib
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
@@ -96,9 +96,9 @@ func TestAnotherNodeGoesOn(t *testing.T) {
 	}
 }
 
-// TestAnotherNodeGoesOnWithFiles is like TestAnotherNodeGoesOn, for transfers from and to file
+// TestKillNodeMidTransferWithFiles is like TestKillNodeMidTransfer, for transfers from and to file
 // servers. All of them run on the node that is killed halfway.
-func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
+func TestKillNodeMidTransferWithFiles(t *testing.T) {
 	long(t)
 	t.Parallel()
 	const size, crawl = 72 * mib, mib / 4

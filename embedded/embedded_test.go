@@ -146,6 +146,7 @@ func download(url, folder string) *pb.Transfer {
 }
 
 func TestDownloadResumesAfterReopening(t *testing.T) {
+	speedtest.Slow(t)
 	for name, start := range map[string]func(*testing.T, string) (*client.Client, func()){
 		"closed": func(t *testing.T, folder string) (*client.Client, func()) {
 			e := open(t, folder)

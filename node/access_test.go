@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
@@ -36,6 +37,7 @@ func (p *parity) refusesEverywhere(place, server, code string) {
 }
 
 func TestStateInS3IsOutOfReach(t *testing.T) {
+	speedtest.Slow(t)
 	fake := s3test.NewFake(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/subprocess"
 	pb "godwit/protos/godwit/v1"
@@ -123,6 +124,7 @@ func TestArgumentsAndEnvironmentOfACommand(t *testing.T) {
 }
 
 func TestCommandsThatMisbehave(t *testing.T) {
+	speedtest.Slow(t)
 	endless, endlessGone := pipe(t)
 	forking, forkingGone := pipe(t)
 	b := startFromFile(t, fmt.Sprintf(`

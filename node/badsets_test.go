@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
@@ -182,6 +183,7 @@ func TestSameIDTwice(t *testing.T) {
 }
 
 func TestManyCreatesOfOneID(t *testing.T) {
+	speedtest.Full(t)
 	b := startBad(t, nil)
 	for _, kind := range b.kinds() {
 		answers := make([]answer, 100)

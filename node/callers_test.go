@@ -16,6 +16,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/speedtest"
 	"godwit/node/api"
 	"godwit/node/attach"
 	pb "godwit/protos/godwit/v1"
@@ -151,6 +152,7 @@ func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
 // If a command with keys for a different server takes over the node, the transfer is not resumed
 // with those keys. The original command, rerun with new keys, finishes the transfer.
 func TestTransferWaitsForItsCommand(t *testing.T) {
+	speedtest.Slow(t)
 	dir := t.TempDir()
 	store := newKeyedStore(t, func(op, key string) s3test.Fault {
 		if op == "PutObject" && key == "old" {

@@ -13,6 +13,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/speedtest"
 	"godwit/node/secret"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -99,6 +100,7 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 }
 
 func TestTheNextTakesOver(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 48 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
 	dir := t.TempDir()

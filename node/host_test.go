@@ -11,6 +11,7 @@ import (
 
 	"godwit/client"
 	"godwit/cluster/clustertest"
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
@@ -145,6 +146,7 @@ func (s *simulation) get(c *client.Client, id string) *pb.Transfer {
 }
 
 func TestSimulatedClusterOutlivesAKilledNode(t *testing.T) {
+	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		origin := webtest.New(s, webtest.Options{
 			Seed:     1,

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
@@ -241,6 +242,7 @@ var isolationSteps = []isolationStep{
 // TestNothingLeaksBetweenNamespaces lets three teams create and use every kind of record under the same
 // names. A fourth namespace has no records, and must find none.
 func TestNothingLeaksBetweenNamespaces(t *testing.T) {
+	speedtest.Slow(t)
 	p := newParity(t)
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
 	events := &sync.Map{}
@@ -410,6 +412,7 @@ func (m team) wantOwnLists() {
 }
 
 func TestWatchOfAllTransfersStaysInItsNamespace(t *testing.T) {
+	speedtest.Slow(t)
 	p := newParity(t)
 	teams := []team{p.team("default"), p.team("ml")}
 	for _, m := range teams {

@@ -21,6 +21,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/client"
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/secret"
 	"godwit/node/statestore"
@@ -159,6 +160,7 @@ func (s *simulation) metric(ip, name string) (lines []string) {
 }
 
 func TestKeyChangesWhileNodesWork(t *testing.T) {
+	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		ctx := s.Context()
 		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
@@ -339,6 +341,7 @@ func (s *simulation) corruptEveryKind(ip string, origin *webtest.Origin, reason 
 }
 
 func TestUnreadableRecordIsOneRecord(t *testing.T) {
+	speedtest.Full(t)
 	for reason := range corruptions {
 		t.Run(string(reason), func(t *testing.T) {
 			simulate(t, func(s *simulation) {
@@ -410,6 +413,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 }
 
 func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
+	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
@@ -429,6 +433,7 @@ func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
 }
 
 func TestWorkWaitsForUnservedRecords(t *testing.T) {
+	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		ctx := s.Context()
@@ -465,6 +470,7 @@ func TestWorkWaitsForUnservedRecords(t *testing.T) {
 }
 
 func TestRecordsReturnWithTheirKey(t *testing.T) {
+	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})

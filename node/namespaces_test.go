@@ -14,6 +14,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/gate"
 	"godwit/node/statestore"
@@ -168,6 +169,7 @@ func TestTransferWaitsWhileItsNamespaceDoesNotAllowIt(t *testing.T) {
 }
 
 func TestTransferCanBeRemovedAfterItsNamespaceLostThePlace(t *testing.T) {
+	speedtest.Slow(t)
 	p := newParity(t)
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 64 << 20})
 	lake := newKeyedStore(t, nil)

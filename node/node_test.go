@@ -288,6 +288,7 @@ func raw(t *testing.T, n *Node, request string) (string, bool) {
 }
 
 func TestMalformedHTTPIsRefused(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	n := startNode(t, config.Config{})
 	const head = "POST /godwit.v1.TransferService/ListTransfers HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n"

@@ -17,6 +17,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/openapi"
 )
@@ -202,6 +203,7 @@ func (d *describedNode) prepare(method string) {
 // TestOpenAPIExamples checks that a node accepts the example of each method, that it refuses the example
 // without a required field, and that responses have their required fields.
 func TestOpenAPIExamples(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	d := startDescribed(t)
 	d.origin.Handle("/march.csv", http.NotFoundHandler())

@@ -27,6 +27,7 @@ type parityLine struct {
 }
 
 func TestParity(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, paragraph := range []struct {
 		name  string

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/rest"
 	pb "godwit/protos/godwit/v1"
@@ -190,6 +191,7 @@ func (p routeCall) refusal(t *testing.T, n *Node, token, namespace string) strin
 }
 
 func TestEveryRouteForEveryRoleAndNamespace(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	n := startNode(t, withRootToken(t, config.Config{}))
 	addNamespaces(t, n, &pb.Namespace{Name: "own"}, &pb.Namespace{Name: "foreign"})

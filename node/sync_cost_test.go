@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -102,6 +103,7 @@ func TestIdleInboxCostsAtMostADollarAMonth(t *testing.T) {
 }
 
 func TestRunOfNamedFilesKeepsOtherPagesUnread(t *testing.T) {
+	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const files = 200 // three pages in a cluster
 		api, b := s.startBilled(2)

@@ -12,6 +12,7 @@ import (
 	"connectrpc.com/connect"
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/sftp/sftptest"
@@ -20,6 +21,7 @@ import (
 // TestTakeoverOfFileServers kills the process that downloads from an SFTP or FTP server at
 // half of the file.
 func TestTakeoverOfFileServers(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	const size = 32 << 20
 	served := t.TempDir()

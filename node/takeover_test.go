@@ -39,6 +39,7 @@ func startHost(t *testing.T, dir string) *exec.Cmd {
 }
 
 func TestTakeoverFromAKilledProcess(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	const size = 96 << 20
 	origin := webtest.New(t, webtest.Options{Seed: 4, Size: size, Behavior: webtest.Behavior{Rate: 16 << 20}})

@@ -308,6 +308,7 @@ func TestWarmSetChangedWhileItRuns(t *testing.T) {
 
 // TestWarmSetRemovedWhileItCreatesDownloads checks that no download remains.
 func TestWarmSetRemovedWhileItCreatesDownloads(t *testing.T) {
+	speedtest.Slow(t)
 	o := newOrigin(t)
 	turnOn(o, "/held", 100<<10)
 	p := newParity(t)

@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer"
@@ -32,6 +33,7 @@ func (s *letterSealer) Reseal(name string, sealed []byte) ([]byte, error) {
 }
 
 func TestOwnerOutlivesRekey(t *testing.T) {
+	speedtest.Slow(t)
 	ctx := t.Context()
 	sealer := &letterSealer{'a'}
 	store := actorstest.Records()

@@ -16,6 +16,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -692,6 +693,7 @@ func TestClusterCordoned(t *testing.T) {
 // TestClusterHostLimit checks that three nodes together stay within the connection limit of one
 // host.
 func TestClusterHostLimit(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) {

@@ -12,6 +12,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
 	"godwit/transfer/completion"
@@ -21,6 +22,7 @@ import (
 // are slow. It then kills the group's node, and kills each next owner while that owner reads the
 // members. All accepted members must be recorded, with only a few writes.
 func TestCompletionJoinsTogether(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	const members = 2500
 	inCluster(t, 1, 0, func(c *testCluster) {

@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -20,6 +21,7 @@ import (
 // TestCompletionHearsOfRetry loses the report of a retried member: the group waits for it
 // nevertheless.
 func TestCompletionHearsOfRetry(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for i := range 4 {
 		id := fmt.Sprint("g", i)

@@ -16,6 +16,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage"
 	"godwit/storage/storagetest"
@@ -360,6 +361,7 @@ func TestCompletionWaitsForPaused(t *testing.T) {
 // delivery of the task. The group must decide exactly once, with a single id, and only after it is
 // enabled. The decision must never be lost.
 func TestCompletionKilledAtEachPoint(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, point := range firingPoints {
 		t.Run(point, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -108,6 +109,7 @@ func (c *sharedCluster) wantRunning(want map[string]int) {
 }
 
 func TestAShareComesBackFromLongDownloads(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		nodes int
@@ -142,6 +144,7 @@ func TestAShareComesBackFromLongDownloads(t *testing.T) {
 }
 
 func TestWeightsHoldInACluster(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inShared(t, 3, 12, 3*time.Second, func(c *sharedCluster) {
 		c.set(namespace.Settings{Name: "a", Weight: 2}, namespace.Settings{Name: "b"})

@@ -296,6 +296,7 @@ func TestGroupPaused(t *testing.T) {
 // TestGroupOwnerKilled kills nodes while a serialized group runs. The group must keep its order and
 // its limit on running members.
 func TestGroupOwnerKilled(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, proof := range []bool{true, false} {
 		t.Run(fmt.Sprint("proof ", proof), func(t *testing.T) {
@@ -319,6 +320,7 @@ func TestGroupOwnerKilled(t *testing.T) {
 
 // TestGroupManyMembers runs a group with many members, which are spread over all nodes.
 func TestGroupManyMembers(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		c.group(group.Spec{Name: "q", Limit: 4})

@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/internal/scheduling/admission"
+	"godwit/internal/speedtest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
@@ -160,6 +161,7 @@ func TestNextNodeMayTake(t *testing.T) {
 // TestBudget exhausts a daily budget with ten transfers on a node that is killed twice. The budget
 // is exceeded by at most the bytes in flight at the kills. The rest is transferred on the next day.
 func TestBudget(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBubble(t, 32, func(b *bubble) {
 		const budget, inFlight = 8 << 20, 10 * partSize
@@ -296,6 +298,7 @@ func TestOpenedLink(t *testing.T) {
 // TestClusterSharesALink runs three nodes on one link, and kills one of them. In any ten seconds,
 // the throughput is within 5 % of the link's limit.
 func TestClusterSharesALink(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, killed := range []string{"n1", "n2", "n3"} { // one of them shares out the link
 		t.Run(killed, func(t *testing.T) { shareALink(t, killed) })

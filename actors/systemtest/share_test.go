@@ -11,6 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/transfer"
@@ -214,6 +215,7 @@ func TestShareChangedResult(t *testing.T) {
 // TestShareLittleMemory makes transfers to S3 wait for the transfer that fetches their content. The
 // waiting transfers must leave enough memory for the parts of that transfer.
 func TestShareLittleMemory(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	const size, n = 11 << 20, 5
 	w := newWorld(t, "s3", size)
@@ -273,6 +275,7 @@ func TestShareNothing(t *testing.T) {
 // TestClusterShare downloads one URL nine times on three nodes, and kills the node that
 // fetches it.
 func TestClusterShare(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, kill := range []bool{false, true} {
 		t.Run(fmt.Sprint("kill ", kill), func(t *testing.T) {

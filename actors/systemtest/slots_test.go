@@ -34,6 +34,7 @@ func (b *bubble) createMany(sys *actors.System, n int) []string {
 // TestThousand submits a thousand transfers together. All complete, and the number of running
 // transfers never exceeds the slots.
 func TestThousand(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly
@@ -52,6 +53,7 @@ func TestThousand(t *testing.T) {
 // TestSlotsAfterRestart kills a node with many transfers. The next node also stays within the
 // number of slots.
 func TestSlotsAfterRestart(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBubble(t, 2, func(b *bubble) {
 		running := 0
@@ -110,6 +112,7 @@ func TestUpdateOfAWaiting(t *testing.T) {
 // Small files that wait for the disk release their slots, up to a limit. They keep their slots if
 // the number of slots was reduced, and while they are being sent to S3.
 func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		slots, want int

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -137,6 +138,7 @@ func TestClusterUnknownWithoutStore(t *testing.T) {
 // TestClusterSplitAndDeath kills one half of a split cluster. The surviving half finds the
 // transfers that the dead half had accepted.
 func TestClusterSplitAndDeath(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.split("n1", "n2")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"godwit/actors"
+	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -49,6 +50,7 @@ func faultTests() map[string]faultTest {
 // TestEachStoreCallFails makes the k-th store call fail, for all k, in four ways. The transfer
 // always ends correctly and leaves nothing behind.
 func TestEachStoreCallFails(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	modes := map[string]storagetest.Fault{
 		"refused":      storagetest.Refused(),
@@ -116,6 +118,7 @@ func checkOutcome(t *testing.T, w *world, sys *actors.System, k int) {
 
 // TestKillAtEachStoreCall kills the node at the k-th store call, for all k, and starts it again.
 func TestKillAtEachStoreCall(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for what, test := range faultTests() {
 		t.Run(what, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -85,6 +86,7 @@ func (f *batchFixture) wantNoTrace(sys *actors.System) {
 
 // The node is killed during each write in turn, both before and after the write takes effect.
 func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
 		inBubble(t, 1, func(b *bubble) {

@@ -31,6 +31,7 @@ func refusing(code errcode.Code, status int) actorstest.Answer {
 // TestOffline disconnects the network during a transfer. No retry is spent, no actor runs
 // meanwhile, and the transfer resumes automatically, even after a death of the node.
 func TestOffline(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	for name, killed := range map[string]bool{"alive": false, "killed": true} {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -176,6 +177,7 @@ func (b *bubble) wantNothingOpen(sys *actors.System) {
 }
 
 func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for n, crashed := int64(0), true; crashed && !t.Failed(); n++ {
 		remove := n%2 == 1

@@ -80,7 +80,8 @@ func TestMain(m *testing.M) {
 }
 
 func TestProperty(t *testing.T) {
-	cases := speedtest.Cases(20, 60, 10_000)
+	speedtest.Slow(t)
+	cases := speedtest.Cases(8, 60, 10_000)
 	if *caseCount > 0 {
 		cases = *caseCount
 	}

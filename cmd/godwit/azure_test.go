@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/backendtest"
 )
@@ -48,6 +49,7 @@ func TestAzureFoldersGoWithTheirFiles(t *testing.T) {
 
 // The ids of another tool's blocks are too short to tell their parts, so the record has to.
 func TestAzureResumesBesideOtherBlocks(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	var fake azuretest.Fake
 	fake.CreateContainers("box")

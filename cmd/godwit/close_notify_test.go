@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"godwit/internal/speedtest"
 )
 
 // withoutCloseNotify returns a handler whose responses have no length and end without close_notify.
@@ -42,6 +44,7 @@ func withoutCloseNotify(t *testing.T) http.HandlerFunc {
 }
 
 func TestServerWithoutCloseNotify(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Files:               []string{"testdata/close_notify.txtar"},

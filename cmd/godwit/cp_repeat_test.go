@@ -7,9 +7,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"godwit/internal/speedtest"
 )
 
 func TestRepeatedCopyAsksTheFileServer(t *testing.T) {
+	speedtest.Slow(t)
 	for _, kind := range []string{"sftp", "ftp", "webdav"} {
 		t.Run(kind, func(t *testing.T) {
 			w := newCopyWorld(t)

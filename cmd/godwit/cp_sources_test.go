@@ -12,6 +12,7 @@ import (
 )
 
 func TestCopySources(t *testing.T) {
+	speedtest.Slow(t)
 	playSituations(t, []situation{
 		{
 			name:     "several files",
@@ -147,6 +148,7 @@ func TestCopySources(t *testing.T) {
 }
 
 func TestWildcardsAndFoldersOnEveryPlace(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	for _, at := range placetest.Destinations(t, speedtest.MemoryDir(t), w.s3) {
 		if !place.SchemeOf(at.URL).Removes && at.Kind != "file" {
@@ -168,6 +170,7 @@ func TestWildcardsAndFoldersOnEveryPlace(t *testing.T) {
 }
 
 func TestCopyOfAFolderLeavesSyncsAsTheyWere(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	t.Chdir(speedtest.MemoryDir(t))
 	writeFiles(t, "a", map[string]string{"x": "1", "slow": strings.Repeat("2", 300_000)})

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/speedtest"
 )
 
 // helpOf returns what a command prints for --help or --help-all on a terminal of some columns.
@@ -66,6 +67,7 @@ func flagsIn(page string) map[string]bool {
 }
 
 func TestHelpOfEveryCommand(t *testing.T) {
+	speedtest.Slow(t)
 	forEachCommand(newRoot(&cli.App{}), func(cmd *cobra.Command) {
 		short := helpOf(t, cmd, "--help", 200)
 		all := helpOf(t, cmd, "--help-all", 200)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 )
 
@@ -47,6 +48,7 @@ func checkAdvice(t *testing.T, cmd *cobra.Command, advice string) {
 }
 
 func TestHintsNameOnlyWhatTheCommandAccepts(t *testing.T) {
+	speedtest.Slow(t)
 	a := &cli.App{Lookup: noVariables}
 	root := newRoot(a)
 	commands := []*cobra.Command{root}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 )
 
 // statusServer responds to /NNN with that status, and to all other paths with a small file.
@@ -208,6 +209,7 @@ func (s stopAt) Write(p []byte) (int, error) {
 }
 
 func TestCompletionWaitSaysWhyItsTaskIsPending(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	url := statusServer(t)
 	w.godwit(t, 0, "completion", "create", "g", "--webhook", url+"/503")

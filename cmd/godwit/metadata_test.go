@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/file"
 	"godwit/transfer/syncs"
 )
@@ -64,6 +65,7 @@ func (w *copyWorld) wantHeaders(t *testing.T, name string, want http.Header) {
 }
 
 func TestCopiesOfObjectsKeepTheirHeaders(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	for name, size := range fileSizes {
 		w.putObject("src/"+name, make([]byte, size), objectHeaders)
@@ -86,6 +88,7 @@ func TestCopiesOfObjectsKeepTheirHeaders(t *testing.T) {
 }
 
 func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	folder := t.TempDir()
 	for name, size := range fileSizes {
@@ -116,6 +119,7 @@ func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
 }
 
 func TestRemotesAndWarmSetsKeepHeaders(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	var list strings.Builder
 	for name, size := range fileSizes {
@@ -181,6 +185,7 @@ func statCopy(t *testing.T, path ...string) fs.FileInfo {
 }
 
 func TestModificationTimesTravel(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	from := t.TempDir()
 	modified := time.Unix(1_000_000_000, 123_456_700)
@@ -223,6 +228,7 @@ func TestModificationTimesTravel(t *testing.T) {
 }
 
 func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	server := w.destination(t, "sftp")
 	modes := map[string]fs.FileMode{"large": 0o400}
@@ -260,6 +266,7 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 }
 
 func TestObjectsFromFileServersGetTheTypeOfTheirNames(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	server := w.destination(t, "sftp")
 	for name, size := range fileSizes {

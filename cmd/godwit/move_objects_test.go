@@ -87,6 +87,7 @@ func (w *copyWorld) wantStoredWith(t *testing.T, name string, want http.Header) 
 }
 
 func TestMoveWithinS3KeepsAttributes(t *testing.T) {
+	speedtest.Slow(t)
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		w.putObject("bucket/from/file", noise(1, move.size), attributesInS3())
 		wantNoWarning(t, move.run(t, w, 0, "s3://bucket/"))

@@ -170,6 +170,7 @@ func newDamagedRoute(t *testing.T, w *copyWorld, kind, text string, d *damage) d
 }
 
 func TestDamagedCopyIsMadeAgain(t *testing.T) {
+	speedtest.Full(t)
 	testDamagedCopyIsMadeAgain(t, soundText)
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 )
 
@@ -21,6 +22,7 @@ func mustStat(t *testing.T, path string) fs.FileInfo {
 }
 
 func TestMoveWithinOnePlaceIsARename(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	for _, p := range placetest.Destinations(t, t.TempDir(), w.s3) {
 		if p.Folder == "" {

@@ -1,10 +1,15 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"godwit/internal/speedtest"
+)
 
 // TestMovesOfOtherTools has the situations in which rclone, the AWS CLI and rsync test moving, and the states in
 // which those tools end. They replace files by default, which godwit does only on request.
 func TestMovesOfOtherTools(t *testing.T) {
+	speedtest.Slow(t)
 	playSituations(t, []situation{
 		// rclone, fs/sync
 		{
@@ -181,6 +186,7 @@ func TestMovesOfOtherTools(t *testing.T) {
 }
 
 func TestMove(t *testing.T) {
+	speedtest.Slow(t)
 	playSituations(t, []situation{
 		{
 			name:     "folder named with a dot stays",

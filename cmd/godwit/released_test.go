@@ -24,6 +24,7 @@ import (
 
 	"godwit/client"
 	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -47,6 +48,7 @@ func newReleased(t *testing.T, program string, half bool) *released {
 // TestReleasedState resumes the transfers in the states of released versions, and checks their
 // results.
 func TestReleasedState(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	forEachRelease(t, "testdata/released", func(r *released) {
 		r.finishCommands()

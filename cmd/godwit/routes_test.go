@@ -253,6 +253,7 @@ func (f *fault) outcomeOf(r route) outcome {
 }
 
 func TestRoutes(t *testing.T) {
+	speedtest.Slow(t)
 	world := newRouteWorld(t)
 	// Trips mostly wait, so more of them run at a time than t.Parallel allows.
 	var trips errgroup.Group

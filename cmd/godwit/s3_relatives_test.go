@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/syncs"
@@ -52,6 +53,7 @@ func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
 }
 
 func TestStoredChecksumVerifiesDownload(t *testing.T) {
+	speedtest.Slow(t)
 	for _, size := range []int{5, syncs.LargeFile + 1} {
 		w := newCopyWorld(t)
 		content := make([]byte, size)
@@ -77,6 +79,7 @@ func TestStoredChecksumVerifiesDownload(t *testing.T) {
 
 // The first page never comes, so only the timeout ends its request within the time of a test.
 func TestFirstByteTimeoutAppliesToBucketListings(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	placetest.PutObject(t, w.s3, "bucket/a/f", []byte("x"))
 	var stalls atomic.Bool

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/syncs"
 )
@@ -54,6 +55,7 @@ func TestRequestsForLargeFileOfSync(t *testing.T) {
 }
 
 func TestSyncSendsPartsInsteadOfOneLargeRequest(t *testing.T) {
+	speedtest.Slow(t)
 	from, content := largeFolder(t)
 	for name, c := range map[string]struct {
 		flags []string

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/syncs"
 )
@@ -75,6 +76,7 @@ func TestObjectInPartsIsNotAdoptedByItsUploadTime(t *testing.T) {
 }
 
 func TestLargeFileGoesToTheS3ServerOfItsSync(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	local := filepath.Dir(fileWith(t, strings.Repeat("x", syncs.LargeFile+1)))
 	w.exits(t, 0, "sync", "create", "named", local, "s3://bucket/to/")

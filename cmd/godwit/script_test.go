@@ -70,6 +70,7 @@ func runScripts(t *testing.T, dir string, size int64, variables map[string]strin
 		Dir:                 dir,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
+		Condition:           scriptCondition,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exit": exitStatus, "origin": commandOrigin, "same": sameContent, "serve": serveInBackground, "sink": commandSink, "halt": stopServer, "draining": waitForDrain, "free": freeAddresses, "until": untilPrinted, "mode": fileMode, "age": ageFiles, "manual": runManual,
 		},
@@ -80,6 +81,14 @@ func runScripts(t *testing.T, dir string, size int64, variables map[string]strin
 			return setUp(env, size)
 		},
 	})
+}
+
+// scriptCondition defines the condition [full], which is to scripts what [speedtest.Full] is to tests.
+func scriptCondition(name string) (bool, error) {
+	if name != "full" {
+		return false, fmt.Errorf("unknown condition %q", name)
+	}
+	return speedtest.Current() >= speedtest.TierAll, nil
 }
 
 func setUp(env *testscript.Env, size int64) error {

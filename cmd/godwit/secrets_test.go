@@ -23,12 +23,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/speedtest"
 )
 
 // TestSecretsStaySecret plants a distinct secret in every input that can hold one, and runs the
 // commands of testdata/secrets.txtar in every output format, with and without a service. No secret
 // may be in output, logs, traces, events, the API, metrics, the state or its export.
 func TestSecretsStaySecret(t *testing.T) {
+	speedtest.Full(t)
 	archive, err := txtar.ParseFile("testdata/secrets.txtar")
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
 )
 
@@ -51,6 +52,7 @@ func (h sshHome) run(command string, code int, says string) {
 }
 
 func TestSSHConfiguration(t *testing.T) {
+	speedtest.Slow(t)
 	h := newSSHHome(t)
 	public, private, _ := ed25519.GenerateKey(nil)
 	allowed, _ := ssh.NewPublicKey(public)

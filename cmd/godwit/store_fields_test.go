@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/gcs/gcstest"
 )
@@ -51,6 +52,7 @@ func TestChangeOfMetadataDoesNotRenewGoogleObject(t *testing.T) {
 }
 
 func TestUnfinishedAzureCopyIsNotAnEmptyFile(t *testing.T) {
+	speedtest.Slow(t)
 	for _, status := range []string{"pending", "failed", "aborted"} {
 		t.Run(status, func(t *testing.T) {
 			w := newCopyWorld(t)

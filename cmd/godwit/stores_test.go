@@ -137,6 +137,7 @@ func TestSyncComparesUnknownObjects(t *testing.T) {
 }
 
 func TestStaleMD5OfABlob(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	fake := azuretest.Start(t, "box")
 	t.Setenv("AZURE_STORAGE_CONNECTION_STRING", azuretest.ConnectionString(fake.Endpoint))
@@ -174,6 +175,7 @@ func TestCommandsInEachStore(t *testing.T) {
 }
 
 func TestSameCommandInAnotherAccount(t *testing.T) {
+	speedtest.Slow(t)
 	inEachStore(t, func(t *testing.T, w *copyWorld, scheme, bucket string) {
 		// Both fakes give their first object the same version.
 		one := serveStore(t, scheme)

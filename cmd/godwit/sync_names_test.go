@@ -13,6 +13,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/chars"
@@ -80,6 +81,7 @@ func writeFiles(t *testing.T, folder string, files map[string]string) {
 }
 
 func TestOddNamesThereAndBack(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	w.s3.EscapesKeys = true
 	large := strings.Repeat("x", syncs.LargeFile+1)
@@ -231,6 +233,7 @@ func TestServerThatChangesKeys(t *testing.T) {
 }
 
 func TestMarkersHideNoData(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	folder := t.TempDir()
 	put := func(objects map[string]string) {

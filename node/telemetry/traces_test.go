@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"godwit/internal/speedtest"
 )
 
 // collector starts a server that responds with the statuses in turn, and returns its URL and its
@@ -102,6 +104,7 @@ func TestHeadersAreSentAndNotLogged(t *testing.T) {
 
 // TestCollectorThatHangs checks that a process waits at most a second for a hanging collector.
 func TestCollectorThatHangs(t *testing.T) {
+	speedtest.Slow(t)
 	release := make(chan struct{})
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))
 	defer s.Close()

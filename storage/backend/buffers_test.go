@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 )
@@ -90,6 +91,7 @@ func TestBufferPoolReusesBySize(t *testing.T) {
 // Many goroutines get buffers of different sizes: the budget is kept, and all buffers are
 // returned.
 func TestBufferPoolUnderLoad(t *testing.T) {
+	speedtest.Slow(t)
 	const budget = 8 << 20
 	pool := backend.NewBufferPool(budget)
 	var wg sync.WaitGroup

@@ -24,7 +24,7 @@ import (
 // The demo fails if the origin sends a wrong byte. A single node is restarted after the kill, and
 // all other checks succeed.
 func TestDemoFailsWhenTheContentIsWrong(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	var out, log bytes.Buffer
 	a := &cli.App{Stdout: &out, Stderr: &log, Lookup: os.LookupEnv, Format: cli.JSON}
@@ -45,7 +45,7 @@ func TestDemoFailsWhenTheContentIsWrong(t *testing.T) {
 
 // An interrupted demo leaves no processes and no files.
 func TestDemoInterrupted(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for _, test := range []struct {
 		nodes int
 		word  string
@@ -87,7 +87,7 @@ func TestDemoNodeThatEnds(t *testing.T) {
 
 // With --ui a node that is not killed serves the web page until the demo is interrupted.
 func TestDemoPage(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	ctx, enough := context.WithCancel(t.Context())
 	defer enough()

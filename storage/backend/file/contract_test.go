@@ -9,12 +9,14 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
 )
 
 func TestObjects(t *testing.T) {
+	speedtest.Slow(t)
 	t.Run("anywhere", func(t *testing.T) {
 		storagetest.Objects(t, func(t *testing.T) storagetest.ObjectFixture { return fixture(t, t.TempDir()) })
 	})

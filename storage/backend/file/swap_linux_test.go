@@ -12,6 +12,7 @@ import (
 	"github.com/minio/crc64nvme"
 	"golang.org/x/sys/unix"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
@@ -21,6 +22,7 @@ import (
 // exchanged for a link to a folder outside of the root. Operations may fail, but must not reach
 // the outside.
 func TestNothingEscapesWhileFoldersAreSwapped(t *testing.T) {
+	speedtest.Slow(t)
 	for _, rest := range []string{"swapped/file", "swapped/deeper/file"} {
 		t.Run(rest, func(t *testing.T) {
 			root := t.TempDir()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
@@ -50,6 +51,7 @@ func putParts(t *testing.T, os *s3.Backend, name, token string, contents ...stri
 // If Complete fails once, in any way, and is retried as its error allows, the object is published
 // exactly once.
 func TestCompleteFaults(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		fault s3test.Fault
@@ -94,6 +96,7 @@ func TestCompleteFaults(t *testing.T) {
 // If the server keeps reporting a conflict for the conditional request, S3 requires the parts to be
 // sent again.
 func TestCompleteConflictStays(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for code, want := range map[string]storage.Kind{
 		"ConditionalRequestConflict": backend.ErrNoUpload, "OperationAborted": storage.ErrConflict,
@@ -197,6 +200,7 @@ func TestBeginRetryWithoutPermission(t *testing.T) {
 
 // A part is repeated from its buffer: the source is read once.
 func TestPartIsRepeatedFromMemory(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	content := strings.Repeat("part ", 1<<18)
 	for name, fault := range map[string]s3test.Fault{
@@ -311,6 +315,7 @@ func TestBeginRefusesTokens(t *testing.T) {
 
 // A response with another range than the requested one is refused.
 func TestOpenChecksRange(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	modified := time.Now().UTC().Format(http.TimeFormat)
 	for name, header := range map[string]http.Header{
@@ -345,6 +350,7 @@ func TestRemove(t *testing.T) {
 }
 
 func TestCompleteOnAFolder(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})
@@ -383,6 +389,7 @@ func TestCompleteOnAFolder(t *testing.T) {
 }
 
 func TestPartOfAnAbortedUploadWithoutAResponse(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
@@ -11,6 +12,7 @@ import (
 )
 
 func TestRecordsOnFake(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	f := s3test.NewFake(t)
 	storagetest.Records(t, func(t *testing.T) storage.RecordStore {
@@ -19,6 +21,7 @@ func TestRecordsOnFake(t *testing.T) {
 }
 
 func TestObjectsOnFake(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	storagetest.Objects(t, func(t *testing.T) storagetest.ObjectFixture {
 		f := s3test.NewFake(t)

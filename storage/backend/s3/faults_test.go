@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
@@ -41,6 +42,7 @@ func wantKind(t *testing.T, err error, kind storage.Kind) {
 
 // Every write of a record is sent once, whatever its outcome, and each failure has the right kind.
 func TestRecordWriteFaults(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	lost := s3test.Fault{Drop: true, Apply: true}
 	for name, test := range map[string]struct {

@@ -3,6 +3,7 @@ package s3_test
 import (
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/probe"
@@ -55,6 +56,7 @@ func TestProbeFindsLyingServer(t *testing.T) {
 }
 
 func TestProbeOnFake(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	f := s3test.NewFake(t)
 	cfg := s3.Config{Endpoint: f.Endpoint, Bucket: "bucket"}

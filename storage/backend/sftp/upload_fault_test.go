@@ -15,6 +15,7 @@ import (
 	"testing/iotest"
 
 	"godwit/internal/panics"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -198,6 +199,7 @@ func TestUploadWritesInOrder(t *testing.T) {
 }
 
 func TestUploadResumes(t *testing.T) {
+	speedtest.Slow(t)
 	const size, cut = 5 << 20, 3 << 20 // the first 2 MiB are synced
 	const lost = 200_000               // where zeros begin after the synced bytes
 	zero := func(b *inbox) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
@@ -534,6 +535,7 @@ func TestCloseEndsABlockedRead(t *testing.T) {
 }
 
 func TestConnectionsAreUsedAgain(t *testing.T) {
+	speedtest.Full(t)
 	for name, tc := range map[string]struct {
 		b    webtest.Behavior
 		read bool

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 )
@@ -103,6 +104,7 @@ func (b *distantBody) Close() error {
 // TestDistantSource fetches from a source 40 ms away. Without slow start, the link would need 0.77
 // s at the lower rate and 0.13 s at the higher; the first response takes 0.08 s.
 func TestDistantSource(t *testing.T) {
+	speedtest.Slow(t)
 	tests := []struct {
 		rate int64
 		most time.Duration

@@ -13,6 +13,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/internal/seedtest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 )
 
@@ -68,6 +69,7 @@ func (r *rig) read(t *testing.T, reader string, offset, size, ahead int64) (firs
 // than at the origin, regardless of the number of connections, and everything must be stored in the
 // end.
 func TestReadersComeFirst(t *testing.T) {
+	speedtest.Slow(t)
 	for _, connections := range []int{0, 1, 4} {
 		t.Run(fmt.Sprint(connections), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
@@ -207,6 +208,7 @@ func shortStall(c *network.Config) {
 }
 
 func TestLostAndLateAnswers(t *testing.T) {
+	speedtest.Full(t)
 	for kind, want := range map[webtest.SinkFaultKind]errcode.Code{
 		webtest.FaultLost:   errcode.Reset,
 		webtest.FaultSilent: errcode.Timeout,

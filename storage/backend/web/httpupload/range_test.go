@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
@@ -237,6 +238,7 @@ func TestSessionsDeliver(t *testing.T) {
 }
 
 func TestSessionsResume(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web/resumabletest"
 	"godwit/storage/backend/webtest"
@@ -220,6 +221,7 @@ func TestResumableUploadOverTLS(t *testing.T) {
 
 // Bytes that arrived before a cut are never sent again, wherever the cut is.
 func TestResumableUploadGoesOnAfterCuts(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		random := rand.New(rand.NewPCG(1, 2))
@@ -273,6 +275,7 @@ func TestResumableUploadLosesReplies(t *testing.T) {
 }
 
 func TestResumableUploadIsForgotten(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		for _, status := range []int{http.StatusNotFound, http.StatusGone} {
@@ -360,6 +363,7 @@ func TestResumableUploadWaitsForLocksAndServers(t *testing.T) {
 // A server that stored fewer bytes than were sent receives the rest. A server that reports more
 // bytes than were sent, or no progress, is not trusted.
 func TestResumableUploadAndTheOffsetsToldIt(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, resumabletest.Options{Faults: resumabletest.Faults{KeepLess: 1000, KeepTimes: 3}})

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web/resumabletest"
 	"godwit/storage/backend/webtest"
@@ -226,6 +227,7 @@ func TestTusPartsAreOfUse(t *testing.T) {
 
 // Parts that the server has are not sent again, whichever node resumes the upload.
 func TestTusPartsAfterFailures(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, faults := range map[string]resumabletest.Faults{
 		"cuts":             {CutAfter: 300_000, CutTimes: 30},

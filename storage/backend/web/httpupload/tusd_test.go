@@ -23,6 +23,7 @@ import (
 	"golang.org/x/exp/slog"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/outgoing"
@@ -105,6 +106,7 @@ func fileSHA256(t *testing.T, name string) string {
 }
 
 func TestTusdTakesUploads(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	url, dir := startTusd(t)
 	for name, tc := range map[string]struct {

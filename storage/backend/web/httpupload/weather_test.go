@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"godwit/internal/seedtest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web/resumabletest"
 	"godwit/transfer/errcode"
@@ -57,6 +58,7 @@ var weather = []func(f *resumabletest.Faults, n int64){
 // Under any number of faults, a successful upload has the right content, and no request violates
 // the specification.
 func TestResumableUploadInAnyWeather(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		for seed := range seedtest.Seeds(24) {
