@@ -1,26 +1,37 @@
-// Package actors is the entry point to the transfers, syncs, groups and tasks that run on a node.
-// [System] only combines the packages below internal (assemble.go), and its methods delegate to them:
+// Package actors is the actor system of a node.
 //
-//	intake    checks new transfers and commands; inspect compares destinations with sources
-//	router    sends a request to the node that owns its shard
-//	lists     lists and counts across all nodes
-//	watch     follows transfers and reads their results
-//	explain   says why a transfer does not run
-//	admin     drains and cordons nodes; capacity balances work and shares links among them
+//  1. A transfer is a supervised actor with a persisted snapshot: transferactor/actor.go, with
+//     transferactor/snapshot.go and shardactor/supervision.go.
+//  2. Gossip tells who is alive and how busy (../cluster/gossip.go, ../cluster/load.go), and shards of
+//     actors migrate between the nodes: shardactor/migration.go.
+//  3. A completion group is an aggregator actor: completionactor/actor.go.
+//  4. It triggers a task actor: taskactor/actor.go.
 //
-// These packages are called from any goroutine. Through package local they ask the tree of actors:
+// # The tree of actors
 //
-//	shards               package shard: the shards of this node
-//	└─ s<hhh>.<n>        package shard: one shard, with actors for its active records
-//	   ├─ t-<id>.<n>     package job: one transfer, with the effects of its state
-//	   ├─ g-<id>.<n>     package groupactor: one completion group, which counts its members and decides once
-//	   ├─ q-<id>.<n>     one transfer group, which gives turns
-//	   ├─ k-<id>.<n>     one task, which is retried until it succeeds
-//	   ├─ s-<id>.<n>     package syncactor: one sync, which plans its runs
-//	   ├─ b-<id>.<n>     package batchactor: one batch of the files of a run
-//	   └─ warm-<id>.<n>  package warmactor: one warm set
-//	slots                package admission: which transfers run
-//	lease                package ownership: renews the lease of this node
+//	shards               shardactor: the registry of the shards of this node
+//	└─ s<hhh>.<n>        shardactor: one shard, which supervises the actors of its active records
+//	   ├─ t-<id>.<n>     transferactor: one transfer
+//	   ├─ g-<id>.<n>     completionactor: one completion group, which counts its members and decides once
+//	   ├─ k-<id>.<n>     taskactor: one task, which is retried until it succeeds
+//	   ├─ q-<id>.<n>     groupactor: one transfer group, which gives turns
+//	   ├─ s-<id>.<n>     syncactor: one sync, which plans its runs
+//	   ├─ b-<id>.<n>     batchactor: one batch of the files of a run
+//	   └─ warm-<id>.<n>  warmactor: one warm set
+//	slots                internal/scheduling/admission: which transfers and batches run
+//	lease                internal/sharding/ownership: renews the lease of this node
+//
+// The three actors at the top are supervised in guardian.go. Package record has the stored formats.
+//
+// # Helpers
+//
+// [System] only combines the actors and their helpers (assemble.go), and its methods delegate to them:
+//
+//	internal/base        what actors are made of: messages, and the order of writes and effects
+//	internal/copying     moves the bytes of transfers, outside the mailboxes
+//	internal/requests    serves callers in any goroutine: creates, lists, watches and explains
+//	internal/scheduling  shares slots, connections, bandwidth and memory, and balances the nodes
+//	internal/sharding    knows which node owns a shard and what is in it, and routes requests there
 //
 // The router sends a request to the node that owns the transfer's shard. There the request passes
 // through the registry and the shard to the transfer's actor, which responds once the change is
