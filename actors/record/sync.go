@@ -336,7 +336,7 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 		Counts:           pages.CountsProto(r.Counts),
 		InFlight:         r.InFlight,
 		Current:          chars.EscapeInvalid(r.Current),
-		GapCount:         r.GapCount,
+		GapCount:         r.FolderErrorCount,
 		IndexLost:        r.IndexLost,
 		RenamedFolders:   r.RenamedFolders,
 		Renaming:         encodePaths(r.Renaming),
@@ -366,7 +366,7 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 			RenamedFolders: e.RenamedFolders,
 		}
 	}
-	for _, g := range r.Gaps {
+	for _, g := range r.FolderErrors {
 		b.Gaps = append(b.Gaps, &recordpb.SyncGap{
 			Folder:        []byte(g.Folder),
 			AtDestination: g.AtDestination,
@@ -390,7 +390,7 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 		Counts:           pages.CountsOf(b.GetCounts()),
 		InFlight:         b.GetInFlight(),
 		Current:          b.GetCurrent(),
-		GapCount:         b.GetGapCount(),
+		FolderErrorCount: b.GetGapCount(),
 		IndexLost:        b.GetIndexLost(),
 		RenamedFolders:   b.GetRenamedFolders(),
 		Renaming:         decodePaths(b.GetRenaming()),
@@ -419,7 +419,7 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 		}
 	}
 	for _, g := range b.GetGaps() {
-		r.Gaps = append(r.Gaps, syncs.Gap{
+		r.FolderErrors = append(r.FolderErrors, syncs.FolderError{
 			Folder:        string(g.GetFolder()),
 			AtDestination: g.GetAtDestination(),
 			Err:           DecodeError(g.GetError()),

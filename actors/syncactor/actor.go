@@ -24,7 +24,7 @@ type logic struct {
 	*entity.Shell
 	cfg  *Config
 	sync syncs.Sync
-	// worker executes the calls of the current job; nil between jobs.
+	// worker executes the calls of the current activity; nil between activities.
 	worker *worker
 	timer  *time.Timer
 	// removers wait until the sync is deleted.
@@ -77,7 +77,7 @@ func (l *logic) Idle() (bool, time.Time) { return l.sync.Idle() }
 // Stopped implements entity.Logic.
 func (l *logic) Stopped(ctx actor.Context) {
 	entity.StopTimers(l.timer)
-	l.endJob()
+	l.endActivity()
 	for _, to := range l.removers {
 		owner.Refuse(ctx, to, record.OutcomeUnknown(l.At.ID))
 	}
@@ -216,8 +216,8 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 		l.Go(ctx, func(context.Context) any {
 			return syncs.PlanEnded{Plan: e.Plan, Err: w.plan(w.ctx, &e, report)}
 		})
-	case syncs.EndJob:
-		l.endJob()
+	case syncs.EndActivity:
+		l.endActivity()
 	case syncs.DeleteBatches:
 		l.Go(ctx, func(c context.Context) any {
 			l.cfg.tellBatches(c, e.IDs, message.OpDelete)
@@ -254,7 +254,7 @@ func (l *logic) currentWorker() *worker {
 	return l.worker
 }
 
-func (l *logic) endJob() {
+func (l *logic) endActivity() {
 	if l.worker != nil {
 		l.worker.cancel()
 		l.worker = nil

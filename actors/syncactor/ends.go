@@ -50,10 +50,10 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 		return syncs.MountsChecked{Mounts: c.Run.Mounts, Remotes: remotes}, nil
 	}
 	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
-	known, gaps, failure := syncer.CheckMounts(c.Run.Mounts, sample)
+	known, folderErrs, failure := syncer.CheckMounts(c.Run.Mounts, sample)
 	mounted := syncer.Mounts()
 	w.confirmMounts = func() *errcode.Error { return syncer.CheckStillMounted(mounted) }
-	return syncs.MountsChecked{Mounts: known, Gaps: gaps, Remotes: remotes}, failure
+	return syncs.MountsChecked{Mounts: known, FolderErrors: folderErrs, Remotes: remotes}, failure
 }
 
 func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs.Result, *errcode.Error) {
@@ -89,13 +89,13 @@ func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder stri
 func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) syncs.FoldersFinished {
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil {
-		return syncs.FoldersFinished{Gaps: []syncs.Gap{{AtDestination: true, Err: backend.AsError(err)}}}
+		return syncs.FoldersFinished{FolderErrors: []syncs.FolderError{{AtDestination: true, Err: backend.AsError(err)}}}
 	}
 	syncer.Emptied = true
-	gaps := syncer.CopyFolders(ctx, w.cfg.Guard, c.Prune)
-	gaps = append(gaps, syncer.FinishFolders(ctx, w.cfg.Guard)...)
-	finished := syncs.FoldersFinished{Gaps: gaps}
-	if len(gaps) == 0 {
+	folderErrs := syncer.CopyFolders(ctx, w.cfg.Guard, c.Prune)
+	folderErrs = append(folderErrs, syncer.FinishFolders(ctx, w.cfg.Guard)...)
+	finished := syncs.FoldersFinished{FolderErrors: folderErrs}
+	if len(folderErrs) == 0 {
 		finished.Dropped = syncer.DroppedFolders(ctx)
 		finished.SourceMayHide = syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
 	}

@@ -162,7 +162,7 @@ func (c *copyCheck) settle(ctx context.Context, ref syncs.PageRef) (syncs.PageRe
 	}
 	changed := false
 	for i, state := range c.look(ctx, entries) {
-		if e := &entries[i]; c.Covers(e) && c.Settle(e, state) {
+		if e := &entries[i]; c.Covers(e) && c.Decide(e, state) {
 			changed = true
 		}
 	}

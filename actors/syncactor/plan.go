@@ -100,7 +100,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			return failure
 		}
 		progress.Cursor = page.Next
-		progress.Gaps = page.Gaps
+		progress.FolderErrors = page.FolderErrors
 		report(progress)
 		pageBegan = time.Now()
 		paths = 0

@@ -32,7 +32,7 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) {
 func (w *worker) causeOf(ctx context.Context, run *syncs.Run) syncs.Failure {
 	if run.Status == syncs.StatusIncomplete {
 		// If the report cannot be read, the counts still say that files have failed.
-		failures, _ := w.pages.Failures(ctx, run.Number, run.Table, run.Gaps)
+		failures, _ := w.pages.Failures(ctx, run.Number, run.Table, run.FolderErrors)
 		if len(failures) > 0 {
 			return failures[0]
 		}

@@ -335,5 +335,5 @@ func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.S
 // Failures groups the failures of the last run by code.
 func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
 	run := state.Last()
-	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.Gaps)
+	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.FolderErrors)
 }

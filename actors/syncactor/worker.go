@@ -18,10 +18,10 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// worker executes the calls of one job, one at a time, and its planner beside them. Both run outside
+// worker executes the calls of one activity, one at a time, and its planner beside them. Both run outside
 // the actor.
 type worker struct {
-	// ctx ends with the job.
+	// ctx ends with the activity.
 	ctx    context.Context
 	cancel context.CancelFunc
 

@@ -373,7 +373,7 @@ func (c *modelCase) command(last bool) {
 	c.chooseFaults(last)
 	run := c.execute(dry, steps)
 	after := c.to.files()
-	c.tell("result      %q\n%s %s %v %v %v", after, run.Status, run.Reason, run.Err, run.Counts, run.Gaps)
+	c.tell("result      %q\n%s %s %v %v %v", after, run.Status, run.Reason, run.Err, run.Counts, run.FolderErrors)
 	c.commands++
 
 	want, optional := model(c.options, source, before, c.owners)

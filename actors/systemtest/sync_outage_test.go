@@ -39,7 +39,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 			sys := b.node()
 			f.mustSync(f.startSync(sys))
 			settle(time.Second)
-			if run := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Last(); !syncs.IsSetback(run.Reason) {
+			if run := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Last(); !syncs.IsRetryReason(run.Reason) {
 				b.Errorf("%d bytes: the run is %s: %q", size, run.Status, run.Reason)
 			}
 			if run := f.awaitRun(sys, syncs.StatusFailed); run.Err.Code != errcode.StoreFull {

@@ -45,21 +45,21 @@ func Differences(findings []syncio.Finding, counts *pb.ComparisonCounts) (differ
 			counts.Failed++
 			m.Kind = pb.Difference_FAILED
 			m.Error = ErrorMessage(f.Err)
-		case f.Likeness == syncs.OnlyAtSource:
+		case f.Result == syncs.OnlyAtSource:
 			counts.Missing++
 			m.Kind = pb.Difference_MISSING
-		case f.Likeness == syncs.OnlyAtDestination:
+		case f.Result == syncs.OnlyAtDestination:
 			counts.Extra++
 			m.Kind = pb.Difference_EXTRA
-		case f.Likeness == syncs.Different:
+		case f.Result == syncs.Different:
 			counts.Differing++
 			m.Kind = pb.Difference_DIFFERS
-		case f.Likeness == syncs.EqualByTime:
+		case f.Result == syncs.EqualByTime:
 			counts.Equal++
 			counts.EqualByTime++
-		case f.Likeness == syncs.Equal:
+		case f.Result == syncs.Equal:
 			counts.Equal++
-		case f.Likeness == syncs.NotCompared:
+		case f.Result == syncs.NotCompared:
 			counts.Skipped++
 		}
 		if m.GetKind() != pb.Difference_KIND_UNSPECIFIED {

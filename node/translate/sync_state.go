@@ -68,7 +68,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.Task = namespace.Plain(run.TaskID)
 	m.Reason = validText(namespace.PlainText(ns, run.Reason))
 	m.PendingDeletions = int32(run.Counts.Deletable.Files)
-	m.UnlistedFolders = int32(run.GapCount)
+	m.UnlistedFolders = int32(run.FolderErrorCount)
 	m.IndexLost = run.IndexLost
 	m.ApprovedBy = run.ApprovedBy
 	if run.Commit != "" {
@@ -290,7 +290,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	}
 	add(s.Spec.DryRun && !s.Draft, "All runs of this sync are dry runs; to copy files, replace its settings.")
 	add(s.Previewing() && !s.Draft, "A dry run is in progress; other runs wait for its end.")
-	add(s.SourceChange.Settling(), "The source has changed; runs wait until the index is rewritten.")
+	add(s.SourceChange.BlocksRuns(), "The source has changed; runs wait until the index is rewritten.")
 	add(s.Queued, "Another run starts as soon as possible.")
 	add(!s.NextRun.IsZero() && !s.Paused, "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
 	add(s.Dropped > 0, "%s omitted because a run was still waiting.", english.Plural(int(s.Dropped), "scheduled run was", "scheduled runs were"))
@@ -326,11 +326,11 @@ func runActivity(run *syncs.Run) string {
 		return "has completed: the destination has everything that was selected"
 	case run.Status == syncs.StatusHeld:
 		return "has copied everything, and waits for approval to delete " + counted(counts.Deletable.Files, "file")
-	case run.Status == syncs.StatusIncomplete && counts.Done[syncs.Failed].Files+run.GapCount == 0:
+	case run.Status == syncs.StatusIncomplete && counts.Done[syncs.Failed].Files+run.FolderErrorCount == 0:
 		return "is incomplete"
 	case run.Status == syncs.StatusIncomplete:
 		return fmt.Sprintf("is incomplete: %s failed, and %s could not be listed, created or updated",
-			counted(counts.Done[syncs.Failed].Files, "file"), counted(run.GapCount, "folder"))
+			counted(counts.Done[syncs.Failed].Files, "file"), counted(run.FolderErrorCount, "folder"))
 	case run.Status == syncs.StatusFailed:
 		return "has failed"
 	case run.Status == syncs.StatusCanceled:

@@ -22,11 +22,11 @@ const (
 	// The pauses of [AwaitRemoval] double from firstPause to lastPause.
 	firstPause = 100 * time.Millisecond
 	lastPause  = 1600 * time.Millisecond
-	// Another move is expected to need basePatience for a removal, and to read patientRate bytes per second
-	// before it. No move waits longer than maxPatience.
-	basePatience = 3 * time.Second
-	maxPatience  = 5 * time.Minute
-	patientRate  = 4 << 20
+	// Another move is expected to need baseTimeout for a removal, and to read minReadRate bytes per second
+	// before it. No move waits longer than maxTimeout.
+	baseTimeout = 3 * time.Second
+	maxTimeout  = 5 * time.Minute
+	minReadRate = 4 << 20
 )
 
 // tagOf returns eight digits that distinguish the versions of a file. It uses only what every record of a
@@ -86,7 +86,7 @@ func AwaitRemoval(ctx context.Context, aside File) {
 	start := time.Now()
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		now, _ := aside.stat(ctx, content.Regular)
-		if now == nil || time.Since(start) >= patience(now.Size) {
+		if now == nil || time.Since(start) >= asideTimeout(now.Size) {
 			return
 		}
 		select {
@@ -97,10 +97,10 @@ func AwaitRemoval(ctx context.Context, aside File) {
 	}
 }
 
-// patience returns how long another move may keep a file of this size aside.
-func patience(size int64) time.Duration {
-	seconds := min(size/patientRate, int64(maxPatience/time.Second))
-	return min(basePatience+time.Duration(seconds)*time.Second, maxPatience)
+// asideTimeout returns how long another move may keep a file of this size aside.
+func asideTimeout(size int64) time.Duration {
+	seconds := min(size/minReadRate, int64(maxTimeout/time.Second))
+	return min(baseTimeout+time.Duration(seconds)*time.Second, maxTimeout)
 }
 
 // Restore gives a file that was set aside its former name, or a name like "report~1a2b3c4d.csv" if another

@@ -8,7 +8,7 @@ import (
 )
 
 func TestLargeFileIsLeftAsideLonger(t *testing.T) {
-	for size, want := range map[int64]time.Duration{10: 3 * time.Second, 400 << 20: 103 * time.Second, 2 << 30: maxPatience} {
+	for size, want := range map[int64]time.Duration{10: 3 * time.Second, 400 << 20: 103 * time.Second, 2 << 30: maxTimeout} {
 		synctest.Test(t, func(t *testing.T) {
 			aside := setAside(t, copied(t, t.TempDir()+"/a", ""))
 			must(t, os.Truncate(aside.At.Path(), size))

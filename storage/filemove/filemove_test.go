@@ -77,7 +77,7 @@ func expectCode(t *testing.T, err error, code errcode.Code) {
 	}
 }
 
-func TestOnlyLargeSettledFileIsNotRead(t *testing.T) {
+func TestOnlyLargeStableFileIsNotRead(t *testing.T) {
 	dir := t.TempDir()
 	removeUnread := func(size int, age time.Duration) error {
 		src := copied(t, dir+"/a", strings.Repeat("x", size))

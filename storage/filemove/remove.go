@@ -76,7 +76,7 @@ func Remove(ctx context.Context, src Copied) error {
 	return refusal("the file was copied, but the source cannot be removed", src.take(ctx, unlessOpen(remove)))
 }
 
-// alwaysRead is the size up to which a local file is compared although its version is settled. Such a file can
+// alwaysRead is the size up to which a local file is compared although its version is stable. Such a file can
 // be rewritten, with its former time, in the moment before the rename, which hides the time of that change.
 const alwaysRead = 16 << 20
 
@@ -332,7 +332,7 @@ func (c *Copied) identifies(now *content.Version) bool {
 	switch {
 	case now.Kind != content.Regular, !c.Version.Same(now):
 		return false
-	case scheme.IsLocal(): // its tag consists of times, so it needs as long to settle as that of a web server
+	case scheme.IsLocal(): // its tag consists of times, so it needs as long to become stable as that of a web server
 		changed := content.Version{ETag: now.ETag, ModTime: now.Changed, Seen: c.Version.Seen}
 		return !changed.Seen.IsZero() && changed.Stable(place.Scheme{})
 	}

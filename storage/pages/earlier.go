@@ -15,7 +15,7 @@ const mergeChunk = 1024
 // run has found unchanged, or does not have, is reported with what the earlier run has done to it.
 func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
 	if len(run.Earlier.Table) == 0 {
-		return s.Report(ctx, run.Number, run.Table, run.Gaps, only)
+		return s.Report(ctx, run.Number, run.Table, run.FolderErrors, only)
 	}
 	wanted := func(o syncs.Outcome) bool { return len(only) == 0 || slices.Contains(only, o) }
 	var needed []syncs.Outcome // an unwanted outcome can still hide that of the earlier run
@@ -27,8 +27,8 @@ func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []sy
 	earlier := s.Report(ctx, run.Earlier.Number, run.Earlier.Table, nil, syncs.Carried)
 	later := s.Report(ctx, run.Number, run.Table, nil, needed)
 	return func(yield func([]syncs.Entry, error) bool) {
-		for gap, err := range s.Report(ctx, run.Number, nil, run.Gaps, only) {
-			if !yield(gap, err) {
+		for folderErr, err := range s.Report(ctx, run.Number, nil, run.FolderErrors, only) {
+			if !yield(folderErr, err) {
 				return
 			}
 		}

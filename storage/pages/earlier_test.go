@@ -16,10 +16,10 @@ func TestReportWithEarlier(t *testing.T) {
 	pending := syncs.Entry{Path: "f", Action: syncs.Copy, Source: &content.Version{}, Outcome: syncs.New, Run: 2}
 	earlier := tableOf(ctx, s, 2, deleted("a"), synced("b", 2), synced("c", 1), deleted("d"), failed("e", 2, errcode.State), pending, deleted("z"))
 	run := &syncs.Run{
-		Number:  3,
-		Table:   tableOf(ctx, s, 3, synced("b", 2), synced("c", 1), synced("d", 3), synced("g", 3)),
-		Gaps:    []syncs.Gap{{Folder: "y/", Err: errcode.Errorf(errcode.State, "cause")}},
-		Earlier: syncs.EarlierRun{Number: 2, Table: earlier},
+		Number:       3,
+		Table:        tableOf(ctx, s, 3, synced("b", 2), synced("c", 1), synced("d", 3), synced("g", 3)),
+		FolderErrors: []syncs.FolderError{{Folder: "y/", Err: errcode.Errorf(errcode.State, "cause")}},
+		Earlier:      syncs.EarlierRun{Number: 2, Table: earlier},
 	}
 	for _, c := range []struct {
 		only []syncs.Outcome

@@ -275,16 +275,16 @@ func TestReport(t *testing.T) {
 	s, _ := inMemory()
 	table := tableOf(ctx, s, 2, synced("a", 1), synced("b", 2), syncs.Entry{Path: "c"}, failed("d", 2, errcode.Status), failed("e", 2, errcode.Status),
 		syncs.Entry{Path: "f", Action: syncs.Delete, Outcome: syncs.Deleted, Run: 2})
-	gaps := []syncs.Gap{{Folder: "g/", Err: errcode.Errorf(errcode.ListDenied, "cause")}}
+	folderErrs := []syncs.FolderError{{Folder: "g/", Err: errcode.Errorf(errcode.ListDenied, "cause")}}
 	for want, only := range map[string][]syncs.Outcome{
 		"g/ failed list.denied, a unchanged, b new, d failed http.status, e failed http.status, f deleted": nil,
 		"b new, f deleted": {syncs.New, syncs.Deleted},
 	} {
-		if got := summary(must(collect(s.Report(ctx, 2, table, gaps, only)))); got != want {
+		if got := summary(must(collect(s.Report(ctx, 2, table, folderErrs, only)))); got != want {
 			t.Errorf("report of %v: %s", only, got)
 		}
 	}
-	if got := must(s.Failures(ctx, 2, table, gaps)); len(got) != 2 || got[0].Path != "d" || got[0].Count != 2 || got[1].Path != "g/" {
+	if got := must(s.Failures(ctx, 2, table, folderErrs)); len(got) != 2 || got[0].Path != "d" || got[0].Count != 2 || got[1].Path != "g/" {
 		t.Errorf("failures %+v", got)
 	}
 }

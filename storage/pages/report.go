@@ -24,7 +24,7 @@ const (
 // Report yields the entries of a run whose outcome is listed in only, or all entries if only is
 // empty. Folders that could not be listed come first, as failed entries. An entry with a pending
 // action is reported with its planned outcome. An error ends the sequence.
-func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, gaps []syncs.Gap, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, folderErrs []syncs.FolderError, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
 	wanted := func(o syncs.Outcome) bool { return o != syncs.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
 	where := func(c syncs.Counts) bool {
 		for outcome, done := range c.Done {
@@ -35,8 +35,8 @@ func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, gaps [
 		return c.Pending.Files > 0 || (c.Deletable.Files > 0 && wanted(syncs.Deleted))
 	}
 	return func(yield func([]syncs.Entry, error) bool) {
-		for _, gap := range gaps {
-			if wanted(syncs.Failed) && !yield([]syncs.Entry{{Path: gap.Folder, Outcome: syncs.Failed, Err: gap.Err}}, nil) {
+		for _, folderErr := range folderErrs {
+			if wanted(syncs.Failed) && !yield([]syncs.Entry{{Path: folderErr.Folder, Outcome: syncs.Failed, Err: folderErr.Err}}, nil) {
 				return
 			}
 		}
@@ -62,12 +62,12 @@ func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, gaps [
 	}
 }
 
-// Failures groups a run's failed entries and gaps (folders that could not be listed) by error code,
+// Failures groups a run's failed entries and folder errors by error code,
 // the most frequent first. It reads at most 64 pages, so the counts of a run with very many
 // failures are lower bounds.
-func (s *Store) Failures(ctx context.Context, run int64, table syncs.Table, gaps []syncs.Gap) (failures []syncs.Failure, err error) {
+func (s *Store) Failures(ctx context.Context, run int64, table syncs.Table, folderErrs []syncs.FolderError) (failures []syncs.Failure, err error) {
 	read := 0
-	for entries, err := range s.Report(ctx, run, table, gaps, []syncs.Outcome{syncs.Failed}) {
+	for entries, err := range s.Report(ctx, run, table, folderErrs, []syncs.Outcome{syncs.Failed}) {
 		if err != nil {
 			return failures, err
 		}
@@ -77,7 +77,7 @@ func (s *Store) Failures(ctx context.Context, run int64, table syncs.Table, gaps
 			}
 		}
 		read++
-		if read == len(gaps)+maxFailurePages {
+		if read == len(folderErrs)+maxFailurePages {
 			break
 		}
 	}

@@ -58,8 +58,8 @@ func TestPermsCoverFoldersAndUnchangedFiles(t *testing.T) {
 
 	p.spec.Perms = true
 	p.finish(p.plan(), noReads)
-	if gaps := p.FinishFolders(t.Context(), nil); len(gaps) > 0 {
-		t.Fatal(gaps)
+	if folderErrs := p.FinishFolders(t.Context(), nil); len(folderErrs) > 0 {
+		t.Fatal(folderErrs)
 	}
 	modes["adopted"] = 0o600
 	p.to.expectModes(modes)
@@ -199,8 +199,8 @@ func TestPermsKeepFoldersListable(t *testing.T) {
 		p.from.chmod(map[string]fs.FileMode{"closed": 0o700})
 		p.to.chmod(map[string]fs.FileMode{"closed": 0o700})
 	})
-	if gaps := p.FinishFolders(t.Context(), nil); len(gaps) > 0 {
-		t.Fatal(gaps)
+	if folderErrs := p.FinishFolders(t.Context(), nil); len(folderErrs) > 0 {
+		t.Fatal(folderErrs)
 	}
 	p.to.expectModes(map[string]fs.FileMode{"closed": 0o500})
 }

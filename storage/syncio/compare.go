@@ -47,7 +47,7 @@ func (t *task) decideExactly(ctx context.Context) error {
 	decided := t.Entry
 	t.rules.DecideExactly(&decided)
 	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
-	unrecorded := t.Synced == nil && (t.doubt || t.rules.MayHide(t.Path))
+	unrecorded := t.Synced == nil && (t.maybeWritten || t.rules.MayHide(t.Path))
 	if inSync && unrecorded && t.Source.Kind == content.Regular {
 		// An earlier attempt or a canceled run may have written the file, from content that has changed
 		// within the same second.
@@ -98,8 +98,8 @@ func (t *task) verify(ctx context.Context) error {
 		c.Copy.SetCRC64(was.CRC64)
 	}
 	sameSource := was != nil && was.Source.Same(t.Source)
-	settled := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
-	if settled && sameSource && c.Copy.Local {
+	stable := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
+	if stable && sameSource && c.Copy.Local {
 		c.Source.Add(declared, evidence.Computed)
 	}
 	if mustReadSource {
@@ -111,7 +111,7 @@ func (t *task) verify(ctx context.Context) error {
 		c.Source.NoRead = !c.Source.Local && !sameSource
 		c.Copy.NoRead = !c.Copy.Local
 	}
-	if settled && declared.Algorithm == "" && c.Copy.Local {
+	if stable && declared.Algorithm == "" && c.Copy.Local {
 		c.Source.Add(md5Of(t.Source), tag)
 	}
 	if !c.Copy.HasCRC64 && c.Source.Local {
@@ -186,7 +186,7 @@ func (t *task) confirm(ctx context.Context, c *comparison) error {
 // was listed as the index has it, and now has another checksum.
 func (t *task) wasReplaced(crc uint64) bool {
 	was := t.Synced
-	return t.doubt && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(t.Destination)
+	return t.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(t.Destination)
 }
 
 // md5Of returns the MD5 that the ETag of a version looks like, or the zero value.

@@ -35,7 +35,7 @@ func (t *task) comparisonOf(need evidence.Strength, source, destination content.
 // acceptTimes lets equal modification times count, unless the history of the entry speaks against them. After an
 // interruption, for example, the destination may be the copy of content that has changed within a second.
 func (t *task) acceptTimes(c *comparison) {
-	if t.Synced == nil && !t.doubt && !t.Differed && !t.rules.MayHide(t.Path) {
+	if t.Synced == nil && !t.maybeWritten && !t.Differed && !t.rules.MayHide(t.Path) {
 		c.Now = t.rules.Started
 	}
 }

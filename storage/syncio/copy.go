@@ -112,7 +112,7 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	_, copies := t.destination.backend.(backend.Copier)
 	possible := copies && template.Source.SharesStore(template.Destination) && t.Source.ETag != ""
 	mustRead := t.spec.Checksums[t.Path].Algorithm != "" || template.HasRateLimit()
-	if !possible || mustRead || t.noServerCopy.Load() || t.doubt {
+	if !possible || mustRead || t.noServerCopy.Load() || t.maybeWritten {
 		return false, nil
 	}
 	if err := t.makeRoom(ctx); err != nil {
@@ -128,7 +128,7 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, backend.ErrNotPermitted) {
 			t.noServerCopy.Store(true)
 		}
-		t.doubt = true
+		t.maybeWritten = true
 		return false, nil
 	}
 	t.succeedUnread(t.Source, info)

@@ -204,7 +204,7 @@ func (t *task) unchanged(now *content.Version) bool {
 	if !exact(&listed) && t.rules.Delete == syncs.DeleteOwn && t.Synced != nil {
 		listed = t.Synced.Destination
 	}
-	if t.doubt && t.backup != nil {
+	if t.maybeWritten && t.backup != nil {
 		listed.Changed = now.Changed // an earlier attempt may have linked the file to its backup
 	}
 	return matches(&listed, now)

@@ -24,11 +24,11 @@ const (
 	directRetries = 3
 )
 
-// Finding is the result of comparing one path. If Err is set, the likeness is unknown.
+// Finding is the result of comparing one path. If Err is set, Result is unknown.
 type Finding struct {
-	Path     string
-	Likeness syncs.Likeness
-	Err      *errcode.Error
+	Path   string
+	Result syncs.ComparisonResult
+	Err    *errcode.Error
 }
 
 // newDirect returns a Syncer for work without a record, whose locations have yet to pass the access rules.
@@ -103,7 +103,7 @@ func Compare(ctx context.Context, backends *backend.Resolver, from, to backend.L
 	case spec.Filter.Restricts():
 		return errcode.Invalid(errcode.Filter, "filter", "a filter selects among the files of a folder, but the source is a file")
 	case !exists:
-		return report([]Finding{{Path: source.Path, Likeness: syncs.OnlyAtSource}})
+		return report([]Finding{{Path: source.Path, Result: syncs.OnlyAtSource}})
 	}
 	s, err := newDirect(backends, from, to, spec)
 	if err != nil {
@@ -158,18 +158,18 @@ func (s *Syncer) compareFolders(ctx context.Context, report func([]Finding) erro
 			flush()
 		}
 	}
-	onGap := func(gap syncs.Gap) {
+	onFolderError := func(folderErr syncs.FolderError) {
 		switch {
-		case gap.Folder != "":
-			add(syncs.Entry{Path: gap.Folder, Err: atEnd(gap.AtDestination, gap.Err)})
+		case folderErr.Folder != "":
+			add(syncs.Entry{Path: folderErr.Folder, Err: atEnd(folderErr.AtDestination, folderErr.Err)})
 		case failure != nil:
-		case gap.AtDestination:
-			failure = atPlace(true, s.destination.folder, gap.Err)
+		case folderErr.AtDestination:
+			failure = atPlace(true, s.destination.folder, folderErr.Err)
 		default:
-			failure = atPlace(false, s.source.folder, gap.Err)
+			failure = atPlace(false, s.source.folder, folderErr.Err)
 		}
 	}
-	for e := range s.rules.Pairs(s.ListSource(ctx, ""), s.ListDestination(ctx, ""), s.SourceFolders(ctx), onGap) {
+	for e := range s.rules.Pairs(s.ListSource(ctx, ""), s.ListDestination(ctx, ""), s.SourceFolders(ctx), onFolderError) {
 		add(e)
 		if failure != nil {
 			break
@@ -185,7 +185,7 @@ func (s *Syncer) comparePage(ctx context.Context, entries []syncs.Entry) ([]Find
 	found := make([]Finding, len(entries))
 	readable := func(e *syncs.Entry) bool { return e.Err == nil }
 	err := s.newPage(entries, Hooks{}).run(ctx, entries, readable, func(t *task, ctx context.Context) (err error) {
-		found[t.index].Likeness, err = t.judge(ctx)
+		found[t.index].Result, err = t.judge(ctx)
 		return err
 	})
 	for i, e := range entries {
@@ -196,7 +196,7 @@ func (s *Syncer) comparePage(ctx context.Context, entries []syncs.Entry) ([]Find
 }
 
 // judge compares the two files of the entry.
-func (t *task) judge(ctx context.Context) (_ syncs.Likeness, err error) {
+func (t *task) judge(ctx context.Context) (_ syncs.ComparisonResult, err error) {
 	if t.Path != "" {
 		if e := syncs.CheckListed(t.source.scheme, t.Path); e != nil {
 			return syncs.Undecided, e

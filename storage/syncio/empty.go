@@ -20,14 +20,14 @@ type tree struct {
 	// occupied has those of the folders that have a file somewhere below them.
 	occupied map[string]bool
 	// links has the symbolic links, with final slashes too.
-	links map[string]bool
-	gaps  []syncs.Gap
+	links      map[string]bool
+	folderErrs []syncs.FolderError
 }
 
 // CopyFolders creates the folders of the source that the destination lacks, if the sync copies empty
 // folders. With prune it first removes the empty folders that only the destination has. It is called
 // when no more files are written, and returns the folders that have failed.
-func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) error, prune bool) []syncs.Gap {
+func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) error, prune bool) []syncs.FolderError {
 	if !s.rules.EmptyDirs && !s.movesMarkers() {
 		return nil
 	}
@@ -38,11 +38,11 @@ func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) er
 	}
 	want := s.listTree(ctx, s.source)
 	if len(want.folders) == 0 && !prune { // a move has taken the source
-		return want.gaps
+		return want.folderErrs
 	}
 	have := s.listFolders(ctx, s.destination, func(folder string) bool { return !prune && !want.folders[folder] })
-	gaps := want.gaps
-	if prune && len(gaps) == 0 {
+	folderErrs := want.folderErrs
+	if prune && len(folderErrs) == 0 {
 		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(have.folders))) {
 			if !want.folders[folder] && folder != "" && p.guard(ctx) == nil {
 				p.removeIfEmpty(ctx, strings.TrimSuffix(folder, "/"))
@@ -55,13 +55,13 @@ func (s *Syncer) CopyFolders(ctx context.Context, guard func(context.Context) er
 		}
 		if err := p.createFolder(ctx, folder, have.links); err != nil {
 			e := backend.AsError(err)
-			gaps = append(gaps, syncs.Gap{Folder: folder, AtDestination: true, Err: e})
-			if StopsRun(e) || ctx.Err() != nil || len(gaps) >= syncs.MaxGaps {
+			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: e})
+			if StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
 				break
 			}
 		}
 	}
-	return gaps
+	return folderErrs
 }
 
 // SourceFolders returns a function that reports whether the source has a selected folder. Its first call
@@ -80,7 +80,7 @@ func (s *Syncer) listFolders(ctx context.Context, x *end, skips func(folder stri
 	add := func(f syncs.File) bool {
 		switch {
 		case f.Err != nil:
-			t.gaps = append(t.gaps, syncs.Gap{Folder: f.Path, Err: f.Err})
+			t.folderErrs = append(t.folderErrs, syncs.FolderError{Folder: f.Path, Err: f.Err})
 		case f.Version.Kind == content.Link:
 			t.links[f.Path+"/"] = true
 		default:

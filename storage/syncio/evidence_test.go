@@ -84,10 +84,10 @@ func TestBrokenLinkKeepsItsCopies(t *testing.T) {
 	must(t, os.RemoveAll(filepath.Join(p.from.folder, "v1")))
 
 	entries := p.plan()
-	if len(p.gaps) != 1 || p.gaps[0].Folder != "latest/" {
-		t.Fatalf("gaps: %v", p.gaps)
+	if len(p.folderErrs) != 1 || p.folderErrs[0].Folder != "latest/" {
+		t.Fatalf("folder errors: %v", p.folderErrs)
 	}
-	p.gaps = nil
+	p.folderErrs = nil
 	p.finish(entries, syncio.Hooks{}, "latest=skipped", "link=list.failed")
 	p.to.expect(map[string]string{"keep": "x", "latest/f": "x", "link": "x"})
 
@@ -135,15 +135,15 @@ func TestUnmountedDisks(t *testing.T) {
 	inner := source + "/inner"
 	sample := func(string) []syncs.Entry { return p.index }
 	p.SetMounts("/", "/elsewhere", source, inner, destination)
-	known, gaps, failure := p.CheckMounts(nil, sample)
-	if len(known) != 3 || len(gaps) > 0 || failure != nil {
-		t.Fatalf("got %q, %v, %v", known, gaps, failure)
+	known, folderErrs, failure := p.CheckMounts(nil, sample)
+	if len(known) != 3 || len(folderErrs) > 0 || failure != nil {
+		t.Fatalf("got %q, %v, %v", known, folderErrs, failure)
 	}
 
 	// Folders that still have their files were only mounted in another way.
 	p.SetMounts("/")
-	if mounts, gaps, failure := p.CheckMounts(known, sample); len(mounts)+len(gaps) > 0 || failure != nil {
-		t.Errorf("got %q, %v, %v", mounts, gaps, failure)
+	if mounts, folderErrs, failure := p.CheckMounts(known, sample); len(mounts)+len(folderErrs) > 0 || failure != nil {
+		t.Errorf("got %q, %v, %v", mounts, folderErrs, failure)
 	}
 	if failure := p.CheckStillMounted([]string{destination}); failure == nil || failure.Code != errcode.DestUnmounted {
 		t.Errorf("a destination that is unmounted during the run: %v", failure)
@@ -152,8 +152,8 @@ func TestUnmountedDisks(t *testing.T) {
 	p.from.remove("inner/a")
 	p.from.put("inner/stray", "written while the disk is missing")
 	p.SetMounts(source)
-	if mounts, gaps, failure := p.CheckMounts(known, sample); !slices.Equal(mounts, []string{source, inner}) || len(gaps) != 1 || gaps[0].Folder != "inner/" || failure != nil {
-		t.Errorf("a disk inside the source: %q, %v, %v", mounts, gaps, failure)
+	if mounts, folderErrs, failure := p.CheckMounts(known, sample); !slices.Equal(mounts, []string{source, inner}) || len(folderErrs) != 1 || folderErrs[0].Folder != "inner/" || failure != nil {
+		t.Errorf("a disk inside the source: %q, %v, %v", mounts, folderErrs, failure)
 	}
 	p.SetMounts("/")
 	if _, _, failure := p.CheckMounts(known, sample); failure == nil || failure.Code != errcode.SourceMissing {
@@ -306,7 +306,7 @@ func TestEmptyFoldersMakeRoomForAFile(t *testing.T) {
 }
 
 // The action Stat has described the file more exactly than the next listing does.
-func TestForeignFileIsNotClaimedAfterAFailure(t *testing.T) {
+func TestForeignFileIsNotRecoveredAfterAFailure(t *testing.T) {
 	p := newPair(t, "file", "file")
 	modified := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	stated := content.Version{Size: 1, ModTime: modified, Precision: time.Second}

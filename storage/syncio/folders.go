@@ -97,7 +97,7 @@ func (x *end) folderMode(folder string) (mode fs.FileMode, found bool) {
 
 // FinishFolders gives the folders of the destination the modes of their sources, if the sync copies
 // permissions. It is called when no more files are written, and returns the folders that have failed.
-func (s *Syncer) FinishFolders(ctx context.Context, guard func(context.Context) error) (gaps []syncs.Gap) {
+func (s *Syncer) FinishFolders(ctx context.Context, guard func(context.Context) error) (folderErrs []syncs.FolderError) {
 	if !s.rules.Perms {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (s *Syncer) FinishFolders(ctx context.Context, guard func(context.Context) 
 	finish = func(folder string) {
 		want, inSource := s.source.folderMode(folder)
 		have, exists := x.folderMode(folder)
-		if !inSource || !exists || x.hiddenPart(folder) != "" || len(gaps) >= syncs.MaxGaps {
+		if !inSource || !exists || x.hiddenPart(folder) != "" || len(folderErrs) >= syncs.MaxFolderErrors {
 			return
 		}
 		subfolders, err := s.subfolders(ctx, folder)
@@ -119,11 +119,11 @@ func (s *Syncer) FinishFolders(ctx context.Context, guard func(context.Context) 
 			err = p.chmodFolder(ctx, folder, want)
 		}
 		if err != nil {
-			gaps = append(gaps, syncs.Gap{Folder: folder, AtDestination: true, Err: backend.AsError(err)})
+			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: backend.AsError(err)})
 		}
 	}
 	finish("")
-	return gaps
+	return folderErrs
 }
 
 // chmodFolder sets the mode of a folder of the destination. The destination folder itself may belong to

@@ -204,11 +204,11 @@ func (p *side) expect(want map[string]string) {
 type pair struct {
 	*world
 	*syncio.Syncer
-	from, to *side
-	spec     syncs.Spec
-	number   int64
-	index    []syncs.Entry
-	gaps     []syncs.Gap
+	from, to   *side
+	spec       syncs.Spec
+	number     int64
+	index      []syncs.Entry
+	folderErrs []syncs.FolderError
 }
 
 func newPair(t *testing.T, source, destination string) *pair {
@@ -232,14 +232,14 @@ func (p *pair) plan() (entries []syncs.Entry) {
 	var err error
 	p.Syncer, err = syncio.New(p.backends, &p.spec, rules)
 	must(p.T, err)
-	p.gaps = nil
+	p.folderErrs = nil
 	for page, err := range syncs.Plan(rules, syncs.Input{
 		Source: p.ListSource(p.Context(), ""), Destination: p.ListDestination(p.Context(), ""),
 		Index: func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
 	}) {
 		must(p.T, err)
 		entries = append(entries, page.Entries...)
-		p.gaps = append(p.gaps, page.Gaps...)
+		p.folderErrs = append(p.folderErrs, page.FolderErrors...)
 	}
 	return entries
 }
@@ -263,8 +263,8 @@ func (p *pair) finish(entries []syncs.Entry, hooks syncio.Hooks, want ...string)
 		}
 	}
 	p.index = entries
-	if !slices.Equal(got, want) || len(p.gaps) > 0 {
-		p.Fatalf("run %d: got %q with gaps %v, want %q", p.number, got, p.gaps, want)
+	if !slices.Equal(got, want) || len(p.folderErrs) > 0 {
+		p.Fatalf("run %d: got %q with folder errors %v, want %q", p.number, got, p.folderErrs, want)
 	}
 }
 

@@ -26,7 +26,7 @@ func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(
 func (s *Syncer) HidesSource(path string) bool { return s.source.hiddenPart(path) != "" }
 
 // guardWrites wraps yield to withhold the source files whose copies would be written among the
-// node's own files. In their place it yields a gap: an entry with an error for the protected path.
+// node's own files. In their place it yields a folder error: an entry with an error for the protected path.
 func (s *Syncer) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool {
 	reported := ""
 	return func(f syncs.File) bool {

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// This file deals with S3 servers that change keys.
+// This file handles S3 servers that change keys.
 
 // mayBeGarbled reports whether a listed path may stand for another key. Servers that do not escape their
 // listings, such as versitygw, put U+FFFD in place of the characters that XML cannot represent.

@@ -151,12 +151,12 @@ func (s *Syncer) counterparts(ctx context.Context, chunk []syncs.File) []syncs.F
 // may ignore case, and may describe a folder like a file. Only the folders of such items are read.
 func (s *Syncer) confirmByListing(ctx context.Context, files []syncs.File) []syncs.File {
 	x := s.destination
-	doubtful := func(f *syncs.File) bool {
+	mayMislead := func(f *syncs.File) bool {
 		return f.Path != "" && !s.rules.MayHide(f.Path) && (!f.Absent || (x.local == nil && strings.Contains(f.Path, "/")))
 	}
 	var paths []string
 	for _, f := range files {
-		if doubtful(&f) {
+		if mayMislead(&f) {
 			paths = append(paths, f.Path)
 		}
 	}
@@ -181,7 +181,7 @@ func (s *Syncer) confirmByListing(ctx context.Context, files []syncs.File) []syn
 	}
 	for i, f := range files {
 		switch info, found := listed[f.Path]; {
-		case !doubtful(&f):
+		case !mayMislead(&f):
 		case !found:
 			files[i] = syncs.File{Path: f.Path, Absent: true}
 		case f.Absent, f.Err != nil, info.Link, info.Special:

@@ -28,9 +28,9 @@ func systemMounts() (points []string) {
 // some entries of the index below a folder.
 //
 // A known mount point that is not mounted counts as missing unless its files are still there. If it is
-// inside the source, it is a gap. Otherwise it is an error, because a run would fill the wrong disk or
+// inside the source, it is a folder error. Otherwise it is an error, because a run would fill the wrong disk or
 // delete what is on the missing one.
-func (s *Syncer) CheckMounts(known []string, sample func(folder string) []syncs.Entry) (mounts []string, gaps []syncs.Gap, err *errcode.Error) {
+func (s *Syncer) CheckMounts(known []string, sample func(folder string) []syncs.Entry) (mounts []string, folderErrs []syncs.FolderError, err *errcode.Error) {
 	const forget = "remove the sync with 'godwit sync rm'"
 	mounts = s.Mounts()
 	for _, point := range known {
@@ -46,14 +46,14 @@ func (s *Syncer) CheckMounts(known []string, sample func(folder string) []syncs.
 		case folder == "":
 			return known, nil, errUnmounted(errcode.SourceMissing, point, forget)
 		default:
-			gaps = append(gaps, syncs.Gap{
+			folderErrs = append(folderErrs, syncs.FolderError{
 				Folder: folder,
 				Err:    errUnmounted(errcode.ListFailed, point, "remove or exclude that folder"),
 			})
 			mounts = append(mounts, point)
 		}
 	}
-	return mounts, gaps, nil
+	return mounts, folderErrs, nil
 }
 
 // hasLost reports whether a local folder lacks at least half of a sample of the files that it had. A

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// This file deals with the folders of a move.
+// This file handles the folders of a move.
 
 // openArchive sets the archive folder, if there is one, and hides it from the listings of the source.
 func (s *Syncer) openArchive(backends *backend.Resolver) (err error) {

@@ -48,7 +48,7 @@ func (t *task) keepingAttributes(ctx context.Context, action func(*task, context
 	if err := action(t, ctx); err != nil {
 		return err
 	}
-	delivers := before.Action == syncs.Copy || before.Action == syncs.Verify || before.Action == syncs.Stat || before.Action == syncs.Claim
+	delivers := before.Action == syncs.Copy || before.Action == syncs.Verify || before.Action == syncs.Stat || before.Action == syncs.RecoverCopy
 	if !delivers || t.keptAll || t.Action != syncs.NoAction || t.Outcome == syncs.Failed || !t.Synced.AllowsRemoval() {
 		return nil
 	}
@@ -70,12 +70,12 @@ func (s *Syncer) emptiesIntoBucket() bool {
 func (s *Syncer) movesMarkers() bool { return s.emptiesIntoBucket() && s.source.scheme.HasBuckets() }
 
 // unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
-// itself with withRoot. The gaps are those of the source.
-func (s *Syncer) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, gaps []syncs.Gap) {
+// itself with withRoot. The folder errors are those of the source.
+func (s *Syncer) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, folderErrs []syncs.FolderError) {
 	want := s.listTree(ctx, s.source)
 	maps.DeleteFunc(want.folders, func(folder string, _ bool) bool { return want.occupied[folder] || (folder == "" && !withRoot) })
 	if len(want.folders) == 0 {
-		return nil, want.gaps
+		return nil, want.folderErrs
 	}
 	have := s.listTree(ctx, s.destination).folders
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(want.folders))) {
@@ -86,7 +86,7 @@ func (s *Syncer) unmovedFolders(ctx context.Context, withRoot bool) (folders []s
 			have[above] = true
 		}
 	}
-	return folders, want.gaps
+	return folders, want.folderErrs
 }
 
 // DroppedFolders counts the empty folders that a move is about to remove, and that its destination does not get
@@ -100,13 +100,13 @@ func (s *Syncer) DroppedFolders(ctx context.Context) int64 {
 }
 
 // copyMarkers makes the empty folders of the source exist at the destination, and returns those that have failed.
-func (p *page) copyMarkers(ctx context.Context) []syncs.Gap {
+func (p *page) copyMarkers(ctx context.Context) []syncs.FolderError {
 	x := p.destination
 	store, ok := x.backend.(backend.FolderMarker)
 	if !ok {
 		return nil
 	}
-	folders, gaps := p.unmovedFolders(ctx, p.source.folder.Path() != "") // a whole bucket stays
+	folders, folderErrs := p.unmovedFolders(ctx, p.source.folder.Path() != "") // a whole bucket stays
 	for _, folder := range folders {
 		to := p.targetIn(x, folder)
 		to.Header = placement(p.header)
@@ -115,10 +115,10 @@ func (p *page) copyMarkers(ctx context.Context) []syncs.Gap {
 			continue
 		}
 		e := backend.AsError(err)
-		gaps = append(gaps, syncs.Gap{Folder: folder, AtDestination: true, Err: e})
-		if StopsRun(e) || ctx.Err() != nil || len(gaps) >= syncs.MaxGaps {
+		folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: e})
+		if StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
 			break
 		}
 	}
-	return gaps
+	return folderErrs
 }

@@ -204,8 +204,8 @@ func (t *task) findOwnCopy(ctx context.Context) error {
 	return nil
 }
 
-// claim executes the action Claim.
-func (t *task) claim(ctx context.Context) error {
+// recoverCopy executes the action RecoverCopy.
+func (t *task) recoverCopy(ctx context.Context) error {
 	if err := t.findOwnCopy(ctx); err != nil || t.Action == syncs.NoAction {
 		return err
 	}

@@ -156,28 +156,28 @@ func TestEmptyFolders(t *testing.T) {
 			for _, folder := range []string{"a/b c", "cache"} {
 				must(t, os.MkdirAll(filepath.Join(p.from.folder, folder), 0o700))
 			}
-			copyFolders := func(prune bool, want map[string]bool) []syncs.Gap {
+			copyFolders := func(prune bool, want map[string]bool) []syncs.FolderError {
 				t.Helper()
 				p.run()
-				gaps := p.CopyFolders(t.Context(), nil, prune)
+				folderErrs := p.CopyFolders(t.Context(), nil, prune)
 				for folder, exists := range want {
 					if info, err := os.Stat(filepath.Join(p.to.folder, folder)); (err == nil && info.IsDir()) != exists {
 						t.Errorf("the folder %s: %v, want it to exist: %v", folder, err, exists)
 					}
 				}
-				return gaps
+				return folderErrs
 			}
-			gaps := copyFolders(false, map[string]bool{"a/b c": true, "only": true, "cache": false})
+			folderErrs := copyFolders(false, map[string]bool{"a/b c": true, "only": true, "cache": false})
 			must(t, os.Remove(filepath.Join(p.from.folder, "a/b c")))
-			gaps = append(gaps, copyFolders(false, map[string]bool{"a/b c": true})...)
-			gaps = append(gaps, copyFolders(true, map[string]bool{"a/b c": false, "a": true})...)
-			if len(gaps) > 0 {
-				t.Errorf("gaps: %v", gaps)
+			folderErrs = append(folderErrs, copyFolders(false, map[string]bool{"a/b c": true})...)
+			folderErrs = append(folderErrs, copyFolders(true, map[string]bool{"a/b c": false, "a": true})...)
+			if len(folderErrs) > 0 {
+				t.Errorf("folder errors: %v", folderErrs)
 			}
 			p.to.put("file", "x")
 			must(t, os.Mkdir(filepath.Join(p.from.folder, "file"), 0o700))
-			if gaps := copyFolders(false, nil); len(gaps) != 1 || gaps[0].Err.Code != errcode.NameCollision {
-				t.Errorf("with a file in the way: %v", gaps)
+			if folderErrs := copyFolders(false, nil); len(folderErrs) != 1 || folderErrs[0].Err.Code != errcode.NameCollision {
+				t.Errorf("with a file in the way: %v", folderErrs)
 			}
 		})
 	}

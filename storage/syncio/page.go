@@ -84,8 +84,8 @@ type task struct {
 	listed *content.Version
 	// listedDestination is the same for Destination.
 	listedDestination *content.Version
-	// doubt is set if an earlier attempt may have written the destination or a temporary file.
-	doubt bool
+	// maybeWritten is set if an earlier attempt may have written the destination or a temporary file.
+	maybeWritten bool
 	// whole is set if the server has reported a wrong size for the source, so that the reported
 	// size must be ignored.
 	whole bool
@@ -152,7 +152,7 @@ func (p *page) run(ctx context.Context, entries []syncs.Entry, selects func(*syn
 				index:             i,
 				listed:            e.Source,
 				listedDestination: e.Destination,
-				doubt:             p.hooks.Resumed,
+				maybeWritten:      p.hooks.Resumed,
 			})
 		}
 	}
@@ -302,13 +302,13 @@ func (t *task) apply(ctx context.Context) error {
 	if _, err := t.finishRemoval(ctx, t.Path); err != nil {
 		return err
 	}
-	if t.Action == syncs.Claim {
-		return t.claim(ctx)
+	if t.Action == syncs.RecoverCopy {
+		return t.recoverCopy(ctx)
 	}
 	if t.hooks.Resumed && !t.source.scheme.IsStore() {
 		t.Opened = true // perhaps by the interrupted attempt
 	}
-	if t.doubt && !t.preview {
+	if t.maybeWritten && !t.preview {
 		if err := t.recover(ctx); err != nil {
 			return err
 		}

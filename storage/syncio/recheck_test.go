@@ -76,7 +76,7 @@ func (s *coarseServer) expectNoReads(p *pair) {
 	s.reads.Store(0)
 	p.finish(p.plan(), syncio.Hooks{})
 	if n := s.reads.Load(); n > 0 {
-		p.Errorf("a settled file was read %d times", n)
+		p.Errorf("a stable file was read %d times", n)
 	}
 }
 

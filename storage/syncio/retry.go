@@ -86,7 +86,7 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 		if stop, ok := errors.AsType[stopError](err); ok {
 			return stop.error
 		}
-		t.doubt = true
+		t.maybeWritten = true
 		e := backend.AsError(err)
 		startsOver := e.Code.Class() == errcode.Restart || e.Code == errcode.Mismatch
 		if startsOver {

@@ -124,8 +124,8 @@ func TestChangesAfterTheListing(t *testing.T) {
 func TestMissingSource(t *testing.T) {
 	p := newPair(t, "file", "file")
 	p.plan()
-	if len(p.gaps) != 1 || p.gaps[0].AtDestination || p.gaps[0].Err.Code != errcode.SourceMissing {
-		t.Fatalf("gaps: %v", p.gaps)
+	if len(p.folderErrs) != 1 || p.folderErrs[0].AtDestination || p.folderErrs[0].Err.Code != errcode.SourceMissing {
+		t.Fatalf("folder errors: %v", p.folderErrs)
 	}
 	p.from.put("a", "x")
 	entries := p.plan()
@@ -394,10 +394,10 @@ func TestStateOfTheNodeIsLeftAlone(t *testing.T) {
 		return func(path string) bool { return folder+path == p.from.URL()+"key" || folder+path == p.to.URL()+"state/" }
 	}
 	entries := p.plan()
-	if len(p.gaps) != 1 || p.gaps[0].Err.Code != errcode.PathDenied {
-		t.Fatalf("gaps: %v", p.gaps)
+	if len(p.folderErrs) != 1 || p.folderErrs[0].Err.Code != errcode.PathDenied {
+		t.Fatalf("folder errors: %v", p.folderErrs)
 	}
-	p.gaps = nil
+	p.folderErrs = nil
 	p.finish(entries, syncio.Hooks{}, "keys=new")
 	p.to.expect(map[string]string{"keys": "source", "state/records": "node", "state/more": "node"})
 }
@@ -434,10 +434,10 @@ func TestExcludedAndUnreadableFolders(t *testing.T) {
 		}
 	})) + "/")
 	entries := p.plan()
-	if len(p.gaps) != 1 || p.gaps[0].Folder != "locked/" || p.gaps[0].Err.Code != errcode.ListDenied {
-		t.Fatalf("gaps: %v", p.gaps)
+	if len(p.folderErrs) != 1 || p.folderErrs[0].Folder != "locked/" || p.folderErrs[0].Err.Code != errcode.ListDenied {
+		t.Fatalf("folder errors: %v", p.folderErrs)
 	}
-	p.gaps = nil
+	p.folderErrs = nil
 	p.finish(entries, syncio.Hooks{}, "a=new", "z=new")
 	if rest := slices.Collect(p.ListSource(t.Context(), "locked0")); len(rest) != 1 || rest[0].Path != "z" {
 		t.Errorf("after a cursor: %v", rest)

@@ -97,7 +97,7 @@ func (p *page) relist(ctx context.Context) (*syncs.Relisting, error) {
 
 // relist lists the sorted paths.
 func (x *end) relist(ctx context.Context, paths []string) (*syncs.Relisting, error) {
-	listing := &syncs.Relisting{Has: map[string]bool{}, Gaps: map[string]*errcode.Error{}}
+	listing := &syncs.Relisting{Has: map[string]bool{}, FolderErrors: map[string]*errcode.Error{}}
 	for info, err := range x.listOnly(ctx, paths) {
 		folder := strings.TrimSuffix(info.Path, "/") + "/"
 		switch {
@@ -106,9 +106,9 @@ func (x *end) relist(ctx context.Context, paths []string) (*syncs.Relisting, err
 		case errcode.Has(err, errcode.ListName) && x.scheme.HasBuckets():
 			listing.Has[info.Path] = true
 		case err != nil:
-			listing.Gaps[folder] = errcode.Errorf(errcode.ListFailed, "the file is missing, and its folder cannot be listed: %s", backend.AsError(err).Message)
+			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the file is missing, and its folder cannot be listed: %s", backend.AsError(err).Message)
 		case info.Link && x.follow:
-			listing.Gaps[folder] = errcode.Errorf(errcode.ListFailed, "the link that led to the file is broken")
+			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the link that led to the file is broken")
 		default:
 			listing.Has[info.Path] = true
 		}

@@ -18,7 +18,7 @@ func (t *task) target() filecopy.Target {
 	to := t.targetIn(t.destination, t.Path)
 	to.Header = t.header
 	to.ExactMode = t.spec.Perms
-	to.TrustServer = !t.doubt // the listing has shown that the name is free
+	to.TrustServer = !t.maybeWritten // the listing has shown that the name is free
 	if t.Destination != nil {
 		to.Replace = true
 		to.ReplaceETag = t.Destination.ETag
@@ -88,9 +88,9 @@ func (t *task) published(ctx context.Context, read digest, info backend.Info) er
 			return err
 		}
 		t.succeed(read, written)
-	case t.doubt && x.scheme.HasBuckets() && !info.HasCRC64 && t.rules.RemoveSource:
+	case t.maybeWritten && x.scheme.HasBuckets() && !info.HasCRC64 && t.rules.RemoveSource:
 		return t.existing(ctx, read)
-	case t.doubt && x.scheme.HasBuckets() && !info.HasCRC64:
+	case t.maybeWritten && x.scheme.HasBuckets() && !info.HasCRC64:
 		// The object was recognized by its token alone, which all attempts of a run share.
 		t.succeedUnread(t.listed, info)
 	default:
@@ -163,7 +163,7 @@ func (t *task) makeRoom(ctx context.Context) error {
 	}
 	// After an interruption, the destination may already be the new file. Do not back it up then,
 	// because that would overwrite the backup of the old file.
-	if t.backup != nil && (!t.doubt || t.rules.KeepsAllBackups() || matches(t.Destination, now) || now.Size != t.Source.Size) {
+	if t.backup != nil && (!t.maybeWritten || t.rules.KeepsAllBackups() || matches(t.Destination, now) || now.Size != t.Source.Size) {
 		if err := t.backUp(ctx, now); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ func copyingBatch(t *testing.T, files int) *simulation {
 func TestSmallFileCausesNoEffect(t *testing.T) {
 	w := copyingBatch(t, 2)
 	index, e := w.takeSmall(0)
-	done := SmallDone{Index: index, Entry: w.settle(e, syncs.New)}
+	done := SmallDone{Index: index, Entry: w.decide(e, syncs.New)}
 	if _, effects, _ := Apply(w.state, done, Context{Now: w.now.Add(time.Hour)}); len(effects) > 0 {
 		t.Errorf("effects %v", effects)
 	}

@@ -121,8 +121,8 @@ func (w *simulation) checkRest() {
 			w.t.Fatalf("the transfer %s runs without its batch", id)
 		}
 	}
-	if status.Paused && len(w.stored.Finished) != len(w.settled) {
-		w.t.Fatalf("the paused batch has recorded %d of %d outcomes", len(w.stored.Finished), len(w.settled))
+	if status.Paused && len(w.stored.Finished) != len(w.decided) {
+		w.t.Fatalf("the paused batch has recorded %d of %d outcomes", len(w.stored.Finished), len(w.decided))
 	}
 }
 

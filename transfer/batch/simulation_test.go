@@ -54,8 +54,8 @@ type process struct {
 	pending []Effect
 	writing Effect
 	written *Record
-	// settled has the entries with an outcome that this process knows, by path.
-	settled map[string]syncs.Entry
+	// decided has the entries with an outcome that this process knows, by path.
+	decided map[string]syncs.Entry
 
 	step Effect
 	// slot is "", "requested" or "granted". small has the entries that CopySmall has yet to report.
@@ -106,7 +106,7 @@ func cloneRecord(r Record) *Record {
 
 func (w *simulation) restart() {
 	w.process = process{
-		settled:   map[string]syncs.Entry{},
+		decided:   map[string]syncs.Entry{},
 		large:     map[int]CopyLarge{},
 		stopLarge: map[int]bool{},
 	}
@@ -123,7 +123,7 @@ func (w *simulation) crash(written, held bool) {
 		return
 	}
 	for _, e := range w.stored.Finished {
-		w.settled[e.Path] = e
+		w.decided[e.Path] = e
 	}
 	if held {
 		w.pause(slices.Collect(maps.Keys(w.transfers)))
@@ -227,14 +227,14 @@ func (w *simulation) isDue(e syncs.Entry) bool {
 }
 
 func (w *simulation) checkCopy(index int, e syncs.Entry) {
-	_, settled := w.settled[e.Path]
+	_, decided := w.decided[e.Path]
 	_, copying := w.large[index]
 	switch {
 	case w.stored == nil || w.stored.Result != nil || w.step != nil:
 		w.t.Fatalf("%s is copied outside the working time of the batch", e.Path)
 	case e.Path != w.plan[index].Path || !w.isDue(w.plan[index]):
 		w.t.Fatalf("%s is copied against the plan", e.Path)
-	case settled || copying:
+	case decided || copying:
 		w.t.Fatalf("%s is copied twice", e.Path)
 	}
 }
@@ -273,8 +273,8 @@ func (w *simulation) checkResult() {
 		w.t.Fatalf("the result has %d entries of %d", len(page), len(w.plan))
 	}
 	for i, got := range page {
-		want, settled := w.settled[w.plan[i].Path]
-		if !settled {
+		want, decided := w.decided[w.plan[i].Path]
+		if !decided {
 			want = w.plan[i]
 		}
 		if got.Path != want.Path || got.Action != want.Action || got.Outcome != want.Outcome || *got.Source != *want.Source {
@@ -331,13 +331,13 @@ func (w *simulation) endStep(err *errcode.Error) {
 	}
 }
 
-// settle gives an entry an outcome that differs from all earlier ones.
-func (w *simulation) settle(e syncs.Entry, outcome syncs.Outcome) syncs.Entry {
+// decide gives an entry an outcome that differs from all earlier ones.
+func (w *simulation) decide(e syncs.Entry, outcome syncs.Outcome) syncs.Entry {
 	w.outcomes++
 	e.Action = syncs.NoAction
 	e.Outcome = outcome
 	e.Source.ETag = fmt.Sprint(w.outcomes)
-	w.settled[e.Path] = e
+	w.decided[e.Path] = e
 	return e
 }
 
@@ -352,7 +352,7 @@ func (w *simulation) takeSmall(i int) (index int, e syncs.Entry) {
 
 func (w *simulation) finishSmall(i int, outcome syncs.Outcome) {
 	index, e := w.takeSmall(i)
-	w.apply(SmallDone{Index: index, Entry: w.settle(e, outcome)})
+	w.apply(SmallDone{Index: index, Entry: w.decide(e, outcome)})
 }
 
 func (w *simulation) findLarge(i int) {
@@ -376,7 +376,7 @@ func (w *simulation) endLarge(index int, err *errcode.Error, exhausted bool) {
 	ended := LargeEnded{Index: index, Entry: e.Entry, Err: err, Exhausted: exhausted}
 	if err == nil && !w.stopLarge[index] {
 		w.transfers[e.Transfer] = finished
-		ended.Entry = w.settle(e.Entry, syncs.New)
+		ended.Entry = w.decide(e.Entry, syncs.New)
 	}
 	w.apply(ended)
 }

@@ -174,7 +174,7 @@ func (s *State) Status(read int64) Status {
 	status.InFlight = min(inFlight, s.counts.Pending.Bytes)
 	switch {
 	case s.problem.err != nil:
-		status.Reason = syncs.Setback("the files", s.problem.err)
+		status.Reason = syncs.RetryReason("the files", s.problem.err)
 	case s.restricted():
 		status.Reason = s.restriction
 	case s.small.retrying != "":

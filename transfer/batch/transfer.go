@@ -20,15 +20,15 @@ func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 	case end.Phase == transfer.PhaseCanceled:
 		return errcode.Errorf(errcode.State,
 			"the transfer %s was canceled; run the sync again to copy the file", end.Spec.ID)
-	case isDoubtful(end, listed):
+	case mayBeWrongFile(end, listed):
 		return end.Gen.Warning
 	}
 	return nil
 }
 
-// isDoubtful reports whether a transfer warns that it may not have saved the listed file: its end is
+// mayBeWrongFile reports whether a transfer warns that it may not have saved the listed file: its end is
 // unconfirmed, or the server began to send a web page after the sync had checked the file.
-func isDoubtful(end *transfer.State, listed *content.Version) bool {
+func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:
 		return false
@@ -95,7 +95,7 @@ func MayBeInternal(err *errcode.Error) bool {
 func WaitReason(s *transfer.State) string {
 	switch {
 	case Outage(s) != nil:
-		return syncs.Setback("a file", s.Err)
+		return syncs.RetryReason("a file", s.Err)
 	case s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseQueued:
 		return ""
 	case s.WaitReason != "":

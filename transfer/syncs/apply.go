@@ -24,7 +24,7 @@ type Context struct {
 // Apply decides what a sync does next. Given the sync and an event, it returns the new sync and the
 // effects to execute, in order. The given sync must not be used afterwards.
 //
-// An event only changes the state; Apply then starts or stops the one job that the state calls for.
+// An event only changes the state; Apply then starts or stops the one activity that the state calls for.
 // A new owner therefore resumes with the same code that starts a run.
 //
 // A refused request changes nothing and has no effects. The code server.stopping means that the
@@ -111,7 +111,7 @@ func (m *machine) advance() {
 		if m.startQueued() {
 			m.persist()
 		}
-		if !m.advanceJob() {
+		if !m.advanceActivity() {
 			return
 		}
 	}
@@ -143,11 +143,11 @@ func (m *machine) checkExpiry() {
 // reached reports whether a time has come. The zero time never comes.
 func (m *machine) reached(at time.Time) bool { return !at.IsZero() && !at.After(m.Now) }
 
-// setAlarm requests a Tick for the next scheduled run or for the job, whichever is earlier.
+// setAlarm requests a Tick for the next scheduled run or for the activity, whichever is earlier.
 func (m *machine) setAlarm() {
 	at := m.scheduled()
-	if j := m.job; j != nil && !j.due.IsZero() && (at.IsZero() || j.due.Before(at)) {
-		at = j.due
+	if a := m.activity; a != nil && !a.due.IsZero() && (at.IsZero() || a.due.Before(at)) {
+		at = a.due
 	}
 	if !at.Equal(m.alarm) {
 		m.alarm = at

@@ -74,18 +74,18 @@ func (s *State) openEvents(series EventSeries) {
 	s.OpenEvents = append(slices.Clip(kept), series)
 }
 
-// mustAwaitEvents reports whether the job has to wait before it changes any file.
+// mustAwaitEvents reports whether the activity has to wait before it changes any file.
 func (m *machine) mustAwaitEvents() bool {
-	return len(m.OpenEvents) > 0 && m.job.kind == runJob && !m.run().DryRun && !m.Spec.Outbox
+	return len(m.OpenEvents) > 0 && m.activity.kind == runActivity && !m.run().DryRun && !m.Spec.Outbox
 }
 
 func (m *machine) onEventsChecked(r EventsChecked) {
-	j := m.job
+	a := m.activity
 	run := m.run()
 	if r.Open == "" {
 		m.OpenEvents = nil
 		run.Reason = ""
-		j.awaitedSince = time.Time{}
+		a.awaitedSince = time.Time{}
 		m.startStep(run.Step)
 		return
 	}
@@ -103,11 +103,11 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 	if !r.NextAttempt.IsZero() {
 		run.Reason = "waiting for the previous event, whose delivery has failed; " + advice
 	}
-	if j.awaitedSince.IsZero() {
-		j.awaitedSince = m.Now
+	if a.awaitedSince.IsZero() {
+		a.awaitedSince = m.Now
 	}
-	j.next = run.Step
-	j.due = m.Now.Add(min(minEventPoll+m.Now.Sub(j.awaitedSince)/8, maxEventPoll))
+	a.next = run.Step
+	a.due = m.Now.Add(min(minEventPoll+m.Now.Sub(a.awaitedSince)/8, maxEventPoll))
 }
 
 // mayNeedSeveralEvents reports whether the step may have to stop after some pages for an early event.
@@ -117,8 +117,8 @@ func (m *machine) mayNeedSeveralEvents() bool {
 }
 
 func (m *machine) onEventEndFound(last string) {
-	m.job.eventEnd = last
-	m.startDealing()
+	m.activity.eventEnd = last
+	m.startDispatch()
 }
 
 // confirmArrivals looks at the copies that the next event names. It reports whether that takes a call.
@@ -136,7 +136,7 @@ func (m *machine) confirmArrivals() bool {
 		Confirmation: Confirmation{
 			Run:      run.Number,
 			After:    run.Early.After,
-			OneEvent: m.job.kind == abortJob,
+			OneEvent: m.activity.kind == abortActivity,
 			Blocked:  len(m.OpenEvents) > 0,
 			LastRun:  m.Work.Removing,
 		},
@@ -150,9 +150,9 @@ func (m *machine) onArrivalsConfirmed(done Table) {
 	run.Counts.Add(done.Counts())
 	m.Work.Done = done
 	switch {
-	case m.job.kind == abortJob:
+	case m.activity.kind == abortActivity:
 		m.endAbortedRun()
-	case m.job.eventEnd != "":
+	case m.activity.eventEnd != "":
 		run.Early.Through = done.Last()
 		m.persist()
 		m.announceEarly()
@@ -184,7 +184,7 @@ func (m *machine) onAnnounced(events int) {
 		m.openEvents(m.nextEvents(run))
 	}
 	run.Early = EarlyEvents{Parts: run.Early.Parts + events, After: run.Early.Through}
-	m.job.eventEnd = ""
+	m.activity.eventEnd = ""
 	m.persist()
 	m.continueRun()
 }

@@ -18,13 +18,13 @@ func (m *machine) removesAfterFailure() bool {
 	return run.Err.Code == errcode.StoreFull || run.Err.Status == http.StatusInsufficientStorage
 }
 
-// removeAfterFailure hands the aborted run to a job that executes its step StepRemove.
+// removeAfterFailure hands the aborted run to an activity that executes its step StepRemove.
 func (m *machine) removeAfterFailure() {
 	m.commitStep()
 	m.Last().Step = StepRemove
 	m.Work.Ending = ""
 	m.persist()
-	m.endJob()
+	m.endActivity()
 }
 
 // RemovesAfterFailure reports whether a run that has failed is still removing sources.

@@ -184,11 +184,11 @@ func (m *machine) asksForPreview(ev Create) bool {
 	return copies || (ev.Run && !scheduled)
 }
 
-// preview starts a dry run, or joins one that has the same settings. A sync has one job at a time,
+// preview starts a dry run, or joins one that has the same settings. A sync has one activity at a time,
 // so runs that are requested meanwhile wait for its end.
 func (m *machine) preview(spec *Spec, sealed []byte, change *SourceChange, scope Scope) *errcode.Error {
 	switch {
-	case m.wanted() == runJob:
+	case m.wanted() == runActivity:
 		return m.refuse(errcode.State,
 			"a run is in progress; wait for its end, or pause it: godwit sync pause "+namespace.Plain(m.Name))
 	case m.Previewing() && sameSettings(spec, &m.Preview.Spec) && slices.Equal(scope.Files, m.Preview.Run.Files):
@@ -251,8 +251,8 @@ func (m *machine) dropQueued() {
 			run.TaskID = m.taskID(run, "task")
 		}
 		m.Work.Announce = true
-		if m.job != nil && m.job.kind == wrapUpJob {
-			m.endJob()
+		if m.activity != nil && m.activity.kind == wrapUpActivity {
+			m.endActivity()
 		}
 	}
 	m.Queued = false

@@ -19,7 +19,7 @@ const (
 
 // startQueued begins the queued run if nothing blocks it, and reports whether it did.
 func (m *machine) startQueued() bool {
-	if !m.Queued || m.waits() || m.Active() != nil || m.job != nil || m.wanted() != noJob {
+	if !m.Queued || m.waits() || m.Active() != nil || m.activity != nil || m.wanted() != noActivity {
 		return false
 	}
 	run := Run{
@@ -49,7 +49,7 @@ func (m *machine) startQueued() bool {
 		run.Mounts = last.Mounts
 		last.Mounts = nil
 		last.Table = nil
-		last.Gaps = nil
+		last.FolderErrors = nil
 		last.Earlier.Table = nil
 	} else if m.SourceChange != nil {
 		run.Mounts = m.SourceChange.Mounts
@@ -62,37 +62,39 @@ func (m *machine) startQueued() bool {
 	return true
 }
 
-// takeRun gives the job the active run.
+// takeRun gives the activity the active run.
 func (m *machine) takeRun() {
 	spec := m.Spec
 	spec.MaxDelete.SourceChange = m.SourceChange
 	spec.Binding = m.Last().Binding
 	m.Last().restrict(&spec)
-	m.job.number = m.Last().Number
-	m.job.spec = &spec
-	m.job.index = m.Index
+	m.activity.number = m.Last().Number
+	m.activity.spec = &spec
+	m.activity.index = m.Index
 	m.pin(m.Work.Source)
 }
 
-// run returns the run that the job executes.
+// run returns the run that the activity executes.
 func (m *machine) run() *Run {
-	if m.job.kind == previewJob {
+	if m.activity.kind == previewActivity {
 		return &m.Preview.Run
 	}
 	return m.Last()
 }
 
-func (m *machine) pass() Pass { return Pass{Spec: m.job.spec, Run: *m.run(), Began: m.job.began} }
+func (m *machine) pass() Pass {
+	return Pass{Spec: m.activity.spec, Run: *m.run(), Began: m.activity.began}
+}
 
 // continueRun continues the active run from its recorded state.
 func (m *machine) continueRun() {
 	switch run := m.run(); {
-	case m.job.kind == runJob && run.Binding != nil && run.Binding.Of != "":
+	case m.activity.kind == runActivity && run.Binding != nil && run.Binding.Of != "":
 		m.call(CopyPreview{run.Number, *run.Binding})
 	case run.Early.Through != "":
 		m.announceEarly()
-	case m.job.kind == abortJob:
-		m.startDealing()
+	case m.activity.kind == abortActivity:
+		m.startDispatch()
 	default:
 		m.startStep(run.Step)
 	}
@@ -105,26 +107,26 @@ func (m *machine) startStep(step Step) {
 		m.commitStep()
 		run.Step = step
 	}
-	m.job.began = m.Now
+	m.activity.began = m.Now
 	switch {
 	case m.mustAwaitEvents():
 		m.call(CheckEvents{m.OpenEvents})
-	case m.job.pinned:
-		m.call(CheckMounts{m.pass(), m.job.index})
+	case m.activity.pinned:
+		m.call(CheckMounts{m.pass(), m.activity.index})
 	default:
 		m.call(PinSource{m.pass()})
 	}
 }
 
 func (m *machine) onSourcePinned(source string) {
-	if m.job.kind != previewJob {
+	if m.activity.kind != previewActivity {
 		m.Work.Source = source
 	}
 	if repository, err := place.ParseRepoPath(source, "source"); err == nil {
 		m.run().Commit = repository.Revision
 	}
 	m.pin(source)
-	m.call(CheckMounts{m.pass(), m.job.index})
+	m.call(CheckMounts{m.pass(), m.activity.index})
 }
 
 // pin fixes the revision of the source for the rest of the run, unless source is "".
@@ -132,20 +134,20 @@ func (m *machine) pin(source string) {
 	if source == "" {
 		return
 	}
-	spec := *m.job.spec
+	spec := *m.activity.spec
 	spec.Template.Source.Place = place.Of(source)
-	m.job.spec = &spec
-	m.job.pinned = true
+	m.activity.spec = &spec
+	m.activity.pinned = true
 }
 
 func (m *machine) onMountsChecked(r MountsChecked) {
 	run := m.run()
 	run.Mounts = r.Mounts
-	run.AddGaps(r.Gaps)
+	run.AddFolderErrors(r.FolderErrors)
 	m.beginPlan()
 }
 
-func (m *machine) planAndDeal() {
+func (m *machine) planAndDispatch() {
 	run := m.run()
 	if run.isPlanning() {
 		m.startPlan()
@@ -154,13 +156,13 @@ func (m *machine) planAndDeal() {
 		m.call(FindEventEnd{Run: run.Number, Table: run.Table, After: run.Early.After})
 		return
 	}
-	m.startDealing()
+	m.startDispatch()
 }
 
 // isPlanning reports whether the table of the run may grow.
 func (r *Run) isPlanning() bool { return !r.Planned && r.Step != StepRemove }
 
-// planning is the state of the planner, which works beside the calls of the job.
+// planning is the state of the planner, which works beside the calls of the activity.
 type planning struct {
 	// plan is the number of the plan in progress, 0 for none.
 	plan int64
@@ -173,36 +175,38 @@ type planning struct {
 
 func (m *machine) startPlan() {
 	m.plans++
-	m.job.planning.plan = m.plans
-	m.job.planning.retryAt = time.Time{}
+	m.activity.planning.plan = m.plans
+	m.activity.planning.retryAt = time.Time{}
 	m.do(StartPlan{
 		Pass:    m.pass(),
 		Plan:    m.plans,
-		Index:   m.job.index,
+		Index:   m.activity.index,
 		Apart:   m.Apart,
-		Emptied: m.job.spec.RemoveSource && m.mayHaveMoved(),
+		Emptied: m.activity.spec.RemoveSource && m.mayHaveMoved(),
 	})
 }
 
 // mayHaveMoved reports whether a run may have taken something from the source.
 func (m *machine) mayHaveMoved() bool {
-	hasRun := len(m.job.index) > 0 || m.run().Earlier.Number != 0 || !m.LastSuccess.IsZero()
+	hasRun := len(m.activity.index) > 0 || m.run().Earlier.Number != 0 || !m.LastSuccess.IsZero()
 	return hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders)
 }
 
-func (m *machine) isPlanning(plan int64) bool { return m.job != nil && m.job.planning.plan == plan }
+func (m *machine) isPlanning(plan int64) bool {
+	return m.activity != nil && m.activity.planning.plan == plan
+}
 
 func (m *machine) onPagePlanned(ev PagePlanned) {
 	if !m.isPlanning(ev.Plan) {
 		return
 	}
-	j := m.job
+	a := m.activity
 	run := m.run()
 	if ev.Cursor.After != run.Cursor.After {
-		j.dirty = true
-		j.planning.failures = 0
+		a.dirty = true
+		a.planning.failures = 0
 	}
-	j.planning.reason = ""
+	a.planning.reason = ""
 	if run.DryRun {
 		run.Counts.Add(ev.Predicted)
 	} else { // so that the totals are complete as soon as the run is planned
@@ -212,9 +216,9 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	run.Table = ev.Table
 	run.Cursor = ev.Cursor
 	m.Apart = m.Apart || ev.Apart
-	run.AddGaps(ev.Gaps)
+	run.AddFolderErrors(ev.FolderErrors)
 	run.IndexLost = run.IndexLost || ev.IndexLost
-	run.DestinationMoved = m.job.spec.MaxDelete.SourceChange.movesDestination()
+	run.DestinationMoved = m.activity.spec.MaxDelete.SourceChange.movesDestination()
 	m.hurry()
 }
 
@@ -223,32 +227,32 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 	if !m.isPlanning(ev.Plan) {
 		return
 	}
-	j := m.job
-	failures := j.planning.failures + 1
+	a := m.activity
+	failures := a.planning.failures + 1
 	switch {
 	case ev.Err == nil:
-		j.planning = planning{}
+		a.planning = planning{}
 		m.run().Planned = true
-	case !errcode.Retry(ev.Err.Code.Class(), failures, j.spec.Template.Retries):
+	case !errcode.Retry(ev.Err.Code.Class(), failures, a.spec.Template.Retries):
 		m.fail(ev.Err)
 		return
 	default:
 		backoff := min(transfer.Backoff(failures, m.Random), maxPlanDelay)
-		j.planning = planning{
+		a.planning = planning{
 			failures: failures,
 			retryAt:  m.Now.Add(max(backoff, ev.Err.RetryAfter)),
-			reason:   Setback("the listing", ev.Err),
+			reason:   RetryReason("the listing", ev.Err),
 		}
 	}
 	m.hurry()
 }
 
-// onDealt is called when all pages of the step have their results.
-func (m *machine) onDealt() {
-	m.job.dealer = nil
+// onDispatched is called when all pages of the step have their results.
+func (m *machine) onDispatched() {
+	m.activity.dispatcher = nil
 	switch {
-	case m.job.kind != abortJob:
-		m.call(ConfirmMounts{m.job.spec})
+	case m.activity.kind != abortActivity:
+		m.call(ConfirmMounts{m.activity.spec})
 	case m.removesAfterFailure() && m.run().Counts.Removable > 0:
 		m.removeAfterFailure()
 	case !m.confirmArrivals():
@@ -279,35 +283,35 @@ func (m *machine) commitStep() {
 
 // endStep begins the next step, or ends the run.
 func (m *machine) endStep() {
-	j := m.job
+	a := m.activity
 	pass := m.pass()
-	j.next, j.status, j.reason = Next(j.spec, &pass.Run)
+	a.next, a.status, a.reason = Next(a.spec, &pass.Run)
 	switch {
-	case j.eventEnd != "":
+	case a.eventEnd != "":
 		if !m.confirmArrivals() {
 			m.onArrivalsConfirmed(m.Work.Done)
 		}
 	case pass.Run.RemovesAfterFailure():
 		m.fail(pass.Run.Err)
-	case j.next == StepUnblock && pass.Rules().Folders:
-		j.due = m.Now.Add(nameCacheTime)
-	case j.next == StepStable:
+	case a.next == StepUnblock && pass.Rules().Folders:
+		a.due = m.Now.Add(nameCacheTime)
+	case a.next == StepStable:
 		m.awaitStable()
-	case j.next != "":
-		m.startStep(j.next)
-	case j.kind == previewJob:
-		m.endPreview(j.status, j.reason, nil)
+	case a.next != "":
+		m.startStep(a.next)
+	case a.kind == previewActivity:
+		m.endPreview(a.status, a.reason, nil)
 	case pass.Run.DryRun:
-		m.endRun(j.status, j.reason, m.Index)
-	case !pass.Run.Partial && (j.spec.Perms || j.spec.EmptyDirs || j.spec.RemoveSourceDirs):
-		m.call(FinishFolders{Pass: pass, Prune: j.spec.Delete == DeleteAll && j.status == StatusSucceeded, Done: m.Work.Done})
+		m.endRun(a.status, a.reason, m.Index)
+	case !pass.Run.Partial && (a.spec.Perms || a.spec.EmptyDirs || a.spec.RemoveSourceDirs):
+		m.call(FinishFolders{Pass: pass, Prune: a.spec.Delete == DeleteAll && a.status == StatusSucceeded, Done: m.Work.Done})
 	default:
 		m.onFoldersFinished(nil)
 	}
 }
 
-func (m *machine) onFoldersFinished(gaps []Gap) {
-	m.run().AddGaps(gaps)
+func (m *machine) onFoldersFinished(folderErrs []FolderError) {
+	m.run().AddFolderErrors(folderErrs)
 	if !m.confirmArrivals() {
 		m.endCompleteRun()
 	}
@@ -316,27 +320,27 @@ func (m *machine) onFoldersFinished(gaps []Gap) {
 // endCompleteRun ends a run that has executed all its steps.
 func (m *machine) endCompleteRun() {
 	run := m.run()
-	status := m.job.status
+	status := m.activity.status
 	if status == StatusSucceeded { // folders or copies may have failed since
 		status = statusOf(run)
 	}
 	m.commitStep()
-	m.endRun(status, m.job.reason, run.Table)
+	m.endRun(status, m.activity.reason, run.Table)
 }
 
-// fail ends the job after an error that affects its whole run.
+// fail ends the activity after an error that affects its whole run.
 func (m *machine) fail(err *errcode.Error) {
-	switch m.job.kind {
-	case previewJob:
+	switch m.activity.kind {
+	case previewActivity:
 		m.endPreview(StatusFailed, "", err)
-	case abortJob:
+	case abortActivity:
 		m.do(Warn{"the progress of an unfinished run is lost", err})
 		m.endRun(m.Work.Ending, "", m.Index)
-	case runJob: // an abortJob follows
+	case runActivity: // an abortActivity follows
 		m.Work.Ending = StatusFailed
 		m.Last().Err = err
 		m.persist()
-		m.endJob()
+		m.endActivity()
 	}
 }
 
@@ -348,11 +352,11 @@ func (m *machine) endPreview(status Status, reason string, err *errcode.Error) {
 	run.Files = nil
 	run.Finished = m.Now.UTC()
 	m.persist()
-	m.endJob()
+	m.endActivity()
 }
 
 // endRun records the end of the active run together with its index, and leaves the rest to a
-// wrapUpJob.
+// wrapUpActivity.
 func (m *machine) endRun(status Status, reason string, index Table) {
 	run := m.Last()
 	run.Status = status
@@ -371,7 +375,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	idle := m.foundNothing(index)
 	m.Index = index
 	if status == StatusSucceeded && !run.DryRun && !run.Partial {
-		if m.Spec.Delete != "" && !m.SourceChange.Settling() { // no file of another source is left
+		if m.Spec.Delete != "" && !m.SourceChange.BlocksRuns() { // no file of another source is left
 			m.SourceChange = nil
 		}
 		if !outdated {
@@ -392,13 +396,13 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	} else {
 		m.persist()
 	}
-	m.endJob()
+	m.endActivity()
 }
 
 // foundNothing reports whether the run of a move that has just ended has written no page and creates no task.
 // Nothing depends on the record of its end, so one write after the wrap-up is enough.
 func (m *machine) foundNothing(index Table) bool {
-	if !m.Spec.RemoveSource || m.job.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
+	if !m.Spec.RemoveSource || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
 		return false
 	}
 	before := &m.Runs[1]

@@ -28,7 +28,7 @@ func (w *simulation) until(done func() bool) {
 }
 
 func (w *simulation) wantLast(status syncs.Status) *syncs.Run {
-	w.settle()
+	w.runUntilIdle()
 	run := w.record.Last()
 	if run.Status != status {
 		w.t.Fatalf("the run is %+v, want %s", run, status)
@@ -188,7 +188,7 @@ func TestOutdatedRunHasATaskIfItsSuccessorIsDropped(t *testing.T) {
 			w.until(func() bool { return w.record.Work.Announce })
 			if wrappedUp {
 				w.apply(syncs.Pause{})
-				w.settle()
+				w.runUntilIdle()
 			}
 			w.apply(syncs.Cancel{})
 			w.checkShown()

@@ -95,7 +95,7 @@ func (r *Run) trouble() (code errcode.Code, failures int64) {
 	if r.Err != nil {
 		code = r.Err.Code
 	}
-	return code, r.Counts.Done[Failed].Files + r.GapCount
+	return code, r.Counts.Done[Failed].Files + r.FolderErrorCount
 }
 
 // Announcement makes the events that name the files which have arrived in a run.

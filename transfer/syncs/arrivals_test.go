@@ -38,7 +38,7 @@ func TestEventsNameEachArrivalOnce(t *testing.T) {
 }
 
 func TestWhichRunsOfAMoveAreReported(t *testing.T) {
-	troubled := Run{GapCount: 1}
+	troubled := Run{FolderErrorCount: 1}
 	for name, c := range map[string]struct {
 		state *State
 		want  bool
@@ -46,7 +46,7 @@ func TestWhichRunsOfAMoveAreReported(t *testing.T) {
 		"nothing":               {inbox(Run{}, troubled), false},
 		"canceled with a file":  {inbox(Run{Status: StatusCanceled, Counts: Counts{Arrived: 1}}), true},
 		"the same trouble":      {inbox(troubled, Run{Scope: Scope{Partial: true}}, troubled), false},
-		"more trouble":          {inbox(Run{GapCount: 2}, troubled), true},
+		"more trouble":          {inbox(Run{FolderErrorCount: 2}, troubled), true},
 		"trouble after success": {inbox(troubled, Run{}, troubled), true},
 	} {
 		if got := c.state.isReported(true); got != c.want {

@@ -71,7 +71,7 @@ func (m *machine) onPreviewCopied(table Table) {
 	}
 	run.Binding = own
 	m.persist()
-	m.endJob()
+	m.endActivity()
 }
 
 func (b *Binding) sharesPages(o *Binding) bool {

@@ -28,11 +28,11 @@ type Confirmation struct {
 	size eventSize
 }
 
-// Covers reports whether an entry needs [Confirmation.Settle].
+// Covers reports whether an entry needs [Confirmation.Decide].
 func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Path > c.After }
 
-// Settle decides about the next entry, and reports whether it has changed it.
-func (c *Confirmation) Settle(e *Entry, state CopyState) (changed bool) {
+// Decide decides about the next entry, and reports whether it has changed it.
+func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	noRoom := c.Blocked || (c.OneEvent && c.size.isFull())
 	canWait := !c.LastRun && e.Action != RemoveSource // an interrupted removal may have succeeded
 	switch {
@@ -70,7 +70,7 @@ func (e *Entry) leaveToNextRun() {
 	e.Destination = nil
 	e.Synced = nil
 	if e.Outcome != Failed {
-		e.Action = Claim
+		e.Action = RecoverCopy
 		e.Outcome = New
 	}
 }

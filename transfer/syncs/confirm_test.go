@@ -33,7 +33,7 @@ func TestConfirmation(t *testing.T) {
 		e := arrivedEntry("a")
 		e.Action = c.action
 		e.Removed = c.removed
-		c.confirmation.Settle(&e, c.state)
+		c.confirmation.Decide(&e, c.state)
 		next := syncs.Rules{Run: 2, HandsOver: true}
 		if e.ArrivedIn(1) != c.named || next.Collectable(&e) != c.collectable {
 			t.Errorf("%s: named %t, collectable %t", name, e.ArrivedIn(1), next.Collectable(&e))
@@ -46,7 +46,7 @@ func TestAbortedRunFillsOneEvent(t *testing.T) {
 	named := 0
 	for i := range 1500 {
 		e := arrivedEntry(fmt.Sprint(i))
-		confirmation.Settle(&e, syncs.CopyPresent)
+		confirmation.Decide(&e, syncs.CopyPresent)
 		if e.ArrivedIn(1) {
 			named++
 		}

@@ -9,7 +9,7 @@
 // batch, which replaces the actions with their outcomes. The page then becomes part of the run's
 // report and of the index for the next run.
 //
-// [Apply] decides everything else about a [Sync]: requests (apply_requests.go), the one job that the
-// state calls for (apply_jobs.go), the steps of a run (apply_run.go), and how pages are dealt to
-// batches (apply_deal.go).
+// [Apply] decides everything else about a [Sync]: requests (apply_requests.go), the one activity that the
+// state calls for (apply_activity.go), the steps of a run (apply_run.go), and how pages are dispatched to
+// batches (apply_dispatch.go).
 package syncs

@@ -20,9 +20,9 @@ type (
 	Forget struct{}
 	// Wake requests a Tick at a time, in place of an earlier request. The zero time means never.
 	Wake struct{ At time.Time }
-	// EndJob interrupts the planner and the call in progress. The call must still be answered,
+	// EndActivity interrupts the planner and the call in progress. The call must still be answered,
 	// with any result.
-	EndJob struct{}
+	EndActivity struct{}
 	// StartPlan plans a run from its cursor. Answered by PagePlanned for each page, and by
 	// PlanEnded.
 	StartPlan struct {
@@ -130,7 +130,7 @@ type (
 		Table Table
 		After string
 	}
-	// ConfirmArrivals looks at the copies of the arrivals in a table, and applies [Confirmation.Settle].
+	// ConfirmArrivals looks at the copies of the arrivals in a table, and applies [Confirmation.Decide].
 	// Unmounted means that the run has lost the disk of the destination. Answered by ArrivalsConfirmed.
 	ConfirmArrivals struct {
 		Pass
@@ -229,7 +229,7 @@ const (
 func (Persist) effect()           {}
 func (Forget) effect()            {}
 func (Wake) effect()              {}
-func (EndJob) effect()            {}
+func (EndActivity) effect()       {}
 func (StartPlan) effect()         {}
 func (DeleteBatches) effect()     {}
 func (ReportHealth) effect()      {}

@@ -52,9 +52,9 @@ const (
 	Delete
 	// RemoveSource removes or archives the source, in the step StepRemove. The entry keeps its outcome.
 	RemoveSource
-	// Claim records the copy that an interrupted run of a move has written. The entry has the versions
+	// RecoverCopy records the copy that an interrupted run of a move has written. The entry has the versions
 	// with which that run has planned the copy.
-	Claim
+	RecoverCopy
 	// Restore handles a source that an interrupted removal has renamed. Synced, if set, belongs to its
 	// former name.
 	Restore

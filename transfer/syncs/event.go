@@ -75,10 +75,10 @@ type (
 		// Table has all pages of the run so far, and Cursor is the position after them.
 		Table  Table
 		Cursor Cursor
-		// Gaps and Predicted cover this page only. Predicted is set in a dry run.
-		Gaps      []Gap
-		Predicted Counts
-		IndexLost bool
+		// FolderErrors and Predicted cover this page only. Predicted is set in a dry run.
+		FolderErrors []FolderError
+		Predicted    Counts
+		IndexLost    bool
 		// Apart is the new value of [State.Apart].
 		Apart bool
 	}
@@ -105,11 +105,11 @@ type (
 	CallFailed struct{ Err *errcode.Error }
 	// SourcePinned has the source at its present revision; "" if it has no revisions.
 	SourcePinned struct{ Source string }
-	// MountsChecked has the new value of Run.Mounts, and a gap for each missing disk, and the remotes.
+	// MountsChecked has the new value of Run.Mounts, and a folder error for each missing disk, and the remotes.
 	MountsChecked struct {
-		Mounts  []string
-		Gaps    []Gap
-		Remotes Remotes
+		Mounts       []string
+		FolderErrors []FolderError
+		Remotes      Remotes
 	}
 	// MountsConfirmed reports that no disk was unmounted during the step, and has the remotes.
 	MountsConfirmed struct{ Remotes Remotes }
@@ -126,9 +126,9 @@ type (
 		Count int64
 		Next  []string
 	}
-	// FoldersFinished has a gap for each folder whose mode could not be set.
+	// FoldersFinished has an error for each folder whose mode could not be set.
 	FoldersFinished struct {
-		Gaps []Gap
+		FolderErrors []FolderError
 		// Dropped is [Findings.DroppedFolders].
 		Dropped int64
 		// SourceMayHide is [Findings.SourceMayHide].
@@ -143,7 +143,7 @@ type (
 	}
 	// EventEndFound has the result of [EventEnd].
 	EventEndFound struct{ Last string }
-	// ArrivalsConfirmed has the table whose arrivals are settled.
+	// ArrivalsConfirmed has the table whose arrivals are decided.
 	ArrivalsConfirmed struct{ Table Table }
 	// Announced has the number of events that were created.
 	Announced struct{ Events int }

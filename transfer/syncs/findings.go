@@ -51,7 +51,7 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		add("--delete keeps %s that only the destination has, because no index shows what this sync has written; "+
 			"keep the data folder between runs, or use --delete=all", files(found.Extra))
 	}
-	if found.Indexed > 0 && run.GapCount == 0 && !spec.RemoveSource && !run.Partial {
+	if found.Indexed > 0 && run.FolderErrorCount == 0 && !spec.RemoveSource && !run.Partial {
 		deletes := run.Counts.Deletable.Files+run.Counts.Done[Deleted].Files > 0
 		switch {
 		case listed.Source == 0 && !deletes:

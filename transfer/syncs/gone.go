@@ -12,8 +12,8 @@ import (
 type Relisting struct {
 	// Has holds the paths that are listed.
 	Has map[string]bool
-	// Gaps has the cause for each folder that could not be read. Its keys end in a slash.
-	Gaps map[string]*errcode.Error
+	// FolderErrors has the cause for each folder that could not be read. Its keys end in a slash.
+	FolderErrors map[string]*errcode.Error
 	// Empty means that the source has no entry at all.
 	Empty bool
 }
@@ -46,7 +46,7 @@ func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errco
 		}
 		return FileWithheld, errcode.Errorf(code, "the source lists the file, but does not send it")
 	}
-	for folder, cause := range l.Gaps {
+	for folder, cause := range l.FolderErrors {
 		if strings.HasPrefix(path+"/", folder) {
 			return FileWithheld, cause
 		}

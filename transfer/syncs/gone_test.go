@@ -10,8 +10,8 @@ import (
 func TestAbsenceNeedsEvidence(t *testing.T) {
 	missing := errcode.Errorf(errcode.SourceMissing, "no such file")
 	listing := syncs.Relisting{
-		Has:  map[string]bool{"listed": true},
-		Gaps: map[string]*errcode.Error{"locked/": errcode.Errorf(errcode.ListFailed, "denied")},
+		Has:          map[string]bool{"listed": true},
+		FolderErrors: map[string]*errcode.Error{"locked/": errcode.Errorf(errcode.ListFailed, "denied")},
 	}
 	for path, want := range map[string]syncs.Absence{
 		"removed":      syncs.FileGone,

@@ -8,11 +8,11 @@ import (
 )
 
 // A run is late when it takes more than twice as long as the longest of the kept runs that have
-// succeeded, but it always gets minPatience. Without such a run it gets firstPatience. Neither of
+// succeeded, but it always gets minTimeout. Without such a run it gets firstTimeout. Neither of
 // these two extends beyond the next scheduled run.
 const (
-	minPatience   = time.Hour
-	firstPatience = 24 * time.Hour
+	minTimeout   = time.Hour
+	firstTimeout = 24 * time.Hour
 )
 
 // Health is what monitoring knows about a sync. It follows from the record alone, so every owner
@@ -47,7 +47,7 @@ func (s *Sync) health(zone *time.Location) *Health {
 		}
 	}
 	if due := s.due(zone); !due.IsZero() {
-		h.Deadline = due.Add(s.patience(due, zone))
+		h.Deadline = due.Add(s.runTimeout(due, zone))
 	}
 	if !s.scheduled().IsZero() {
 		h.Overdue = s.overdueTime(zone)
@@ -86,14 +86,14 @@ func (s *Sync) due(zone *time.Location) time.Time {
 	return s.scheduled()
 }
 
-// patience returns how long a run that is due at a time may take.
-func (s *Sync) patience(due time.Time, zone *time.Location) time.Duration {
-	least := firstPatience
+// runTimeout returns how long a run that is due at a time may take.
+func (s *Sync) runTimeout(due time.Time, zone *time.Location) time.Duration {
+	least := firstTimeout
 	var longest time.Duration
 	for i, run := range s.Runs {
 		mayHaveWaited := i > 0 && s.Runs[i-1].Earlier.Number == run.Number
 		if run.Status == StatusSucceeded && !run.DryRun && !mayHaveWaited {
-			least = minPatience
+			least = minTimeout
 			longest = max(longest, run.Finished.Sub(run.Started))
 		}
 	}

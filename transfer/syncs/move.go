@@ -72,7 +72,7 @@ func (e *Entry) Supersede(outcome Outcome) {
 func (r *Rules) PredictRemovals(entries []Entry) {
 	for i := range entries {
 		e := &entries[i]
-		e.Removed = r.RemoveSource && (e.Action == Copy || e.Action == Claim || e.removable())
+		e.Removed = r.RemoveSource && (e.Action == Copy || e.Action == RecoverCopy || e.removable())
 		e.Renamed = r.Renames && e.Action == Copy
 	}
 }
@@ -146,7 +146,7 @@ func (r *Rules) KeepsAllBackups() bool {
 	return r.RemoveSource && strings.Contains(r.BackupSuffix, timeVariable)
 }
 
-// resumeMove plans the action Claim if an earlier run may have written a copy without recording it, and
+// resumeMove plans the action RecoverCopy if an earlier run may have written a copy without recording it, and
 // reports whether it did. The destination is not looked up for a path that the source has lost.
 func (p *planner) resumeMove(last *Entry, from, to side) bool {
 	if last.Synced.AllowsRemoval() {
@@ -159,7 +159,7 @@ func (p *planner) resumeMove(last *Entry, from, to side) bool {
 		return false
 	}
 	e, _ := p.rules.carry(last)
-	e.Action = Claim
+	e.Action = RecoverCopy
 	e.Outcome = New
 	e.Run = p.rules.Run
 	if !last.Synced.AllowsRemoval() {
@@ -180,7 +180,7 @@ func (p *planner) stepAside(path, original string) {
 			continue
 		}
 		e.Synced = earlier.Synced
-		if earlier.Synced == nil { // this run claims the copy; under a spare name the file would arrive again
+		if earlier.Synced == nil { // this run recovers the copy; under a spare name the file would arrive again
 			e.Action = NoAction
 		}
 	}

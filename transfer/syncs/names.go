@@ -46,7 +46,7 @@ func checkAt(scheme place.Scheme, path string) *errcode.Error {
 func (r *Rules) CheckPath(path string) *errcode.Error {
 	if !r.SourceScheme.HasBuckets() {
 		if err := CheckPath(path); err != nil {
-			return err // no folder has such a file, so the listing is in doubt
+			return err // no folder has such a file, so the listing may be wrong
 		}
 	}
 	err := checkAt(r.SourceScheme, path)

@@ -19,7 +19,7 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	if spec.IgnoreErrors {
 		obstacles.Done[Failed] = Amount{}
 	}
-	complete := run.GapCount == 0 || (spec.IgnoreErrors && run.avoidsGaps())
+	complete := run.FolderErrorCount == 0 || (spec.IgnoreErrors && run.avoidsFolderErrors())
 	verdict, reason := Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
 	if reason == emptySource && spec.Filter.Restricts() {
 		reason = "no file of the source is selected"
@@ -45,7 +45,7 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 		return "", statusOf(run), unstableReason(spec, run)
 	case verdict == Proceed:
 		return StepDelete, "", ""
-	case verdict == Held && counts.Done[Failed].Files+run.GapCount > counts.Blocked:
+	case verdict == Held && counts.Done[Failed].Files+run.FolderErrorCount > counts.Blocked:
 		reason += "; raise --max-delete, because a run with errors does not wait for approval"
 	case verdict == Held && counts.Blocked == 0:
 		return "", StatusHeld, reason
@@ -55,24 +55,24 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	return "", StatusIncomplete, "nothing was deleted, because " + reason
 }
 
-// avoidsGaps reports whether the plan is known to have no deletion in any gap. That does not hold for a
+// avoidsFolderErrors reports whether the plan is known to have no deletion in a folder with an error. That does not hold for a
 // listing that has failed as a whole, nor for a missing disk, whose mount point is listed as empty.
-func (r *Run) avoidsGaps() bool {
-	return r.GapCount == int64(len(r.Gaps)) && !slices.ContainsFunc(r.Gaps, func(g Gap) bool {
+func (r *Run) avoidsFolderErrors() bool {
+	return r.FolderErrorCount == int64(len(r.FolderErrors)) && !slices.ContainsFunc(r.FolderErrors, func(g FolderError) bool {
 		isMountPoint := func(point string) bool { return strings.HasSuffix(point+"/", "/"+g.Folder) }
 		return g.Folder == "" || slices.ContainsFunc(r.Mounts, isMountPoint)
 	})
 }
 
-// AddGaps counts the gaps that the run does not have yet, and keeps the first [MaxGaps] of them.
-func (r *Run) AddGaps(gaps []Gap) {
-	for _, g := range gaps {
-		if slices.ContainsFunc(r.Gaps, func(o Gap) bool { return o.Folder == g.Folder && o.AtDestination == g.AtDestination }) {
+// AddFolderErrors counts the folder errors that the run does not have yet, and keeps the first [MaxFolderErrors] of them.
+func (r *Run) AddFolderErrors(folderErrs []FolderError) {
+	for _, g := range folderErrs {
+		if slices.ContainsFunc(r.FolderErrors, func(o FolderError) bool { return o.Folder == g.Folder && o.AtDestination == g.AtDestination }) {
 			continue
 		}
-		r.GapCount++
-		if len(r.Gaps) < MaxGaps {
-			r.Gaps = append(slices.Clip(r.Gaps), g)
+		r.FolderErrorCount++
+		if len(r.FolderErrors) < MaxFolderErrors {
+			r.FolderErrors = append(slices.Clip(r.FolderErrors), g)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func (r *Run) AddGaps(gaps []Gap) {
 // statusOf returns the status of a run that has no further step.
 func statusOf(run *Run) Status {
 	left := run.Counts
-	if left.Pending.Files+left.Deletable.Files+left.Done[Failed].Files+run.GapCount > 0 || run.leavesUnstable() {
+	if left.Pending.Files+left.Deletable.Files+left.Done[Failed].Files+run.FolderErrorCount > 0 || run.leavesUnstable() {
 		return StatusIncomplete
 	}
 	return StatusSucceeded

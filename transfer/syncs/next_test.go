@@ -19,7 +19,7 @@ func TestNext(t *testing.T) {
 		status Status
 	}{
 		"nothing is left":               {run: Run{Step: StepCopy}, status: StatusSucceeded},
-		"a gap":                         {run: Run{Step: StepCopy, GapCount: 1, Counts: counts(0, 0, 1)}, status: StatusIncomplete},
+		"a folder error":                {run: Run{Step: StepCopy, FolderErrorCount: 1, Counts: counts(0, 0, 1)}, status: StatusIncomplete},
 		"a failure is retried":          {run: Run{Step: StepCopy, Counts: counts(2, 1, 1)}, step: StepRetry},
 		"a failure prevents deletions":  {run: Run{Step: StepRetry, Counts: counts(2, 1, 1)}, status: StatusIncomplete},
 		"deletions make room":           {run: Run{Step: StepCopy, Counts: counts(1, 1, 1)}, step: StepDelete},
@@ -64,7 +64,7 @@ func TestWarnings(t *testing.T) {
 
 func TestRefusedDeletionsNameTheWayOut(t *testing.T) {
 	for _, dry := range []bool{false, true} {
-		run := Run{Step: StepCopy, DryRun: dry, GapCount: 1}
+		run := Run{Step: StepCopy, DryRun: dry, FolderErrorCount: 1}
 		run.Counts.Deletable.Files = 1
 		run.Counts.Done[Deleted].Files = 1
 		_, _, reason := Next(&Spec{}, &run)

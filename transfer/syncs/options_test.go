@@ -27,20 +27,20 @@ func TestBackupsOfEveryRunAreRecognized(t *testing.T) {
 	}
 }
 
-func TestIgnoreErrorsDeletesOnlyOutsideGaps(t *testing.T) {
+func TestIgnoreErrorsDeletesOnlyOutsideFolderErrors(t *testing.T) {
 	for name, c := range map[string]struct {
-		gaps    []Gap
-		unknown int64
-		want    Step
+		folderErrs []FolderError
+		unknown    int64
+		want       Step
 	}{
-		"a failed file":     {want: StepDelete},
-		"unreadable folder": {gaps: []Gap{{Folder: "private/"}}, want: StepDelete},
-		"the whole listing": {gaps: []Gap{{}}},
-		"missing disk":      {gaps: []Gap{{Folder: "disk/"}}},
-		"too many gaps":     {unknown: 1},
+		"a failed file":          {want: StepDelete},
+		"unreadable folder":      {folderErrs: []FolderError{{Folder: "private/"}}, want: StepDelete},
+		"the whole listing":      {folderErrs: []FolderError{{}}},
+		"missing disk":           {folderErrs: []FolderError{{Folder: "disk/"}}},
+		"too many folder errors": {unknown: 1},
 	} {
-		run := &Run{Step: StepRetry, Mounts: []string{"/srv/disk"}, GapCount: c.unknown}
-		run.AddGaps(c.gaps)
+		run := &Run{Step: StepRetry, Mounts: []string{"/srv/disk"}, FolderErrorCount: c.unknown}
+		run.AddFolderErrors(c.folderErrs)
 		run.Cursor.Listed = Listed{Source: 5, Destination: 5}
 		run.Counts.Deletable.Files = 1
 		run.Counts.Done[Failed].Files = 1

@@ -28,10 +28,10 @@ func PageIsDue(earlier int64, paths int, age time.Duration, nodes int) bool {
 	return age >= slowPage*time.Duration(1+min(earlier, 10))
 }
 
-// RootError returns the error of a gap that ends the plan, or nil. That is a gap at the root of a
+// RootError returns the folder error that ends the plan, or nil. That is an error at the root of a
 // source of which nothing was listed, or at either root with an error for which stopsRun is true.
 func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
-	for _, g := range p.Gaps {
+	for _, g := range p.FolderErrors {
 		missing := !g.AtDestination && p.Next.Listed.Source == 0
 		if g.Folder == "" && (missing || stopsRun(g.Err)) {
 			return g.Err

@@ -11,20 +11,20 @@ import (
 
 // Pairs merges two listings, and yields an entry with the two versions for each selected path. A path of
 // the filter's list that neither listing has gets no version. A folder that cannot be listed is passed to
-// onGap, and the paths that it may have are omitted. hasFolder is as in [Input].
-func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onGap func(Gap)) iter.Seq[Entry] {
+// onFolderError, and the paths that it may have are omitted. hasFolder is as in [Input].
+func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onFolderError func(FolderError)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		broken := false
-		gapAt := func(destination bool) func(string, *errcode.Error) {
+		errorAt := func(destination bool) func(string, *errcode.Error) {
 			return func(folder string, err *errcode.Error) {
 				broken = broken || folder == ""
-				onGap(Gap{Folder: folder, AtDestination: destination, Err: err})
+				onFolderError(FolderError{Folder: folder, AtDestination: destination, Err: err})
 			}
 		}
 		p := &planner{rules: r, hasFolder: hasFolder, index: &index{}}
-		p.source = newListing(source, "", gapAt(false))
+		p.source = newListing(source, "", errorAt(false))
 		defer p.source.stop()
-		p.destination = newListing(destination, "", gapAt(true))
+		p.destination = newListing(destination, "", errorAt(true))
 		defer p.destination.stop()
 		for !broken {
 			path, more := p.nextPath()
@@ -45,13 +45,13 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 	}
 }
 
-// Likeness is the result of comparing one path of two places.
-type Likeness int
+// ComparisonResult is the result of comparing one path of two places.
+type ComparisonResult int
 
 // The results.
 const (
 	// Undecided means that only the content or its checksums can tell.
-	Undecided Likeness = iota
+	Undecided ComparisonResult = iota
 	Equal
 	// EqualByTime means that only size and modification time were compared.
 	EqualByTime
@@ -65,7 +65,7 @@ const (
 )
 
 // Judge compares two versions as far as that is possible without their content. Either may be nil.
-func (r *Rules) Judge(s, d *content.Version) (Likeness, *errcode.Error) {
+func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) {
 	switch {
 	case s == nil && d == nil:
 		return Undecided, errcode.Errorf(errcode.SourceMissing, "neither place has this file")

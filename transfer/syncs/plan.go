@@ -60,8 +60,8 @@ type Page struct {
 	Counts  Counts
 	// Kept, unless it is nil, is a page of the index that takes the place of Entries.
 	Kept *PageRef
-	// Gaps are the gaps found since the previous page. A plan that resumes may report a gap again.
-	Gaps []Gap
+	// FolderErrors are those found since the previous page. A plan that resumes may report one again.
+	FolderErrors []FolderError
 	// Next is where the plan resumes after this page.
 	Next Cursor
 }
@@ -89,9 +89,9 @@ func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
 		p := &planner{rules: rules, hidden: in.Hidden, hasFolder: in.HasFolder, at: in.From, page: &Page{}}
 		p.at = p.at.clone()
 		p.sums = slices.Sorted(maps.Keys(rules.Checksums))
-		p.source = newListing(in.Source, in.From.After, p.gapAt(false))
+		p.source = newListing(in.Source, in.From.After, p.errorAt(false))
 		defer p.source.stop()
-		p.destination = newListing(in.Destination, in.From.After, p.gapAt(true))
+		p.destination = newListing(in.Destination, in.From.After, p.errorAt(true))
 		defer p.destination.stop()
 		p.index = newIndex(in.Index, in.From.After)
 		defer p.index.stop()
@@ -127,38 +127,38 @@ type planner struct {
 	sums []string
 	// unread has the folders of the destination that could not be listed, until it is known whether
 	// they matter.
-	unread []Gap
-	// brokenLink is the last link that was reported as a gap.
+	unread []FolderError
+	// brokenLink is the last link that was reported as a folder error.
 	brokenLink string
 	// smallBytes and largeFiles measure the pending work of the page.
 	smallBytes, largeFiles int64
 	text                   int
 }
 
-func (p *planner) gapAt(destination bool) func(string, *errcode.Error) {
+func (p *planner) errorAt(destination bool) func(string, *errcode.Error) {
 	return func(folder string, err *errcode.Error) {
-		gap := Gap{Folder: folder, AtDestination: destination, Err: err}
+		folderErr := FolderError{Folder: folder, AtDestination: destination, Err: err}
 		if destination && folder != "" {
-			p.unread = append(p.unread, gap)
+			p.unread = append(p.unread, folderErr)
 		} else {
-			p.page.Gaps = append(p.page.Gaps, gap)
+			p.page.FolderErrors = append(p.page.FolderErrors, folderErr)
 		}
 	}
 }
 
 // passUnread decides about the unreadable folders of the destination that begin at or before a path. A
-// folder is a gap if the run needs to know a path in it, and a finding if the plan passes it without
+// folder is a folder error if the run needs to know a path in it, and a finding if the plan passes it without
 // such a path. The path "" is the end of the plan.
 func (p *planner) passUnread(path string, needed bool) {
-	p.unread = slices.DeleteFunc(p.unread, func(gap Gap) bool {
-		switch inside := strings.HasPrefix(path, gap.Folder); {
+	p.unread = slices.DeleteFunc(p.unread, func(folderErr FolderError) bool {
+		switch inside := strings.HasPrefix(path, folderErr.Folder); {
 		case inside && needed:
-			p.page.Gaps = append(p.page.Gaps, gap)
-		case inside, path != "" && path < gap.Folder:
+			p.page.FolderErrors = append(p.page.FolderErrors, folderErr)
+		case inside, path != "" && path < folderErr.Folder:
 			return false
 		default:
 			p.at.Findings.UnreadFolders++
-			p.at.Findings.FirstUnread = cmp.Or(p.at.Findings.FirstUnread, gap.Folder)
+			p.at.Findings.FirstUnread = cmp.Or(p.at.Findings.FirstUnread, folderErr.Folder)
 		}
 		return true
 	})
@@ -243,7 +243,7 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	switch {
 	case last == nil:
 	case !p.rules.RemoveSource:
-		last = p.rules.claim(last, destination)
+		last = p.rules.recoverCopy(last, destination)
 	case p.resumeMove(last, from, to):
 		return
 	}
@@ -339,7 +339,7 @@ func (p *planner) count(path string, source, destination *content.Version, last 
 }
 
 // hiddenByLink reports whether a path is below a link of the source that could not be followed, so
-// that nobody knows whether the source has the path. If the destination has a copy, the link is a gap.
+// that nobody knows whether the source has the path. If the destination has a copy, the link is a folder error.
 func (p *planner) hiddenByLink(path string, source *content.Version, hasCopy bool) bool {
 	var link string
 	p.at.Links, link = folderAmong(p.at.Links, path)
@@ -351,7 +351,7 @@ func (p *planner) hiddenByLink(path string, source *content.Version, hasCopy boo
 	}
 	if hasCopy && link != p.brokenLink {
 		p.brokenLink = link
-		p.page.Gaps = append(p.page.Gaps, Gap{Folder: link + "/", Err: errBrokenLink()})
+		p.page.FolderErrors = append(p.page.FolderErrors, FolderError{Folder: link + "/", Err: errBrokenLink()})
 	}
 	return true
 }

@@ -101,7 +101,7 @@ func (w *world) run(t *testing.T) (counts Counts, verdict Verdict, complete bool
 	complete = true
 	w.index = nil
 	for _, page := range pages {
-		complete = complete && len(page.Gaps) == 0
+		complete = complete && len(page.FolderErrors) == 0
 		for i := range page.Entries {
 			w.execute(&page.Entries[i])
 			counts.Count(&page.Entries[i], w.rules.Run)
@@ -184,7 +184,7 @@ func TestRecentSourceIsComparedAgain(t *testing.T) {
 		t.Error("a change with the same size and time was missed")
 	}
 	if page := w.plan(t)[0]; page.Counts.Pending.Files != 0 {
-		t.Error("a settled file is compared again")
+		t.Error("a stable file is compared again")
 	}
 }
 
@@ -357,7 +357,7 @@ func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
 	}
 }
 
-func TestUnreadableFolderOfTheDestinationIsAGapOnlyIfItIsNeeded(t *testing.T) {
+func TestUnreadableFolderOfTheDestinationIsAFolderErrorOnlyIfItIsNeeded(t *testing.T) {
 	denied := errcode.Errorf(errcode.ListDenied, "denied")
 	in := Input{
 		Source: slices.Values(list(map[string]file{"b/1": {}, "b/2": {}, "c": {}}, "")),
@@ -373,9 +373,9 @@ func TestUnreadableFolderOfTheDestinationIsAGapOnlyIfItIsNeeded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := []Gap{{"b/", true, denied}, {"indexed/", true, denied}}
-		if found := page.Next.Findings; !slices.Equal(page.Gaps, want) || found.UnreadFolders != 2 || found.FirstUnread != "a/" {
-			t.Errorf("gaps %v, findings %+v", page.Gaps, found)
+		want := []FolderError{{"b/", true, denied}, {"indexed/", true, denied}}
+		if found := page.Next.Findings; !slices.Equal(page.FolderErrors, want) || found.UnreadFolders != 2 || found.FirstUnread != "a/" {
+			t.Errorf("folder errors %v, findings %+v", page.FolderErrors, found)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func randomHistory(t *rapid.T) *simulation {
 	w.list = func() []page {
 		pages := make([]page, random.IntN(7))
 		for i := range pages {
-			pages[i] = page{copies: random.Int64N(3), deletions: random.Int64N(3), gap: random.IntN(20) == 0}
+			pages[i] = page{copies: random.Int64N(3), deletions: random.Int64N(3), folderErr: random.IntN(20) == 0}
 		}
 		return pages
 	}
@@ -132,10 +132,10 @@ func (w *simulation) checkPaused() {
 func TestRunsEndAfterAnyHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := randomHistory(t)
-		w.settle()
+		w.runUntilIdle()
 		w.list = func() []page { return []page{{copies: 1}, {}} }
 		w.disturb("create")
-		w.settle()
+		w.runUntilIdle()
 		run := w.record.Last()
 		if run.Status != syncs.StatusSucceeded || w.record.Queued || len(w.batches) > 0 {
 			t.Fatalf("the last run is %+v, and %d batches are left", run, len(w.batches))
@@ -157,7 +157,7 @@ func TestCancelEndsAnyRun(t *testing.T) {
 		w.disturb("pause") // so that the schedule starts no run
 		w.disturb("cancel")
 		w.disturb("cancel") // the first may have ended only a preview
-		w.settle()
+		w.runUntilIdle()
 		if s := &w.sync; s.Active() != nil || s.Queued || s.Previewing() || len(w.batches) > 0 {
 			t.Fatalf("%d batches are left; active: %v, queued: %v, previewing: %v",
 				len(w.batches), s.Active() != nil, s.Queued, s.Previewing())
@@ -171,7 +171,7 @@ func TestPreviewChangesNothing(t *testing.T) {
 		if rapid.Bool().Draw(t, "paused") {
 			w.disturb("pause")
 		}
-		w.settle()
+		w.runUntilIdle()
 		if !w.sync.Exists() || w.sync.Draft {
 			return
 		}
@@ -196,7 +196,7 @@ func TestPreviewChangesNothing(t *testing.T) {
 		if !w.sync.OnDemand && rapid.Bool().Draw(t, "crash") {
 			w.crash()
 		}
-		w.settle()
+		w.runUntilIdle()
 		if run := w.sync.Previewed(); run == nil || !run.Status.Ended() {
 			t.Fatalf("the preview is %+v", run)
 		}

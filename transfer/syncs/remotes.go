@@ -109,13 +109,13 @@ func sameFolder(a, b place.End) bool {
 }
 
 // followRemotes compares the remotes with the settings and the index, at the start and at the end of
-// each step, and reports whether the job continues. Otherwise the job begins again with new settings,
+// each step, and reports whether the activity continues. Otherwise the activity begins again with new settings,
 // or its run fails because it has already listed files on another server or as another user.
 func (m *machine) followRemotes(r Remotes) bool {
 	spec := &m.Spec
 	sealed := &m.Sealed.Sync
 	pending := &m.SourceChange
-	previews := m.job.kind == previewJob
+	previews := m.activity.kind == previewActivity
 	if previews {
 		spec = &m.Preview.Spec
 		sealed = &m.Sealed.Preview
@@ -126,7 +126,7 @@ func (m *machine) followRemotes(r Remotes) bool {
 		m.fail(err)
 		return false
 	}
-	users := r.Users(&m.job.spec.Template)
+	users := r.Users(&m.activity.spec.Template)
 	change := m.changeTo(next, users)
 	moved := change.SourceMoved || change.DestinationMoved
 	stale := m.run().Planned || len(m.run().Table) > 0
@@ -155,7 +155,7 @@ func (m *machine) followRemotes(r Remotes) bool {
 		return false
 	}
 	m.persist()
-	m.endJob()
+	m.endActivity()
 	return false
 }
 

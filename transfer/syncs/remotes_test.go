@@ -54,7 +54,7 @@ func TestSyncFollowsItsRemote(t *testing.T) {
 			if (rewrites == 1) != c.rewrite || spec.Template.Destination.URL() != c.box.Root+"to/" || spec.BackupDir != c.box.Root+"kept/" {
 				t.Errorf("%s: after %d rewrites the run uses %s and %s", name, rewrites, spec.Template.Destination.URL(), spec.BackupDir)
 			}
-			w.settle()
+			w.runUntilIdle()
 			if dry && (w.record.SourceChange != nil || w.record.Spec.BackupDir != "sftp://old/kept/") {
 				t.Errorf("%s: a dry run has changed the sync", name)
 			}

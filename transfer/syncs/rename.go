@@ -54,11 +54,11 @@ func (r Run) mayHaveRenamedFolders() bool { return r.RenamedFolders > 0 || len(r
 func (m *machine) beginPlan() {
 	run := m.run()
 	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
-	if begins && m.job.spec.RenamesFolders() && run.Binding == nil { // a folder may have files that no preview has shown
+	if begins && m.activity.spec.RenamesFolders() && run.Binding == nil { // a folder may have files that no preview has shown
 		m.call(RenameFolders{m.pass()})
 		return
 	}
-	m.planAndDeal()
+	m.planAndDispatch()
 }
 
 // onFoldersRenamed records the next folders before they are renamed, so that the next owner does not take them
@@ -68,7 +68,7 @@ func (m *machine) onFoldersRenamed(r FoldersRenamed) {
 	run.RenamedFolders += r.Count
 	run.Renaming = r.Next
 	if len(r.Next) == 0 {
-		m.planAndDeal()
+		m.planAndDispatch()
 		return
 	}
 	m.persist()

@@ -41,13 +41,13 @@ type simulation struct {
 	batches map[string]*batch
 	// tasks has the tasks that exist, and ends the id that the record has named for each end of a run.
 	tasks map[string]task.Spec
-	ends  map[end]string
+	ends  map[runEnd]string
 }
 
 // page is what the listings of a run yield for one page.
 type page struct {
 	copies, deletions int64
-	gap               bool
+	folderErr         bool
 }
 
 // runFacts is what has really happened to a run.
@@ -59,7 +59,7 @@ type runFacts struct {
 	deleted int64
 }
 
-type end struct {
+type runEnd struct {
 	run  int64
 	step syncs.Step
 }
@@ -100,7 +100,7 @@ func (w *simulation) forget() {
 	w.record = syncs.Sync{}
 	w.runs = map[int64]*runFacts{}
 	w.tasks = map[string]task.Spec{}
-	w.ends = map[end]string{}
+	w.ends = map[runEnd]string{}
 }
 
 // recorded returns a copy of what a record of the sync holds.
@@ -197,8 +197,8 @@ func (w *simulation) tick() {
 	w.apply(syncs.Tick{})
 }
 
-// settle lets everything happen, without faults, until the sync has nothing to do.
-func (w *simulation) settle() {
+// runUntilIdle lets everything happen, without faults, until the sync has nothing to do.
+func (w *simulation) runUntilIdle() {
 	choose := w.choose
 	w.choose = func(int) int { return 0 }
 	for steps := 0; w.step(); steps++ {
@@ -227,7 +227,7 @@ func (w *simulation) execute() {
 		w.apply(syncs.Forgotten{})
 	case syncs.Wake:
 		w.wake = e.At
-	case syncs.EndJob:
+	case syncs.EndActivity:
 		if w.planner != nil { // its listings end early, which looks like the end of the plan
 			w.late = append(w.late, syncs.PlanEnded{Plan: w.planner.Plan})
 		}
@@ -256,7 +256,7 @@ func (w *simulation) checkRecord() {
 	if run == nil || !run.Status.Ended() || run.DryRun {
 		return
 	}
-	at := end{run.Number, run.Step}
+	at := runEnd{run.Number, run.Step}
 	if run.TaskID != "" && !w.record.Work.Outdated && w.ends[at] == "" {
 		w.ends[at] = run.TaskID
 	}
@@ -276,7 +276,7 @@ func (w *simulation) checkRecord() {
 }
 
 func (f *runFacts) complete() bool {
-	return f.listed && !slices.ContainsFunc(f.pages, func(p page) bool { return p.gap })
+	return f.listed && !slices.ContainsFunc(f.pages, func(p page) bool { return p.folderErr })
 }
 
 // plan lets the planner store a page, fail, or end.
@@ -301,8 +301,8 @@ func (w *simulation) plan() {
 		p.Run.Table = append(slices.Clip(p.Run.Table), ref)
 		planned := syncs.PagePlanned{Plan: p.Plan, Table: p.Run.Table}
 		planned.Cursor = syncs.Cursor{After: ref.Last, Listed: syncs.Listed{Source: 1, Destination: 1}}
-		if next.gap {
-			planned.Gaps = []syncs.Gap{{Folder: ref.Last}}
+		if next.folderErr {
+			planned.FolderErrors = []syncs.FolderError{{Folder: ref.Last}}
 		}
 		if p.Run.DryRun {
 			planned.Predicted.Done[syncs.New].Files = next.copies
@@ -485,7 +485,7 @@ func (w *simulation) createTasks(tasks []task.State) {
 		if !run.Status.Ended() || run.DryRun {
 			w.t.Fatalf("a task is created for %+v", run)
 		}
-		at := end{run.Number, run.Step}
+		at := runEnd{run.Number, run.Step}
 		if id := w.ends[at]; id != "" && id != t.ID && t.Spec.Kind != task.Notification {
 			w.t.Fatalf("%+v has two tasks", at)
 		}

@@ -68,8 +68,8 @@ func (s *State) Handover(spec *Spec) *SourceChange {
 	return next
 }
 
-// Settling reports whether runs must wait for work that the change needs. The change may be nil.
-func (c *SourceChange) Settling() bool { return c != nil && (c.Pending || c.Predecessor != "") }
+// BlocksRuns reports whether runs must wait for work that the change needs. The change may be nil.
+func (c *SourceChange) BlocksRuns() bool { return c != nil && (c.Pending || c.Predecessor != "") }
 
 // movesDestination reports whether the destination has another server or user. The change may be nil.
 func (c *SourceChange) movesDestination() bool { return c != nil && c.DestinationMoved }

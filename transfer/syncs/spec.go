@@ -87,7 +87,7 @@ type Options struct {
 	BackupSuffix string `option:"backup_suffix"`
 	// DeleteExcluded treats the files that the filter does not select as missing from the source.
 	DeleteExcluded bool `option:"delete_excluded"`
-	// IgnoreErrors lets deletions proceed although files have failed or listings have gaps.
+	// IgnoreErrors lets deletions proceed although files have failed or folders could not be listed.
 	IgnoreErrors bool `option:"ignore_errors"`
 	// SkipArchived skips archived objects, which otherwise fail.
 	SkipArchived bool `option:"skip_archived"`

@@ -68,10 +68,10 @@ func (r *Rules) Postpone(e *Entry, now content.Version) {
 func (m *machine) awaitStable() {
 	run := m.run()
 	if run.StableAt.IsZero() {
-		run.StableAt = m.Now.UTC().Add(m.job.spec.StableFor)
+		run.StableAt = m.Now.UTC().Add(m.activity.spec.StableFor)
 	}
 	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",
 		run.StableAt.Format(time.RFC3339), files(run.Counts.Done[Unstable].Files))
-	m.job.due = run.StableAt
+	m.activity.due = run.StableAt
 	m.persist()
 }

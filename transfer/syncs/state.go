@@ -50,8 +50,8 @@ const (
 
 // Limits of a State.
 const (
-	// MaxGaps is how many gaps (folders that could not be listed) a run keeps.
-	MaxGaps = 20
+	// MaxFolderErrors is how many folder errors a run keeps.
+	MaxFolderErrors = 20
 	// MaxRuns is the number of runs that a sync keeps.
 	MaxRuns = 10
 )
@@ -82,9 +82,9 @@ type Run struct {
 	InFlight int64
 	// Current is the path of a file that is being copied, or "".
 	Current string
-	// Gaps are the first folders that could not be listed; GapCount counts all of them.
-	Gaps     []Gap
-	GapCount int64
+	// FolderErrors are the first folders that could not be listed; FolderErrorCount counts all of them.
+	FolderErrors     []FolderError
+	FolderErrorCount int64
 	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
 	IndexLost bool
 	// DestinationMoved: the index was made with another server or user at the destination.

@@ -21,8 +21,8 @@ type File struct {
 	Err *errcode.Error
 }
 
-// Gap is a folder that could not be listed completely.
-type Gap struct {
+// FolderError describes a folder that could not be listed completely, created or given its mode.
+type FolderError struct {
 	// Folder ends in a slash, or is "" for the root.
 	Folder        string
 	AtDestination bool
@@ -30,7 +30,7 @@ type Gap struct {
 }
 
 // listing reads a stream of files with one file of lookahead, and turns errors and out-of-order
-// paths into gaps.
+// paths into folder errors.
 type listing struct {
 	next func() (File, bool)
 	stop func()
@@ -38,13 +38,13 @@ type listing struct {
 	head *File
 	// last is the path of the last file that was read, or the cursor.
 	last string
-	// gaps are the folders that could not be listed and that the merge has not yet moved past.
-	gaps  []string
-	onGap func(folder string, err *errcode.Error)
+	// unlisted has the folders that could not be listed and that the merge has not yet moved past.
+	unlisted      []string
+	onFolderError func(folder string, err *errcode.Error)
 }
 
-func newListing(files iter.Seq[File], after string, onGap func(string, *errcode.Error)) *listing {
-	l := &listing{last: after, onGap: onGap}
+func newListing(files iter.Seq[File], after string, onFolderError func(string, *errcode.Error)) *listing {
+	l := &listing{last: after, onFolderError: onFolderError}
 	l.next, l.stop = iter.Pull(files)
 	l.advance()
 	return l
@@ -64,8 +64,8 @@ func (l *listing) advance() {
 			l.last = f.Path
 			return
 		}
-		l.gaps = append(l.gaps, f.Path)
-		l.onGap(f.Path, f.Err)
+		l.unlisted = append(l.unlisted, f.Path)
+		l.onFolderError(f.Path, f.Err)
 		if f.Path == "" {
 			l.stop()
 		}
@@ -82,10 +82,10 @@ func (l *listing) take(path string) (v *content.Version, known bool) {
 		l.advance()
 		return v, true
 	}
-	for len(l.gaps) > 0 && l.gaps[0] < path && !strings.HasPrefix(path, l.gaps[0]) {
-		l.gaps = l.gaps[1:]
+	for len(l.unlisted) > 0 && l.unlisted[0] < path && !strings.HasPrefix(path, l.unlisted[0]) {
+		l.unlisted = l.unlisted[1:]
 	}
-	for _, folder := range l.gaps {
+	for _, folder := range l.unlisted {
 		if strings.HasPrefix(path, folder) {
 			return nil, false
 		}

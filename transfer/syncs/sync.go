@@ -22,8 +22,8 @@ type Sync struct {
 	// of an earlier process wait until a user resumes them.
 	OnDemand bool
 
-	// job is the job in progress, or nil.
-	job *job
+	// activity is the activity in progress, or nil.
+	activity *activity
 	// parked means that the run waits for a user, and its batches have been paused.
 	parked bool
 	// idleRun is the number of a run that has found nothing to do; see [machine.foundNothing].
@@ -128,7 +128,7 @@ func (s *State) BeingRemoved() bool { return s.Last() != nil && s.Last().Reason 
 // Idle reports whether the sync has nothing to do before the next request, or before until if that
 // is not zero.
 func (s *Sync) Idle() (idle bool, until time.Time) {
-	return s.job == nil, cmp.Or(s.Expires(), s.scheduled())
+	return s.activity == nil, cmp.Or(s.Expires(), s.scheduled())
 }
 
 // waits reports whether runs wait for a user.

@@ -40,7 +40,7 @@ func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Take
 	// source is the one that comes next.
 	abandoned := onDemand && (other.Interrupted || other.Paused)
 	switch {
-	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.Settling() }):
+	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.BlocksRuns() }):
 		return Takeover{Busy: other.Spec.Name}, nil
 	case spec.DryRun && succeeds:
 		return Takeover{Change: other.Handover(spec)}, nil

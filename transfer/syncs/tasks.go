@@ -56,7 +56,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 		Error:     namespace.PlainText(ns, run.Reason),
 		Total:     int(done + run.Counts.Pending.Files),
 		Completed: int(done - failed),
-		Failed:    int(failed + run.GapCount),
+		Failed:    int(failed + run.FolderErrorCount),
 	}
 	if run.Err != nil {
 		notice.Error = string(run.Err.Code)
@@ -68,7 +68,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 			"status":          run.Status,
 			"reason":          notice.Error,
 			"counts":          counts,
-			"unlistedFolders": run.GapCount,
+			"unlistedFolders": run.FolderErrorCount,
 			"startTime":       run.Started,
 			"finishTime":      run.Finished,
 			"report":          "/godwit.v1.SyncService/ListSyncEntries",

@@ -15,8 +15,8 @@ import (
 // read is true, an unchanged version is not accepted as proof that the file matches.
 func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entry, error], read bool) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		var gap *errcode.Error
-		listed := newListing(destination, "", func(_ string, err *errcode.Error) { gap = err })
+		var folderErr *errcode.Error
+		listed := newListing(destination, "", func(_ string, err *errcode.Error) { folderErr = err })
 		defer listed.stop()
 		for entries, err := range index {
 			if err != nil {
@@ -34,7 +34,7 @@ func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entr
 				if found, known := listed.take(e.Path); known {
 					e.audit(found, read)
 				} else {
-					e.Fail(gap)
+					e.Fail(folderErr)
 				}
 				if !yield(e, nil) {
 					return

@@ -305,7 +305,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 		if !client.SyncActive(m) {
 			continue
 		}
-		if !warned && syncs.IsSetback(m.GetReason()) {
+		if !warned && syncs.IsRetryReason(m.GetReason()) {
 			warned = true
 			display.Close()
 			f.App.Warn(m.GetReason())

@@ -2,40 +2,40 @@ package syncs
 
 import "time"
 
-// jobKind is a kind of work that takes time.
-type jobKind int
+// activityKind is a kind of work that takes time.
+type activityKind int
 
 const (
-	noJob jobKind = iota
-	runJob
-	// abortJob ends a run that was canceled or has failed.
-	abortJob
-	// parkJob pauses the batches of a run that waits for a user.
-	parkJob
-	// wrapUpJob creates the tasks of an ended run, and removes the run's leftovers.
-	wrapUpJob
-	removeJob
-	// previewJob plans a dry run on request.
-	previewJob
-	// sourceJob does the next step of a change of the source.
-	sourceJob
+	noActivity activityKind = iota
+	runActivity
+	// abortActivity ends a run that was canceled or has failed.
+	abortActivity
+	// parkActivity pauses the batches of a run that waits for a user.
+	parkActivity
+	// wrapUpActivity creates the tasks of an ended run, and removes the run's leftovers.
+	wrapUpActivity
+	removeActivity
+	// previewActivity plans a dry run on request.
+	previewActivity
+	// sourceActivity does the next step of a change of the source.
+	sourceActivity
 )
 
-// job is the work in progress: a sequence of calls. It is not recorded, so a job begins with the
+// activity is the work in progress: a sequence of calls. It is not recorded, so an activity begins with the
 // recorded state, and may end between any two calls.
-type job struct {
-	kind jobKind
-	// calling means that a call has no result yet. A job that has ended stays until that result
-	// arrives, so that its call cannot overtake those of the next job.
+type activity struct {
+	kind activityKind
+	// calling means that a call has no result yet. An activity that has ended stays until that result
+	// arrives, so that its call cannot overtake those of the next activity.
 	calling, ended bool
-	// due is when a job without a call continues.
+	// due is when an activity without a call continues.
 	due time.Time
 
-	// The other fields are for jobs that execute a run.
+	// The other fields are for activities that execute a run.
 
 	// number is the number of the run.
 	number int64
-	// spec has the settings as they were when the job began. It is replaced and never modified.
+	// spec has the settings as they were when the activity began. It is replaced and never modified.
 	spec   *Spec
 	pinned bool
 	// index is the index that the run is compared with.
@@ -47,110 +47,110 @@ type job struct {
 	planning     planning
 	// hadBatches means that a page has had work.
 	hadBatches bool
-	// dealer is nil before and after the pages of the step are executed.
-	dealer *dealer
+	// dispatcher is nil before and after the pages of the step are executed.
+	dispatcher *dispatcher
 	// next is the step that begins at due.
 	next Step
-	// awaitedSince is when the job began to wait for an event; zero while it does not wait.
+	// awaitedSince is when the activity began to wait for an event; zero while it does not wait.
 	awaitedSince time.Time
-	// eventEnd is the path after which the dealer stops for an early event; "" for none.
+	// eventEnd is the path after which the dispatcher stops for an early event; "" for none.
 	eventEnd string
 	// status and reason are the outcome of the run while its folders are finished.
 	status Status
 	reason string
 }
 
-// wanted returns the job that the state calls for.
-func (s *Sync) wanted() jobKind {
+// wanted returns the activity that the state calls for.
+func (s *Sync) wanted() activityKind {
 	active := s.Active() != nil
 	switch {
 	case s.Work.Removing && !s.owesEvents():
-		return removeJob
+		return removeActivity
 	case s.Work.Announce:
-		return wrapUpJob
+		return wrapUpActivity
 	case active && s.Work.Ending != "":
-		return abortJob
-	case s.SourceChange.Settling():
-		return sourceJob
+		return abortActivity
+	case s.SourceChange.BlocksRuns():
+		return sourceActivity
 	case active && s.waits() && !s.parked:
-		return parkJob
+		return parkActivity
 	case s.Previewing():
-		return previewJob
+		return previewActivity
 	case active && !s.waits():
-		return runJob
+		return runActivity
 	}
-	return noJob
+	return noActivity
 }
 
-// advanceJob starts, continues or ends the job, and reports whether it did.
-func (m *machine) advanceJob() bool {
-	j := m.job
+// advanceActivity starts, continues or ends the activity, and reports whether it did.
+func (m *machine) advanceActivity() bool {
+	a := m.activity
 	wanted := m.wanted()
 	switch {
-	case j == nil && wanted == noJob:
+	case a == nil && wanted == noActivity:
 		return false
-	case j == nil:
-		m.startJob(wanted)
-	case j.ended:
+	case a == nil:
+		m.startActivity(wanted)
+	case a.ended:
 		return false
-	case j.kind != wanted, j.kind == previewJob && j.number != m.Preview.Run.Number:
-		m.endJob()
-	case m.reached(j.planning.retryAt):
+	case a.kind != wanted, a.kind == previewActivity && a.number != m.Preview.Run.Number:
+		m.endActivity()
+	case m.reached(a.planning.retryAt):
 		m.startPlan()
-	case !m.reached(j.due):
+	case !m.reached(a.due):
 		return false
-	case j.dealer != nil:
+	case a.dispatcher != nil:
 		m.startRound()
 	default:
-		m.startStep(j.next)
+		m.startStep(a.next)
 	}
 	return true
 }
 
-func (m *machine) startJob(kind jobKind) {
-	m.job = &job{kind: kind, saved: m.Now}
-	m.parked = m.parked && kind == previewJob
+func (m *machine) startActivity(kind activityKind) {
+	m.activity = &activity{kind: kind, saved: m.Now}
+	m.parked = m.parked && kind == previewActivity
 	switch kind {
-	case runJob, abortJob:
+	case runActivity, abortActivity:
 		m.takeRun()
 		m.continueRun()
-	case previewJob:
+	case previewActivity:
 		m.startPreview()
-	case parkJob:
+	case parkActivity:
 		m.call(PauseBatches{m.Work.batchIDs()})
-	case wrapUpJob:
+	case wrapUpActivity:
 		m.call(m.wrapUp())
-	case sourceJob:
+	case sourceActivity:
 		m.changeSource()
-	case removeJob:
+	case removeActivity:
 		m.call(m.purge())
 	}
 }
 
-func (m *machine) endJob() {
-	m.do(EndJob{})
-	if m.job.calling {
-		m.job = &job{calling: true, ended: true}
+func (m *machine) endActivity() {
+	m.do(EndActivity{})
+	if m.activity.calling {
+		m.activity = &activity{calling: true, ended: true}
 	} else {
-		m.job = nil
+		m.activity = nil
 	}
 }
 
 func (m *machine) call(c Call) {
-	m.job.calling = true
-	m.job.due = time.Time{}
+	m.activity.calling = true
+	m.activity.due = time.Time{}
 	m.do(c)
 }
 
-// onResult continues the job after a call.
+// onResult continues the activity after a call.
 func (m *machine) onResult(result Result) {
-	j := m.job
-	if j == nil || !j.calling {
+	a := m.activity
+	if a == nil || !a.calling {
 		return
 	}
-	j.calling = false
-	if j.ended {
-		m.job = nil
+	a.calling = false
+	if a.ended {
+		m.activity = nil
 		return
 	}
 	switch r := result.(type) {
@@ -169,7 +169,7 @@ func (m *machine) onResult(result Result) {
 	case RefsRead:
 		m.onRefsRead(r.Refs)
 	case PageRearmed:
-		j.dealer.rearmed = &r.Ref
+		a.dispatcher.rearmed = &r.Ref
 		m.fill()
 	case PagesAppended:
 		m.onPagesAppended(r.Table)
@@ -182,7 +182,7 @@ func (m *machine) onResult(result Result) {
 	case FoldersFinished:
 		m.run().Cursor.Findings.DroppedFolders = r.Dropped
 		m.run().Cursor.Findings.SourceMayHide = r.SourceMayHide
-		m.onFoldersFinished(r.Gaps)
+		m.onFoldersFinished(r.FolderErrors)
 	case EventsChecked:
 		m.onEventsChecked(r)
 	case EventEndFound:
@@ -202,31 +202,31 @@ func (m *machine) onResult(result Result) {
 }
 
 func (m *machine) onCallEnded() {
-	switch m.job.kind {
-	case previewJob:
+	switch m.activity.kind {
+	case previewActivity:
 		m.onPreviewsRemoved()
 		return
-	case removeJob: // the job stays, so that nothing starts before the record is gone
-		m.do(EndJob{})
+	case removeActivity: // the activity stays, so that nothing starts before the record is gone
+		m.do(EndActivity{})
 		m.do(Forget{})
 		return
-	case parkJob:
+	case parkActivity:
 		m.parked = true
-	case sourceJob:
+	case sourceActivity:
 		change := *m.SourceChange // the settings of a run may share it
 		change.Predecessor = ""
 		m.SourceChange = &change
-	case wrapUpJob:
+	case wrapUpActivity:
 		run := m.Last()
 		m.Work.Announce = false
 		m.Work.Spent = nil
 		m.do(ReportEnd{DryRun: run.DryRun, Status: run.Status, Removed: run.Counts.Removed})
 	}
 	m.persist()
-	m.endJob()
+	m.endActivity()
 }
 
-// changeSource rewrites the index. When that has been recorded, the next job removes the predecessor.
+// changeSource rewrites the index. When that has been recorded, the next activity removes the predecessor.
 func (m *machine) changeSource() {
 	if !m.SourceChange.Pending {
 		m.call(RemovePredecessor{m.SourceChange.Predecessor})
@@ -247,7 +247,7 @@ func (m *machine) rewriteIndex(change *SourceChange) RewriteIndex {
 }
 
 func (m *machine) onIndexRewritten(r IndexRewritten) {
-	if m.job.kind == previewJob {
+	if m.activity.kind == previewActivity {
 		m.planPreview(r.Index, m.Preview.SourceChange.Applied(&m.Preview.Spec, r.Files))
 		return
 	}
@@ -255,13 +255,13 @@ func (m *machine) onIndexRewritten(r IndexRewritten) {
 	m.Apart = false
 	m.SourceChange = m.SourceChange.Applied(&m.Spec, r.Files)
 	m.persist()
-	m.endJob()
+	m.endActivity()
 }
 
 // startPreview removes the pages of earlier previews, which follow those of the last run.
 func (m *machine) startPreview() {
-	m.job.number = m.Preview.Run.Number
-	remove := RemovePreviews{Before: m.job.number}
+	m.activity.number = m.Preview.Run.Number
+	remove := RemovePreviews{Before: m.activity.number}
 	if last := m.Last(); last != nil {
 		remove.After = last.Number
 	}
@@ -275,7 +275,7 @@ func (m *machine) onPreviewsRemoved() {
 		return
 	}
 	rewrite := m.rewriteIndex(change)
-	rewrite.Run = m.job.number
+	rewrite.Run = m.activity.number
 	m.call(rewrite)
 }
 
@@ -285,7 +285,7 @@ func (m *machine) planPreview(index Table, change *SourceChange) {
 	spec.DryRun = true
 	m.Preview.Run.restrict(&spec)
 	spec.MaxDelete.SourceChange = change
-	m.job.spec = &spec
-	m.job.index = index
+	m.activity.spec = &spec
+	m.activity.index = index
 	m.startStep(m.run().Step)
 }

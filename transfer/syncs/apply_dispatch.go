@@ -25,13 +25,13 @@ const (
 	checkpointInterval = 2 * time.Second
 )
 
-// dealer distributes the pages of a step to batches. It passes once over the run's table, gives each
+// dispatcher distributes the pages of a step to batches. It passes once over the run's table, gives each
 // page that has work to a batch, and appends the resulting pages, in order, to Work.Done. In an
-// abortJob it cancels the open batches and creates no others.
+// abortActivity it cancels the open batches and creates no others.
 //
 // It works in rounds: poll the batches, fill the window, retire its finished pages, and count. A
 // batch that gets its id in one round is recorded at the end of that round, and created in the next.
-type dealer struct {
+type dispatcher struct {
 	// queue has the next page references from the table, and last is the last path in queue.
 	// position is how many references have been taken from queue, and taken is the sum of their
 	// counts.
@@ -42,7 +42,7 @@ type dealer struct {
 	// rearmed is the result of RearmPage for the first page in queue, or nil.
 	rearmed *PageRef
 	// window has the pages that were taken and are not yet in Work.Done.
-	window []*dealtPage
+	window []*dispatchedPage
 	// spent has the ended batches that are deleted after the next checkpoint.
 	spent []string
 	// named means that this round has assigned a new batch id, and again that the next round begins
@@ -52,8 +52,8 @@ type dealer struct {
 	stopped bool
 }
 
-// dealtPage is a page with its batch.
-type dealtPage struct {
+// dispatchedPage is a page with its batch.
+type dispatchedPage struct {
 	// ref refers to the page with the batch's plan until the batch ends, and to the page with its
 	// result afterwards.
 	ref PageRef
@@ -64,32 +64,32 @@ type dealtPage struct {
 	err    *errcode.Error
 }
 
-func (p *dealtPage) open() bool { return p.batch != "" }
+func (p *dispatchedPage) open() bool { return p.batch != "" }
 
 // finished returns the number of pages at the front of the window that have their results.
-func (d *dealer) finished() int {
-	if i := slices.IndexFunc(d.window, (*dealtPage).open); i >= 0 {
+func (d *dispatcher) finished() int {
+	if i := slices.IndexFunc(d.window, (*dispatchedPage).open); i >= 0 {
 		return i
 	}
 	return len(d.window)
 }
 
-func (m *machine) startDealing() {
-	m.job.dealer = &dealer{}
+func (m *machine) startDispatch() {
+	m.activity.dispatcher = &dispatcher{}
 	if !m.run().DryRun { // during a preview, the work belongs to another run
-		m.job.dealer.spent = slices.Clone(m.Work.Spent)
+		m.activity.dispatcher.spent = slices.Clone(m.Work.Spent)
 	}
-	m.job.due = m.Now
+	m.activity.due = m.Now
 }
 
 // hurry begins the next round as soon as possible.
 func (m *machine) hurry() {
-	switch j := m.job; {
-	case j == nil || j.dealer == nil:
-	case j.calling:
-		j.dealer.again = true
+	switch a := m.activity; {
+	case a == nil || a.dispatcher == nil:
+	case a.calling:
+		a.dispatcher.again = true
 	default:
-		j.due = m.Now
+		a.due = m.Now
 	}
 }
 
@@ -106,7 +106,7 @@ func (m *machine) onBatchCalled(ev BatchCalled) *errcode.Error {
 
 // startRound creates, queries or cancels the open batches, except those that wait for their node.
 func (m *machine) startRound() {
-	d := m.job.dealer
+	d := m.activity.dispatcher
 	d.named = false
 	d.again = false
 	if m.run().DryRun {
@@ -123,7 +123,7 @@ func (m *machine) startRound() {
 		byNode[node]++
 		request := BatchRequest{ID: p.batch, Op: GetBatch, Plan: p.ref}
 		switch {
-		case m.job.kind == abortJob:
+		case m.activity.kind == abortActivity:
 			request.Op = CancelBatch
 		case p.status == nil && byNode[node] > batchesPerNode:
 			continue
@@ -141,11 +141,11 @@ func (m *machine) startRound() {
 
 // onBatchesPolled collects the results of batches. The run fails if a batch has given up.
 func (m *machine) onBatchesPolled(reports []BatchReport) {
-	d := m.job.dealer
-	aborting := m.job.kind == abortJob
+	d := m.activity.dispatcher
+	aborting := m.activity.kind == abortActivity
 	var problem *errcode.Error
 	for _, r := range reports {
-		p := d.window[slices.IndexFunc(d.window, func(p *dealtPage) bool { return p.batch == r.ID })]
+		p := d.window[slices.IndexFunc(d.window, func(p *dispatchedPage) bool { return p.batch == r.ID })]
 		p.err = r.Err
 		if r.Err == nil {
 			p.status = r.Status
@@ -169,21 +169,21 @@ func (m *machine) onBatchesPolled(reports []BatchReport) {
 	m.fill()
 }
 
-func (m *machine) endBatch(p *dealtPage, result PageRef) {
-	d := m.job.dealer
+func (m *machine) endBatch(p *dispatchedPage, result PageRef) {
+	d := m.activity.dispatcher
 	i := slices.IndexFunc(m.Work.Open, func(b OpenBatch) bool { return b.ID == p.batch })
 	m.Work.Open[i].Result = &result
 	m.Work.Spent = append(m.Work.Spent, p.batch)
 	d.spent = append(d.spent, p.batch)
 	d.again = true // the next round creates a batch that has waited
-	m.job.dirty = true
-	*p = dealtPage{ref: result}
+	m.activity.dirty = true
+	*p = dispatchedPage{ref: result}
 }
 
 // fill takes pages from the table while there is capacity for more batches. Pages to which an earlier
-// job has assigned a batch are taken regardless of capacity.
+// activity has assigned a batch are taken regardless of capacity.
 func (m *machine) fill() {
-	d := m.job.dealer
+	d := m.activity.dispatcher
 	run := m.run()
 	for d.position < run.Table.Len() {
 		if len(d.queue) == 0 {
@@ -191,7 +191,7 @@ func (m *machine) fill() {
 			return
 		}
 		if d.position >= m.Work.Done.Len() {
-			d.stopped = m.job.eventEnd != "" && d.queue[0].Last > m.job.eventEnd
+			d.stopped = m.activity.eventEnd != "" && d.queue[0].Last > m.activity.eventEnd
 			if d.stopped || m.windowIsFull() {
 				break
 			}
@@ -215,21 +215,21 @@ func (m *machine) onRefsRead(refs []PageRef) {
 		m.fail(errcode.Errorf(errcode.Internal, "the plan of the run ends early"))
 		return
 	}
-	m.job.dealer.queue = refs
-	m.job.dealer.last = refs[len(refs)-1].Last
+	m.activity.dispatcher.queue = refs
+	m.activity.dispatcher.last = refs[len(refs)-1].Last
 	m.fill()
 }
 
 // findOpen returns where the batch of the next page is, or belongs, in Work.Open.
 func (m *machine) findOpen() (i int, found bool) {
-	return slices.BinarySearchFunc(m.Work.Open, m.job.dealer.position, func(b OpenBatch, page int64) int {
+	return slices.BinarySearchFunc(m.Work.Open, m.activity.dispatcher.position, func(b OpenBatch, page int64) int {
 		return cmp.Compare(b.Page, page)
 	})
 }
 
-// needsBatch reports whether a page has work for the job.
+// needsBatch reports whether a page has work for the activity.
 func (m *machine) needsBatch(ref PageRef) bool {
-	if m.job.kind == abortJob {
+	if m.activity.kind == abortActivity {
 		return false
 	}
 	switch m.run().Step {
@@ -250,7 +250,7 @@ func (m *machine) needsBatch(ref PageRef) bool {
 // windowIsFull reports whether the next page must wait. Extra batches are assigned in advance if the
 // record must be written anyway, and if enough pages remain to balance the nodes afterwards.
 func (m *machine) windowIsFull() bool {
-	d := m.job.dealer
+	d := m.activity.dispatcher
 	if i, _ := m.findOpen(); i < len(m.Work.Open) {
 		return false
 	}
@@ -263,7 +263,7 @@ func (m *machine) windowIsFull() bool {
 	_, open, nodes := m.load()
 	remaining := m.run().Table.Len() - d.position
 	switch {
-	case m.job.spec.HasRunLimit(): // each batch applies the whole limit
+	case m.activity.spec.HasRunLimit(): // each batch applies the whole limit
 		return open > 0
 	case d.named && remaining > int64(2*reservePerNode*nodes):
 		return open >= (batchesPerNode+reservePerNode)*nodes
@@ -274,7 +274,7 @@ func (m *machine) windowIsFull() bool {
 // load returns the number of open batches on each node and on all, and the number of nodes.
 func (m *machine) load() (byNode map[string]int, open, nodes int) {
 	byNode = map[string]int{}
-	for _, p := range m.job.dealer.window {
+	for _, p := range m.activity.dispatcher.window {
 		if p.open() {
 			node, _ := m.Place(p.batch)
 			byNode[node]++
@@ -287,13 +287,13 @@ func (m *machine) load() (byNode map[string]int, open, nodes int) {
 
 // assign returns the next page with the batch that is recorded for it, or else with a new batch if it
 // has work. It returns nil if the page must be rearmed first.
-func (m *machine) assign() *dealtPage {
-	d := m.job.dealer
-	p := &dealtPage{ref: d.queue[0]}
+func (m *machine) assign() *dispatchedPage {
+	d := m.activity.dispatcher
+	p := &dispatchedPage{ref: d.queue[0]}
 	i, recorded := m.findOpen()
 	if recorded {
 		if result := m.Work.Open[i].Result; result != nil {
-			return &dealtPage{ref: *result}
+			return &dispatchedPage{ref: *result}
 		}
 		p.batch = m.Work.Open[i].ID
 	}
@@ -313,7 +313,7 @@ func (m *machine) assign() *dealtPage {
 		p.batch = m.newBatchID()
 		m.Work.Open = slices.Insert(m.Work.Open, i, OpenBatch{ID: p.batch, Page: d.position})
 		d.named = true
-		m.job.hadBatches = true
+		m.activity.hadBatches = true
 	}
 	return p
 }
@@ -324,7 +324,7 @@ func (m *machine) newBatchID() (best string) {
 	byNode, _, nodes := m.load()
 	least := 0
 	for salt := range 8 * nodes {
-		id := m.deriveID("batch", run.Number, run.Step, m.job.dealer.position, salt)
+		id := m.deriveID("batch", run.Number, run.Step, m.activity.dispatcher.position, salt)
 		node, _ := m.Place(id)
 		if best == "" || (node != "" && byNode[node] < least) {
 			best = id
@@ -336,7 +336,7 @@ func (m *machine) newBatchID() (best string) {
 
 // retire moves the finished pages at the front of the window to Work.Done.
 func (m *machine) retire() {
-	d := m.job.dealer
+	d := m.activity.dispatcher
 	var refs []PageRef
 	for _, p := range d.window[:d.finished()] {
 		refs = append(refs, p.ref)
@@ -349,7 +349,7 @@ func (m *machine) retire() {
 }
 
 func (m *machine) onPagesAppended(done Table) {
-	d := m.job.dealer
+	d := m.activity.dispatcher
 	d.window = d.window[d.finished():]
 	m.Work.Done = done
 	m.Work.Open = slices.DeleteFunc(m.Work.Open, func(b OpenBatch) bool { return b.Page < done.Len() })
@@ -358,18 +358,18 @@ func (m *machine) onPagesAppended(done Table) {
 
 // endRound records new batches before they are created, and results before their batches are deleted.
 func (m *machine) endRound() {
-	j := m.job
-	d := m.job.dealer
+	a := m.activity
+	d := m.activity.dispatcher
 	run := m.run()
 	if run.DryRun {
-		run.Reason = j.planning.reason
+		run.Reason = a.planning.reason
 	} else {
 		m.count()
 	}
-	if d.named || (j.dirty && m.Now.Sub(j.saved) >= checkpointInterval) {
+	if d.named || (a.dirty && m.Now.Sub(a.saved) >= checkpointInterval) {
 		m.persist()
-		j.saved = m.Now
-		j.dirty = false
+		a.saved = m.Now
+		a.dirty = false
 		if len(d.spent) > 0 {
 			m.do(DeleteBatches{d.spent})
 			d.spent = nil
@@ -377,18 +377,18 @@ func (m *machine) endRound() {
 	}
 	remaining := !run.DryRun && !d.stopped && d.position < run.Table.Len()
 	switch {
-	case len(d.window) == 0 && !remaining && (!run.isPlanning() || j.kind == abortJob):
-		m.onDealt()
+	case len(d.window) == 0 && !remaining && (!run.isPlanning() || a.kind == abortActivity):
+		m.onDispatched()
 	case d.named, d.again, len(d.window) == 0 && remaining:
-		j.due = m.Now
+		a.due = m.Now
 	default:
-		j.due = m.Now.Add(pollInterval)
+		a.due = m.Now.Add(pollInterval)
 	}
 }
 
 // count sums up the finished pages, the window and the rest of the table, and finds why the run waits.
 func (m *machine) count() {
-	d := m.job.dealer
+	d := m.activity.dispatcher
 	run := m.run()
 	run.Counts = run.Table.Counts()
 	run.Counts.Subtract(d.taken)
@@ -407,7 +407,7 @@ func (m *machine) count() {
 		run.Counts.Add(p.status.Counts)
 		run.InFlight += p.status.InFlight
 		run.Current = cmp.Or(run.Current, p.status.Current)
-		if waiting == "" || IsSetback(p.status.Reason) {
+		if waiting == "" || IsRetryReason(p.status.Reason) {
 			waiting = p.status.Reason
 		}
 		working = working || p.status.Reason == ""
@@ -415,8 +415,8 @@ func (m *machine) count() {
 	switch {
 	case unreached != nil:
 		run.Reason = "a batch is not reachable: " + unreached.Message
-	case waiting == "", working && !IsSetback(waiting):
-		run.Reason = m.job.planning.reason
+	case waiting == "", working && !IsRetryReason(waiting):
+		run.Reason = m.activity.planning.reason
 	default:
 		run.Reason = waiting
 	}

@@ -11,11 +11,11 @@ import (
 // coarsestTime is the precision of modification times on FAT, the least precise local file system.
 const coarsestTime = 2 * time.Second
 
-// claim returns the entry of an earlier run with found as the sync's own file, if that run was about to
+// recoverCopy returns the entry of an earlier run with found as the sync's own file, if that run was about to
 // write such a file and does not know whether it did. That happens if a node dies between writing a file
 // and recording it. Nothing is known about the file's content, so it is not adopted by its time either:
-// the source may have changed again within the same second. For any other file claim returns last.
-func (r *Rules) claim(last *Entry, found *content.Version) *Entry {
+// the source may have changed again within the same second. For any other file recoverCopy returns last.
+func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	if !r.attempted(last) || !last.MayHaveWritten(found) {
 		return last
 	}
