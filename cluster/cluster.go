@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"godwit/internal/retry"
 )
 
 // Cluster is this node's membership in a cluster. It is safe for concurrent use.
@@ -219,7 +221,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		c.wg.Go(func() {
 			for passing.Err() == nil {
 				c.spread()
-				sleep(passing, 50*time.Millisecond)
+				_ = retry.Sleep(passing, 50*time.Millisecond)
 			}
 		})
 	}
@@ -326,7 +328,7 @@ func (c *Cluster) keepPublishing() {
 		case <-expiry.C:
 		case <-c.instances.kick:
 			c.spread()
-			sleep(c.ctx, c.cfg.Debounce)
+			_ = retry.Sleep(c.ctx, c.cfg.Debounce)
 		}
 		if c.ctx.Err() == nil && c.publish() {
 			c.sendLoad() // to new members

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"godwit/internal/retry"
 )
 
 // Bounds of joining.
@@ -113,26 +115,22 @@ func (c *Cluster) firstJoin() error {
 
 // tryJoin joins one address and judges the outcome.
 func (c *Cluster) tryJoin(ctx context.Context, configured, addr string) joinResult {
-	for attempt := 1; ; attempt++ {
-		err := c.join(addr)
-		switch {
-		case err == nil:
-			return joinResult{joined: true}
-		case hasHungUp(err) && attempt < hangUps && ctx.Err() == nil:
-			sleep(ctx, hangUpPause)
-			continue
-		case ctx.Err() != nil:
-			return joinResult{}
-		}
-		if foreign := c.foreign(err); foreign != nil {
-			return joinResult{err: foreign}
-		}
-		if hasHungUp(err) || isUndecodable(err) {
-			return joinResult{err: &KeyMismatchError{Seed: configured, Err: err}}
-		}
-		c.log.InfoContext(ctx, "a seed cannot be reached", slog.String("seed", configured), slog.String("addr", addr), slog.String("error", err.Error()))
+	policy := retry.Policy{Retries: hangUps - 1, Retryable: hasHungUp, Backoff: func(int) time.Duration { return hangUpPause }}
+	err := retry.Do(ctx, policy, func() error { return c.join(addr) })
+	switch {
+	case err == nil:
+		return joinResult{joined: true}
+	case ctx.Err() != nil:
 		return joinResult{}
 	}
+	if foreign := c.foreign(err); foreign != nil {
+		return joinResult{err: foreign}
+	}
+	if hasHungUp(err) || isUndecodable(err) {
+		return joinResult{err: &KeyMismatchError{Seed: configured, Err: err}}
+	}
+	c.log.InfoContext(ctx, "a seed cannot be reached", slog.String("seed", configured), slog.String("addr", addr), slog.String("error", err.Error()))
+	return joinResult{}
 }
 
 // join exchanges the full state with the node at an address.
@@ -212,7 +210,7 @@ func (c *Cluster) ping(l instance) bool {
 func (c *Cluster) rejoin() {
 	for {
 		half := c.cfg.RejoinInterval / 2
-		sleep(c.ctx, half+rand.N(2*half))
+		_ = retry.Sleep(c.ctx, half+rand.N(2*half))
 		for c.ctx.Err() == nil && !c.joinAbsent() {
 			// No peer is missing until a node dies or a seed's name resolves to a different
 			// address.

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"godwit/internal/retry"
 )
 
 // netTransport carries gossip over UDP and TCP on one port. Memberlist's own transport allocates 64
@@ -112,7 +114,7 @@ func (t *netTransport) receive() {
 func (t *netTransport) failed(err error) {
 	if t.ctx.Err() == nil {
 		t.log.Printf("[ERR] memberlist: cannot receive: %v", err)
-		sleep(t.ctx, listenPause)
+		_ = retry.Sleep(t.ctx, listenPause)
 	}
 }
 

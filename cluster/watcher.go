@@ -8,6 +8,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"godwit/internal/retry"
 )
 
 // Times of the watcher.
@@ -150,7 +152,7 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 			w.setState(l.key(), unreachable)
 		case refusals == 0:
 			refusals++
-			sleep(ctx, secondLook)
+			_ = retry.Sleep(ctx, secondLook)
 			continue
 		case !met:
 			// This node has never seen the port open. The address may be wrong, or a firewall may
@@ -159,7 +161,7 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 		default:
 			w.setState(l.key(), refused)
 		}
-		sleep(ctx, waits.next())
+		_ = retry.Sleep(ctx, waits.next())
 	}
 }
 
@@ -221,13 +223,5 @@ func readUntilClosed(ctx context.Context, conn net.Conn) error {
 		if _, err := conn.Read(ignored); err != nil {
 			return err
 		}
-	}
-}
-
-// sleep waits for d or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }

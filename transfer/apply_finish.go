@@ -130,7 +130,7 @@ func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	case m.uploads() && m.c.Now.Sub(m.Finished) > removeTimeout:
 		m.onRemoved(Removed{Upload: ev.Upload})
 	default:
-		m.do(After{Delay: Backoff(minStoreRetries, m.c.Random), Effect: Remove{Upload: ev.Upload}})
+		m.do(After{Delay: errcode.Backoff(minStoreRetries, m.c.Random), Effect: Remove{Upload: ev.Upload}})
 	}
 }
 
@@ -233,7 +233,7 @@ func (m *machine) retryLater(err *errcode.Error, budget int) {
 func (m *machine) requeue(err *errcode.Error) {
 	m.Err = err
 	m.nextSource()
-	delay := max(err.RetryAfter, Backoff(m.Failures, m.c.Random))
+	delay := max(err.RetryAfter, errcode.Backoff(m.Failures, m.c.Random))
 	m.halt()
 	m.queue(m.c.Now.Add(delay))
 }
@@ -327,8 +327,11 @@ func (m *machine) waitForStore(err *errcode.Error) {
 	m.queue(m.c.Now.Add(m.storeBackoff(err)))
 }
 
+// maxStoreBackoff lets a transfer resume soon after its store responds again or has free space.
+const maxStoreBackoff = time.Minute
+
 func (m *machine) storeBackoff(err *errcode.Error) time.Duration {
-	backoff := min(Backoff(m.Outages, m.c.Random), maxStoreBackoff)
+	backoff := min(errcode.Backoff(m.Outages, m.c.Random), maxStoreBackoff)
 	return max(backoff, err.RetryAfter)
 }
 
@@ -341,7 +344,7 @@ func (m *machine) retrySearch(err *errcode.Error) {
 		m.MaybeBegun = false
 		m.persist()
 	default:
-		m.do(After{Delay: Backoff(minStoreRetries, m.c.Random), Effect: m.lostUploadSearch()})
+		m.do(After{Delay: errcode.Backoff(minStoreRetries, m.c.Random), Effect: m.lostUploadSearch()})
 	}
 }
 

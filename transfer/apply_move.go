@@ -134,7 +134,7 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 			"the file was copied, but the source may be left, perhaps with a name that ends in .moving: %s", ev.Err.Message))
 	default:
 		m.Err = ev.Err
-		m.do(After{Delay: max(ev.Err.RetryAfter, Backoff(m.Failures, m.c.Random)), Effect: RemoveSource{Check: true}})
+		m.do(After{Delay: max(ev.Err.RetryAfter, errcode.Backoff(m.Failures, m.c.Random)), Effect: RemoveSource{Check: true}})
 	}
 }
 

@@ -3,6 +3,7 @@ package transfer
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -49,7 +50,7 @@ func TestMoveIsFinishedByTheNextOwner(t *testing.T) {
 func TestMoveGivesUpOnItsSource(t *testing.T) {
 	s := deliveredMove(t)
 	busy := SourceRemoved{Err: failed(errcode.StatusRetry)}
-	expectEffects(t, s, []Event{busy}, After{Delay: minBackoff, Effect: RemoveSource{Check: true}})
+	expectEffects(t, s, []Event{busy}, After{Delay: 100 * time.Millisecond, Effect: RemoveSource{Check: true}})
 	expectEffects(t, s, []Event{busy}, Halt{}, Release{}, Persist{})
 	expectEffects(t, s, []Event{Retry{}, Granted{}}, Persist{}, RemoveSource{Check: true})
 }

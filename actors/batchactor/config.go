@@ -70,21 +70,19 @@ func (c *Config) Guard(ctx context.Context) error {
 
 // UsePages calls use until it succeeds, fails permanently, or ctx ends.
 func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error {
-	for failures := 1; ; failures++ {
-		err := use()
-		if err == nil {
-			return nil
-		}
-		if pages.IsLost(err) {
-			return &errcode.Error{
-				Code:    errcode.StoreCorrupt,
-				Message: "a page of the run is missing or damaged in the state store; run the sync again",
-				Err:     err,
-			}
-		}
-		e := backend.StoreError(err)
-		if e.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, c.Random) != nil {
-			return e
+	transient := func(err error) bool {
+		return !pages.IsLost(err) && backend.StoreError(err).Code.Class() == errcode.Transient
+	}
+	err := retry.Do(ctx, retry.Soon(retry.Forever, transient, c.Random), use)
+	if err == nil {
+		return nil
+	}
+	if pages.IsLost(err) {
+		return &errcode.Error{
+			Code:    errcode.StoreCorrupt,
+			Message: "a page of the run is missing or damaged in the state store; run the sync again",
+			Err:     err,
 		}
 	}
+	return backend.StoreError(err)
 }

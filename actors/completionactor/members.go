@@ -91,10 +91,9 @@ func (a *aggregator) onMembersRead(msg *membersRead) {
 // removePages deletes all pages and markers, and retries until it succeeds; pending effects wait.
 func (a *aggregator) removePages(ctx actor.Context) {
 	a.Await(ctx, func(c context.Context) any {
-		for failures := 1; a.cfg.Records.RemoveMembers(c, a.At.ID) != nil; failures++ {
-			if retry.Wait(c, failures, a.cfg.Random) != nil {
-				return nil
-			}
+		remove := func() error { return a.cfg.Records.RemoveMembers(c, a.At.ID) }
+		if retry.Do(c, retry.Soon(retry.Forever, nil, a.cfg.Random), remove) != nil {
+			return nil
 		}
 		return &pagesRemoved{}
 	})

@@ -27,12 +27,12 @@ func SummariesName(shard int) string { return EndedPrefix + ShardFolder(shard) }
 // ReadEnded returns the encoded summaries of a page by shard. It returns nil if the page is
 // missing or unreadable, or if ctx ends.
 func (w *Store) ReadEnded(ctx context.Context, page int) map[uint32][]byte {
-	for failures := 1; ; failures++ {
+	retryable := func(err error) bool { return !LacksBody(err) }
+	shards, _ := retry.Get(ctx, retry.Soon(retry.Forever, retryable, w.Random), func() (map[uint32][]byte, error) {
 		m, _, err := w.readEnded(ctx, page)
-		if err == nil || LacksBody(err) || retry.Wait(ctx, failures, w.Random) != nil {
-			return m.GetShards()
-		}
-	}
+		return m.GetShards(), err
+	})
+	return shards
 }
 
 func (w *Store) readEnded(ctx context.Context, page int) (*recordpb.EndedPage, storage.Version, error) {
@@ -51,15 +51,8 @@ func (w *Store) readEnded(ctx context.Context, page int) (*recordpb.EndedPage, s
 // summaries of that shard. UpdateEnded retries temporary errors and conflicts with other nodes
 // until ctx ends.
 func (w *Store) UpdateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {
-	for failures := 1; ; failures++ {
-		err := w.updateEnded(ctx, page, shards)
-		if err == nil || LacksBody(err) || storage.KindOf(err) == storage.ErrInvalid {
-			return err
-		}
-		if retry.Wait(ctx, failures, w.Random) != nil {
-			return err
-		}
-	}
+	retryable := func(err error) bool { return !LacksBody(err) && storage.KindOf(err) != storage.ErrInvalid }
+	return retry.Do(ctx, retry.Soon(retry.Forever, retryable, w.Random), func() error { return w.updateEnded(ctx, page, shards) })
 }
 
 func (w *Store) updateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {

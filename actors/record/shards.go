@@ -110,15 +110,13 @@ func (w *Store) listRest(ctx context.Context, shard int, keys []storage.Listed) 
 
 // listVersions returns a page of keys with their versions; it fails only when ctx ends.
 func (w *Store) listVersions(ctx context.Context, prefix, after string) ([]storage.Listed, error) {
-	for failures := 1; ; failures++ {
-		keys, err := w.Records.ListVersions(ctx, prefix, after, ListPage)
-		if err == nil {
-			return keys, ctx.Err()
-		}
-		if err := retry.Wait(ctx, failures, w.Random); err != nil {
-			return nil, err
-		}
+	keys, err := retry.Get(ctx, retry.Soon(retry.Forever, nil, w.Random), func() ([]storage.Listed, error) {
+		return w.Records.ListVersions(ctx, prefix, after, ListPage)
+	})
+	if err != nil {
+		return nil, context.Cause(ctx)
 	}
+	return keys, ctx.Err()
 }
 
 // SplitKeys separates the keys of transfers and entities.

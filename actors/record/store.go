@@ -50,60 +50,62 @@ type Store struct {
 // written the record, or the error of ctx if ctx ends. After any other error it retries until the
 // outcome is known, so that a transfer never continues with an unrecorded state.
 func (w *Store) Write(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
-	for failures := 1; ; failures++ {
+	var version storage.Version
+	first := true
+	err := w.retryWrite(ctx, func() (err error) {
 		body = w.resealed(key, body)
-		version, err := w.WriteOnce(ctx, key, old, body)
-		switch {
-		case err == nil:
-			return version, nil
-		case storage.IsLost(err):
-			old, err = w.afterRefusal(ctx, key, old)
-			if err != nil {
-				return "", err
-			}
-		case failures == 1 && storage.KindOf(err) == storage.ErrFull:
+		version, err = w.WriteOnce(ctx, key, old, body)
+		if first && storage.KindOf(err) == storage.ErrFull {
 			w.Logger.ErrorContext(ctx, "there is no space left for records: free up space in the data folder, and transfers resume", slog.Any("error", err))
 		}
-		if err := retry.Wait(ctx, failures, w.Random); err != nil {
-			return "", err
+		first = false
+		if storage.IsLost(err) {
+			old, err = w.afterRefusal(ctx, key, old, err)
 		}
+		return err
+	})
+	if err != nil {
+		return "", err
 	}
+	return version, nil
 }
 
 // Delete deletes a record, and retries as Write does. The record is already marked for deletion, so
 // only its owner writes it.
 func (w *Store) Delete(ctx context.Context, key string, version storage.Version) error {
-	for failures := 1; ; failures++ {
+	return w.retryWrite(ctx, func() error {
 		began := time.Now()
 		err := w.Records.Delete(ctx, key, version)
 		w.Meter.StateWrite("delete", writeResult(err), time.Since(began))
-		switch {
-		case err == nil:
-			return nil
-		case storage.KindOf(err) == storage.ErrMismatch:
-			version, err = w.afterRefusal(ctx, key, version)
-			if err != nil {
-				return err
-			}
+		if storage.KindOf(err) == storage.ErrMismatch {
+			version, err = w.afterRefusal(ctx, key, version, err)
 		}
-		if err := retry.Wait(ctx, failures, w.Random); err != nil {
-			return err
-		}
+		return err
+	})
+}
+
+// retryWrite repeats a write until it succeeds or returns ErrFenced. If ctx ends, it returns the cause.
+func (w *Store) retryWrite(ctx context.Context, write func() error) error {
+	retryable := func(err error) bool { return !errors.Is(err, ErrFenced) }
+	err := retry.Do(ctx, retry.Soon(retry.Forever, retryable, w.Random), write)
+	if err != nil && retryable(err) {
+		return context.Cause(ctx)
 	}
+	return err
 }
 
 // afterRefusal returns the version with which to repeat a write that has not found the version old. It
-// returns ErrFenced unless the record may only have been sealed again.
-func (w *Store) afterRefusal(ctx context.Context, key string, old storage.Version) (storage.Version, error) {
+// returns the refusal if the record may only have been sealed again, and otherwise ErrFenced.
+func (w *Store) afterRefusal(ctx context.Context, key string, old storage.Version, refusal error) (storage.Version, error) {
 	next, err := w.successor(ctx, key, old)
 	switch {
 	case err != nil:
-		return old, ctx.Err() // the next attempt is refused too, and reads again
+		return old, refusal // the next attempt is refused too, and reads again
 	case next == "":
 		w.Meter.Fenced()
 		return "", ErrFenced
 	}
-	return next, nil
+	return next, refusal
 }
 
 // ListPage is how many keys one page has.
@@ -111,15 +113,13 @@ const ListPage = 1000
 
 // List returns a page of keys; it fails only when ctx ends.
 func (w *Store) List(ctx context.Context, prefix, after string) ([]string, error) {
-	for failures := 1; ; failures++ {
-		keys, err := w.Records.List(ctx, prefix, after, ListPage)
-		if err == nil {
-			return keys, ctx.Err()
-		}
-		if err := retry.Wait(ctx, failures, w.Random); err != nil {
-			return nil, err
-		}
+	keys, err := retry.Get(ctx, retry.Soon(retry.Forever, nil, w.Random), func() ([]string, error) {
+		return w.Records.List(ctx, prefix, after, ListPage)
+	})
+	if err != nil {
+		return nil, context.Cause(ctx)
 	}
+	return keys, ctx.Err()
 }
 
 // WriteOnce is Write without retries.
@@ -201,10 +201,13 @@ func (w *Store) ReadWithRetry(ctx context.Context, id string) (*Transfer, *errco
 
 // retryTransient retries temporary errors until ctx ends.
 func retryTransient[R any](ctx context.Context, random func() float64, read func() (R, *errcode.Error)) (R, *errcode.Error) {
-	for failures := 1; ; failures++ {
-		r, err := read()
-		if err == nil || err.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, random) != nil {
-			return r, err
+	var result R
+	var failure *errcode.Error
+	_ = retry.Do(ctx, retry.Soon(retry.Forever, backend.IsTransient, random), func() error { // the error is in failure
+		if result, failure = read(); failure != nil {
+			return failure
 		}
-	}
+		return nil
+	})
+	return result, failure
 }

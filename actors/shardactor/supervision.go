@@ -42,7 +42,7 @@ func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) 
 		sup.StopChildren(child)
 		return
 	}
-	delay := transfer.Backoff(r.crashes, s.cfg.Random())
+	delay := errcode.Backoff(r.crashes, s.cfg.Random())
 	time.AfterFunc(delay, panics.Guard(s.scope, func() { sup.RestartChildren(child) }))
 }
 
@@ -60,7 +60,7 @@ func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, 
 		sup.StopChildren(child)
 		return
 	}
-	delay := transfer.Backoff(t.crashes, s.cfg.Random())
+	delay := errcode.Backoff(t.crashes, s.cfg.Random())
 	s.cfg.Logger.Error("transfer actor restarts",
 		slog.String("transfer", t.entry.ID), slog.Int("crashes", t.crashes), slog.Duration("delay", delay))
 	t.restarting = true

@@ -2,6 +2,7 @@ package syncactor
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 
 	"godwit/actors/internal/base/entity"
@@ -88,7 +89,7 @@ const maxTells = 6
 
 // tellBatches sends a request to batches, and repeats it while a batch cannot be reached.
 func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
-	for failures := 1; failures <= maxTells; failures++ {
+	_ = retry.Do(ctx, retry.Soon(maxTells-1, nil, c.Random), func() error {
 		var unreached atomic.Bool
 		panics.ForEach(ctx, entity.ParallelRequests, ids, func(_ int, id string) {
 			_, err := c.askBatch(ctx, id, op, &recordpb.Batch{})
@@ -99,10 +100,11 @@ func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
 				unreached.Store(true)
 			}
 		})
-		if !unreached.Load() || retry.Wait(ctx, failures, c.Random) != nil {
-			return
+		if unreached.Load() {
+			return errors.New("a batch cannot be reached")
 		}
-	}
+		return nil
+	})
 }
 
 // discardIfDamaged deletes an unreadable batch that its sync no longer needs. A batch that only lacks its key or

@@ -27,16 +27,12 @@ func (w *worker) pinSource(ctx context.Context, pass *syncs.Pass) (syncs.Result,
 	if !ok {
 		return syncs.SourcePinned{}, nil
 	}
-	for failures := 1; ; failures++ {
-		url, err := pinner.Pin(ctx, at)
-		if err == nil {
-			return syncs.SourcePinned{Source: url}, nil
-		}
-		failure := backend.AsError(err)
-		if !errcode.Retry(failure.Code.Class(), failures, t.Retries) || retry.Wait(ctx, failures, w.cfg.Random) != nil {
-			return nil, failure
-		}
+	policy := retry.Soon(t.Retries, backend.IsTemporary, w.cfg.Random)
+	url, err := retry.Get(ctx, policy, func() (string, error) { return pinner.Pin(ctx, at) })
+	if err != nil {
+		return nil, backend.AsError(err)
 	}
+	return syncs.SourcePinned{Source: url}, nil
 }
 
 func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.Result, *errcode.Error) {

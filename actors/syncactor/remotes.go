@@ -37,13 +37,10 @@ func readRemotes(ctx context.Context, stores ends.Stores, spec *syncs.Spec) (rem
 // awaitRemotes is like readRemotes, but waits for the state store, and until no node logs in as the
 // earlier user of a remote that was just changed.
 func (w *worker) awaitRemotes(ctx context.Context, spec *syncs.Spec) (syncs.Remotes, *errcode.Error) {
-	remotes, err := readRemotes(ctx, w.cfg.Stores, spec)
-	for failures := 1; err != nil; failures++ {
-		failure := backend.AsError(err)
-		if failure.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, w.cfg.Random) != nil {
-			return remotes, failure
-		}
-		remotes, err = readRemotes(ctx, w.cfg.Stores, spec)
+	policy := retry.Soon(retry.Forever, backend.IsTransient, w.cfg.Random)
+	remotes, err := retry.Get(ctx, policy, func() (syncs.Remotes, error) { return readRemotes(ctx, w.cfg.Stores, spec) })
+	if err != nil {
+		return remotes, backend.AsError(err)
 	}
 	if _, nodes := w.cfg.Place(""); nodes == 1 {
 		return remotes, nil

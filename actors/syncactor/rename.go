@@ -15,14 +15,14 @@ func (w *worker) renameFolders(ctx context.Context, c *syncs.RenameFolders) (syn
 	if err != nil { // the planner reports it, or waits
 		return syncs.FoldersRenamed{}, nil
 	}
-	for failures := 1; ; failures++ {
-		count, next, err := syncer.RenameFolders(ctx, w.cfg.Guard, c.Run.Renaming)
-		if err == nil {
-			return syncs.FoldersRenamed{Count: count, Next: next}, nil
-		}
-		failure := backend.AsError(err)
-		if !errcode.Retry(failure.Code.Class(), failures, c.Spec.Template.Retries) || retry.Wait(ctx, failures, w.cfg.Random) != nil {
-			return nil, failure
-		}
+	var renamed syncs.FoldersRenamed
+	policy := retry.Soon(c.Spec.Template.Retries, backend.IsTemporary, w.cfg.Random)
+	err = retry.Do(ctx, policy, func() (err error) {
+		renamed.Count, renamed.Next, err = syncer.RenameFolders(ctx, w.cfg.Guard, c.Run.Renaming)
+		return err
+	})
+	if err != nil {
+		return nil, backend.AsError(err)
 	}
+	return renamed, nil
 }

@@ -33,7 +33,7 @@ func TestBackoff(t *testing.T) {
 			b.Fatalf("tried %d times, want once and 5 times again", len(tries))
 		}
 		for i := 1; i < len(tries); i++ {
-			if got, want := tries[i].Sub(tries[i-1]), transfer.Backoff(i, 0.5); got != want {
+			if got, want := tries[i].Sub(tries[i-1]), errcode.Backoff(i, 0.5); got != want {
 				b.Errorf("wait %d was %v, want %v", i, got, want)
 			}
 		}

@@ -54,17 +54,14 @@ func (t *logic) removeSpooled(ctx context.Context, remove func(context.Context) 
 	if remove == nil {
 		return nil
 	}
-	for failures := 1; ; failures++ {
-		err := remove(ctx)
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() == nil && backend.StoreError(err).Code.Class() != errcode.Transient {
-			t.cfg.Logger.WarnContext(ctx, "spooled source not removed", slog.String("transfer", t.ID), slog.Any("error", err))
-			return nil
-		}
-		if err := retry.Wait(ctx, failures, t.cfg.Random); err != nil {
-			return err
-		}
+	transient := func(err error) bool { return backend.StoreError(err).Code.Class() == errcode.Transient }
+	err := retry.Do(ctx, retry.Soon(retry.Forever, transient, t.cfg.Random), func() error { return remove(ctx) })
+	if err == nil {
+		return nil
 	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	t.cfg.Logger.WarnContext(ctx, "spooled source not removed", slog.String("transfer", t.ID), slog.Any("error", err))
+	return nil
 }

@@ -43,32 +43,22 @@ type work struct {
 
 // try repeats a request to a source a few times.
 func (w *work) try(ctx context.Context, do func() error) error {
-	for failures := 1; ; failures++ {
-		err := do()
-		if err == nil || !errcode.Retry(backend.AsError(err).Code.Class(), failures, fewTries-1) {
-			return err
-		}
-		if retry.Wait(ctx, failures, w.Random) != nil {
-			return err
-		}
-	}
+	return retry.Do(ctx, retry.Soon(fewTries-1, backend.IsTemporary, w.Random), do)
 }
 
 // tryItem repeats a request for an item as often as its download would. The items of a host share
 // down, so that a host that stays unavailable does not cost all retries for each of them.
 func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) error {
-	for failures := 1; ; failures++ {
-		err := do()
-		switch {
-		case err == nil || !backend.AsError(err).Code.Retryable():
-			return err
-		case !errcode.Retry(backend.AsError(err).Code.Class(), failures, w.spec.Download.Retries):
-			down.Store(true)
-			return err
-		case down.Load() && failures >= fewTries, retry.Wait(ctx, failures, w.Random) != nil:
-			return err
-		}
+	attempts := 0
+	retryable := func(err error) bool { return backend.IsTemporary(err) && (attempts < fewTries || !down.Load()) }
+	err := retry.Do(ctx, retry.Soon(w.spec.Download.Retries, retryable, w.Random), func() error {
+		attempts++
+		return do()
+	})
+	if backend.IsTemporary(err) && ctx.Err() == nil {
+		down.Store(true)
 	}
+	return err
 }
 
 // list reads the list of the set.

@@ -62,7 +62,7 @@ var limits = map[string]string{
 	"cookies that servers set for one domain":                               "internal/network/cookies.maxPerDomain",
 	"`Retry-After` of a server":                                             "internal/network.maxRetryAfter",
 	"failures in a row without progress (`--retries`)":                      "transfer/request.DefaultRetries",
-	"delay between two attempts":                                            "transfer.maxBackoff",
+	"delay between two attempts":                                            "transfer/errcode.maxBackoff",
 	"delay while the destination is full or does not respond":               "transfer.maxStoreBackoff",
 	"changes of the content while it is downloaded":                         "transfer/errcode.MaxRestarts",
 	"connections of one transfer (`--connections`)":                         "actors/internal/copying/fetch.maxConnections",

@@ -3,9 +3,9 @@ package statestore
 import (
 	"context"
 	"io"
-	"math/rand/v2"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/storage/probe"
 	"godwit/storage/recordlog"
@@ -73,24 +73,24 @@ func send[R any](ctx context.Context, c *Client, op, key string, request func() 
 		defer c.slots.release()
 		longest = maxBackoff
 	}
-	for attempt := 1; ; attempt++ {
-		if err := storage.CheckPrecondition(ctx); err != nil {
-			return result, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}
+	var withheld error
+	policy := retry.Policy{
+		Retries:          maxAttempts - 1,
+		Retryable:        func(err error) bool { return withheld == nil && storage.KindOf(err) == storage.ErrUnavailable },
+		Backoff:          retry.Jitter(firstBackoff, longest),
+		IgnoreRetryAfter: true,
+	}
+	return retry.Get(ctx, policy, func() (result R, err error) {
+		if withheld = storage.CheckPrecondition(ctx); withheld != nil {
+			return result, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: withheld}
 		}
 		result, err = request()
 		kind := storage.KindOf(err)
 		if priority != storage.PriorityLease && ctx.Err() == nil {
 			round = c.slots.observe(round, kind == storage.ErrUnavailable || kind == storage.ErrUnknown)
 		}
-		if kind != storage.ErrUnavailable || attempt == maxAttempts {
-			return result, err
-		}
-		select {
-		case <-time.After(rand.N(min(firstBackoff<<(attempt-1), longest))):
-		case <-ctx.Done():
-			return result, err
-		}
-	}
+		return result, err
+	})
 }
 
 // Create implements [storage.RecordStore].

@@ -122,6 +122,12 @@ func IsFolder() *errcode.Error {
 	}
 }
 
+// IsTemporary reports whether a transfer would retry an error, which may be nil.
+func IsTemporary(err error) bool { return err != nil && AsError(err).Code.Retryable() }
+
+// IsTransient is like [IsTemporary], but excludes the errors after which a transfer starts over.
+func IsTransient(err error) bool { return err != nil && AsError(err).Code.Class() == errcode.Transient }
+
 // AsError returns err as an error with a code.
 func AsError(err error) *errcode.Error {
 	var te *errcode.Error

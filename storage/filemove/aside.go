@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -89,9 +90,7 @@ func AwaitRemoval(ctx context.Context, aside File) {
 		if now == nil || time.Since(start) >= asideTimeout(now.Size) {
 			return
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, pause) != nil {
 			return
 		}
 	}

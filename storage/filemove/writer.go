@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -26,9 +27,7 @@ func IsOpen(ctx context.Context, f File) bool {
 		if !local.HasWriter(ctx, f.At) {
 			return false
 		}
-		select {
-		case <-time.After(closeInterval):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, closeInterval) != nil {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -63,7 +64,7 @@ func (p *page) pause(ctx context.Context, failures int, t *task) error {
 	if p.hooks.Waiting != nil {
 		p.hooks.Waiting(t.Path, t.failure)
 	}
-	return sleep(ctx, p.Backoff(failures))
+	return retry.Sleep(ctx, p.Backoff(failures))
 }
 
 // try executes an action. It ends the entry, leaves a temporary error in t.failure, or returns an
@@ -105,7 +106,7 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 			t.Fail(e)
 			return nil
 		}
-		if err := sleep(ctx, restartDelay*time.Duration(restarts*restarts)); err != nil {
+		if err := retry.Sleep(ctx, restartDelay*time.Duration(restarts*restarts)); err != nil {
 			return err
 		}
 	}
@@ -140,13 +141,4 @@ func (s *Syncer) isOutage(ctx context.Context) bool {
 		}
 	}
 	return false
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

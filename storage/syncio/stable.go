@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
 	"godwit/transfer/content"
@@ -23,7 +24,7 @@ func (t *task) confirmStable(ctx context.Context) error {
 	}
 	if wait := t.rules.StableIn(&t.Entry); wait > 0 {
 		t.disconnect()
-		if err := sleep(ctx, wait); err != nil {
+		if err := retry.Sleep(ctx, wait); err != nil {
 			return err
 		}
 		if err := t.connect(ctx); err != nil {

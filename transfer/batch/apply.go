@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -315,7 +314,7 @@ func (m *machine) onProblem(err *errcode.Error) {
 	p.err = err
 	p.failures++
 	p.givenUp = !errcode.Retry(err.Code.Class(), p.failures, m.Spec.Template.Retries)
-	backoff := min(transfer.Backoff(p.failures, m.Random), maxProblemWait)
+	backoff := min(errcode.Backoff(p.failures, m.Random), maxProblemWait)
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
 }
 

@@ -3,7 +3,6 @@ package batch
 import (
 	"time"
 
-	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
@@ -20,7 +19,7 @@ func FileBackoff(failures int, random float64) time.Duration {
 	if failures > request.DefaultRetries { // the user has asked to wait longer
 		limit = maxProblemWait
 	}
-	return min(transfer.Backoff(failures, random), limit)
+	return min(errcode.Backoff(failures, random), limit)
 }
 
 // Concurrency returns how many of the entries to copy at a time, at most limit. With a rate in bytes per

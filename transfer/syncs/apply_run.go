@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -237,7 +236,7 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 		m.fail(ev.Err)
 		return
 	default:
-		backoff := min(transfer.Backoff(failures, m.Random), maxPlanDelay)
+		backoff := min(errcode.Backoff(failures, m.Random), maxPlanDelay)
 		a.planning = planning{
 			failures: failures,
 			retryAt:  m.Now.Add(max(backoff, ev.Err.RetryAfter)),

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,9 +17,9 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
+	"godwit/internal/retry"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -221,19 +220,16 @@ func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, ask func(
 		tries = int(want.GetRetries())
 	}
 	why := ""
-	for failures := 1; ; failures++ {
-		err := ask()
-		refusal := (*client.Error)(nil)
-		if !errors.As(err, &refusal) || !errcode.Retry(errcode.Code(refusal.Code).Class(), failures, tries) {
-			return withReason(err, want, why)
-		}
-		pause := transfer.Backoff(failures, rand.Float64())
+	var refusal *client.Error
+	policy := retry.Policy{Retries: tries}
+	policy.Retryable = func(err error) bool { return errors.As(err, &refusal) && errcode.Code(refusal.Code).Retryable() }
+	policy.Waiting = func(_ error, delay time.Duration) {
 		why = cli.Printable(refusal.Message) + " [" + refusal.Code + "]"
-		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(pause)))
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return withReason(context.Cause(ctx), want, why)
-		}
+		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(delay)))
 	}
+	err := retry.Do(ctx, policy, ask)
+	if policy.Retryable(err) && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return withReason(err, want, why)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/backend/web"
@@ -202,17 +203,18 @@ func (c *Client) call(ctx context.Context, at backend.Location, p place.RepoPath
 		return nil, e
 	}
 	req.Whole = true
-	for attempt := 1; ; attempt++ {
-		header, e := c.callOnce(ctx, req, p, result)
-		if e == nil || !e.Code.Retryable() || attempt == attempts || e.RetryAfter > maxWait {
+	policy := retry.Policy{
+		Retries:   attempts - 1,
+		Retryable: func(err error) bool { return retry.IsTemporary(err) && backend.AsError(err).RetryAfter <= maxWait },
+		Backoff:   func(failures int) time.Duration { return retryDelay * time.Duration(failures-1) },
+	}
+	header, _ := retry.Get(ctx, policy, func() (header http.Header, _ error) { // the error is in e
+		if header, e = c.callOnce(ctx, req, p, result); e != nil {
 			return header, e
 		}
-		select {
-		case <-time.After(max(retryDelay*time.Duration(attempt-1), e.RetryAfter)):
-		case <-ctx.Done():
-			return nil, e
-		}
-	}
+		return header, nil
+	})
+	return header, e
 }
 
 func (c *Client) callOnce(ctx context.Context, req backend.Request, p place.RepoPath, result any) (http.Header, *errcode.Error) {

@@ -3,9 +3,9 @@ package objstore
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/storage/backend"
 )
@@ -21,12 +21,18 @@ const (
 // Retry calls do until it succeeds, fails permanently, or the attempts are used up. It returns the
 // last error.
 func Retry(ctx context.Context, do func() error) error {
-	for n := 0; ; n++ {
-		err := do()
-		if err == nil || n+1 == Attempts || !Repeatable(err) || !Pause(ctx, n) {
-			return err
-		}
+	return RetryIf(ctx, Repeatable, do)
+}
+
+// RetryIf is like [Retry], for the errors that repeatable accepts.
+func RetryIf(ctx context.Context, repeatable func(error) bool, do func() error) error {
+	policy := retry.Policy{
+		Retries:          Attempts - 1,
+		Retryable:        repeatable,
+		Backoff:          retry.Jitter(firstBackoff, maxBackoff),
+		IgnoreRetryAfter: true,
 	}
+	return retry.Do(ctx, policy, do)
 }
 
 // Repeatable reports whether a retry may succeed. That includes wrong checksums, because bytes may
@@ -43,15 +49,4 @@ func Repeatable(err error) bool {
 		}
 	}
 	return false
-}
-
-// Pause waits before a retry; n is 0 for the first retry. It returns false if ctx ends first.
-func Pause(ctx context.Context, n int) bool {
-	ceiling := min(firstBackoff<<n, maxBackoff)
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(rand.N(ceiling)):
-		return true
-	}
 }

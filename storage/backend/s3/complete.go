@@ -46,7 +46,9 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 		return backend.Info{}, err
 	}
 	var info backend.Info
-	for n := 0; ; n++ {
+	onFolder := false
+	again := func(err error) bool { return onFolder || errors.Is(err, storage.ErrConflict) }
+	err = objstore.RetryIf(ctx, again, func() (err error) {
 		switch err = s.checkReplaceable(ctx, op, up.Name, opts); {
 		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
 			// If the upload is gone, report that instead of ErrExists, as the server itself would.
@@ -64,14 +66,11 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 			})
 		}
 		info, err = s.confirm(ctx, up.Name, opts, err)
-		onFolder := s.mayBeOnFolder(ctx, bucket, key, err)
-		if onFolder && n+1 == objstore.Attempts {
-			err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrInvalid, Err: errOnFolder}
-		}
-		again := onFolder || errors.Is(err, storage.ErrConflict)
-		if !again || n+1 == objstore.Attempts || !objstore.Pause(ctx, n) {
-			break
-		}
+		onFolder = s.mayBeOnFolder(ctx, bucket, key, err)
+		return err
+	})
+	if onFolder && ctx.Err() == nil {
+		err = &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrInvalid, Err: errOnFolder}
 	}
 	if answer := new(ResponseError); errors.As(err, &answer) && answer.Code == codeConditionConflict && len(parts) > 0 {
 		err = &storage.Error{Op: op, Name: up.Name, Kind: backend.ErrNoUpload, Err: answer}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/transfer/errcode"
 )
 
@@ -23,25 +24,15 @@ const (
 // refusal would seldom get them all past a rate limit. A response with Retry-After is left to the caller,
 // which makes all work wait.
 func repeatIfBusy(ctx context.Context, step func() error) error {
-	for repeats := 0; ; repeats++ {
-		err := step()
-		e, ok := errors.AsType[*errcode.Error](err)
-		if !ok || e.Status != http.StatusTooManyRequests || e.RetryAfter > 0 || repeats == maxRepeats {
-			return err
-		}
-		pause := firstPause << repeats
-		if !sleep(ctx, pause+rand.N(pause)) {
-			return err
-		}
-	}
+	return retry.Do(ctx, retry.Policy{Retries: maxRepeats, Retryable: isBusy, Backoff: busyPause}, step)
 }
 
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+func isBusy(err error) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	return ok && e.Status == http.StatusTooManyRequests && e.RetryAfter <= 0
+}
+
+func busyPause(failures int) time.Duration {
+	pause := firstPause << (failures - 1)
+	return pause + rand.N(pause)
 }

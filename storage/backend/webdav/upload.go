@@ -1,5 +1,6 @@
 package webdav
 
+
 import (
 	"context"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
@@ -86,7 +88,7 @@ func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
 		if !there.Missing || url != c.stored || looks == maxLooks {
 			return there, err
 		}
-		if !sleep(c.ctx, firstLookPause<<looks) {
+		if retry.Sleep(c.ctx, firstLookPause<<looks) != nil {
 			return there, nil // an error would allow the content to be sent again
 		}
 	}

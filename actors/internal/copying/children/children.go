@@ -42,12 +42,8 @@ type Transfers struct {
 
 // Repeat repeats a request within the cluster until it succeeds, is refused, or ctx ends.
 func (t *Transfers) Repeat(ctx context.Context, do func() error) error {
-	for failures := 1; ; failures++ {
-		err := record.AsOutage(do())
-		if !isTransient(err) || retry.Wait(ctx, failures, t.Random) != nil {
-			return err
-		}
-	}
+	policy := retry.Soon(retry.Forever, isTransient, t.Random)
+	return retry.Do(ctx, policy, func() error { return record.AsOutage(do()) })
 }
 
 func isTransient(err error) bool {

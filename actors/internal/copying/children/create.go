@@ -72,10 +72,10 @@ func (t *Transfers) Run(
 		}
 		return t.awaitEnd(wanted, spec.ID, changed)
 	}
-	end, err := run()
-	for failures := 1; err != nil && record.IsUnserved(backend.AsError(err)); failures++ {
-		_ = retry.Wait(wanted, failures, t.Random) // run reports the end of the context
-		end, err = run()
+	unserved := func(err error) bool { return err != nil && record.IsUnserved(backend.AsError(err)) }
+	end, err := retry.Get(wanted, retry.Soon(retry.Forever, unserved, t.Random), run)
+	if unserved(err) {
+		return nil, context.Cause(wanted)
 	}
 	if errcode.Has(err, errcode.NotFound) { // a user or another parent has deleted the transfer
 		return run()

@@ -20,7 +20,10 @@ func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id stri
 	for _, id := range ids {
 		open[id] = true
 	}
-	for failures := 1; len(open) > 0; failures++ {
+	if len(open) == 0 {
+		return
+	}
+	_ = retry.Do(ctx, retry.Soon(retry.Forever, nil, t.Random), func() error { // it fails only when ctx ends
 		err := t.watch(ctx, slices.Sorted(maps.Keys(open)), func(snap *record.Snapshot) {
 			if id := snap.State.Spec.ID; snap.State.Phase.Terminal() && open[id] && !record.IsUnserved(snap.State.Err) {
 				delete(open, id)
@@ -33,10 +36,11 @@ func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id stri
 				ended(id, nil)
 			}
 		}
-		if len(open) == 0 || retry.Wait(ctx, failures, t.Random) != nil {
-			return
+		if len(open) > 0 {
+			return errors.New("the watch has ended before its transfers")
 		}
-	}
+		return nil
+	})
 }
 
 // Missing returns the transfers that do not exist.

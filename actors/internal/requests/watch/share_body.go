@@ -9,6 +9,7 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/actors/internal/copying/fetch"
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer/parts"
 )
@@ -96,7 +97,7 @@ func (b *body) next() bool {
 		if b.read(v, part) {
 			return true
 		}
-		sleep(b.ctx, wait)
+		_ = retry.Sleep(b.ctx, wait)
 		if time.Since(began) > readTimeout || !b.source.readLeader(b.ctx, b.leader) {
 			b.source.dropLeader(b.leader)
 		}

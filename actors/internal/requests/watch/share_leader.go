@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -46,14 +47,7 @@ func (s *source) Await(ctx context.Context, offset int64) bool {
 		case was != nil && was.progress() != now.progress(), time.Since(began) >= awaitTimeout, ctx.Err() != nil:
 			return false
 		}
-		sleep(ctx, wait)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
+		_ = retry.Sleep(ctx, wait)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/transfer/link"
 	"godwit/transfer/request"
 )
@@ -64,7 +65,7 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 			return nil
 		}
 		p.heldUntil.Store(now.Add(wait).UnixNano())
-		if err := sleep(ctx, min(wait, recheckInterval)); err != nil {
+		if err := retry.Sleep(ctx, min(wait, recheckInterval)); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/transfer/request"
 )
 
@@ -61,7 +62,7 @@ func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n i
 		if wait == 0 {
 			return nil
 		}
-		if err := sleep(ctx, min(wait, recheckInterval)); err != nil {
+		if err := retry.Sleep(ctx, min(wait, recheckInterval)); err != nil {
 			f.count(-n)
 			return err
 		}
@@ -112,13 +113,4 @@ func (l *Links) shared(p *linkState) (*LinkSharing, int) {
 		return nil, 1
 	}
 	return s, s.Nodes()
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

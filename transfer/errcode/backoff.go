@@ -1,4 +1,4 @@
-package transfer
+package errcode
 
 import (
 	"time"
@@ -8,8 +8,6 @@ import (
 const (
 	firstBackoff = time.Second
 	maxBackoff   = 5 * time.Minute
-	// maxStoreBackoff lets a transfer resume soon after its store responds again or has free space.
-	maxStoreBackoff = time.Minute
 	// minBackoff prevents a tight loop if the jitter is small.
 	minBackoff = 100 * time.Millisecond
 )

@@ -1,0 +1,42 @@
+package retry
+
+import (
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// maxShortDelay is the longest delay of [Soon].
+const maxShortDelay = 5 * time.Second
+
+// IsTemporary reports whether an error has a code that a transfer would retry.
+func IsTemporary(err error) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	return ok && e.Code.Retryable()
+}
+
+// Soon returns the policy for a request that holds up an actor: the backoff of a transfer, up to 5 s. The
+// function random returns a number in [0,1).
+func Soon(retries int, retryable func(error) bool, random func() float64) Policy {
+	return Policy{
+		Retries:          retries,
+		Retryable:        retryable,
+		Backoff:          func(failures int) time.Duration { return min(errcode.Backoff(failures, random()), maxShortDelay) },
+		IgnoreRetryAfter: true,
+	}
+}
+
+// Jitter returns a backoff with random delays below a limit that doubles from first to longest.
+func Jitter(first, longest time.Duration) func(failures int) time.Duration {
+	return func(failures int) time.Duration {
+		limit := first
+		for ; failures > 1 && limit < longest; failures-- {
+			limit *= 2
+		}
+		return rand.N(min(limit, longest))
+	}
+}
+
+func likeTransfer(failures int) time.Duration { return errcode.Backoff(failures, rand.Float64()) }
