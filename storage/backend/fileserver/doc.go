@@ -1,5 +1,7 @@
 // Package fileserver contains the code that the backends of SFTP, FTP and WebDAV servers share.
 //
+// The client of each protocol embeds a [Backend], which asks the guard before each of its [Operations].
+//
 // The [Publisher] uploads files for all three: it chooses the temporary name, resumes, checks the
 // file and renames it. A protocol supplies the operations of a [Conn], and its [Traits].
 //

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Publisher uploads files to the servers of one protocol. A backend embeds it to implement
+// Publisher uploads files to the servers of one protocol. [Backend] embeds it to implement
 // backend.StreamWriter.
 //
 // An upload writes a temporary file beside the destination, checks it, and renames it. The URL of

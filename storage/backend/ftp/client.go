@@ -32,7 +32,7 @@ const openTimeout = time.Minute
 // Client opens files on FTP servers. It is safe for concurrent use and keeps
 // connections.
 type Client struct {
-	fileserver.Publisher
+	fileserver.Backend
 
 	// Gateway, if not nil, opens an ftp:// URL through an HTTP proxy that has refused a tunnel with the
 	// error noTunnel.
@@ -40,7 +40,6 @@ type Client struct {
 
 	// transports is keyed by scheme.
 	transports map[string]*network.Transport
-	guard      backend.Guard
 	*pool
 }
 
@@ -61,8 +60,24 @@ func New(config network.Config) *Client {
 		},
 		pool: &pool{idle: map[account][]*conn{}, quirks: map[account]*quirks{}},
 	}
-	c.Publisher = fileserver.Publisher{Protocol: outgoing.ProtocolFTP, NewConn: c.newUploadConn}
+	publisher := fileserver.Publisher{Protocol: outgoing.ProtocolFTP, NewConn: c.newUploadConn}
+	c.Backend = fileserver.NewBackend(publisher, fileserver.Operations{
+		Stat:          c.statFile,
+		Open:          c.openFile,
+		List:          c.listFolder,
+		Remove:        c.removeFile,
+		RemoveFolder:  c.removeFolder,
+		CreateFolders: c.createFolders,
+		Rename:        c.renameFile,
+	})
 	return c
+}
+
+// Bind implements [backend.Client].
+func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend, error) {
+	bound := *c
+	bound.Guard = guard
+	return &bound, nil
 }
 
 // statFile implements [backend.Backend]. Some servers send files that they refuse to describe. Stat

@@ -9,11 +9,7 @@ import (
 	"godwit/storage/backend/fileserver"
 )
 
-// CreateFolders implements [backend.FolderCreator].
-func (c *Client) CreateFolders(ctx context.Context, at backend.Location) error {
-	return c.guard.CreateFolders(ctx, at, c.createFolders)
-}
-
+// createFolders implements [backend.FolderCreator].
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	u, invalid := c.parse(at.URL())
 	if invalid != nil {
@@ -45,7 +41,7 @@ func (c *conn) makeFolders(name string) error {
 
 // RealPath implements [backend.LinkResolver]. Most servers report the current folder without links.
 func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, error) {
-	return c.guard.RealPath(ctx, at, c.realPath)
+	return c.Guard.RealPath(ctx, at, c.realPath)
 }
 
 func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved string, _ error) {

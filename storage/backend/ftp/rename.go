@@ -63,7 +63,7 @@ func (c *Client) checkNoFolder(ctx context.Context, at backend.Location, u *url.
 
 // Replace implements [backend.Mover].
 func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.Backend, to backend.Location) error {
-	return c.guard.Rename(ctx, from, to, c.replaceFile)
+	return c.Guard.Rename(ctx, from, to, c.replaceFile)
 }
 
 func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) error {

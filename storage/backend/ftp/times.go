@@ -10,6 +10,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
+// SetModTime implements [backend.TimeSetter].
+func (c *Client) SetModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (string, error) {
+	return c.Guard.SetModTime(ctx, at, change, c.setModTime)
+}
+
 // setModTime implements [backend.TimeSetter] with MFMT.
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	u, err := c.parse(at.URL())

@@ -55,11 +55,10 @@ type Config struct {
 // Client opens files on SFTP servers. It is safe for concurrent use and keeps
 // connections.
 type Client struct {
-	fileserver.Publisher
+	fileserver.Backend
 
 	config    Config
 	transport *network.Transport
-	guard     backend.Guard
 	*pool
 }
 
@@ -76,8 +75,24 @@ func New(config Config) *Client {
 			retained: map[download][]*handle{},
 		},
 	}
-	c.Publisher = fileserver.Publisher{Protocol: outgoing.ProtocolSFTP, NewConn: c.newUploadConn}
+	publisher := fileserver.Publisher{Protocol: outgoing.ProtocolSFTP, NewConn: c.newUploadConn}
+	c.Backend = fileserver.NewBackend(publisher, fileserver.Operations{
+		Stat:          c.statFile,
+		Open:          c.openRange,
+		List:          c.listFolder,
+		Remove:        c.removeFile,
+		RemoveFolder:  c.removeFolder,
+		CreateFolders: c.createFolders,
+		Rename:        c.renameFile,
+	})
 	return c
+}
+
+// Bind implements [backend.Client].
+func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend, error) {
+	bound := *c
+	bound.Guard = guard
+	return &bound, nil
 }
 
 // statFile implements [backend.Backend].

@@ -20,7 +20,7 @@ const (
 
 // CloneFolder implements [backend.FolderCloner].
 func (c *Client) CloneFolder(ctx context.Context, model, at backend.Location) error {
-	return c.guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
+	return c.Guard.CreateFolders(ctx, at, func(ctx context.Context, at backend.Location) error {
 		u, err := url.Parse(at.URL())
 		original, modelErr := url.Parse(model.URL())
 		if err != nil || modelErr != nil {

@@ -11,11 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CreateFolders implements [backend.FolderCreator].
-func (c *Client) CreateFolders(ctx context.Context, at backend.Location) error {
-	return c.guard.CreateFolders(ctx, at, c.createFolders)
-}
-
+// createFolders implements [backend.FolderCreator].
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
@@ -30,7 +26,7 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 
 // RealPath implements [backend.LinkResolver].
 func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, error) {
-	return c.guard.RealPath(ctx, at, c.realPath)
+	return c.Guard.RealPath(ctx, at, c.realPath)
 }
 
 func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved string, _ error) {

@@ -56,7 +56,7 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 
 // Replace implements [backend.Mover].
 func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.Backend, to backend.Location) error {
-	return c.guard.Rename(ctx, from, to, c.replaceFile)
+	return c.Guard.Rename(ctx, from, to, c.replaceFile)
 }
 
 func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) error {
@@ -79,7 +79,7 @@ func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) err
 
 // Lstat implements [backend.LinkDescriber].
 func (c *Client) Lstat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return c.guard.Stat(ctx, at, c.lstat)
+	return c.Guard.Stat(ctx, at, c.lstat)
 }
 
 func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, error) {

@@ -25,9 +25,8 @@ import (
 
 // Client is the backend of WebDAV servers. It is safe for concurrent use.
 type Client struct {
-	fileserver.Publisher
+	fileserver.Backend
 
-	guard  backend.Guard
 	web    *web.Client
 	sender *httpupload.Sender
 	known  *knownFolders
@@ -46,8 +45,24 @@ func New(routes *network.Routes) *Client {
 	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes), known: &knownFolders{}}
 	c.web.OneLogin = true
 	c.sender.OneLogin = true
-	c.Publisher = fileserver.Publisher{Protocol: protocol, NewConn: c.newUploadConn}
+	publisher := fileserver.Publisher{Protocol: protocol, NewConn: c.newUploadConn}
+	c.Backend = fileserver.NewBackend(publisher, fileserver.Operations{
+		Stat:          c.statFile,
+		Open:          c.openFile,
+		List:          c.listFolder,
+		Remove:        c.removeAnyVersion,
+		RemoveFolder:  c.removeFolder,
+		CreateFolders: c.createFolders,
+		Rename:        c.renameFile,
+	})
 	return c
+}
+
+// Bind implements [backend.Client].
+func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend, error) {
+	bound := *c
+	bound.Guard = guard
+	return &bound, nil
 }
 
 // Close closes the idle connections.
@@ -131,6 +146,18 @@ func mayBeFolder(status int) bool {
 func (c *Client) isFolder(ctx context.Context, at backend.Location, home string) bool {
 	info, e := c.describeFor(ctx, at, home)
 	return e == nil && info.Dir
+}
+
+// RemoveVersion implements [backend.VersionRemover].
+func (c *Client) RemoveVersion(ctx context.Context, at backend.Location, etag string) error {
+	return c.Guard.Remove(ctx, at, func(ctx context.Context, at backend.Location) error {
+		return c.removeFile(ctx, at, etag)
+	})
+}
+
+// removeAnyVersion implements [backend.Remover].
+func (c *Client) removeAnyVersion(ctx context.Context, at backend.Location) error {
+	return c.removeFile(ctx, at, "")
 }
 
 // removeFile implements [backend.VersionRemover]. It checks the type first, because DELETE of a folder removes

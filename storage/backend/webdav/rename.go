@@ -26,7 +26,7 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 
 // Replace implements [backend.Mover].
 func (c *Client) Replace(ctx context.Context, from backend.Location, _ backend.Backend, to backend.Location) error {
-	return c.guard.Rename(ctx, from, to, func(ctx context.Context, from, to backend.Location) error {
+	return c.Guard.Rename(ctx, from, to, func(ctx context.Context, from, to backend.Location) error {
 		return c.connTo(ctx, to).move(from, to, fileserver.OverwriteExisting)
 	})
 }

@@ -1,0 +1,72 @@
+package fileserver
+
+import (
+	"context"
+	"iter"
+
+	"godwit/storage/backend"
+)
+
+// Operations are the calls that every protocol supplies. They do not ask the guard, and find the login in their
+// arguments.
+type Operations struct {
+	Stat          func(context.Context, backend.Location) (backend.Info, error)
+	Open          backend.OpenFunc
+	List          func(context.Context, backend.Location, backend.ListOptions) iter.Seq2[backend.Info, error]
+	Remove        func(context.Context, backend.Location) error
+	RemoveFolder  func(context.Context, backend.Location) error
+	CreateFolders func(context.Context, backend.Location) error
+	Rename        func(ctx context.Context, from, to backend.Location) error
+}
+
+// Backend has the methods that all file servers share. Each asks the guard of the [Publisher].
+type Backend struct {
+	Publisher
+	unguarded Operations
+}
+
+// NewBackend returns the Backend that the client of a protocol embeds.
+func NewBackend(publisher Publisher, operations Operations) Backend {
+	return Backend{Publisher: publisher, unguarded: operations}
+}
+
+// Stat implements [backend.Backend].
+func (b *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return b.Guard.Stat(ctx, at, b.unguarded.Stat)
+}
+
+// Open implements [backend.Backend].
+func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	return b.Guard.Open(ctx, req, b.unguarded.Open)
+}
+
+// List implements [backend.Lister].
+func (b *Backend) List(ctx context.Context, dir backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return b.Guard.List(ctx, dir, opts, b.unguarded.List)
+}
+
+// Remove implements [backend.Remover].
+func (b *Backend) Remove(ctx context.Context, at backend.Location) error {
+	return b.Guard.Remove(ctx, at, b.unguarded.Remove)
+}
+
+// RemoveFolder implements [backend.FolderRemover].
+func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) error {
+	return b.Guard.Remove(ctx, at, b.unguarded.RemoveFolder)
+}
+
+// CreateFolders implements [backend.FolderCreator].
+func (b *Backend) CreateFolders(ctx context.Context, at backend.Location) error {
+	return b.Guard.CreateFolders(ctx, at, b.unguarded.CreateFolders)
+}
+
+// Rename implements [backend.Renamer].
+func (b *Backend) Rename(ctx context.Context, from, to backend.Location) error {
+	return b.Guard.Rename(ctx, from, to, b.unguarded.Rename)
+}
+
+// Permits implements [backend.Guarded].
+func (b *Backend) Permits(ctx context.Context, use backend.Use, at backend.Location) error {
+	_, err := b.Guard.Permit(ctx, use, at.URL())
+	return err
+}
