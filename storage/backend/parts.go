@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
+	"godwit/transfer/parts"
 )
 
 // UnknownSize is used when the number of bytes is not known beforehand.
@@ -38,6 +39,11 @@ type Limits struct {
 	InOrder bool
 	// Checkpoint is how often the progress of a running transfer is recorded.
 	Checkpoint time.Duration
+}
+
+// ForPlan returns the limits that decide how a file is divided.
+func (l Limits) ForPlan() parts.Limits {
+	return parts.Limits{MinPart: l.MinPart, MaxPart: l.MaxPart, PreferredPart: l.Preferred, MaxParts: l.MaxParts}
 }
 
 // StreamBuffer is the memory in bytes that one part needs in a store that is not Buffered.

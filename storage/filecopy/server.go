@@ -105,7 +105,7 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 }
 
 // duplicateInParts is [Duplicate] for a store that does not copy files itself.
-func duplicateInParts(ctx context.Context, from Source, store backend.PartWriter, to Target) (err error) {
+func duplicateInParts(ctx context.Context, from Source, store backend.PartWriter, to Target) error {
 	resp, err := from.Backend.Open(ctx, from.At.Request())
 	if err != nil {
 		return err
@@ -119,42 +119,7 @@ func duplicateInParts(ctx context.Context, from Source, store backend.PartWriter
 		_, err := Publish(ctx, FileOf([]byte{}), to)
 		return err
 	}
-	up, err := store.Begin(ctx, to.At, backend.BeginOptions{
-		Token:    to.Token,
-		Size:     to.Size,
-		Retry:    true,
-		Replace:  to.Replace,
-		Metadata: to.Metadata,
-		Header:   to.Header,
-	})
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			_ = store.Abort(ctx, up) // the next attempt removes it otherwise
-		}
-	}()
-	limits := store.Limits()
-	partSize := max(limits.Preferred, to.Size/int64(limits.MaxParts)+1)
-	body := NewReader(resp.Body, to.Size)
-	var parts []backend.Part
-	for offset := int64(0); offset < to.Size; offset += partSize {
-		sink, err := store.OpenPart(ctx, up, len(parts)+1, offset, min(partSize, to.Size-offset))
-		if err != nil {
-			return err
-		}
-		var part backend.Part
-		if _, err = sink.ReadFrom(body); err == nil {
-			part, err = sink.Commit(ctx)
-		}
-		if err != nil {
-			sink.Discard()
-			return err
-		}
-		parts = append(parts, part)
-	}
-	to.CRC64 = body.CRC64()
-	_, err = store.Complete(ctx, up, parts, to.CompleteOptions)
+	upload := backend.Multipart{Store: store, At: to.At, Options: to.CompleteOptions, Retry: true}
+	_, err = upload.PublishFrom(ctx, NewReader(resp.Body, to.Size))
 	return err
 }

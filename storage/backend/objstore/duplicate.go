@@ -10,7 +10,6 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
-	"godwit/transfer/parts"
 )
 
 const (
@@ -51,9 +50,10 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 		}
 	}
 	if from.ETag != "" && opts.Size > 0 {
-		err := d.build(ctx, to, opts, copiedPart, func(up backend.Upload, part *backend.Part) (err error) {
-			part.ETag, err = d.Store.CopyPart(ctx, from, up, *part)
-			return err
+		upload := backend.Multipart{Store: d.Store, At: to, Options: opts, PartSize: copiedPart}
+		_, err := upload.Publish(ctx, func(up backend.Upload, part backend.Part) (_ backend.Part, err error) {
+			part.ETag, err = d.Store.CopyPart(ctx, from, up, part)
+			return part, err
 		})
 		if !refusesCopy(err) {
 			return err
@@ -69,28 +69,30 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 	opts.NoCRC64 = false
 	var buffer []byte
 	var crc uint64
-	return d.build(ctx, to, opts, d.Store.Limits().Preferred, func(up backend.Upload, part *backend.Part) error {
+	upload := backend.Multipart{Store: d.Store, At: to, Options: opts}
+	_, err = upload.Publish(ctx, func(up backend.Upload, part backend.Part) (backend.Part, error) {
 		if buffer == nil {
 			buffer = make([]byte, part.Size) // no part is larger than the first
 		}
 		data := buffer[:part.Size]
 		resp, err := d.openVersion(ctx, from, part.Offset, part.Size)
 		if err != nil {
-			return err
+			return part, err
 		}
 		_, err = io.ReadFull(resp.Body, data)
 		_ = resp.Body.Close() // it was only read
 		if err != nil {
-			return err
+			return part, err
 		}
 		part.CRC64 = crc64nvme.Checksum(data)
 		crc = backend.CombineCRC64(crc, part.CRC64, part.Size)
 		if part.Offset+part.Size == opts.Size && original.File.HasCRC64 && crc != original.File.CRC64 {
-			return errcode.Errorf(errcode.Mismatch, "the content differs from the checksum that is stored with the object")
+			return part, errcode.Errorf(errcode.Mismatch, "the content differs from the checksum that is stored with the object")
 		}
-		part.ETag, err = d.StorePart(ctx, up, *part, data)
-		return err
+		part.ETag, err = d.StorePart(ctx, up, part, data)
+		return part, err
 	})
+	return err
 }
 
 // openVersion opens a range of the source of a copy.
@@ -109,47 +111,4 @@ func (d Duplicator) openVersion(ctx context.Context, from backend.CopySource, of
 func refusesCopy(err error) bool {
 	invalid := errors.Is(err, storage.ErrInvalid) && !errors.Is(err, backend.ErrPathTaken)
 	return invalid || errors.Is(err, storage.ErrUnsupported) || errors.Is(err, backend.ErrNotPermitted)
-}
-
-// build publishes an object in parts of about the preferred size. It calls store for each part in
-// order, which sets the ETag and the checksum. After a failure the upload is removed.
-func (d Duplicator) build(
-	ctx context.Context, to backend.Location, opts backend.CompleteOptions, preferred int64,
-	store func(backend.Upload, *backend.Part) error,
-) (err error) {
-	of := d.Store.Limits()
-	limits := parts.Limits{MinPart: of.MinPart, MaxPart: of.MaxPart, PreferredPart: preferred, MaxParts: of.MaxParts}
-	plan, tooLarge := parts.MakePlan(opts.Size, 0, limits)
-	if tooLarge != nil {
-		return tooLarge
-	}
-	up, err := d.Store.Begin(ctx, to, backend.BeginOptions{
-		Token:     opts.Token,
-		Size:      opts.Size,
-		Replace:   opts.Replace,
-		Metadata:  opts.Metadata,
-		Inherited: opts.Inherited,
-		Header:    opts.Header,
-		NoCRC64:   opts.NoCRC64,
-	})
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			_ = d.Store.Abort(context.WithoutCancel(ctx), up) // the first error is the cause
-		}
-	}()
-	stored := make([]backend.Part, plan.Count())
-	for i := range stored {
-		part := &stored[i]
-		part.Number = i + 1
-		part.Offset, part.Size = plan.Part(part.Number)
-		if err := store(up, part); err != nil {
-			return err
-		}
-		opts.CRC64 = backend.CombineCRC64(opts.CRC64, part.CRC64, part.Size)
-	}
-	_, err = d.Store.Complete(ctx, up, stored, opts)
-	return err
 }

@@ -6,7 +6,6 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
-	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
 
@@ -30,12 +29,7 @@ type Stores struct {
 func Traits(store backend.PartWriter) transfer.Traits {
 	l := store.Limits()
 	return transfer.Traits{
-		Limits: parts.Limits{
-			MinPart:       l.MinPart,
-			MaxPart:       l.MaxPart,
-			PreferredPart: l.Preferred,
-			MaxParts:      l.MaxParts,
-		},
+		Limits:     l.ForPlan(),
 		Derivable:  !l.Fenced,
 		ReadBack:   !l.Buffered,
 		InOrder:    l.InOrder,

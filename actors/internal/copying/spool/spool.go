@@ -16,9 +16,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/storage"
 	"godwit/storage/backend"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/parts"
 )
 
 // Spool stores content for uploads, and checks the sources of new transfers. It is safe for
@@ -58,67 +56,20 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 }
 
 // write stores the content of r at a URL. Errors of r are returned as they are.
-func (s *Spool) write(ctx context.Context, store backend.PartWriter, url, token string, r io.Reader) (info backend.Info, err error) {
-	up, err := store.Begin(ctx, backend.At(url), backend.BeginOptions{Token: token, Size: backend.UnknownSize})
-	if err != nil {
-		return info, err
+func (s *Spool) write(ctx context.Context, store backend.PartWriter, url, token string, r io.Reader) (backend.Info, error) {
+	upload := backend.Multipart{
+		Store:   store,
+		At:      backend.At(url),
+		Options: backend.CompleteOptions{Token: token, Size: backend.UnknownSize},
+		Abort:   func(ctx context.Context, up backend.Upload) { s.dropSpooled(ctx, store, url, up) },
 	}
-	opts := backend.CompleteOptions{Token: token}
-	parts, err := spoolParts(ctx, store, up, r, &opts)
-	if err == nil {
-		info, err = store.Complete(ctx, up, parts, opts)
-	}
-	if err != nil {
-		s.dropSpooled(ctx, store, url, up)
-	}
-	info.Size = opts.Size
-	return info, err
-}
-
-// spoolParts stores the content of r in parts and computes its size and checksum.
-func spoolParts(ctx context.Context, store backend.PartWriter, up backend.Upload, r io.Reader, sum *backend.CompleteOptions) ([]backend.Part, error) {
-	plan, planErr := parts.MakePlan(content.UnknownSize, 0, ends.Traits(store).Limits)
-	if planErr != nil {
-		return nil, planErr
-	}
-	var parts []backend.Part
-	for n := 1; ; n++ {
-		offset, size := plan.Part(n)
-		part, err := spoolPart(ctx, store, up, r, n, offset, size)
-		if err != nil {
-			return nil, err
-		}
-		if part.Size > 0 {
-			parts = append(parts, part)
-			sum.CRC64 = backend.CombineCRC64(sum.CRC64, part.CRC64, part.Size)
-			sum.Size += part.Size
-		}
-		if part.Size < size {
-			return parts, nil
-		}
-		if n == store.Limits().MaxParts {
-			return nil, errcode.Errorf(errcode.TooManyParts, "the store accepts at most %d bytes", sum.Size)
-		}
-	}
-}
-
-// spoolPart stores one part, unless it is empty.
-func spoolPart(ctx context.Context, store backend.PartWriter, up backend.Upload, r io.Reader, n int, offset, size int64) (backend.Part, error) {
-	w, err := store.OpenPart(ctx, up, n, offset, size)
-	if err != nil {
-		return backend.Part{}, err
-	}
-	defer w.Discard()
-	if _, err := w.ReadFrom(r); err != nil || w.Len() == 0 {
-		return backend.Part{}, err
-	}
-	return w.Commit(ctx)
+	return upload.PublishFrom(ctx, r)
 }
 
 // dropSpooled removes incomplete content, even if it was published and the response was lost. The
 // caller waits for it.
 func (s *Spool) dropSpooled(ctx context.Context, store backend.PartWriter, url string, up backend.Upload) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.DropTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.DropTimeout)
 	defer cancel()
 	err := store.Abort(ctx, up)
 	if err == nil {
