@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -102,6 +103,27 @@ func versityCopy(ctx context.Context, s *stage, folder string) (*site, error) {
 		return nil, fmt.Errorf("fill the bucket: %w", err)
 	}
 	return bucket, nil
+}
+
+// distantBucket puts a relay in front of an S3 server.
+func distantBucket(open opener) opener {
+	return func(ctx context.Context, s *stage, folder string) (*site, error) {
+		near, err := open(ctx, s, folder)
+		if err != nil {
+			return nil, err
+		}
+		server, err := url.Parse(near.plainURL)
+		if err != nil {
+			return nil, err
+		}
+		far, err := s.distant(ctx, server.Host)
+		if err != nil {
+			return nil, err
+		}
+		bucket := s3Site(near.folder, far.addr())
+		bucket.relay = far
+		return bucket, nil
+	}
 }
 
 // checkDiscarded compares the sizes of the objects below a URL of the discarding server with those

@@ -1,19 +1,28 @@
 package main
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+)
 
 // The tools that sync a folder.
 var (
 	godwitSync = tool{"godwit sync", []string{"godwit"}, func(p programs, work workload) []string {
 		return work.commandLine(p, "godwit", "sync", "-q", "--data-dir", work.state, work.from.url, work.to.url)
 	}}
-	rcloneSync = tool{"rclone sync --transfers 32 --checkers 32", []string{"rclone"}, func(p programs, work workload) []string {
-		return work.commandLine(p, "rclone", "sync", "--transfers", "32", "--checkers", "32", "--fast-list", work.from.rclone, work.to.rclone)
-	}}
-	rsync = tool{"rsync -rt", []string{"rsync"}, func(p programs, work workload) []string {
+	rcloneSync = rcloneSyncWith(32)
+	rsync      = tool{"rsync -rt", []string{"rsync"}, func(p programs, work workload) []string {
 		return work.commandLine(p, "rsync", "-rt", work.from.rsync, work.to.rsync)
 	}}
 )
+
+// rcloneSyncWith returns rclone's sync with a number of concurrent transfers.
+func rcloneSyncWith(transfers int) tool {
+	n := strconv.Itoa(transfers)
+	return tool{"rclone sync --transfers " + n + " --checkers " + n, []string{"rclone"}, func(p programs, work workload) []string {
+		return work.commandLine(p, "rclone", "sync", "--transfers", n, "--checkers", n, "--fast-list", work.from.rclone, work.to.rclone)
+	}}
+}
 
 // listTools list all files below a folder.
 func listTools() []tool {
