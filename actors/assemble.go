@@ -38,6 +38,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
+	"godwit/storage/disk"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
@@ -243,7 +244,8 @@ func (s *System) admissionConfig() admission.Config {
 	return admission.Config{
 		Node:            s.cfg.Node,
 		Slots:           s.cfg.Slots,
-		HostConnections: s.cfg.HostConnections,
+		HostRules:       s.cfg.HostRules,
+		NodeConnections: admission.NodeConnections(s.cfg.Buffers.Budget(), disk.OpenFileLimit()),
 		Namespaces:      s.cfg.Namespaces,
 		LoginKey:        func() []byte { return s.cfg.ResultKeys()[0] },
 		Balancing:       s.balancer.Balancing(),

@@ -21,9 +21,9 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -98,9 +98,8 @@ type Config struct {
 	Congested func() bool
 	// Gossip exchanges loads with the other nodes. Without it, the hash alone places transfers.
 	Gossip admission.Gossip
-	// HostConnections is the limit for connections to one host from all transfers together; 32 by
-	// default.
-	HostConnections int
+	// HostRules returns the current limits of hosts. It must not block, and may be nil.
+	HostRules func() *hostlimit.Rules
 	// Peers sends requests to the other nodes of a cluster; nil without a cluster. OnSelfChanged is
 	// called with the identity and the role of the node after the start and after each change; it
 	// must not block.
@@ -226,9 +225,6 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Slots <= 0 {
 		c.Slots = defaultSlots
-	}
-	if c.HostConnections <= 0 {
-		c.HostConnections = place.HostConnections
 	}
 	c.setTimes()
 	if c.OnSelfChanged == nil {

@@ -9,11 +9,12 @@ import (
 
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/transfer/batch"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/request"
 )
 
 // maxConnections bounds the connections of one batch, whatever admission allows.
-const maxConnections = 256
+const maxConnections = hostlimit.BucketConnections
 
 // slot is the slot of the node in which small files are copied, with the connections that admission
 // grants.
@@ -73,7 +74,7 @@ func (s *slot) disconnect() {
 	}
 }
 
-// host returns the host whose connections and links the batch uses.
+// host returns the host whose links the batch uses, and for which its traffic is counted.
 func (l *logic) host() string { return l.state.Spec.Template.Server().Host() }
 
 func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
@@ -82,7 +83,7 @@ func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 	ctx.Send(l.cfg.Admission, &admission.Request{
 		ID:        l.At.ID,
 		ReplyTo:   ctx.Self(),
-		Host:      l.host(),
+		Host:      string(t.HostKey()),
 		Login:     t.Login(),
 		Group:     t.ID,
 		Priority:  t.Priority,
@@ -115,8 +116,8 @@ func (l *logic) reportProgress(ctx actor.Context, e batch.ReportProgress) {
 func (l *logic) reportFailure(ctx actor.Context, e batch.HostFailed) {
 	l.cfg.Traffic.HostFailed(l.host(), e.Wait)
 	if e.Wait > 0 {
-		login := l.state.Spec.Template.Login()
-		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: l.host(), Login: login, Status: e.Status, Until: time.Now().Add(e.Wait)})
+		t := &l.state.Spec.Template
+		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: string(t.HostKey()), Login: t.Login(), Status: e.Status, Until: time.Now().Add(e.Wait)})
 	}
 }
 

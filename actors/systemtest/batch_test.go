@@ -168,7 +168,7 @@ func TestBatchTakeoverCopiesOnlyFilesInFlight(t *testing.T) {
 		f := newBatchFixture(c.bubble, 2*size)
 		c.config = func(cfg *actors.Config) {
 			cfg.Backends = f.backends
-			cfg.HostConnections = 2
+			cfg.HostRules = actorstest.HostConnections(2)
 		}
 		f.write(f.from, "f", files, size)
 		c.start("n1")

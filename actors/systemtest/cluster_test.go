@@ -697,7 +697,7 @@ func TestClusterHostLimit(t *testing.T) {
 	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) {
-			cfg.HostConnections = 6
+			cfg.HostRules = actorstest.HostConnections(6)
 			cfg.Slots = 32
 		}
 		for i := range 3 {
@@ -720,7 +720,7 @@ func TestClusterHostLimitOfTheDead(t *testing.T) {
 	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) {
-			cfg.HostConnections = 4
+			cfg.HostRules = actorstest.HostConnections(4)
 			cfg.Slots = 32
 		}
 		for i := range 3 {

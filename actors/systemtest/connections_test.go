@@ -51,7 +51,7 @@ func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 func TestDelayedHoldNoConnections(t *testing.T) {
 	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.HostConnections = 1 }
+		c.config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(1) }
 		for i := range 3 {
 			c.start(fmt.Sprintf("n%d", i+1))
 		}
@@ -95,7 +95,7 @@ func TestHostLimitOfLaterTransfers(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			inCluster(t, 8, 0, func(c *testCluster) {
-				c.config = func(cfg *actors.Config) { cfg.HostConnections = 6 }
+				c.config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(6) }
 				for i := range nodes {
 					c.start(fmt.Sprintf("n%d", i+1))
 				}

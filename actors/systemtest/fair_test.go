@@ -56,7 +56,7 @@ func inShared(t *testing.T, nodes, connections int, duration time.Duration, test
 		}
 		c.config = func(cfg *actors.Config) {
 			cfg.Namespaces = &c.settings
-			cfg.HostConnections = connections
+			cfg.HostRules = actorstest.HostConnections(connections)
 		}
 		for i := range nodes {
 			c.start(fmt.Sprint("n", i+1))

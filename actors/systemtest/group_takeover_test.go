@@ -20,7 +20,7 @@ import (
 func TestGroupMemberGoesOn(t *testing.T) {
 	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
-		c.config = func(cfg *actors.Config) { cfg.HostConnections = 300 }
+		c.config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(300) }
 		for i := range 3 {
 			c.start(fmt.Sprintf("n%d", i+1))
 		}

@@ -44,7 +44,7 @@ func TestWhatLimitsADownload(t *testing.T) {
 		"connections to the host": {
 			func(b *bubble) {
 				b.source.Script = slow
-				b.config = func(c *actors.Config) { c.HostConnections = 2 }
+				b.config = func(c *actors.Config) { c.HostRules = actorstest.HostConnections(2) }
 			}, nil,
 			[]string{" KiB/s over 2 connections", "limited by the number of connections to origin.example"},
 		},

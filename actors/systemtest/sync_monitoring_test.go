@@ -318,7 +318,7 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 				actorstest.UseSource(f.backends, server)
 				b.config = func(cfg *actors.Config) {
 					cfg.Backends = f.backends
-					cfg.HostConnections = c.connections
+					cfg.HostRules = actorstest.HostConnections(c.connections)
 					cfg.Links = admission.NewLinks()
 					if c.linkRate != "" {
 						b.setLink(cfg.Links, link.Link{}, c.linkRate)

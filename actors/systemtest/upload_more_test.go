@@ -243,7 +243,7 @@ func TestUploadConnections(t *testing.T) {
 		noting := &connecting{UploadServer: far}
 		b.config = func(c *actors.Config) {
 			actorstest.UseUploads(c.Backends, noting)
-			c.HostConnections = 7
+			c.HostRules = actorstest.HostConnections(7)
 		}
 		sys := b.node()
 		for _, n := range []int{0, 1, 5} {
@@ -265,7 +265,7 @@ func TestUploadSharesAHost(t *testing.T) {
 		config := b.config
 		b.config = func(c *actors.Config) {
 			config(c)
-			c.HostConnections = 2
+			c.HostRules = actorstest.HostConnections(2)
 		}
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
 		sys := b.node()

@@ -86,7 +86,7 @@ func (t *logic) queue(ctx actor.Context, e transfer.Queue) {
 	ctx.Send(t.cfg.Admission, &admission.Request{
 		ID:        t.ID,
 		ReplyTo:   t.Reports,
-		Host:      t.state.Spec.Server().Host(),
+		Host:      string(t.state.Spec.HostKey()),
 		Login:     t.state.Spec.Login(),
 		Priority:  t.state.Spec.Priority,
 		Rank:      request.Rank(t.state.Spec.Priority, t.state.Created),

@@ -63,6 +63,7 @@ func (t *logic) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	}
 	busy := &admission.HostBusy{Host: host, Status: err.Status, Until: time.Now().Add(wait)}
 	if host == t.state.Spec.Server().Host() { // a mirror on another host gets no credentials
+		busy.Host = string(t.state.Spec.HostKey())
 		busy.Login = t.state.Spec.Login()
 	}
 	ctx.Send(t.cfg.Admission, busy)

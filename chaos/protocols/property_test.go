@@ -100,7 +100,7 @@ func (p subject) run(t *testing.T, cases int) {
 	cfg := actors.Config{
 		Node: "n1", Incarnation: "1", Records: storagetest.NewMemory(), Sealer: actorstest.Sealer{},
 		Backends: &backend.Resolver{}, Buffers: buffers,
-		Slots: atOnce, HostConnections: 4 * atOnce, LeaseTimeout: time.Hour, Random: func() float64 { return 0 },
+		Slots: atOnce, HostRules: actorstest.HostConnections(4 * atOnce), LeaseTimeout: time.Hour, Random: func() float64 { return 0 },
 	}
 	local := files.Bind
 	if p.upload {

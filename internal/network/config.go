@@ -26,7 +26,7 @@ const (
 	defaultRateWindow    = 60 * time.Second
 	defaultHeaderBytes   = 256 << 10
 	defaultRedirects     = 50
-	defaultIdlePerHost   = 64
+	defaultIdlePerHost   = maxIdle
 	defaultReadBuffer    = 16 << 10
 
 	// expectTimeout is how long a request waits for "100 Continue" before it sends its content.
@@ -83,7 +83,7 @@ type Config struct {
 	// MaxRedirects limits the redirects of one Open. The default is 50; a negative value allows
 	// none.
 	MaxRedirects int
-	// MaxIdlePerHost is how many idle connections are kept for a host, default 64.
+	// MaxIdlePerHost is how many idle connections are kept for a host, default 256.
 	MaxIdlePerHost int
 	// ReadBuffer is the size of a connection's read buffer in bytes, 16 KiB by default. Reads of at
 	// least this size bypass the buffer, so a larger buffer costs memory without benefit.

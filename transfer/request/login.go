@@ -15,10 +15,10 @@ import (
 // anonymous requests. A weak password can be guessed from a Login, so it must not leave the process.
 type Login [16]byte
 
-// Login returns the credentials for [Spec.Server]. Servers count requests by credentials, so
+// Login returns the credentials for [Spec.HostKey]. Servers count requests by credentials, so
 // transfers with the same Login share a rate limit.
 func (s *Spec) Login() Login {
-	end := s.Server()
+	end := s.limitedEnd()
 	ns := namespace.Of(s.ID)
 	var parts []string
 	for _, h := range end.Headers {

@@ -217,7 +217,7 @@ func (s *Spec) Checksums() []content.Checksum {
 	return sums
 }
 
-// Server returns the end to which the method, the status codes and the limits of a host apply: the source of
+// Server returns the end to which the method and the status codes apply: the source of
 // a download, or the destination of an upload.
 func (s *Spec) Server() *place.End {
 	if s.Direction == Upload {

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"godwit/transfer/hostlimit"
 )
 
 // Timeouts of the transport. Nothing may wait for ever on a silent server.
@@ -19,9 +21,9 @@ const (
 	// idleTimeout is shorter than what servers use (minio 30 s, AWS about
 	// 20 s), so that we close an idle connection before they do.
 	idleTimeout = 15 * time.Second
-	// idlePerHost is the number of idle connections kept per host. It covers the parts in flight of
-	// a busy node; with fewer, each part would need a new connection.
-	idlePerHost = 256
+	// idlePerHost is the number of idle connections kept per host. The limits of hosts bound how many are
+	// opened; with a lower bound here, requests would need new connections.
+	idlePerHost = hostlimit.MaxConnections
 	// writePiece is the size in bytes of one write to the socket.
 	writePiece = 256 << 10
 	// maxResponseHeader bounds a response header in bytes.

@@ -6,13 +6,16 @@ import (
 	"time"
 
 	"godwit/cluster/placement"
+	"godwit/transfer/hostlimit"
 )
 
 // coordinator leases connections to the hosts for which this node is responsible, so that the
 // cluster stays within the limit of each host. It leases slots for namespace quotas in the same
 // way. It has no clock: callers pass the time.
 type coordinator struct {
+	// hostConnections applies to the hosts for which rules state nothing.
 	hostConnections int
+	rules           *hostlimit.Rules
 	topology        placement.Topology
 	limits          map[string]*hostLimit
 }
@@ -24,6 +27,8 @@ type demand struct {
 	// jobs is the number of running and waiting jobs. connections is how many connections these
 	// jobs have open, or may open before the coordinator responds.
 	jobs, connections int
+	// stated has the limits in the settings of the node. An earlier version sends none.
+	stated hostlimit.Limits
 	// busy has the pauses of the host that this node knows.
 	busy pauses
 	// quota is how many jobs of a namespace may run on all nodes together.
@@ -75,7 +80,10 @@ func (c *coordinator) lease(node string, demands []demand, now time.Time) []leas
 			limit.remove(node)
 			continue
 		}
-		granted := limit.lease(node, d, cmp.Or(d.quota, c.hostConnections), c.nodes(), now)
+		if d.quota == 0 {
+			d.stated = d.stated.Lower(c.rules.For(hostlimit.Key(d.host)))
+		}
+		granted := limit.lease(node, d, cmp.Or(d.quota, d.stated.Connections, c.hostConnections), c.nodes(), now)
 		if m := c.topology.Member(node); m != nil {
 			limit.nodes[node].incarnation = m.Incarnation
 		}
@@ -91,9 +99,6 @@ func (c *coordinator) clustered() bool { return len(c.topology.Members) > 1 }
 func (c *coordinator) coordinatorOf(host string) *placement.Member {
 	return c.topology.Member(placement.OwnerOfKey(c.topology.Members, host))
 }
-
-// staticShare returns how many connections each node may open to a host without a lease.
-func (c *coordinator) staticShare() int { return staticShare(c.hostConnections, c.nodes()) }
 
 // staticShare returns the part of a limit that each node may use without a lease.
 func staticShare(limit, nodes int) int { return max(1, limit/nodes) }

@@ -28,6 +28,7 @@ type (
 // renew requests connections to all hosts that jobs need.
 func (s *slots) renew(ctx actor.Context) {
 	now := time.Now()
+	s.refreshPolicy()
 	if s.coordinator.expire(now) {
 		s.scheduleRenewal(ctx)
 	}
@@ -55,7 +56,7 @@ func (s *slots) demand(ctx actor.Context, all []demand) (granted bool) {
 	}
 	byNode := map[string][]demand{}
 	for _, d := range all {
-		if m := s.coordinator.coordinatorOf(d.host); m != nil {
+		if m := s.coordinator.coordinatorOf(d.host); m != nil && d.host != localDisks {
 			byNode[m.Name] = append(byNode[m.Name], d)
 		}
 	}

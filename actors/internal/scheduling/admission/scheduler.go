@@ -7,29 +7,26 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/record"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 )
 
 // scheduler decides which waiting jobs run. It has no clock and sends no messages; the slots actor
 // provides both.
 type scheduler struct {
-	slots, hostConnections int
-	// nodes is the number of nodes that take work.
-	nodes int
+	slots int
+	policy
 	// namespaces has the settings of all namespaces, tenants the state of those with jobs here.
 	namespaces namespace.Directory
 	tenants    map[string]*tenant
 	// refreshed is the time of the last call of refreshTenants.
 	refreshed time.Time
-	// leases are the connections to hosts that coordinators granted to this node; for other hosts
-	// the limit is hostConnections.
+	// leases are the connections to hosts that coordinators granted to this node.
 	leases map[string]hostLease
-	// clustered means that a host's coordinator is asked before the host's first job runs. asked
-	// has the time of each such request, and toAsk has the hosts whose requests are still to be
-	// sent.
-	clustered bool
-	asked     map[string]time.Time
-	toAsk     []string
+	// In a cluster, a host's coordinator is asked before the host's first job runs. asked has the time
+	// of each such request, and toAsk has the hosts whose requests are still to be sent.
+	asked map[string]time.Time
+	toAsk []string
 	// unneeded are hosts for which this node may have a lease that no job needs.
 	unneeded []string
 	// quotaDemands are the demands for quotas to send now.
@@ -94,26 +91,25 @@ type hostLease struct {
 
 func newScheduler(slots, hostConnections int) *scheduler {
 	return &scheduler{
-		slots:           slots,
-		hostConnections: hostConnections,
-		nodes:           1,
-		namespaces:      namespace.Fixed{},
-		tenants:         map[string]*tenant{},
-		byID:            map[string]*waiter{},
-		running:         map[string]*grant{},
-		busy:            map[string]pauses{},
-		perHost:         map[string]int{},
-		queued:          map[string]int{},
-		connections:     map[string]int{},
-		queuedIn:        map[int]int{},
-		pending:         map[string]int{},
-		overdrawn:       map[string]bool{},
-		leases:          map[string]hostLease{},
-		asked:           map[string]time.Time{},
-		waiting:         newQueue(),
-		blocked:         map[string]*queue{},
-		delayed:         &waiters{before: byTime},
-		held:            map[int]*waiters{},
+		slots:       slots,
+		policy:      policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1},
+		namespaces:  namespace.Fixed{},
+		tenants:     map[string]*tenant{},
+		byID:        map[string]*waiter{},
+		running:     map[string]*grant{},
+		busy:        map[string]pauses{},
+		perHost:     map[string]int{},
+		queued:      map[string]int{},
+		connections: map[string]int{},
+		queuedIn:    map[int]int{},
+		pending:     map[string]int{},
+		overdrawn:   map[string]bool{},
+		leases:      map[string]hostLease{},
+		asked:       map[string]time.Time{},
+		waiting:     newQueue(),
+		blocked:     map[string]*queue{},
+		delayed:     &waiters{before: byTime},
+		held:        map[int]*waiters{},
 	}
 }
 
@@ -248,10 +244,16 @@ func (s *scheduler) unblockAll(now time.Time) {
 
 // limit returns how many connections this node may open to a host.
 func (s *scheduler) limit(host string, now time.Time) int {
-	if l, ok := s.leases[host]; ok && l.expires.After(now) {
+	return min(s.allowed(host, now), s.affordable(len(s.perHost)))
+}
+
+// allowed returns this node's part of the connections that a host allows.
+func (s *scheduler) allowed(host string, now time.Time) int {
+	stated := s.stated(host)
+	if l := s.leases[host]; l.expires.After(now) && !isPerNode(host, stated) {
 		return l.connections
 	}
-	return s.hostConnections
+	return s.staticConnections(host, stated)
 }
 
 // admit removes the jobs that may run now from the queue and returns them, best first.
@@ -355,7 +357,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return "all slots of this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
 	case !s.hasConnection(e.tenant, e.request.Host, now):
 		others := e.tenant.whyBehind(e.tenant.hosts[e.request.Host].open, s.connections[e.request.Host])
-		if s.limit(e.request.Host, now) < s.hostConnections {
+		if s.allowed(e.request.Host, now) < s.staticConnections(e.request.Host, s.stated(e.request.Host)) {
 			return "all connections to " + e.request.Host + " are in use, by other nodes too" + others
 		}
 		return "all connections to " + e.request.Host + " are in use" + others

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 )
 
@@ -15,7 +16,7 @@ const askTimeout = time.Second
 
 // mustAsk reports whether to wait for the answer of a host's coordinator.
 func (s *scheduler) mustAsk(host string, now time.Time) bool {
-	if l, ok := s.leases[host]; !s.clustered || (ok && l.expires.After(now)) {
+	if l, ok := s.leases[host]; !s.clustered || host == localDisks || (ok && l.expires.After(now)) {
 		return false
 	}
 	since, ok := s.asked[host]
@@ -52,6 +53,10 @@ func (s *scheduler) leased(l lease, now time.Time) {
 		return
 	}
 	delete(s.asked, l.host)
+	if isPerNode(l.host, s.stated(l.host)) { // only the pauses of the lease apply
+		l.connections = hostlimit.BucketConnections
+		l.surplus = nil
+	}
 	if l.connections == 0 && s.perHost[l.host] == 0 && s.queued[l.host] == 0 {
 		s.pause(l.host, l.busy)
 		return // nothing to give back
@@ -114,7 +119,7 @@ func (s *scheduler) returnLease(out *[]demand, host string, now time.Time) {
 }
 
 func (s *scheduler) demand(host string, now time.Time) demand {
-	d := demand{host: host, connections: s.connections[host], jobs: s.perHost[host] + s.queued[host]}
+	d := demand{host: host, connections: s.connections[host], jobs: s.perHost[host] + s.queued[host], stated: s.stated(host)}
 	if l := s.leases[host]; l.expires.After(now) {
 		d.connections = max(d.connections, l.connections)
 	}

@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/base/owner"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
@@ -19,8 +20,10 @@ type Config struct {
 	Node string
 	// Slots is how many jobs run at a time.
 	Slots int
-	// HostConnections is the limit for connections to one host from all nodes together.
-	HostConnections int
+	// HostRules returns the current limits of hosts. It may be nil.
+	HostRules func() *hostlimit.Rules
+	// NodeConnections is the result of [NodeConnections].
+	NodeConnections int
 	// Namespaces has the weights and quotas; nil if there is only the default namespace.
 	Namespaces namespace.Directory
 	// LoginKey returns a secret of the cluster, which changes with the secrets key. It hides the logins in the
@@ -62,7 +65,7 @@ type (
 		ID string
 		// ReplyTo is the actor that gets the response.
 		ReplyTo *actor.PID
-		// Host is the host that the job connects to, and Login its credentials there.
+		// Host is the [hostlimit.Key] of the host that the job connects to, and Login its credentials there.
 		Host  string
 		Login request.Login
 		// Group is the job's transfer group. All jobs without one count as one group.
@@ -154,7 +157,7 @@ func NewSlots(cfg Config) actor.Producer {
 		s := &slots{
 			cfg:         cfg,
 			requested:   map[string]map[string]demand{},
-			coordinator: &coordinator{hostConnections: cfg.HostConnections, limits: map[string]*hostLimit{}},
+			coordinator: &coordinator{hostConnections: hostlimit.ServerConnections, limits: map[string]*hostLimit{}},
 		}
 		s.reset()
 		return s
@@ -163,15 +166,28 @@ func NewSlots(cfg Config) actor.Producer {
 
 // reset forgets all jobs.
 func (s *slots) reset() {
-	s.scheduler = newScheduler(s.cfg.Slots, s.coordinator.staticShare())
-	s.scheduler.clustered = s.coordinator.clustered()
-	s.scheduler.nodes = s.coordinator.nodes()
+	s.scheduler = newScheduler(s.cfg.Slots, hostlimit.ServerConnections)
+	s.refreshPolicy()
 	s.scheduler.loginKey = s.cfg.LoginKey
 	if s.cfg.Namespaces != nil {
 		s.scheduler.namespaces = s.cfg.Namespaces
 	}
 	s.balancer = newBalancer()
 	stop(&s.next)
+}
+
+// refreshPolicy applies the current settings and topology.
+func (s *slots) refreshPolicy() {
+	if s.cfg.HostRules != nil {
+		s.coordinator.rules = s.cfg.HostRules()
+	}
+	s.scheduler.policy = policy{
+		rules:           s.coordinator.rules,
+		hostConnections: hostlimit.ServerConnections,
+		nodeConnections: s.cfg.NodeConnections,
+		nodes:           s.coordinator.nodes(),
+		clustered:       s.coordinator.clustered(),
+	}
 }
 
 func (s *slots) Receive(ctx actor.Context) {
@@ -184,6 +200,7 @@ func (s *slots) Receive(ctx actor.Context) {
 		stop(&s.renewal)
 		stop(&s.tick)
 	case *Request:
+		s.refreshPolicy()
 		s.scheduler.add(*msg)
 		s.admit(ctx)
 	case *Release:
@@ -223,6 +240,7 @@ func (s *slots) Receive(ctx actor.Context) {
 	case *answered:
 		s.onAnswered(ctx, msg)
 	case *LeaseRequest:
+		s.refreshPolicy()
 		s.scheduleRenewal(ctx)
 		ctx.Respond(encodeLeases(s.coordinator.lease(msg.From, decodeDemands(msg.Call), time.Now())))
 	}
@@ -245,9 +263,6 @@ func (s *slots) onReleaseAll(ctx actor.Context, msg *ReleaseAll) {
 
 func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
 	s.coordinator.setTopology(topology)
-	s.scheduler.hostConnections = s.coordinator.staticShare()
-	s.scheduler.clustered = s.coordinator.clustered()
-	s.scheduler.nodes = s.coordinator.nodes()
 	s.renewFast(ctx, rebalanceTime)
 	s.renew(ctx)
 	s.proposeOwners()

@@ -25,7 +25,7 @@ func TestRefusedAtFirst(t *testing.T) {
 			host = "a" + host
 		}
 		freed := make(chan struct{})
-		cfg := Config{Node: "here", Slots: 5, HostConnections: 8}
+		cfg := Config{Node: "here", Slots: 5}
 		cfg.Ask = func(context.Context, placement.Member, *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 			granted := lease{host: host}
 			select {

@@ -22,7 +22,7 @@ type quota struct {
 }
 
 // quotaPrefix begins the key under which a coordinator stores a quota alongside its hosts. The keys
-// cannot collide, because no host name contains a slash.
+// cannot collide, because no key of a host has a slash before its first colon or space.
 const quotaPrefix = "namespace/"
 
 func quotaKey(name string) string { return quotaPrefix + name }

@@ -51,7 +51,7 @@ type Entry struct {
 type common struct {
 	Kind
 	priority request.Priority
-	// host is the server's name and login the credentials for it, for limits.
+	// host is the key of the host and login the credentials for it, for limits.
 	host                   string
 	login                  request.Login
 	group, completionGroup string
@@ -71,7 +71,7 @@ func EntryOf(s *transfer.State) Entry {
 		common: unique.Make(common{
 			Kind:            Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)},
 			priority:        s.Spec.Priority,
-			host:            s.Spec.Server().Host(),
+			host:            string(s.Spec.HostKey()),
 			login:           loginOf(s),
 			group:           s.Spec.Group,
 			completionGroup: s.Spec.CompletionGroup,

@@ -98,7 +98,7 @@ func Settle(d time.Duration) {
 // one host.
 func (h *Host) Admission(limit int) *actor.PID {
 	self := h.Config.Self
-	pid := h.spawn(admission.NewSlots(admission.Config{Node: self.Node, Slots: limit, HostConnections: limit}))
+	pid := h.spawn(admission.NewSlots(admission.Config{Node: self.Node, Slots: limit, HostRules: actorstest.HostConnections(limit)}))
 	member := placement.Member{Name: self.Node, Incarnation: self.Incarnation, State: placement.Alive}
 	h.system.Root.Send(pid, &placement.Topology{Version: 1, Members: []placement.Member{member}})
 	return pid

@@ -1,0 +1,12 @@
+package actorstest
+
+import "godwit/transfer/hostlimit"
+
+// HostConnections returns rules that allow all nodes together n connections to each host.
+func HostConnections(n int) func() *hostlimit.Rules {
+	rules, err := hostlimit.NewRules(hostlimit.Limits{Connections: n}, nil)
+	if err != nil {
+		panic(err)
+	}
+	return func() *hostlimit.Rules { return rules }
+}

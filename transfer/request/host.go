@@ -1,0 +1,17 @@
+package request
+
+import (
+	"godwit/transfer/hostlimit"
+	"godwit/transfer/place"
+)
+
+// HostKey returns the host for whose connections a transfer waits. It is empty for a copy between local folders.
+func (s *Spec) HostKey() hostlimit.Key { return hostlimit.KeyOf(s.limitedEnd().Place) }
+
+// limitedEnd returns [Spec.Server], or the destination of a copy from a local disk.
+func (s *Spec) limitedEnd() *place.End {
+	if server := s.Server(); server.Scheme().IsRemote() {
+		return server
+	}
+	return &s.Destination
+}
