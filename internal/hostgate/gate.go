@@ -1,0 +1,192 @@
+package hostgate
+
+import (
+	"context"
+	"slices"
+	"sort"
+	"time"
+
+	"godwit/internal/panics"
+	"godwit/transfer/hostlimit"
+)
+
+// checkInterval is how often a gate looks at the requests that wait for a connection, if none is freed.
+const checkInterval = 100 * time.Millisecond
+
+// gate is the gate of one host. Its methods need the lock of its Gates, unless they say otherwise.
+type gate struct {
+	all *Gates
+	// For the gate of some work, own has its limits and key differs from host. Such a gate only limits and
+	// counts: its requests wait in the queue of the host.
+	key, host    hostlimit.Key
+	own          hostlimit.Limits
+	defaultShare Share
+
+	// shared applies to all requests.
+	shared limiter
+	logins map[Login]*login
+
+	// queue is sorted by rank, as in weighted fair queuing. rank is the highest that was admitted, and lastRank
+	// has the highest of each namespace.
+	queue    []*Pass
+	rank     float64
+	lastRank map[string]float64
+	timer    *time.Timer
+
+	refusals counter
+}
+
+// login is the limiter whose limits are learned.
+type login struct {
+	limiter
+	learner hostlimit.Learner
+}
+
+func (l *login) set(learner hostlimit.Learner) {
+	l.learner = learner
+	limits := learner.Limits()
+	l.Connections = limits.Connections
+	l.RequestRate = limits.RequestRate
+}
+
+func (g *gate) applyShare() {
+	share, isSet := g.all.shares[g.key]
+	if !isSet {
+		share = g.defaultShare
+	}
+	g.shared.Share = share
+	if ofHost := g.all.gates[g.host]; ofHost != nil {
+		ofHost.dispatch(time.Now())
+	}
+}
+
+func (g *gate) loginOf(name Login, now time.Time) *login {
+	l := g.logins[name]
+	if l == nil {
+		l = &login{limiter: limiter{used: now}}
+		l.set(hostlimit.NewLearner(g.host))
+		g.logins[name] = l
+	}
+	return l
+}
+
+// join admits a request, or else queues it and returns a channel that is closed on admission. It takes the lock.
+func (g *gate) join(p *Pass, weight int) <-chan struct{} {
+	g.all.mu.Lock()
+	defer g.all.mu.Unlock()
+	now := time.Now()
+	p.login = g.loginOf(p.call.Login, now)
+	p.limiters = append(p.limiters, &g.shared, &p.login.limiter)
+	if slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.requests == 0 }) {
+		g.all.notify()
+	}
+	g.enqueue(p, weight, now)
+	g.dispatch(now)
+	if p.state == admitted {
+		return nil
+	}
+	if slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.waiting == 1 }) {
+		g.all.notify()
+	}
+	p.ready = make(chan struct{})
+	return p.ready
+}
+
+func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
+	namespace := p.call.Login.Namespace
+	p.rank = max(g.rank, g.lastRank[namespace]) + 1/float64(weight)
+	g.lastRank[namespace] = p.rank
+	if outer := p.call.outer; outer != nil {
+		p.rank = g.rank // the outer request keeps its server waiting
+		outer.innerSince = now
+	}
+	i := sort.Search(len(g.queue), func(i int) bool { return g.queue[i].rank > p.rank })
+	g.queue = slices.Insert(g.queue, i, p)
+	p.countWaiting(1)
+}
+
+func (g *gate) dequeue(i int) {
+	g.queue[i].countWaiting(-1)
+	g.queue = slices.Delete(g.queue, i, i+1)
+}
+
+// dispatch admits the requests that may begin, and sets the timer for the others.
+func (g *gate) dispatch(now time.Time) {
+	next := now.Add(time.Hour)
+	for i := 0; i < len(g.queue); {
+		p := g.queue[i]
+		due := g.due(p, now)
+		if !due.After(now) {
+			g.dequeue(i)
+			g.admit(p, now)
+			continue
+		}
+		if due.Before(next) {
+			next = due
+		}
+		i++
+	}
+	g.setTimer(next.Sub(now))
+}
+
+// due returns when a request may begin, or when to look at it again.
+func (g *gate) due(p *Pass, now time.Time) time.Time {
+	due := p.login.learner.PausedUntil
+	for _, l := range p.limiters {
+		if !l.hasRoom(p) && !g.mayOverdraw(l, p, now) {
+			return now.Truncate(checkInterval).Add(checkInterval)
+		}
+		due = later(due, l.nextTurn())
+	}
+	return due
+}
+
+func (g *gate) admit(p *Pass, now time.Time) {
+	p.state = admitted
+	p.began = now
+	p.call.latest.Store(p)
+	for _, l := range p.limiters {
+		l.admit(p, now)
+	}
+	g.rank = max(g.rank, p.rank)
+	p.beside = len(p.login.holders)
+	if p.ready != nil {
+		close(p.ready)
+	}
+}
+
+func (g *gate) setTimer(d time.Duration) {
+	switch {
+	case g.timer != nil && len(g.queue) == 0:
+		g.timer.Stop()
+	case g.timer != nil:
+		g.timer.Reset(d)
+	case len(g.queue) > 0:
+		g.timer = time.AfterFunc(d, panics.Guard(context.Background(), g.onTimer))
+	}
+}
+
+// onTimer takes the lock.
+func (g *gate) onTimer() {
+	g.all.mu.Lock()
+	defer g.all.mu.Unlock()
+	now := time.Now()
+	for _, p := range g.queue {
+		if l := p.login; !l.hasRoom(p) && now.Sub(l.changed) >= checkInterval {
+			l.changed = now
+			g.learn(l, hostlimit.Event{Outcome: hostlimit.Stuck, Now: now})
+		}
+	}
+	g.dispatch(now)
+}
+
+func (g *gate) learn(l *login, e hostlimit.Event) {
+	lowered := l.learner.Lowered
+	l.set(hostlimit.Learn(l.learner, e))
+	if l.learner.IsRefusal(e.Outcome) {
+		g.refusals.add(e.Now)
+	}
+	if l.learner.Lowered.After(lowered) {
+		g.all.notify()
+	}
+}

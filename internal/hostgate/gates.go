@@ -1,0 +1,189 @@
+package hostgate
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"godwit/transfer/hostlimit"
+)
+
+// sweepInterval is the least time between two searches for unused gates.
+const sweepInterval = 10 * time.Second
+
+// Share is the part of a host's limits that this node may use.
+type Share struct {
+	// Connections is how many requests may be in progress. With 0, all requests wait.
+	Connections int
+	// RequestRate is per second, or 0 for no limit. Requests are evenly spaced.
+	RequestRate float64
+	// Stated means that Connections follows from a setting and not from a default.
+	Stated bool
+}
+
+// Login names the credentials by which a host may count requests. It contains no secret.
+type Login struct{ Namespace, Account string }
+
+// Gates has the gates of one node. It is safe for concurrent use, and none of its methods waits.
+type Gates struct {
+	wanted chan struct{}
+
+	mu    sync.Mutex // guards the fields below, and all gates and passes
+	gates map[hostlimit.Key]*gate
+	// shares has the arguments of SetShare.
+	shares       map[hostlimit.Key]Share
+	defaultShare DefaultFunc
+	weight       func(namespace string) int
+	swept        time.Time
+}
+
+// New returns gates with the default limits.
+func New() *Gates {
+	return &Gates{
+		wanted:       make(chan struct{}, 1),
+		gates:        map[hostlimit.Key]*gate{},
+		shares:       map[hostlimit.Key]Share{},
+		defaultShare: wholeDefault,
+		weight:       func(string) int { return 1 },
+	}
+}
+
+// A DefaultFunc returns a share for the fields Host and Own of a [Usage].
+type DefaultFunc = func(host hostlimit.Key, own hostlimit.Limits) Share
+
+// wholeDefault is the share of a node that is alone and has no settings.
+func wholeDefault(host hostlimit.Key, own hostlimit.Limits) Share {
+	if own != (hostlimit.Limits{}) {
+		connections := cmp.Or(own.Connections, hostlimit.MaxConnections)
+		return Share{Connections: connections, RequestRate: own.RequestRate, Stated: true}
+	}
+	if host.IsBucket() {
+		return Share{Connections: hostlimit.BucketConnections}
+	}
+	return Share{Connections: hostlimit.ServerConnections}
+}
+
+// SetDefault sets the share of the hosts that have none from [Gates.SetShare]. The function is called, without
+// a lock, for the hosts that are in use and whenever another comes into use.
+func (gs *Gates) SetDefault(share DefaultFunc) {
+	gs.mu.Lock()
+	gs.defaultShare = share
+	inUse := slices.Collect(maps.Values(gs.gates))
+	gs.mu.Unlock()
+	for _, g := range inUse {
+		s := share(g.key, g.own)
+		gs.mu.Lock()
+		g.defaultShare = s
+		g.applyShare()
+		gs.mu.Unlock()
+	}
+}
+
+// SetShare sets this node's share of a host. Requests in progress continue.
+func (gs *Gates) SetShare(host hostlimit.Key, s Share) {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	gs.shares[host] = s
+	if g := gs.gates[host]; g != nil {
+		g.applyShare()
+	}
+}
+
+// ClearShare undoes [Gates.SetShare].
+func (gs *Gates) ClearShare(host hostlimit.Key) {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	delete(gs.shares, host)
+	if g := gs.gates[host]; g != nil {
+		g.applyShare()
+	}
+}
+
+// SetWeights sets the proportions in which the waiting requests of namespaces are admitted. The function is
+// called for each request, without a lock.
+func (gs *Gates) SetWeights(weight func(namespace string) int) {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	gs.weight = weight
+}
+
+// Warn tells the gate of a host that is in use which limits another node has learned for a login.
+func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits) {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	if g := gs.gates[host]; g != nil {
+		now := time.Now()
+		g.learn(g.loginOf(name, now), hostlimit.Event{Outcome: hostlimit.Warned, Now: now, Limits: learned})
+	}
+}
+
+// Wanted returns a channel that receives when a host comes into use, a queue begins, or a refusal lowers limits.
+func (gs *Gates) Wanted() <-chan struct{} { return gs.wanted }
+
+func (gs *Gates) notify() {
+	select {
+	case gs.wanted <- struct{}{}:
+	default:
+	}
+}
+
+// weightOf takes the lock.
+func (gs *Gates) weightOf(namespace string) int {
+	gs.mu.Lock()
+	weight := gs.weight
+	gs.mu.Unlock()
+	return max(weight(namespace), 1)
+}
+
+// gateFor returns the gate of a host, or that of some work at the host unless w is zero. It takes the lock.
+func (gs *Gates) gateFor(host hostlimit.Key, w work) *gate {
+	key := w.keyAt(host)
+	now := time.Now()
+	gs.mu.Lock()
+	gs.sweep(now)
+	if g := gs.gates[key]; g != nil {
+		g.shared.used = now // no sweep removes it before the request has joined
+		gs.mu.Unlock()
+		return g
+	}
+	defaultShare := gs.defaultShare
+	gs.mu.Unlock()
+	return gs.add(&gate{
+		all:          gs,
+		key:          key,
+		host:         host,
+		own:          w.limits,
+		defaultShare: defaultShare(key, w.limits),
+		shared:       limiter{used: now},
+		logins:       map[Login]*login{},
+		lastRank:     map[string]float64{},
+	})
+}
+
+// add returns g, or the gate that another request has added meanwhile. It takes the lock.
+func (gs *Gates) add(g *gate) *gate {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	if gs.gates[g.key] == nil {
+		gs.gates[g.key] = g
+		g.applyShare()
+	}
+	return gs.gates[g.key]
+}
+
+// sweep forgets the hosts, logins and work that have sent nothing for a while.
+func (gs *Gates) sweep(now time.Time) {
+	if now.Sub(gs.swept) < sweepInterval {
+		return
+	}
+	gs.swept = now
+	for host, g := range gs.gates {
+		maps.DeleteFunc(g.logins, func(_ Login, l *login) bool { return l.isUnused(now) })
+		maps.DeleteFunc(g.lastRank, func(_ string, rank float64) bool { return rank <= g.rank })
+		if g.shared.isUnused(now) {
+			delete(gs.gates, host)
+		}
+	}
+}

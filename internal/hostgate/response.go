@@ -1,0 +1,74 @@
+package hostgate
+
+import (
+	"io"
+	"net/http"
+	"time"
+
+	"godwit/transfer/hostlimit"
+)
+
+// Respond reports an HTTP response, and replaces its body with one at whose end the request leaves the gate.
+func (p *Pass) Respond(resp *http.Response, retryAfter time.Duration) {
+	if p == nil {
+		return
+	}
+	p.report(hostlimit.Event{Outcome: outcomeOf(p.gate.host, resp.StatusCode), RetryAfter: retryAfter})
+	if resp.Body == http.NoBody {
+		p.Leave()
+		return
+	}
+	resp.Body = responseBody{ReadCloser: p.Watch(resp.Body), pass: p}
+}
+
+func outcomeOf(host hostlimit.Key, status int) hostlimit.Outcome {
+	switch {
+	case status == http.StatusTooManyRequests:
+		return hostlimit.TooManyRequests
+	case status == http.StatusServiceUnavailable:
+		return hostlimit.Unavailable
+	case status == http.StatusForbidden && !host.IsBucket(): // a bucket may say so of each missing object
+		return hostlimit.Forbidden
+	}
+	return hostlimit.Served
+}
+
+// Watch returns a body that shows the gate when nobody reads it. Its reader may be waiting at a gate then.
+func (p *Pass) Watch(body io.ReadCloser) io.ReadCloser {
+	if p == nil {
+		return body
+	}
+	p.markUnread()
+	return watchedBody{ReadCloser: body, pass: p}
+}
+
+func (p *Pass) markUnread() { p.unreadSince.Store(int64(time.Since(p.began))) }
+
+type watchedBody struct {
+	io.ReadCloser
+	pass *Pass
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	b.pass.unreadSince.Store(awaitsServer)
+	defer b.pass.markUnread()
+	return b.ReadCloser.Read(p)
+}
+
+type responseBody struct {
+	io.ReadCloser
+	pass *Pass
+}
+
+func (b responseBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil {
+		b.pass.Leave()
+	}
+	return n, err
+}
+
+func (b responseBody) Close() error {
+	defer b.pass.Leave()
+	return b.ReadCloser.Close()
+}

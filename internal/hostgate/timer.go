@@ -1,0 +1,88 @@
+package hostgate
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"godwit/internal/panics"
+)
+
+// Timer is like [time.Timer], but its clock stops while a request of its context waits at a gate.
+type Timer struct {
+	// outer is the timer of the parent context, or nil.
+	outer *Timer
+
+	mu    sync.Mutex
+	timer *time.Timer
+	// While no request is waiting, the timer fires at due. Otherwise it fires after rest, if it is armed.
+	waiting int
+	due     time.Time
+	rest    time.Duration
+	armed   bool
+}
+
+type timerKey struct{}
+
+func timerOf(ctx context.Context) *Timer {
+	t, _ := ctx.Value(timerKey{}).(*Timer)
+	return t
+}
+
+// AfterFunc is like [time.AfterFunc], and returns the context whose requests stop the clock.
+func AfterFunc(ctx context.Context, d time.Duration, f func()) (context.Context, *Timer) {
+	t := &Timer{outer: timerOf(ctx), due: time.Now().Add(d), timer: time.AfterFunc(d, panics.Guard(ctx, f))}
+	return context.WithValue(ctx, timerKey{}, t), t
+}
+
+// WithTimeout is like [context.WithTimeout], but does not count the time at a gate. A timeout shows in
+// [context.Cause], which is then [context.DeadlineExceeded].
+func WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	ctx, timer := AfterFunc(ctx, d, func() { cancel(context.DeadlineExceeded) })
+	return ctx, func() {
+		timer.Stop()
+		cancel(nil)
+	}
+}
+
+// Reset makes the timer fire after d.
+func (t *Timer) Reset(d time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.rest = d
+	t.armed = true
+	t.start()
+}
+
+// Stop keeps the timer from firing.
+func (t *Timer) Stop() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.armed = false
+	t.timer.Stop()
+}
+
+func (t *Timer) suspend() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.waiting == 0 {
+		t.armed = t.timer.Stop()
+		t.rest = time.Until(t.due)
+	}
+	t.waiting++
+}
+
+func (t *Timer) resume() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.waiting--
+	t.start()
+}
+
+func (t *Timer) start() {
+	if t.armed && t.waiting == 0 {
+		t.due = time.Now().Add(t.rest)
+		t.timer.Reset(t.rest)
+	}
+}

@@ -1,0 +1,117 @@
+package hostgate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"godwit/transfer/hostlimit"
+)
+
+// Usage is the state of one gate.
+type Usage struct {
+	// Own is zero for the gate of a host. Otherwise it has the limits of [WithLimits], and Host is followed by a
+	// space and a name that is the same on all nodes. Such a gate has no logins and no refusals.
+	Host  hostlimit.Key
+	Own   hostlimit.Limits
+	Share Share
+	// InUse counts the connections in use, and Waiting the requests at the gate.
+	InUse, Waiting int
+	// RequestRate is how many requests have lately begun per second.
+	RequestRate float64
+	// Refusals counts those of the last minute.
+	Refusals int
+	// The totals count from when the host came into use.
+	TotalRequests, TotalRefusals int64
+	Logins                       []LoginUsage
+}
+
+// LoginUsage is the part of one login in a [Usage].
+type LoginUsage struct {
+	Login
+	InUse, Waiting int
+	// Learned is zero unless refusals have lowered the limits. Lowered is when one on this node last did.
+	Learned hostlimit.Limits
+	Lowered time.Time
+}
+
+// Usage describes the hosts that were used in about the last minute. Hosts and logins are sorted.
+func (gs *Gates) Usage() []Usage {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	now := time.Now()
+	gs.sweep(now)
+	var all []Usage
+	for _, g := range gs.gates {
+		all = append(all, g.usage(now))
+	}
+	slices.SortFunc(all, func(a, b Usage) int { return cmp.Compare(a.Host, b.Host) })
+	return all
+}
+
+// UsageOf describes one gate. The result is zero if the gate is not in use.
+func (gs *Gates) UsageOf(host hostlimit.Key) Usage {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	if g := gs.gates[host]; g != nil {
+		return g.usage(time.Now())
+	}
+	return Usage{}
+}
+
+func (g *gate) usage(now time.Time) Usage {
+	u := Usage{
+		Host:          g.key,
+		Own:           g.own,
+		Share:         g.shared.Share,
+		InUse:         len(g.shared.holders),
+		Waiting:       g.shared.waiting,
+		RequestRate:   g.shared.sent.Rate(now),
+		Refusals:      g.refusals.lastMinute(now),
+		TotalRequests: g.shared.requests,
+		TotalRefusals: g.refusals.total,
+	}
+	for name, l := range g.logins {
+		part := LoginUsage{Login: name, InUse: len(l.holders), Waiting: l.waiting, Lowered: l.learner.Lowered}
+		if l.learner.Throttled() {
+			part.Learned = l.learner.Limits()
+		}
+		u.Logins = append(u.Logins, part)
+	}
+	slices.SortFunc(u.Logins, func(a, b LoginUsage) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Account, b.Account))
+	})
+	return u
+}
+
+// counter counts events in all, and in the last minute.
+type counter struct {
+	total   int64
+	seconds []second
+}
+
+type second struct {
+	began  time.Time
+	events int
+}
+
+func (c *counter) add(now time.Time) {
+	c.total++
+	if n := len(c.seconds); n == 0 || now.Sub(c.seconds[n-1].began) >= time.Second {
+		c.expire(now)
+		c.seconds = append(c.seconds, second{began: now})
+	}
+	c.seconds[len(c.seconds)-1].events++
+}
+
+func (c *counter) lastMinute(now time.Time) (events int) {
+	c.expire(now)
+	for _, s := range c.seconds {
+		events += s.events
+	}
+	return events
+}
+
+func (c *counter) expire(now time.Time) {
+	c.seconds = slices.DeleteFunc(c.seconds, func(s second) bool { return now.Sub(s.began) > time.Minute })
+}
