@@ -153,7 +153,7 @@ func (f *fixture) plan(id string) *recordpb.Batch {
 		f.Fatal(err)
 	}
 	var entries []syncs.Entry
-	in := syncs.Input{Source: m.ListSource(f.Context(), ""), Destination: m.ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
+	in := syncs.Input{Source: m.Lister().ListSource(f.Context(), ""), Destination: m.Lister().ListDestination(f.Context(), ""), Index: f.store.Index(f.Context(), nil, "", nil)}
 	for page, err := range syncs.Plan(rules, in) {
 		if err != nil {
 			f.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
 	"godwit/storage/syncio"
 	"godwit/transfer"
 	"godwit/transfer/batch"
@@ -89,7 +90,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		return nil
 	}
 	switch replace, err := syncer.MustReplace(ctx, &c.Entry); {
-	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
+	case err != nil && (ctx.Err() != nil || filetree.StopsRun(backend.AsError(err))):
 		return err
 	case err != nil:
 		c.Entry.Fail(backend.AsError(err))
@@ -130,7 +131,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	case err != nil && ctx.Err() == nil && batch.MayBeInternal(backend.AsError(err)):
 		c.internal = !syncer.ConcernsRun(ctx, backend.AsError(err))
 		return err
-	case err != nil && (ctx.Err() != nil || syncio.StopsRun(backend.AsError(err))):
+	case err != nil && (ctx.Err() != nil || filetree.StopsRun(backend.AsError(err))):
 		return err
 	case err != nil:
 		return syncer.FinishFailed(ctx, &c.Entry, backend.AsError(err))

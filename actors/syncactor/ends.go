@@ -46,9 +46,9 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 		return syncs.MountsChecked{Mounts: c.Run.Mounts, Remotes: remotes}, nil
 	}
 	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
-	known, folderErrs, failure := syncer.CheckMounts(c.Run.Mounts, sample)
-	mounted := syncer.Mounts()
-	w.confirmMounts = func() *errcode.Error { return syncer.CheckStillMounted(mounted) }
+	known, folderErrs, failure := syncer.Mounts().Check(c.Run.Mounts, sample)
+	mounted := syncer.Mounts().Points()
+	w.confirmMounts = func() *errcode.Error { return syncer.Mounts().CheckStillMounted(mounted) }
 	return syncs.MountsChecked{Mounts: known, FolderErrors: folderErrs, Remotes: remotes}, failure
 }
 
@@ -88,12 +88,13 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) sync
 		return syncs.FoldersFinished{FolderErrors: []syncs.FolderError{{AtDestination: true, Err: backend.AsError(err)}}}
 	}
 	syncer.Emptied = true
-	folderErrs := syncer.CopyFolders(ctx, w.cfg.Guard, c.Prune)
-	folderErrs = append(folderErrs, syncer.FinishFolders(ctx, w.cfg.Guard)...)
+	folders := syncer.Folders(w.cfg.Guard)
+	folderErrs := folders.Copy(ctx, c.Prune)
+	folderErrs = append(folderErrs, folders.Finish(ctx)...)
 	finished := syncs.FoldersFinished{FolderErrors: folderErrs}
 	if len(folderErrs) == 0 {
-		finished.Dropped = syncer.DroppedFolders(ctx)
-		finished.SourceMayHide = syncer.RemoveSourceFolders(ctx, w.cfg.Guard, w.removedPaths(ctx, c.Done))
+		finished.Dropped = folders.Dropped(ctx)
+		finished.SourceMayHide = folders.RemoveSource(ctx, w.removedPaths(ctx, c.Done))
 	}
 	return finished
 }

@@ -134,7 +134,7 @@ func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals)
 		w.warn(ctx, "copies not checked", backend.AsError(err))
 		return nil
 	}
-	if err := syncer.CheckStillMounted(c.Pass.Run.Mounts); err != nil && err.Code == errcode.DestUnmounted {
+	if err := syncer.Mounts().CheckStillMounted(c.Pass.Run.Mounts); err != nil && err.Code == errcode.DestUnmounted {
 		return nil
 	}
 	return syncer

@@ -8,6 +8,7 @@ import (
 	"godwit/actors/batchactor"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -47,8 +48,8 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	pageBegan := time.Now()
 	paths := 0
 	input := syncs.Input{
-		Hidden:    syncer.HidesSource,
-		HasFolder: syncer.SourceFolders(ctx),
+		Hidden:    syncer.Lister().HidesSource,
+		HasFolder: syncer.Lister().SourceFolders(ctx),
 		From:      c.Run.Cursor,
 		Due: func() bool {
 			paths++
@@ -68,7 +69,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		if err != nil {
 			return backend.AsError(err)
 		}
-		if err := page.RootError(syncio.StopsRun); err != nil {
+		if err := page.RootError(filetree.StopsRun); err != nil {
 			return err
 		}
 		if c.Run.DryRun {
@@ -78,11 +79,11 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			rules.PredictRemovals(page.Entries)
 			progress.Predicted = syncs.Predict(page.Entries, c.Run.Number)
 		} else if !rules.RemoveSource {
-			if err := syncer.CheckOverlap(ctx, w.cfg.Guard, page.Entries); err != nil {
+			if err := syncer.Overlap().CheckPage(ctx, w.cfg.Guard, page.Entries); err != nil {
 				return backend.AsError(err)
 			}
 		} else if !progress.Apart && page.MustBeApart(c.Apart) {
-			if err := syncer.CheckApart(ctx, w.cfg.Guard); err != nil {
+			if err := syncer.Overlap().CheckApart(ctx, w.cfg.Guard); err != nil {
 				return backend.AsError(err)
 			}
 			progress.Apart = true

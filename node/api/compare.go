@@ -8,7 +8,7 @@ import (
 
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/syncio"
+	"godwit/storage/check"
 )
 
 func (s *service) ComparePlaces(ctx context.Context, req *connect.Request[pb.ComparePlacesRequest], stream *connect.ServerStream[pb.ComparePlacesResponse]) error {
@@ -19,7 +19,7 @@ func (s *service) ComparePlaces(ctx context.Context, req *connect.Request[pb.Com
 		return e
 	}
 	counts := &pb.ComparisonCounts{}
-	return syncio.Compare(ctx, s.places(ctx), from, to, spec, func(findings []syncio.Finding) error {
+	return check.Compare(ctx, s.places(ctx), from, to, spec, func(findings []check.Finding) error {
 		return stream.Send(&pb.ComparePlacesResponse{Differences: translate.Differences(findings, counts), Counts: counts})
 	})
 }

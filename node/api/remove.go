@@ -11,7 +11,7 @@ import (
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
-	"godwit/storage/syncio"
+	"godwit/storage/remove"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -30,9 +30,9 @@ func (s *service) PlanRemoval(ctx context.Context, req *connect.Request[pb.PlanR
 		return errcode.Invalid(errcode.Filter, "wildcard", "limits of size and age belong in filter")
 	}
 	spec.SortFirst = req.Msg.GetSortFirst()
-	erasure := syncio.Erasure{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.Msg.GetRecursive()}
+	selection := remove.Selection{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.Msg.GetRecursive()}
 	plan := func(ctx context.Context, send func(*pb.Entry) error) error {
-		return erasure.Plan(ctx, s.places(ctx), func(info backend.Info, failure error) error {
+		return selection.Plan(ctx, s.places(ctx), func(info backend.Info, failure error) error {
 			return send(translate.PlannedEntry(info, failure))
 		})
 	}
@@ -56,7 +56,7 @@ func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.Rem
 		}
 		planned[i] = translate.ToInfo(entry)
 	}
-	failures, err := syncio.Erase(ctx, s.places(ctx), at, spec, planned)
+	failures, err := remove.Entries(ctx, s.places(ctx), at, spec, planned)
 	event := audit.From(ctx)
 	event.AddDetail("url", place.ShownLocation(at.URL())) // as resolved, not as the caller has spelled it
 	removed := 0

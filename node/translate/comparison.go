@@ -2,7 +2,7 @@ package translate
 
 import (
 	pb "godwit/protos/godwit/v1"
-	"godwit/storage/syncio"
+	"godwit/storage/check"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -37,7 +37,7 @@ func ToComparison(m *pb.ComparePlacesRequest) (syncs.Spec, *errcode.Error) {
 }
 
 // Differences adds findings to counts, and returns the messages for those that are differences.
-func Differences(findings []syncio.Finding, counts *pb.ComparisonCounts) (differences []*pb.Difference) {
+func Differences(findings []check.Finding, counts *pb.ComparisonCounts) (differences []*pb.Difference) {
 	for _, f := range findings {
 		m := &pb.Difference{Path: validText(f.Path), RawPath: rawPath(f.Path)}
 		switch {

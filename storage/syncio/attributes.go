@@ -8,6 +8,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -15,21 +16,21 @@ import (
 
 // keepAttributes gives a file that has the right content the modification time unless that is zero, and
 // a local file the mode that the rules ask for. The file has the version v; the result is its new version.
-func (t *task) keepAttributes(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
-	x := t.destination
+func (e *entry) keepAttributes(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
+	x := e.destination
 	switch {
-	case t.preview, v.Kind != content.Regular:
+	case e.preview, v.Kind != content.Regular:
 		return v, nil
-	case x.local == nil:
-		return t.keepTimeOnServer(ctx, v, modified)
+	case x.Local == nil:
+		return e.keepTimeOnServer(ctx, v, modified)
 	}
 	mode := v.Mode
-	if t.rules.HasModes() {
-		source, err := t.source.backend.Stat(ctx, t.source.at(t.Path))
+	if e.rules.HasModes() {
+		source, err := e.source.Backend.Stat(ctx, e.source.At(e.Path))
 		switch {
 		case err == nil:
-			mode = t.rules.Mode(uint32(source.Mode), v.Mode, t.Synced)
-		case !isMissing(err): // the copy is good even if its source has been removed since
+			mode = e.rules.Mode(uint32(source.Mode), v.Mode, e.Synced)
+		case !filetree.IsMissing(err): // the copy is good even if its source has been removed since
 			return v, err
 		}
 	}
@@ -37,54 +38,54 @@ func (t *task) keepAttributes(ctx context.Context, v content.Version, modified t
 	if mode == v.Mode && !setTime {
 		return v, nil
 	}
-	if err := t.guard(ctx); err != nil {
+	if err := e.guard.check(ctx); err != nil {
 		return v, err
 	}
 	// Some file systems have no modes, and only the owner of a file may change its mode or time.
 	if mode != v.Mode {
-		if err := x.local.Chmod(ctx, x.at(t.Path), fs.FileMode(mode)); err != nil && t.rules.Perms {
+		if err := x.Local.Chmod(ctx, x.At(e.Path), fs.FileMode(mode)); err != nil && e.rules.Perms {
 			return v, err
 		}
 	}
 	if setTime {
-		_ = x.local.Chtimes(ctx, x.at(t.Path), modified)
+		_ = x.Local.Chtimes(ctx, x.At(e.Path), modified)
 	}
-	return x.written(ctx, t.Path)
+	return x.written(ctx, e.Path)
 }
 
 // keepTimeOnServer is keepAttributes for a file on a server. If the server cannot set the time, the
 // file stays as it is. The index gets the new time of the source anyway, so no later run tries again.
-func (t *task) keepTimeOnServer(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
-	x := t.destination
-	setter, ok := x.backend.(backend.TimeSetter)
-	if !ok || !t.rules.MayReplace() || !t.isNewTime(modified) {
+func (e *entry) keepTimeOnServer(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
+	x := e.destination
+	setter, ok := x.Backend.(backend.TimeSetter)
+	if !ok || !e.rules.MayReplace() || !e.isNewTime(modified) {
 		return v, nil
 	}
 	if v.ETag == "" {
 		// A new time would hide from the next run that another writer has changed the file.
-		if now, err := x.stat(ctx, t.Path); err != nil || now == nil || !matches(&v, now) {
+		if now, err := x.Stat(ctx, e.Path); err != nil || now == nil || !filetree.Matches(&v, now) {
 			return v, err
 		}
 	}
-	if err := t.guard(ctx); err != nil {
+	if err := e.guard.check(ctx); err != nil {
 		return v, err
 	}
-	etag, err := setter.SetModTime(ctx, x.at(t.Path), backend.TimeChange{
+	etag, err := setter.SetModTime(ctx, x.At(e.Path), backend.TimeChange{
 		ModTime: modified,
 		ETag:    v.ETag,
-		Header:  t.header,
+		Header:  e.header,
 	})
 	switch {
 	case errors.Is(err, storage.ErrCorrupt):
-		return v, t.copyAgain(ctx)
-	case err != nil && StopsRun(backend.AsError(err)):
+		return v, e.copyAgain(ctx)
+	case err != nil && filetree.StopsRun(backend.AsError(err)):
 		return v, err
 	case err != nil:
 		return v, nil //nolint:nilerr // as in an upload, the time is optional
 	case etag != "":
-		return x.version(backend.Info{Size: v.Size, ETag: etag}), nil
+		return x.Version(backend.Info{Size: v.Size, ETag: etag}), nil
 	}
-	now, err := x.written(ctx, t.Path)
+	now, err := x.written(ctx, e.Path)
 	if err != nil || now.Size != v.Size {
 		return v, err
 	}
@@ -93,52 +94,30 @@ func (t *task) keepTimeOnServer(ctx context.Context, v content.Version, modified
 
 // copyAgain handles a copy that its server has destroyed. It returns a temporary error, and the next attempt
 // copies the file.
-func (t *task) copyAgain(ctx context.Context) (err error) {
-	t.Synced = nil
-	t.Action = syncs.Copy
-	t.Outcome = syncs.Changed
-	if t.Destination, err = t.destination.stat(ctx, t.Path); err != nil {
+func (e *entry) copyAgain(ctx context.Context) (err error) {
+	e.Synced = nil
+	e.Action = syncs.Copy
+	e.Outcome = syncs.Changed
+	if e.Destination, err = e.destination.Stat(ctx, e.Path); err != nil {
 		return err
 	}
 	return errcode.Errorf(errcode.StatusRetry, "the server has lost the content of the object while setting its time")
 }
 
 // isNewTime reports whether the index has the source with another modification time.
-func (t *task) isNewTime(modified time.Time) bool {
-	if t.Synced == nil || modified.IsZero() {
+func (e *entry) isNewTime(modified time.Time) bool {
+	if e.Synced == nil || modified.IsZero() {
 		return false
 	}
-	was := &t.Synced.Source
-	precision := max(was.Precision, t.Source.Precision)
+	was := &e.Synced.Source
+	precision := max(was.Precision, e.Source.Precision)
 	return !was.ModTime.Truncate(precision).Equal(modified.Truncate(precision))
-}
-
-// refresh executes the action Verify for an object that was stored again with the same content. A local
-// copy gets the object's modification time. Any other copy is replaced, to give it the new metadata.
-func (t *task) refresh(ctx context.Context) error {
-	if t.destination.local == nil {
-		t.rules.Differs(&t.Entry)
-		return nil
-	}
-	if !t.Synced.Destination.Same(t.Destination) || t.rules.Compare == syncs.CompareChecksum || t.rules.Unverified(&t.Entry) {
-		return t.verify(ctx)
-	}
-	object, err := t.source.backend.Stat(ctx, t.source.at(t.Path))
-	if err != nil {
-		return t.sourceFailed(ctx, err)
-	}
-	synced := *t.Synced
-	synced.Source = *t.Source
-	if synced.Destination, err = t.keepAttributes(ctx, *t.Destination, object.Metadata.ModTime); err == nil {
-		t.Succeed(t.Outcome, &synced)
-	}
-	return err
 }
 
 // timeOf returns the modification time that a copy of a version should have, or zero if the version
 // does not tell. The time of an object in a bucket is that of its upload.
-func (x *end) timeOf(v *content.Version) time.Time {
-	if x.scheme.HasBuckets() || v.Precision > time.Second {
+func (x *side) timeOf(v *content.Version) time.Time {
+	if x.Scheme.HasBuckets() || v.Precision > time.Second {
 		return time.Time{}
 	}
 	return v.ModTime

@@ -58,7 +58,7 @@ func TestPermsCoverFoldersAndUnchangedFiles(t *testing.T) {
 
 	p.spec.Perms = true
 	p.finish(p.plan(), noReads)
-	if folderErrs := p.FinishFolders(t.Context(), nil); len(folderErrs) > 0 {
+	if folderErrs := p.Folders(nil).Finish(t.Context()); len(folderErrs) > 0 {
 		t.Fatal(folderErrs)
 	}
 	modes["adopted"] = 0o600
@@ -199,7 +199,7 @@ func TestPermsKeepFoldersListable(t *testing.T) {
 		p.from.chmod(map[string]fs.FileMode{"closed": 0o700})
 		p.to.chmod(map[string]fs.FileMode{"closed": 0o700})
 	})
-	if folderErrs := p.FinishFolders(t.Context(), nil); len(folderErrs) > 0 {
+	if folderErrs := p.Folders(nil).Finish(t.Context()); len(folderErrs) > 0 {
 		t.Fatal(folderErrs)
 	}
 	p.to.expectModes(map[string]fs.FileMode{"closed": 0o500})

@@ -11,9 +11,18 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/storage/filemove"
+	"godwit/storage/filetree"
+	"godwit/storage/filework"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
+
+// backupMaker keeps the file that an entry replaces or deletes.
+type backupMaker struct {
+	*entry
+	// backup is the backup folder, or the destination if backups have only a suffix.
+	backup *side
+}
 
 // Marks for a name in the backup folder that an earlier backup of the other kind has taken.
 const (
@@ -26,27 +35,27 @@ const usualMaxName = 255
 
 // backUp copies the destination, whose version is v, to its place among the backups. If an earlier backup
 // is in the way, because a file has become a folder or the reverse, both are kept.
-func (t *task) backUp(ctx context.Context, v *content.Version) error {
-	path, err := t.backupPath(ctx, v)
+func (b *backupMaker) backUp(ctx context.Context, v *content.Version) error {
+	path, err := b.backupPath(ctx, v)
 	if err != nil || path == "" {
 		return err
 	}
-	if t.rules.BackupsInPlace {
-		switch taken, err := t.source.isFile(ctx, path); {
-		case err != nil && StopsRun(backend.AsError(err)):
+	if b.rules.BackupsInPlace {
+		switch taken, err := b.source.IsFile(ctx, path); {
+		case err != nil && filetree.StopsRun(backend.AsError(err)):
 			return err
-		case taken && t.rules.Filter.SelectsPath(path):
+		case taken && b.rules.Filter.SelectsPath(path):
 			return errcode.Errorf(errcode.NameCollision, "the source has a file with the name of the backup, %.200q; "+
 				"exclude that file, or choose another --backup-suffix", path)
 		}
-		return t.backUpAs(ctx, v, path) // a name with a mark would not be recognized as a backup
+		return b.backUpAs(ctx, v, path) // a name with a mark would not be recognized as a backup
 	}
-	err = t.backUpAs(ctx, v, path)
-	if _, stops := errors.AsType[stopError](err); err == nil || stops || concernsAll(backend.AsError(err)) {
+	err = b.backUpAs(ctx, v, path)
+	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
 		return err
 	}
-	if free := t.backup.besideObstacles(ctx, path, backend.IsPathTaken(backend.AsError(err))); free != path {
-		return t.backUpAs(ctx, v, free)
+	if free := b.backup.besideObstacles(ctx, path, backend.IsPathTaken(backend.AsError(err))); free != path {
+		return b.backUpAs(ctx, v, free)
 	}
 	return err
 }
@@ -55,20 +64,20 @@ func (t *task) backUp(ctx context.Context, v *content.Version) error {
 const maxBackupNames = 1000
 
 // backupPath returns the path for the backup of the destination, or "" if that backup exists already.
-func (t *task) backupPath(ctx context.Context, v *content.Version) (string, error) {
-	if !t.rules.KeepsAllBackups() {
-		return t.rules.BackupPath(t.Path), nil
+func (b *backupMaker) backupPath(ctx context.Context, v *content.Version) (string, error) {
+	if !b.rules.KeepsAllBackups() {
+		return b.rules.BackupPath(b.Path), nil
 	}
 	for seconds := range maxBackupNames {
-		path := t.rules.LaterBackupPath(t.Path, seconds)
-		there, err := t.backup.stat(ctx, path)
+		path := b.rules.LaterBackupPath(b.Path, seconds)
+		there, err := b.backup.Stat(ctx, path)
 		if there == nil {
 			return path, backupFailed(path, err)
 		}
 		if there.Kind != content.Regular || v.Kind != content.Regular || there.Size != v.Size {
 			continue
 		}
-		proof, err := filemove.FindCopy(ctx, t.destination.entry(t.Path), t.backup.entry(path))
+		proof, err := filemove.FindCopy(ctx, b.destination.movable(b.Path), b.backup.movable(path))
 		if proof != nil || (err != nil && !errcode.Has(err, errcode.DestExists)) {
 			return "", err
 		}
@@ -78,51 +87,51 @@ func (t *task) backupPath(ctx context.Context, v *content.Version) (string, erro
 
 // besideObstacles returns a path with a mark on each name that something of the other kind has taken.
 // A bucket is known to have such an obstacle only if it has refused the path, as taken reports.
-func (x *end) besideObstacles(ctx context.Context, path string, taken bool) string {
-	if x.scheme.HasBuckets() && !taken {
+func (x *side) besideObstacles(ctx context.Context, path string, taken bool) string {
+	if x.Scheme.HasBuckets() && !taken {
 		return path
 	}
 	names := strings.Split(path, "/")
 	last := len(names) - 1
 	for i := range last {
-		if file, _ := x.isFile(ctx, strings.Join(names[:i+1], "/")); file {
+		if file, _ := x.IsFile(ctx, strings.Join(names[:i+1], "/")); file {
 			names[i] += folderMark
 		}
 	}
 	free := strings.Join(names, "/")
-	if x.scheme.HasBuckets() && free != path {
+	if x.Scheme.HasBuckets() && free != path {
 		return free
 	}
-	if x.isFolder(ctx, free) {
+	if x.IsFolder(ctx, free) {
 		free += fileMark
 	}
 	return free
 }
 
 // backUpAs copies the destination to a path in the backup folder.
-func (t *task) backUpAs(ctx context.Context, v *content.Version, path string) error {
-	x := t.destination
-	if x.local != nil {
-		if err := t.backup.prepareFolders(ctx, path, x, t.Path, false); err != nil {
+func (b *backupMaker) backUpAs(ctx context.Context, v *content.Version, path string) error {
+	x := b.destination
+	if x.Local != nil {
+		if err := b.backup.prepareFolders(ctx, path, x, b.Path, false); err != nil {
 			return err
 		}
-		return x.local.LinkTo(ctx, x.at(t.Path), t.backup.local, t.backup.at(path), t.token(path))
+		return x.Local.LinkTo(ctx, x.At(b.Path), b.backup.Local, b.backup.At(path), b.token(path))
 	}
-	if v.Size < 0 || t.Destination.Kind != content.Regular {
+	if v.Size < 0 || b.Destination.Kind != content.Regular {
 		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
 	}
-	to := t.targetIn(t.backup, path)
+	to := b.targetIn(b.backup, path)
 	to.Replace = true
 	to.TrustServer = true
-	to.Header = placement(t.header)
-	return backupFailed(path, filecopy.Duplicate(ctx, x.file(t.Path, v), to))
+	to.Header = placement(b.header)
+	return backupFailed(path, filecopy.Duplicate(ctx, x.file(b.Path, v), to))
 }
 
 // backupFailed says that an error, which may be nil, concerns the backup at a path. Servers refuse a
 // name that is too long without saying why.
 func backupFailed(path string, err error) error {
 	cause, coded := errors.AsType[*errcode.Error](err)
-	if _, stops := errors.AsType[stopError](err); !coded || stops || concernsAll(cause) {
+	if !coded || filework.IsStop(err) || filetree.ConcernsAll(cause) {
 		return err
 	}
 	name := path[strings.LastIndex(path, "/")+1:] // a whole path could exceed the length of a stored message

@@ -9,19 +9,31 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
+// deleter executes the action Delete.
+type deleter struct {
+	*entry
+	shown   syncs.Shown
+	backups backupMaker
+}
+
 // Delete executes the action Delete, as [Syncer.Apply] executes the other actions, and removes the
 // folders that become empty. A file is kept if it has changed at the destination since the listing.
 // An entry fails if the source turns out to have the file, because the listing was wrong or is out
 // of date.
 func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
-	p := s.newPage(entries, hooks)
-	if err := p.run(ctx, entries, func(e *syncs.Entry) bool { return e.Action == syncs.Delete }, (*task).delete); err != nil {
+	deletes := func(e *syncs.Entry) bool { return e.Action == syncs.Delete }
+	err := s.execute(ctx, entries, hooks, deletes, func(_ int, e *entry) attempt {
+		d := &deleter{entry: e, shown: s.Shown, backups: backupMaker{entry: e, backup: s.backup}}
+		return d.delete
+	})
+	if err != nil {
 		return err
 	}
 	folders := map[string]bool{}
@@ -32,52 +44,52 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 	}
 	// Iterate in reverse order, so that subfolders are removed before their parents.
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
-		if err := p.guard(ctx); err != nil {
+		if err := hooks.Guard.check(ctx); err != nil {
 			return err
 		}
-		p.removeIfEmpty(ctx, folder)
+		s.removeIfEmpty(ctx, folder)
 	}
 	return nil
 }
 
 // removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
 // harm, so errors are ignored.
-func (p *page) removeIfEmpty(ctx context.Context, folder string) {
-	if p.source.local != nil && !p.rules.Filter.SkipsFolder(folder+"/") {
-		if info, err := p.source.describe(ctx, folder); err == nil && info.Dir {
+func (p *pair) removeIfEmpty(ctx context.Context, folder string) {
+	if p.source.Local != nil && !p.rules.Filter.SkipsFolder(folder+"/") {
+		if info, err := p.source.Describe(ctx, folder); err == nil && info.Dir {
 			return
 		}
 	}
-	if x := p.destination; !x.scheme.HasBuckets() || x.keepsFolders(ctx) {
+	if x := p.destination; !x.Scheme.HasBuckets() || x.keepsFolders(ctx) {
 		x.removeEmpty(ctx, folder+"/")
 	}
 }
 
-// keepsFolders reports whether the end is a bucket with real folders.
-func (x *end) keepsFolders(ctx context.Context) bool {
-	keeper, ok := x.backend.(backend.FolderKeeper)
-	return ok && keeper.KeepsFolders(ctx, x.at(""))
+// keepsFolders reports whether the side is a bucket with real folders.
+func (x *side) keepsFolders(ctx context.Context) bool {
+	keeper, ok := x.Backend.(backend.FolderKeeper)
+	return ok && keeper.KeepsFolders(ctx, x.At(""))
 }
 
-// removeEmpty tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the end itself.
+// removeEmpty tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the side itself.
 // In a bucket it also removes an object that only marks the folder. It reports whether the folder stays
 // because its server may hide files.
-func (x *end) removeEmpty(ctx context.Context, folder string) (mayHide bool) {
-	at := x.at(folder)
+func (x *side) removeEmpty(ctx context.Context, folder string) (mayHide bool) {
+	at := x.At(folder)
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
-	switch remover, removes := x.backend.(backend.FolderRemover); {
-	case x.at(folder).Path() == "/":
-	case x.local != nil && folder == "":
-		_ = x.wholeLocal.RemoveFolder(ctx, at)
-	case x.local != nil:
-		_ = x.local.RemoveFolder(ctx, at)
-	case removes && x.scheme.HasBuckets():
+	switch remover, removes := x.Backend.(backend.FolderRemover); {
+	case x.At(folder).Path() == "/":
+	case x.Local != nil && folder == "":
+		_ = x.WholeLocal.RemoveFolder(ctx, at)
+	case x.Local != nil:
+		_ = x.Local.RemoveFolder(ctx, at)
+	case removes && x.Scheme.HasBuckets():
 		if strings.Contains(at.Name(), "/") { // the bucket itself stays
 			_ = remover.RemoveFolder(ctx, at)
 		}
-	case removes && !x.scheme.IsStore():
+	case removes && !x.Scheme.IsStore():
 		// Some servers remove folders together with their content.
-		if empty, _ := x.isEmpty(ctx, x.at(folder)); empty {
+		if empty, _ := x.IsEmpty(ctx, x.At(folder)); empty {
 			err := remover.RemoveFolder(ctx, at)
 			return errcode.Has(err, errcode.ListHidden)
 		}
@@ -85,103 +97,93 @@ func (x *end) removeEmpty(ctx context.Context, folder string) (mayHide bool) {
 	return false
 }
 
-func (t *task) delete(ctx context.Context) error {
+func (d *deleter) delete(ctx context.Context) error {
+	ctx = d.item.Share(ctx, &d.Entry)
 	// A version with narrower patterns may have planned the deletion.
-	if !t.rules.DeleteExcluded && !t.rules.Filter.SelectsPath(t.Path) {
-		t.Succeed(syncs.Skipped, t.Synced)
+	if !d.rules.DeleteExcluded && !d.rules.Filter.SelectsPath(d.Path) {
+		d.Succeed(syncs.Skipped, d.Synced)
 		return nil
 	}
-	if err := t.checkShown(ctx); err != nil {
+	if err := d.checkShown(ctx, d.shown); err != nil {
 		return err
 	}
-	if err := t.connect(ctx); err != nil {
+	if err := d.item.Connect(ctx); err != nil {
 		return err
 	}
-	switch present, err := t.sourceHas(ctx); {
+	switch present, err := d.sourceHas(ctx); {
 	case err != nil:
 		return err
 	case present:
 		return errcode.Errorf(errcode.ListFailed, "the source has this file although its listing did not; the file was not deleted")
 	}
-	x := t.destination
-	now, err := x.stat(ctx, t.Path)
+	x := d.destination
+	now, err := x.Stat(ctx, d.Path)
 	switch {
 	case err != nil:
 		return err
-	case now == nil && x.mayBeGarbled(t.Path):
-		t.Succeed(syncs.Skipped, nil)
+	case now == nil && x.MayBeGarbled(d.Path):
+		d.Succeed(syncs.Skipped, nil)
 		return nil
-	case now == nil && t.Destination.Kind == content.Regular:
-		t.Succeed(syncs.Deleted, nil)
+	case now == nil && d.Destination.Kind == content.Regular:
+		d.Succeed(syncs.Deleted, nil)
 		return nil
-	case now == nil, t.Destination.Kind == content.Link && x.local == nil: // a server describes the target of a link
-		now = t.Destination
-	case !t.unchanged(now):
-		t.Succeed(syncs.Skipped, nil)
+	case now == nil, d.Destination.Kind == content.Link && x.Local == nil: // a server describes the target of a link
+		now = d.Destination
+	case !d.unchanged(now):
+		d.Succeed(syncs.Skipped, nil)
 		return nil
 	}
-	switch wanted, err := t.isWantedAsAlias(ctx); {
+	switch wanted, err := d.isWantedAsAlias(ctx); {
 	case err != nil:
 		return err
 	case wanted:
-		t.Succeed(syncs.Skipped, nil)
+		d.Succeed(syncs.Skipped, nil)
 		return nil
 	}
-	if err := t.guard(ctx); err != nil {
+	if err := d.guard.check(ctx); err != nil {
 		return err
 	}
-	if err := x.checkDispensable(t.Path); err != nil {
+	if err := x.CheckDispensable(d.Path); err != nil {
 		return err
 	}
-	t.openFolders(ctx)
-	if t.backup != nil {
-		if err := t.backUp(ctx, now); err != nil {
+	d.openFolders(ctx)
+	if d.rules.Backups {
+		if err := d.backups.backUp(ctx, now); err != nil {
 			// What is missing may also be a part of the backup folder.
-			if there, statErr := x.stat(ctx, t.Path); !isMissing(err) || statErr != nil || there != nil {
+			if there, statErr := x.Stat(ctx, d.Path); !filetree.IsMissing(err) || statErr != nil || there != nil {
 				return err
 			}
 		}
 	}
-	switch err := t.remove(ctx, now); {
+	if x.Local != nil {
+		d.item.Disconnect()
+	}
+	switch err := x.Remove(ctx, d.Path, now); {
 	case storage.KindOf(err) == storage.ErrMismatch:
-		t.Succeed(syncs.Skipped, nil)
+		d.Succeed(syncs.Skipped, nil)
 	case err != nil:
 		return err
 	default:
-		t.Succeed(syncs.Deleted, nil)
+		d.Succeed(syncs.Deleted, nil)
 	}
 	return nil
 }
 
-// remove removes the file of the entry. Where the place allows it, the request names the version, so
-// that it cannot remove the copy of a later run if it is delayed.
-func (t *task) remove(ctx context.Context, version *content.Version) error {
-	x := t.destination
-	if x.local != nil {
-		t.disconnect()
-		return x.local.Unlink(ctx, x.at(t.Path))
-	}
-	if remover, ok := x.backend.(backend.VersionRemover); ok {
-		return remover.RemoveVersion(ctx, x.at(t.Path), version.ETag)
-	}
-	return x.backend.(backend.Remover).Remove(ctx, x.at(t.Path))
-}
-
 // sourceHas asks the source for the file of the entry.
-func (t *task) sourceHas(ctx context.Context) (bool, error) {
-	if !t.rules.SourceMayHave(t.Path) || (t.rules.DeleteExcluded && t.isExcluded(ctx)) {
+func (d *deleter) sourceHas(ctx context.Context) (bool, error) {
+	if !d.rules.SourceMayHave(d.Path) || (d.rules.DeleteExcluded && d.isExcluded(ctx)) {
 		return false, nil
 	}
-	present, err := t.source.isFile(ctx, t.Path)
+	present, err := d.source.IsFile(ctx, d.Path)
 	switch {
 	case err == nil && present:
-		marker, err := t.isMarker(ctx, t.Path)
+		marker, err := d.isMarker(ctx, d.Path)
 		return !marker, err
 	case err == nil:
 		return present, nil
 	case backend.AsError(err).Code == errcode.PathInvalid: // a folder or a link is in the way
 		return false, nil
-	case !concernsAll(backend.AsError(err)) && t.source.hasFileAbove(ctx, t.Path):
+	case !filetree.ConcernsAll(backend.AsError(err)) && d.source.HasFileAbove(ctx, d.Path):
 		return false, nil
 	}
 	return false, err
@@ -189,23 +191,37 @@ func (t *task) sourceHas(ctx context.Context) (bool, error) {
 
 // isExcluded reports whether the filter excludes the file of the entry, by its path or by the size and
 // the age that it has at the source now.
-func (t *task) isExcluded(ctx context.Context) bool {
-	if t.rules.Excludes(t.Path, nil) {
+func (d *deleter) isExcluded(ctx context.Context) bool {
+	if d.rules.Excludes(d.Path, nil) {
 		return true
 	}
-	source, err := t.source.stat(ctx, t.Path)
-	return err == nil && t.rules.Excludes(t.Path, source)
+	source, err := d.source.Stat(ctx, d.Path)
+	return err == nil && d.rules.Excludes(d.Path, source)
 }
 
 // unchanged reports whether the destination is still the file that was listed. If the sync deletes
 // only its own files, the destination must also be the file that the sync wrote.
-func (t *task) unchanged(now *content.Version) bool {
-	listed := *t.Destination
-	if !exact(&listed) && t.rules.Delete == syncs.DeleteOwn && t.Synced != nil {
-		listed = t.Synced.Destination
+func (d *deleter) unchanged(now *content.Version) bool {
+	listed := *d.Destination
+	if !filetree.Exact(&listed) && d.rules.Delete == syncs.DeleteOwn && d.Synced != nil {
+		listed = d.Synced.Destination
 	}
-	if t.maybeWritten && t.backup != nil {
+	if d.maybeWritten && d.rules.Backups {
 		listed.Changed = now.Changed // an earlier attempt may have linked the file to its backup
 	}
-	return matches(&listed, now)
+	return filetree.Matches(&listed, now)
+}
+
+// openFolders gives the owner full access to the existing folders above the entry's path, if they have
+// got the modes of their source.
+func (d *deleter) openFolders(ctx context.Context) {
+	if !d.rules.Perms {
+		return
+	}
+	x := d.destination
+	for folder := range foldersOf(d.Path) {
+		if mode, found := x.folderMode(folder); found && mode&ownerAccess != ownerAccess {
+			_ = x.Local.ChmodFolder(ctx, x.At(folder), mode|ownerAccess) // the deletion reports the error
+		}
+	}
 }

@@ -135,33 +135,33 @@ func TestUnmountedDisks(t *testing.T) {
 	inner := source + "/inner"
 	sample := func(string) []syncs.Entry { return p.index }
 	p.SetMounts("/", "/elsewhere", source, inner, destination)
-	known, folderErrs, failure := p.CheckMounts(nil, sample)
+	known, folderErrs, failure := p.Mounts().Check(nil, sample)
 	if len(known) != 3 || len(folderErrs) > 0 || failure != nil {
 		t.Fatalf("got %q, %v, %v", known, folderErrs, failure)
 	}
 
 	// Folders that still have their files were only mounted in another way.
 	p.SetMounts("/")
-	if mounts, folderErrs, failure := p.CheckMounts(known, sample); len(mounts)+len(folderErrs) > 0 || failure != nil {
+	if mounts, folderErrs, failure := p.Mounts().Check(known, sample); len(mounts)+len(folderErrs) > 0 || failure != nil {
 		t.Errorf("got %q, %v, %v", mounts, folderErrs, failure)
 	}
-	if failure := p.CheckStillMounted([]string{destination}); failure == nil || failure.Code != errcode.DestUnmounted {
+	if failure := p.Mounts().CheckStillMounted([]string{destination}); failure == nil || failure.Code != errcode.DestUnmounted {
 		t.Errorf("a destination that is unmounted during the run: %v", failure)
 	}
 
 	p.from.remove("inner/a")
 	p.from.put("inner/stray", "written while the disk is missing")
 	p.SetMounts(source)
-	if mounts, folderErrs, failure := p.CheckMounts(known, sample); !slices.Equal(mounts, []string{source, inner}) || len(folderErrs) != 1 || folderErrs[0].Folder != "inner/" || failure != nil {
+	if mounts, folderErrs, failure := p.Mounts().Check(known, sample); !slices.Equal(mounts, []string{source, inner}) || len(folderErrs) != 1 || folderErrs[0].Folder != "inner/" || failure != nil {
 		t.Errorf("a disk inside the source: %q, %v, %v", mounts, folderErrs, failure)
 	}
 	p.SetMounts("/")
-	if _, _, failure := p.CheckMounts(known, sample); failure == nil || failure.Code != errcode.SourceMissing {
+	if _, _, failure := p.Mounts().Check(known, sample); failure == nil || failure.Code != errcode.SourceMissing {
 		t.Errorf("the disk of the source: %v", failure)
 	}
 	must(t, os.RemoveAll(destination+"/inner"))
 	p.SetMounts(source)
-	if _, _, failure := p.CheckMounts(known, sample); failure == nil || failure.Code != errcode.DestUnmounted {
+	if _, _, failure := p.Mounts().Check(known, sample); failure == nil || failure.Code != errcode.DestUnmounted {
 		t.Errorf("the disk of the destination: %v", failure)
 	}
 }

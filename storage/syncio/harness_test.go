@@ -234,7 +234,7 @@ func (p *pair) plan() (entries []syncs.Entry) {
 	must(p.T, err)
 	p.folderErrs = nil
 	for page, err := range syncs.Plan(rules, syncs.Input{
-		Source: p.ListSource(p.Context(), ""), Destination: p.ListDestination(p.Context(), ""),
+		Source: p.Lister().ListSource(p.Context(), ""), Destination: p.Lister().ListDestination(p.Context(), ""),
 		Index: func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
 	}) {
 		must(p.T, err)

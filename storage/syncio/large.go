@@ -9,6 +9,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
+	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -18,21 +19,21 @@ import (
 // prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the
 // transfer would not: it gets an exact version of the source, refuses a path through a local link,
 // and creates the backup.
-func (t *task) prepareLarge(ctx context.Context) error {
-	if !exact(t.Source) {
-		if v, err := t.source.stat(ctx, t.Path); err != nil {
+func (c *copier) prepareLarge(ctx context.Context) error {
+	if !filetree.Exact(c.Source) {
+		if v, err := c.source.Stat(ctx, c.Path); err != nil {
 			return err
 		} else if v != nil {
-			t.Source = new(described(t.Source, *v))
+			c.Source = new(filetree.Described(c.Source, *v))
 		}
 	}
-	if err := t.obstacle(ctx); err != nil {
+	if err := c.preparer.obstacle(ctx); err != nil {
 		return err
 	}
-	if err := t.makeRoom(ctx); err != nil || t.destination.local == nil {
+	if err := c.preparer.makeRoom(ctx); err != nil || c.destination.Local == nil {
 		return err
 	}
-	return t.destination.local.MakeFolder(ctx, t.destination.at(t.Path))
+	return c.destination.Local.MakeFolder(ctx, c.destination.At(c.Path))
 }
 
 // MustReplace reports whether the transfer of a new large file needs the permission to replace one,
@@ -40,62 +41,62 @@ func (t *task) prepareLarge(ctx context.Context) error {
 // in a sync that may overwrite files, or in a move, which has no other way.
 func (s *Syncer) MustReplace(ctx context.Context, e *syncs.Entry) (bool, error) {
 	x := s.destination
-	server, ok := x.backend.(backend.ConditionChecker)
+	server, ok := x.Backend.(backend.ConditionChecker)
 	if !ok || e.Destination != nil || (s.spec.IfExists != request.IfExistsOverwrite && !s.spec.RemoveSource) {
 		return false, nil
 	}
-	if !s.unconditional.Load() && !errors.Is(server.CheckConditions(ctx, x.at(e.Path)), storage.ErrUnsupported) {
+	if !s.learned.unconditional.Load() && !errors.Is(server.CheckConditions(ctx, x.At(e.Path)), storage.ErrUnsupported) {
 		return false, nil
 	}
-	there, err := x.stat(ctx, e.Path)
+	there, err := x.Stat(ctx, e.Path)
 	return there == nil, err
 }
 
 // Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a
 // small file, the entry ends, or is left to the caller to replace what the destination has now.
-func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard func(context.Context) error) error {
-	return s.oneWith(ctx, e, Hooks{Guard: guard}, func(t *task, ctx context.Context) error {
-		switch err := t.lookAgain(ctx); {
+func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) error {
+	return s.one(ctx, e, guard, func(a *applier, ctx context.Context) error {
+		switch err := a.copier.lookAgain(ctx); {
 		case errcode.Has(err, errcode.DestExists):
-			return t.finishExisting(ctx)
+			return a.finishExisting(ctx)
 		case err != nil:
 			return err
 		}
-		if t.mayKeep(&t.Entry) {
-			if err := t.keepIfNewer(ctx); err != nil || t.Action != syncs.Copy {
+		if a.mayKeep(&a.Entry) {
+			if err := a.reader.keepIfNewer(ctx); err != nil || a.Action != syncs.Copy {
 				return err
 			}
 		}
-		return t.prepareLarge(ctx)
+		return a.copier.prepareLarge(ctx)
 	})
 }
 
 // Finish ends an entry whose large file the caller has copied. stored has the size, the ETag and the CRC-64 of
 // the copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
 func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info) error {
-	return s.one(ctx, e, func(t *task, ctx context.Context) error {
-		written, err := t.copied(ctx, stored)
+	return s.one(ctx, e, nil, func(a *applier, ctx context.Context) error {
+		written, err := a.copier.copied(ctx, stored)
 		if err == nil {
-			written, err = t.keepAttributes(ctx, written, time.Time{})
+			written, err = a.keepAttributes(ctx, written, time.Time{})
 		}
 		if err != nil {
 			return err
 		}
-		source := *t.Source
-		if !exact(&source) { // the caller has kept the listed version; the copy has the time of its source
-			if v, _ := t.source.stat(ctx, t.Path); v != nil && v.Size == written.Size && v.SameTime(&written) {
+		source := *a.Source
+		if !filetree.Exact(&source) { // the caller has kept the listed version; the copy has the time of its source
+			if v, _ := a.source.Stat(ctx, a.Path); v != nil && v.Size == written.Size && v.SameTime(&written) {
 				source = *v
-				source.Seen = t.Source.Seen
+				source.Seen = a.Source.Seen
 			}
 		}
-		pending := t.Entry
-		synced := t.rules.InSync(source, written)
+		pending := a.Entry
+		synced := a.rules.InSync(source, written)
 		synced.CRC64 = stored.CRC64
 		synced.HasCRC64 = stored.HasCRC64
-		t.Succeed(t.Outcome, synced)
-		err = t.proveArrival(ctx, pending)
+		a.Succeed(a.Outcome, synced)
+		err = a.remover.proveArrival(ctx, pending, false)
 		if errors.Is(err, filemove.ErrDamaged) {
-			t.Fail(backend.AsError(err)) // the run retries it with a new transfer
+			a.Fail(backend.AsError(err)) // the run retries it with a new transfer
 			return nil
 		}
 		return err
@@ -104,25 +105,25 @@ func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info
 
 // copied returns the version of a large file's copy. In a bucket, the ETag that the server has
 // confirmed is the whole version, as it is for a small file.
-func (t *task) copied(ctx context.Context, stored backend.Info) (content.Version, error) {
-	if stored.ETag != "" && t.rules.DestinationScheme.HasBuckets() {
-		return t.destination.version(stored), nil
+func (c *copier) copied(ctx context.Context, stored backend.Info) (content.Version, error) {
+	if stored.ETag != "" && c.rules.DestinationScheme.HasBuckets() {
+		return c.destination.Version(stored), nil
 	}
-	return t.destination.written(ctx, t.Path)
+	return c.destination.written(ctx, c.Path)
 }
 
 // FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry
 // succeeds if both files have the same content.
 func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
-	return s.one(ctx, e, (*task).finishExisting)
+	return s.one(ctx, e, nil, (*applier).finishExisting)
 }
 
-func (t *task) finishExisting(ctx context.Context) error {
-	r, err := t.readSource(ctx)
+func (a *applier) finishExisting(ctx context.Context) error {
+	r, err := a.reader.readSource(ctx)
 	if err != nil {
-		return t.sourceFailed(ctx, err)
+		return a.reader.sourceFailed(ctx, err)
 	}
-	return t.existing(ctx, r)
+	return a.verifier.existing(ctx, r)
 }
 
 // changeCodes are the errors with which a transfer fails if its source has changed.
@@ -137,31 +138,24 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcod
 	case cause.Code == errcode.DestExists:
 		return s.FinishExisting(ctx, e)
 	case s.rules.CopiesListedVersion() && slices.Contains(changeCodes, cause.Code):
-		return s.one(ctx, e, func(t *task, ctx context.Context) error {
-			err := t.postponeIfChanged(ctx)
-			if err == nil && t.Action != syncs.NoAction {
-				t.Fail(cause)
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context) error {
+			err := a.stability.postponeIfChanged(ctx)
+			if err == nil && a.Action != syncs.NoAction {
+				a.Fail(cause)
 			}
 			return err
 		})
 	case cause.Code == errcode.SourceMissing, cause.Code == errcode.StoreArchived, aboutSource && errcode.IsMissing(cause):
-		return s.one(ctx, e, func(t *task, ctx context.Context) error { return t.sourceFailed(ctx, cause) })
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context) error { return a.reader.sourceFailed(ctx, cause) })
 	}
 	e.Fail(s.explainFailure(cause))
 	return nil
 }
 
-func (s *Syncer) one(ctx context.Context, e *syncs.Entry, action func(*task, context.Context) error) error {
-	return s.oneWith(ctx, e, Hooks{}, action)
-}
-
-func (s *Syncer) oneWith(ctx context.Context, e *syncs.Entry, hooks Hooks, action func(*task, context.Context) error) error {
-	t := &task{
-		page:              s.newPage([]syncs.Entry{*e}, hooks),
-		Entry:             *e,
-		result:            e,
-		listed:            e.Source,
-		listedDestination: e.Destination,
-	}
-	return t.retry(ctx, []*task{t}, action)
+// one calls action with an applier for a single entry.
+func (s *Syncer) one(ctx context.Context, e *syncs.Entry, guard Guard, action func(*applier, context.Context) error) error {
+	entries := []syncs.Entry{*e}
+	err := s.applyEach(ctx, entries, Hooks{Guard: guard}, func(*syncs.Entry) bool { return true }, action)
+	*e = entries[0]
+	return err
 }

@@ -2,48 +2,76 @@ package syncio
 
 import (
 	"context"
+	"errors"
 	"iter"
-	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"godwit/internal/panics"
 	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
+
+// Lister lists the selected files of two folders for a plan or a comparison.
+type Lister struct {
+	rules               *syncs.Rules
+	source, destination *filetree.Tree
+	// backup is the backup folder, or nil.
+	backup *filetree.Tree
+	// emptied is [Syncer.Emptied].
+	emptied bool
+	// lookups is how many paths are looked up at a time.
+	lookups int
+}
+
+// NewLister returns a Lister for two folders outside a run.
+func NewLister(source, destination *filetree.Tree, rules *syncs.Rules) *Lister {
+	return &Lister{rules: rules, source: source, destination: destination, lookups: 1}
+}
+
+// Lister returns the Lister of the run.
+func (s *Syncer) Lister() *Lister {
+	l := NewLister(s.source.Tree, s.destination.Tree, s.rules)
+	l.emptied = s.Emptied
+	l.lookups = s.Concurrency()
+	if s.backup != nil {
+		l.backup = s.backup.Tree
+	}
+	return l
+}
 
 // readAheadFiles is how far a listing runs ahead of its reader.
 const readAheadFiles = 2048
 
 // ListSource yields the source's files whose paths sort after the argument after. An error that
 // ends the listing, such as a missing source, is yielded as a File with an empty Path.
-func (s *Syncer) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
+func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := s.newListing(s.source, after, s.guardWrites(s.markAside(yield)))
-		flush := s.omitMarkers(ctx, l)
-		err := l.list(ctx)
+		ls := l.newListing(l.source, after, l.guardWrites(l.markAside(yield)))
+		flush := l.omitMarkers(ctx, ls)
+		err := ls.list(ctx)
 		if err == nil {
 			flush()
 			return
 		}
-		if err.Code == errcode.SourceMissing && !l.begun && s.source.isObject(ctx) {
+		if err.Code == errcode.SourceMissing && !ls.begun && l.source.IsObject(ctx) {
 			err = errcode.Errorf(errcode.NotFolder, "the URL names an object, not a folder")
 		}
-		if l.begun || !s.isEmptied(err) {
+		if ls.begun || !l.isEmptied(err) {
 			yield(syncs.File{Err: err})
 		}
 	})
 }
 
-// ListDestination is like [Syncer.ListSource], but lists the destination. A missing destination is
+// ListDestination is like [Lister.ListSource], but lists the destination. A missing destination is
 // treated as empty.
-func (s *Syncer) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
+func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		l := s.newListing(s.destination, after, yield)
-		if err := l.list(ctx); err != nil && (l.begun || err.Code != errcode.SourceMissing) {
+		ls := l.newListing(l.destination, after, yield)
+		if err := ls.list(ctx); err != nil && (ls.begun || err.Code != errcode.SourceMissing) {
 			yield(syncs.File{Err: err})
 		}
 	})
@@ -82,20 +110,9 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 	}
 }
 
-// treeOptions returns the options that list all files of the end.
-func (x *end) treeOptions() backend.ListOptions {
-	return backend.ListOptions{
-		Recursive:   true,
-		SortFirst:   x.sortFirst,
-		FollowLinks: x.follow,
-		AnyIndex:    x.anyIndex,
-		Concurrency: x.connections,
-	}
-}
-
 // listing is the state of one listing.
 type listing struct {
-	*end
+	*filetree.Tree
 	filter *syncs.Selection
 	after  string
 	yield  func(syncs.File) bool
@@ -106,35 +123,35 @@ type listing struct {
 	skips func(folder string) bool
 }
 
-// newListing returns the listing of an end. The destination is listed whole if excluded files are deleted.
-func (s *Syncer) newListing(x *end, after string, yield func(syncs.File) bool) *listing {
-	l := &listing{end: x, filter: &s.rules.Filter, after: after, yield: yield}
-	if x == s.destination && s.rules.DeleteExcluded {
-		l.filter = &syncs.Selection{}
+// newListing returns the listing of a side. The destination is listed whole if excluded files are deleted.
+func (l *Lister) newListing(x *filetree.Tree, after string, yield func(syncs.File) bool) *listing {
+	ls := &listing{Tree: x, filter: &l.rules.Filter, after: after, yield: yield}
+	if x == l.destination && l.rules.DeleteExcluded {
+		ls.filter = &syncs.Selection{}
 	}
-	return l
+	return ls
 }
 
 // list runs the listing, and returns the error that ended it, if any.
-func (l *listing) list(ctx context.Context) *errcode.Error {
-	opts := l.treeOptions()
-	opts.After = l.after
-	opts.Folders = l.folders
-	opts.Skip = l.hidden
-	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 || l.skips != nil {
+func (ls *listing) list(ctx context.Context) *errcode.Error {
+	opts := ls.ListOptions()
+	opts.After = ls.after
+	opts.Folders = ls.folders
+	opts.Skip = ls.Hidden
+	if len(ls.filter.Include)+len(ls.filter.Exclude)+len(ls.filter.Files) > 0 || ls.skips != nil {
 		opts.Skip = func(path string) bool {
-			return (strings.HasSuffix(path, "/") && l.skipsFolder(path)) || (l.hidden != nil && l.hidden(path))
+			return (strings.HasSuffix(path, "/") && ls.skipsFolder(path)) || (ls.Hidden != nil && ls.Hidden(path))
 		}
 	}
-	for info, err := range l.lister.List(ctx, l.folder, opts) {
-		f := syncs.File{Path: info.Path, Version: l.version(info)}
+	for info, err := range ls.Lister.List(ctx, ls.Root, opts) {
+		f := syncs.File{Path: info.Path, Version: ls.Version(info)}
 		if err != nil {
 			switch e := backend.AsError(err); {
-			case info.Path == "", StopsRun(e):
+			case info.Path == "", filetree.StopsRun(e):
 				return e
-			case e.Code == errcode.ListName && l.scheme.HasBuckets() && info.Size >= 0:
+			case e.Code == errcode.ListName && ls.Scheme.HasBuckets() && info.Size >= 0:
 				// Another bucket can have such a key, so the rules decide.
-			case e.Code == errcode.ListName && syncs.CheckPath(info.Path) != nil && !l.scheme.HasBuckets():
+			case e.Code == errcode.ListName && syncs.CheckPath(info.Path) != nil && !ls.Scheme.HasBuckets():
 				f.Version = content.Version{Size: max(info.Size, 0)} // the rules fail this entry
 			case strings.HasSuffix(f.Path, "/"):
 				f = syncs.File{Path: f.Path, Err: e}
@@ -142,66 +159,62 @@ func (l *listing) list(ctx context.Context) *errcode.Error {
 				f = syncs.File{Path: f.Path + "/", Err: e}
 			}
 		}
-		l.begun = true
-		if !l.yield(f) {
+		ls.begun = true
+		if !ls.yield(f) {
 			break
 		}
 	}
 	return nil
 }
 
-func (l *listing) skipsFolder(folder string) bool {
-	return l.filter.SkipsFolder(folder) || (l.skips != nil && l.skips(folder))
+func (ls *listing) skipsFolder(folder string) bool {
+	return ls.filter.SkipsFolder(folder) || (ls.skips != nil && ls.skips(folder))
 }
 
-// isObject reports whether the folder, without its final slash, is an object in a bucket.
-func (x *end) isObject(ctx context.Context) bool {
-	if !x.scheme.HasBuckets() || x.folder.Path() == "" {
-		return false
+// markAside wraps yield to mark the sources of a move that an interrupted removal has renamed.
+func (l *Lister) markAside(yield func(syncs.File) bool) func(syncs.File) bool {
+	if _, renames := l.source.Backend.(backend.Renamer); !renames || !l.rules.RemoveSource {
+		return yield
 	}
-	at := x.folder
-	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
-	_, err := x.backend.Stat(ctx, at)
-	return err == nil
-}
-
-// isEmpty reports whether a listing shows a folder to be empty.
-func (x *end) isEmpty(ctx context.Context, folder backend.Location) (bool, error) {
-	for info, err := range x.lister.List(ctx, folder, backend.ListOptions{AnyIndex: x.anyIndex}) {
-		if info.Path == "" {
-			return false, err
+	return func(f syncs.File) bool {
+		if !f.Absent {
+			f.Original, _ = filemove.Original(f.Path)
 		}
-		return false, nil
-	}
-	return true, nil
-}
-
-// listOnly lists the files among the sorted paths, and the entries whose names are folders of those
-// paths. It yields an error with a path for a folder that cannot be read.
-func (x *end) listOnly(ctx context.Context, paths []string) iter.Seq2[backend.Info, error] {
-	first := paths[0]
-	last := paths[len(paths)-1]
-	opts := x.treeOptions()
-	if x.scheme.HasBuckets() { // a bucket cannot skip keys, but can begin at one
-		_, size := utf8.DecodeLastRuneInString(first)
-		opts.After = first[:len(first)-size]
-	} else {
-		opts.Skip = func(path string) bool {
-			_, wanted := slices.BinarySearch(paths, path)
-			return !wanted && !hasPrefix(paths, strings.TrimSuffix(path, "/")+"/")
-		}
-	}
-	return func(yield func(backend.Info, error) bool) {
-		for info, err := range x.lister.List(ctx, x.folder, opts) {
-			if info.Path > last || !yield(info, err) {
-				return
-			}
-		}
+		return yield(f)
 	}
 }
 
-// hasPrefix reports whether one of the sorted paths begins with a prefix.
-func hasPrefix(paths []string, prefix string) bool {
-	i, _ := slices.BinarySearch(paths, prefix)
-	return i < len(paths) && strings.HasPrefix(paths[i], prefix)
+// isEmptied reports whether the error of listing the source only means that a move has nothing to do.
+func (l *Lister) isEmptied(err *errcode.Error) bool {
+	if l.rules.RemoveSourceDirs {
+		return l.emptied && err.Code == errcode.SourceMissing
+	}
+	return l.rules.RemoveSource && errors.Is(err, backend.ErrNoKeys)
+}
+
+// HidesSource reports whether [Lister.ListSource] omits a path because it belongs to the node or to
+// another namespace.
+func (l *Lister) HidesSource(path string) bool { return l.source.HiddenPart(path) != "" }
+
+// guardWrites wraps yield to withhold the source files whose copies would be written among the
+// node's own files. In their place it yields a folder error: an entry with an error for the protected path.
+func (l *Lister) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool {
+	reported := ""
+	return func(f syncs.File) bool {
+		own := l.destination.HiddenPart(f.Path)
+		if own == "" && l.backup != nil {
+			own = l.backup.HiddenPart(f.Path)
+		}
+		switch {
+		case own == "":
+			return yield(f)
+		case own == reported || !l.rules.Filter.SelectsPath(f.Path):
+			return true
+		}
+		reported = own
+		return yield(syncs.File{
+			Path: own,
+			Err:  errcode.Errorf(errcode.PathDenied, "this path of the destination has the state or the keys of godwit, or belongs to another namespace; exclude the path"),
+		})
+	}
 }

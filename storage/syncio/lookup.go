@@ -10,6 +10,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
+	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -22,10 +23,10 @@ const (
 )
 
 // NamedSource yields the files of the source with the given sorted paths, without a listing.
-func (s *Syncer) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs.File] {
+func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs.File] {
 	return func(yield func(syncs.File) bool) {
-		yield = s.guardWrites(s.markAside(yield))
-		for _, f := range s.statAll(ctx, s.source, paths) {
+		yield = l.guardWrites(l.markAside(yield))
+		for _, f := range l.statAll(ctx, l.source, paths) {
 			if !yield(f) {
 				return
 			}
@@ -35,7 +36,7 @@ func (s *Syncer) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs
 
 // statAll returns an item for each path, or only the error that concerns all of them. Paths that a listing
 // would omit are absent.
-func (s *Syncer) statAll(ctx context.Context, x *end, paths []string) []syncs.File {
+func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) []syncs.File {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	files := make([]syncs.File, len(paths))
@@ -45,13 +46,13 @@ func (s *Syncer) statAll(ctx context.Context, x *end, paths []string) []syncs.Fi
 			return
 		}
 		name := paths[i]
-		if !s.rules.Filter.SelectsPath(name) || x.hiddenPart(name) != "" || walk.Temporary(path.Base(name)) {
+		if !l.rules.Filter.SelectsPath(name) || x.HiddenPart(name) != "" || walk.Temporary(path.Base(name)) {
 			files[i] = syncs.File{Path: name, Absent: true}
 			return
 		}
-		files[i] = x.item(ctx, name)
+		files[i] = lookUpPath(ctx, x, name)
 		asked.Store(true)
-		if err := files[i].Err; err != nil && StopsRun(err) {
+		if err := files[i].Err; err != nil && filetree.StopsRun(err) {
 			stop(err)
 		}
 	}
@@ -60,27 +61,27 @@ func (s *Syncer) statAll(ctx context.Context, x *end, paths []string) []syncs.Fi
 	for ; first < len(paths) && !asked.Load(); first++ {
 		stat(first)
 	}
-	panics.ForEach(ctx, s.Concurrency(), paths[first:], func(i int, _ string) { stat(first + i) })
+	panics.ForEach(ctx, l.lookups, paths[first:], func(i int, _ string) { stat(first + i) })
 	if err := context.Cause(ctx); err != nil {
 		return []syncs.File{{Err: backend.AsError(err)}}
 	}
 	return files
 }
 
-// item returns what a listing would show for a path.
-func (x *end) item(ctx context.Context, name string) syncs.File {
-	if x.follow { // only a listing refuses the links that lead out of the folder
-		for info, err := range x.listOnly(ctx, []string{name}) {
+// lookUpPath returns what a listing would show for a path.
+func lookUpPath(ctx context.Context, x *filetree.Tree, name string) syncs.File {
+	if x.Follow { // only a listing refuses the links that lead out of the folder
+		for info, err := range x.ListOnly(ctx, []string{name}) {
 			if err != nil {
 				return syncs.File{Path: name, Err: backend.AsError(err)}
 			}
 			if info.Path == name {
-				return syncs.File{Path: name, Version: x.version(info)}
+				return syncs.File{Path: name, Version: x.Version(info)}
 			}
 		}
 		return syncs.File{Path: name, Absent: true}
 	}
-	switch v, err := x.stat(ctx, name); {
+	switch v, err := x.Stat(ctx, name); {
 	case err != nil:
 		return syncs.File{Path: name, Err: backend.AsError(err)}
 	case v == nil:
@@ -92,7 +93,7 @@ func (x *end) item(ctx context.Context, name string) syncs.File {
 
 // LookUp returns the two listings of a plan that asks the destination only for the paths of the source.
 // One goroutine must read both, and then call stop.
-func (s *Syncer) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source, destination iter.Seq[syncs.File], stop func()) {
+func (l *Lister) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source, destination iter.Seq[syncs.File], stop func()) {
 	next, stop := iter.Pull(files)
 	var sources, destinations []syncs.File
 	size := firstChunk
@@ -105,7 +106,7 @@ func (s *Syncer) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source
 		}
 		size = min(2*size, lastChunk)
 		sources = append(sources, chunk...)
-		destinations = append(destinations, s.counterparts(ctx, chunk)...)
+		destinations = append(destinations, l.counterparts(ctx, chunk)...)
 		return len(chunk) > 0
 	}
 	drain := func(queue *[]syncs.File) iter.Seq[syncs.File] {
@@ -125,7 +126,7 @@ func (s *Syncer) LookUp(ctx context.Context, files iter.Seq[syncs.File]) (source
 }
 
 // counterparts returns what the destination has at the paths of some files of the source.
-func (s *Syncer) counterparts(ctx context.Context, chunk []syncs.File) []syncs.File {
+func (l *Lister) counterparts(ctx context.Context, chunk []syncs.File) []syncs.File {
 	var paths []string
 	var last string
 	for _, f := range chunk {
@@ -133,13 +134,13 @@ func (s *Syncer) counterparts(ctx context.Context, chunk []syncs.File) []syncs.F
 			continue
 		}
 		last = f.Path
-		if s.rules.CheckPath(f.Path) == nil && (s.rules.Partial || !s.rules.Excludes(f.Path, &f.Version)) {
+		if l.rules.CheckPath(f.Path) == nil && (l.rules.Partial || !l.rules.Excludes(f.Path, &f.Version)) {
 			paths = append(paths, f.Path)
 		}
 	}
-	found := s.statAll(ctx, s.destination, paths)
-	if !s.destination.scheme.HasBuckets() {
-		found = s.confirmByListing(ctx, found)
+	found := l.statAll(ctx, l.destination, paths)
+	if !l.destination.Scheme.HasBuckets() {
+		found = l.confirmByListing(ctx, found)
 	}
 	if len(paths) == 0 && last != "" { // or else the reader would make the source's listing run far ahead
 		found = append(found, syncs.File{Path: last, Absent: true})
@@ -149,10 +150,10 @@ func (s *Syncer) counterparts(ctx context.Context, chunk []syncs.File) []syncs.F
 
 // confirmByListing corrects the items of the destination about which a server may mislead: it follows links,
 // may ignore case, and may describe a folder like a file. Only the folders of such items are read.
-func (s *Syncer) confirmByListing(ctx context.Context, files []syncs.File) []syncs.File {
-	x := s.destination
+func (l *Lister) confirmByListing(ctx context.Context, files []syncs.File) []syncs.File {
+	x := l.destination
 	mayMislead := func(f *syncs.File) bool {
-		return f.Path != "" && !s.rules.MayHide(f.Path) && (!f.Absent || (x.local == nil && strings.Contains(f.Path, "/")))
+		return f.Path != "" && !l.rules.MayHide(f.Path) && (!f.Absent || (x.Local == nil && strings.Contains(f.Path, "/")))
 	}
 	var paths []string
 	for _, f := range files {
@@ -165,18 +166,18 @@ func (s *Syncer) confirmByListing(ctx context.Context, files []syncs.File) []syn
 	}
 	listed := map[string]backend.Info{}
 	closed := map[string]*errcode.Error{}
-	for info, err := range x.listOnly(ctx, paths) {
+	for info, err := range x.ListOnly(ctx, paths) {
 		switch {
 		case err == nil:
 			listed[info.Path] = info
-		case info.Path == "" && isMissing(err):
-		case info.Path == "", StopsRun(backend.AsError(err)):
+		case info.Path == "" && filetree.IsMissing(err):
+		case info.Path == "", filetree.StopsRun(backend.AsError(err)):
 			return []syncs.File{{Err: backend.AsError(err)}}
 		default:
 			closed[info.Path] = backend.AsError(err)
 		}
 		if info.Link {
-			closed[info.Path+"/"] = s.inTheWay("a link in place of a folder of this file")
+			closed[info.Path+"/"] = inTheWay(l.rules, "a link in place of a folder of this file")
 		}
 	}
 	for i, f := range files {
@@ -185,7 +186,7 @@ func (s *Syncer) confirmByListing(ctx context.Context, files []syncs.File) []syn
 		case !found:
 			files[i] = syncs.File{Path: f.Path, Absent: true}
 		case f.Absent, f.Err != nil, info.Link, info.Special:
-			files[i] = syncs.File{Path: f.Path, Version: x.version(info)}
+			files[i] = syncs.File{Path: f.Path, Version: x.Version(info)}
 		}
 		for folder := range foldersOf(f.Path) {
 			if err := closed[folder]; err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
 	"godwit/transfer/syncs"
 )
 
@@ -13,17 +14,19 @@ import (
 // because its copy would take the place of the folder.
 
 // hasMarkers reports whether the source may have markers that must not be copied.
-func (s *Syncer) hasMarkers() bool { return s.source.scheme.HasBuckets() && s.rules.Folders }
+func hasMarkers(source *filetree.Tree, rules *syncs.Rules) bool {
+	return source.Scheme.HasBuckets() && rules.Folders
+}
 
 // omitMarkers makes a listing of the source hold back each empty object until the next entry shows whether
 // it is a marker. The caller calls flush when the listing is complete.
-func (s *Syncer) omitMarkers(ctx context.Context, l *listing) (flush func()) {
-	if !s.hasMarkers() {
+func (l *Lister) omitMarkers(ctx context.Context, ls *listing) (flush func()) {
+	if !hasMarkers(l.source, l.rules) {
 		return func() {}
 	}
-	yield := l.yield
+	yield := ls.yield
 	var held *syncs.File
-	l.yield = func(next syncs.File) bool {
+	ls.yield = func(next syncs.File) bool {
 		if held != nil {
 			empty := *held
 			held = nil
@@ -31,7 +34,7 @@ func (s *Syncer) omitMarkers(ctx context.Context, l *listing) (flush func()) {
 			marker := strings.HasPrefix(next.Path, folder)
 			if next.Path < folder { // "table.csv" is listed between "table" and "table/part-0"
 				var err error
-				if marker, err = s.source.hasKeysBelow(ctx, folder); err != nil {
+				if marker, err = l.source.HasKeysBelow(ctx, folder); err != nil {
 					yield(syncs.File{Err: backend.AsError(err)})
 					return false
 				}
@@ -54,21 +57,12 @@ func (s *Syncer) omitMarkers(ctx context.Context, l *listing) (flush func()) {
 }
 
 // isMarker reports whether a path of the source is a marker that its listing omits.
-func (s *Syncer) isMarker(ctx context.Context, path string) (bool, error) {
-	if !s.hasMarkers() {
+func (p *pair) isMarker(ctx context.Context, path string) (bool, error) {
+	if !hasMarkers(p.source.Tree, p.rules) {
 		return false, nil
 	}
-	if v, err := s.source.stat(ctx, path); v == nil || v.Size != 0 {
+	if v, err := p.source.Stat(ctx, path); v == nil || v.Size != 0 {
 		return false, err
 	}
-	return s.source.hasKeysBelow(ctx, path+"/")
-}
-
-// hasKeysBelow reports whether a bucket has an object in a folder.
-func (x *end) hasKeysBelow(ctx context.Context, folder string) (bool, error) {
-	empty, err := x.isEmpty(ctx, x.at(folder))
-	if isMissing(err) {
-		return false, nil
-	}
-	return !empty && err == nil, err
+	return p.source.HasKeysBelow(ctx, path+"/")
 }

@@ -11,29 +11,33 @@ import (
 func (s *Syncer) LookAtCopies(ctx context.Context, entries []syncs.Entry, selects func(*syncs.Entry) bool) ([]syncs.CopyState, error) {
 	states := make([]syncs.CopyState, len(entries))
 	scratch := append([]syncs.Entry{}, entries...) // a failure must not become the outcome of an entry
-	err := s.newPage(scratch, Hooks{}).run(ctx, scratch, selects, func(t *task, ctx context.Context) error {
-		if err := t.connect(ctx); err != nil {
+	look := func(ctx context.Context, i int, r *sourceRemover) error {
+		ctx = r.item.Share(ctx, &r.Entry)
+		if err := r.item.Connect(ctx); err != nil {
 			return err
 		}
-		present, err := t.hasCopy(ctx)
+		present, err := r.hasCopy(ctx)
 		if err != nil {
 			return err
 		}
-		entries[t.index].Synced = t.Synced
-		states[t.index] = syncs.CopyLost
+		entries[i].Synced = r.Synced
+		states[i] = syncs.CopyLost
 		if present {
-			states[t.index] = syncs.CopyPresent
+			states[i] = syncs.CopyPresent
 		}
 		return nil
+	}
+	err := s.execute(ctx, scratch, Hooks{}, selects, func(i int, e *entry) attempt {
+		return func(ctx context.Context) error { return look(ctx, i, &sourceRemover{entry: e}) }
 	})
 	return states, err
 }
 
 // hasCopy reports whether an event may name the entry. Once the source is gone, any file has to do.
-func (t *task) hasCopy(ctx context.Context) (bool, error) {
-	if !t.Removed {
-		return t.checkCopy(ctx, t.Path)
+func (r *sourceRemover) hasCopy(ctx context.Context) (bool, error) {
+	if !r.Removed {
+		return r.checkCopy(ctx, r.Path)
 	}
-	now, err := t.destination.stat(ctx, t.Path)
+	now, err := r.destination.Stat(ctx, r.Path)
 	return now != nil, err
 }

@@ -3,16 +3,15 @@ package syncio
 import (
 	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"maps"
 	"slices"
 	"strings"
 
 	"godwit/storage/backend"
-	"godwit/storage/filemove"
-	"godwit/transfer/errcode"
+	"godwit/storage/filetree"
 	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 // This file handles the folders of a move.
@@ -22,25 +21,25 @@ func (s *Syncer) openArchive(backends *backend.Resolver) (err error) {
 	if s.spec.ArchiveDir == "" {
 		return nil
 	}
-	at := s.source.folder
+	at := s.source.Root
 	at.Place = place.Of(s.spec.ArchiveDir)
-	if s.archive, err = newEnd(backends, at, false); err != nil {
+	if s.archive, err = newSide(backends, at, filetree.Options{}); err != nil {
 		return err
 	}
-	folder := s.archiveInSource()
+	folder := s.pathInSource(s.archive)
 	if folder == "" {
 		return s.checkLocalFolders(s.archive)
 	}
-	hidden := s.source.hidden
-	s.source.hidden = func(path string) bool { return strings.HasPrefix(path, folder) || (hidden != nil && hidden(path)) }
+	hidden := s.source.Hidden
+	s.source.Hidden = func(path string) bool { return strings.HasPrefix(path, folder) || (hidden != nil && hidden(path)) }
 	return checkApart(s.destination, s.archive)
 }
 
-// archiveInSource returns the path of the archive folder within the source, or "" if it is elsewhere.
-func (s *Syncer) archiveInSource() string {
-	folder, inside := strings.CutPrefix(s.archive.folder.Path(), s.source.folder.Path())
-	if s.source.local != nil {
-		folder, inside = strings.CutPrefix(s.archive.realPath+"/", s.source.realPath+"/")
+// pathInSource returns the path of a folder within the source, or "" if it is elsewhere.
+func (p *pair) pathInSource(x *side) string {
+	folder, inside := strings.CutPrefix(x.Root.Path(), p.source.Root.Path())
+	if p.source.Local != nil {
+		folder, inside = strings.CutPrefix(x.RealPath+"/", p.source.RealPath+"/")
 	}
 	if !inside {
 		return ""
@@ -48,60 +47,17 @@ func (s *Syncer) archiveInSource() string {
 	return folder
 }
 
-// CheckApart fails if the source is also its destination or its archive folder, under another
-// name. It writes and removes a small file, unless [New] could tell.
-func (s *Syncer) CheckApart(ctx context.Context, guard func(context.Context) error) error {
-	ctx = s.newPage(nil, Hooks{Guard: guard}).fenced(ctx)
-	if err := s.checkServerLinks(ctx); err != nil {
-		return err
-	}
-	for _, x := range []*end{s.destination, s.archive} {
-		if x == nil || (x.local != nil && s.source.local != nil) || (x == s.archive && s.archiveInSource() != "") {
-			continue
-		}
-		if x.clonesFolders { // the marker would create the folder with the default mode
-			if err := x.cloneFolders(ctx, "", s.source); err != nil {
-				return err
-			}
-		}
-		other := s.targetIn(x, "")
-		if x == s.destination {
-			other.Header = placement(s.header)
-		}
-		check := filemove.CheckApart
-		if x == s.archive {
-			check = filemove.CheckArchive
-		}
-		if x == s.destination && s.spec.Nested() {
-			check = filemove.CheckSubfolder
-		}
-		if err := check(ctx, s.source.entry(""), other); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// isEmptied reports whether the error of listing the source only means that a move has nothing to do.
-func (s *Syncer) isEmptied(err *errcode.Error) bool {
-	if s.rules.RemoveSourceDirs {
-		return s.Emptied && err.Code == errcode.SourceMissing
-	}
-	return s.rules.RemoveSource && errors.Is(err, backend.ErrNoKeys)
-}
-
-// RemoveSourceFolders removes the empty folders of the source, if the sync does that. With a filter those
+// RemoveSource removes the empty folders of the source, if the sync does that. With a filter those
 // are only the folders of the removed files, and not the source itself. A folder that stays does no harm,
 // so errors are ignored. If the server may hide files that the move selects, it reports mayHide.
-func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Context) error, removed iter.Seq[string]) (mayHide bool) {
-	x := s.source
-	if !s.rules.RemoveSourceDirs {
+func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool) {
+	x := f.source
+	if !f.rules.RemoveSourceDirs {
 		return false
 	}
-	p := s.newPage(nil, Hooks{Guard: guard})
-	ctx = p.fenced(ctx)
+	ctx = f.guard.fence(ctx)
 	folders := map[string]bool{}
-	if s.rules.Filter.Restricts() {
+	if f.rules.Filter.Restricts() {
 		for path := range removed {
 			for folder := range foldersOf(path) {
 				folders[folder] = true
@@ -109,15 +65,77 @@ func (s *Syncer) RemoveSourceFolders(ctx context.Context, guard func(context.Con
 		}
 		delete(folders, "")
 	} else {
-		folders = s.listTree(ctx, x).folders
+		folders = f.lister.listTree(ctx, x.Tree).folders
 	}
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
-		if cmp.Or(ctx.Err(), p.guard(ctx)) != nil {
+		if cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
 			break
 		}
-		if x.removeEmpty(ctx, folder) && s.rules.Filter.SelectsDotFiles(folder) {
+		if x.removeEmpty(ctx, folder) && f.rules.Filter.SelectsDotFiles(folder) {
 			return true // the same holds for all other folders
 		}
 	}
 	return false
+}
+
+// emptiesIntoBucket reports whether the run removes all empty folders of its source, and its destination is a bucket.
+func (f *Folders) emptiesIntoBucket() bool {
+	return f.rules.RemoveSourceDirs && !f.rules.Filter.Restricts() && f.destination.Scheme.HasBuckets()
+}
+
+// movesMarkers reports whether the run removes the folders of a bucket that another bucket has to get.
+func (f *Folders) movesMarkers() bool { return f.emptiesIntoBucket() && f.source.Scheme.HasBuckets() }
+
+// unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
+// itself with withRoot. The folder errors are those of the source.
+func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, folderErrs []syncs.FolderError) {
+	want := f.lister.listTree(ctx, f.source.Tree)
+	maps.DeleteFunc(want.folders, func(folder string, _ bool) bool { return want.occupied[folder] || (folder == "" && !withRoot) })
+	if len(want.folders) == 0 {
+		return nil, want.folderErrs
+	}
+	have := f.lister.listTree(ctx, f.destination.Tree).folders
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(want.folders))) {
+		if !have[folder] {
+			folders = append(folders, folder)
+		}
+		for above := range foldersOf(folder) {
+			have[above] = true
+		}
+	}
+	return folders, want.folderErrs
+}
+
+// Dropped counts the empty folders that a move is about to remove, and that its destination does not get
+// because it is a bucket and the source is not. It returns 0 if a recipient may have emptied them.
+func (f *Folders) Dropped(ctx context.Context) int64 {
+	if !f.emptiesIntoBucket() || f.movesMarkers() || f.rules.HandsOver {
+		return 0
+	}
+	folders, _ := f.unmovedFolders(ctx, false) // a folder that cannot be listed is not removed
+	return int64(len(folders))
+}
+
+// copyMarkers makes the empty folders of the source exist at the destination, and returns those that have failed.
+func (f *Folders) copyMarkers(ctx context.Context) []syncs.FolderError {
+	x := f.destination
+	store, ok := x.Backend.(backend.FolderMarker)
+	if !ok {
+		return nil
+	}
+	folders, folderErrs := f.unmovedFolders(ctx, f.source.Root.Path() != "") // a whole bucket stays
+	for _, folder := range folders {
+		to := f.targetIn(x, folder)
+		to.Header = placement(f.header)
+		err := store.MarkFolder(ctx, to.At, to.CompleteOptions)
+		if err == nil {
+			continue
+		}
+		e := backend.AsError(err)
+		folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: e})
+		if filetree.StopsRun(e) || ctx.Err() != nil || len(folderErrs) >= syncs.MaxFolderErrors {
+			break
+		}
+	}
+	return folderErrs
 }

@@ -3,6 +3,8 @@ package syncio
 import (
 	"context"
 	"sync"
+
+	"godwit/storage/filework"
 )
 
 // perFolder does something once for each folder. It is safe for concurrent use.
@@ -36,7 +38,7 @@ func (p *perFolder) do(ctx context.Context, folder string, f func() error) error
 		case <-call.done:
 			return call.err
 		case <-ctx.Done():
-			return stopping(context.Cause(ctx))
+			return filework.Stop(context.Cause(ctx))
 		}
 	}
 	call.err = f()

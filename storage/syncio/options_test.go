@@ -159,7 +159,7 @@ func TestEmptyFolders(t *testing.T) {
 			copyFolders := func(prune bool, want map[string]bool) []syncs.FolderError {
 				t.Helper()
 				p.run()
-				folderErrs := p.CopyFolders(t.Context(), nil, prune)
+				folderErrs := p.Folders(nil).Copy(t.Context(), prune)
 				for folder, exists := range want {
 					if info, err := os.Stat(filepath.Join(p.to.folder, folder)); (err == nil && info.IsDir()) != exists {
 						t.Errorf("the folder %s: %v, want it to exist: %v", folder, err, exists)

@@ -13,68 +13,115 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// CheckOverlap is called with each page of a sync that keeps its source, before the page is executed. It fails
+// OverlapCheck finds out whether two folders of a run are one folder under two names. It is not safe for
+// concurrent use.
+type OverlapCheck struct {
+	*pair
+	// backup and archive may be nil.
+	backup, archive *side
+	// resolved is set once the real paths on a server have shown no overlap, and probed once a marker has.
+	resolved, probed bool
+}
+
+// Overlap returns the check of the run's folders.
+func (s *Syncer) Overlap() *OverlapCheck { return s.overlap }
+
+// CheckApart fails if the source is also its destination or its archive folder, under another
+// name. It writes and removes a small file, unless [New] could tell.
+func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
+	ctx = guard.fence(ctx)
+	if err := o.checkServerLinks(ctx); err != nil {
+		return err
+	}
+	for _, x := range []*side{o.destination, o.archive} {
+		if x == nil || (x.Local != nil && o.source.Local != nil) || (x == o.archive && o.pathInSource(o.archive) != "") {
+			continue
+		}
+		if x.clonesFolders { // the marker would create the folder with the default mode
+			if err := x.cloneFolders(ctx, "", o.source); err != nil {
+				return err
+			}
+		}
+		other := o.targetIn(x, "")
+		if x == o.destination {
+			other.Header = placement(o.header)
+		}
+		check := filemove.CheckApart
+		if x == o.archive {
+			check = filemove.CheckArchive
+		}
+		if x == o.destination && o.spec.Nested() {
+			check = filemove.CheckSubfolder
+		}
+		if err := check(ctx, o.source.movable(""), other); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckPage is called with each page of a sync that keeps its source, before the page is executed. It fails
 // if the folders are on one file server and overlap under other names. It may write and remove a small file.
-func (s *Syncer) CheckOverlap(ctx context.Context, guard func(context.Context) error, entries []syncs.Entry) error {
+func (o *OverlapCheck) CheckPage(ctx context.Context, guard Guard, entries []syncs.Entry) error {
 	acts := func(e syncs.Entry) bool { return e.Action != syncs.NoAction }
-	if s.probed || !s.source.sharesServer(s.destination) || !slices.ContainsFunc(entries, acts) {
+	if o.probed || !o.source.sharesServer(o.destination) || !slices.ContainsFunc(entries, acts) {
 		return nil
 	}
 	mayDestroy := func(e syncs.Entry) bool { return acts(e) && e.Destination != nil }
 	if !slices.ContainsFunc(entries, mayDestroy) {
-		return s.checkServerLinks(s.newPage(nil, Hooks{Guard: guard}).fenced(ctx))
+		return o.checkServerLinks(guard.fence(ctx))
 	}
-	err := s.CheckApart(ctx, guard)
+	err := o.CheckApart(ctx, guard)
 	if errcode.Has(err, errcode.NotRemoved) { // a server may refuse the marker and accept the files
 		err = nil
 	}
-	s.probed = err == nil
+	o.probed = err == nil
 	return err
 }
 
-// sharesServer reports whether two ends are on one file server.
-func (x *end) sharesServer(other *end) bool {
-	return x.scheme.ServesFiles() && other.scheme.ServesFiles() && x.folder.Host() == other.folder.Host()
+// sharesServer reports whether two sides are on one file server.
+func (x *side) sharesServer(other *side) bool {
+	return x.Scheme.ServesFiles() && other.Scheme.ServesFiles() && x.Root.Host() == other.Root.Host()
 }
 
 // checkServerLinks refuses a destination or a backup folder that overlaps the source through a symbolic link
 // on their server.
-func (s *Syncer) checkServerLinks(ctx context.Context) error {
-	if s.resolved || !s.source.sharesServer(s.destination) {
+func (o *OverlapCheck) checkServerLinks(ctx context.Context) error {
+	if o.resolved || !o.source.sharesServer(o.destination) {
 		return nil
 	}
-	from, err := filemove.RealPath(ctx, s.source.entry(""))
+	from, err := filemove.RealPath(ctx, o.source.movable(""))
 	if err != nil {
 		return err
 	}
-	for _, x := range slices.Compact([]*end{s.destination, s.backup}) {
+	for _, x := range slices.Compact([]*side{o.destination, o.backup}) {
 		if x == nil || from == "" {
 			continue
 		}
-		if err := s.checkServerLink(ctx, from, x); err != nil {
+		if err := o.checkServerLink(ctx, from, x); err != nil {
 			return err
 		}
 	}
-	s.resolved = true
+	o.resolved = true
 	return nil
 }
 
-// checkServerLink compares an end with the real path of the source. A marker confirms an overlap, because
+// checkServerLink compares a side with the real path of the source. A marker confirms an overlap, because
 // two accounts may have different root folders.
-func (s *Syncer) checkServerLink(ctx context.Context, from string, x *end) error {
-	to, err := filemove.RealPath(ctx, x.entry(""))
+func (o *OverlapCheck) checkServerLink(ctx context.Context, from string, x *side) error {
+	to, err := filemove.RealPath(ctx, x.movable(""))
 	if to == "" {
 		return err
 	}
 	inSource, isInner := strings.CutPrefix(to, from)
 	inOther, isOuter := strings.CutPrefix(from, to)
 	switch {
-	case x == s.destination && from != to && (inSource == s.spec.NestedDestination() || inOther == s.spec.NestedSource()):
+	case x == o.destination && from != to && (inSource == o.spec.NestedDestination() || inOther == o.spec.NestedSource()):
 		return nil
 	case isInner:
-		err = filemove.CheckSubfolder(ctx, s.source.entry(inSource), s.targetIn(x, ""))
+		err = filemove.CheckSubfolder(ctx, o.source.movable(inSource), o.targetIn(x, ""))
 	case isOuter:
-		err = filemove.CheckSubfolder(ctx, s.source.entry(""), s.targetIn(x, inOther))
+		err = filemove.CheckSubfolder(ctx, o.source.movable(""), o.targetIn(x, inOther))
 	}
 	if errcode.Has(err, errcode.DestInvalid) || errcode.Has(err, errcode.NotRemoved) {
 		return errOverlap(from, to)
@@ -87,31 +134,31 @@ func errOverlap(a, b string) error {
 }
 
 // checkLocalFolders calls checkApart for the source, the destination and another end, which may be nil.
-func (s *Syncer) checkLocalFolders(other *end) error {
-	if s.destination.hasSubfolder(s.source, s.spec.NestedSource()) {
-		return checkApart(s.destination, other)
+func (p *pair) checkLocalFolders(other *side) error {
+	if p.destination.hasSubfolder(p.source, p.spec.NestedSource()) {
+		return checkApart(p.destination, other)
 	}
-	if s.source.hasSubfolder(s.destination, s.spec.NestedDestination()) {
-		return checkApart(s.source, other)
+	if p.source.hasSubfolder(p.destination, p.spec.NestedDestination()) {
+		return checkApart(p.source, other)
 	}
-	return checkApart(s.source, s.destination, other)
+	return checkApart(p.source, p.destination, other)
 }
 
 // hasSubfolder reports whether inner is at a path below x, and no link or mount makes it another folder.
-func (x *end) hasSubfolder(inner *end, path string) bool {
-	return path != "" && inner.realPath+"/" == x.realPath+"/"+path && !contains(inner.realPath, x.realPath)
+func (x *side) hasSubfolder(inner *side, path string) bool {
+	return path != "" && inner.RealPath+"/" == x.RealPath+"/"+path && !contains(inner.RealPath, x.RealPath)
 }
 
 // checkApart refuses local folders that overlap through a symbolic link, a bind mount or a file system
 // that ignores case, which their URLs do not reveal. With such folders a sync would replace or delete
 // files of its own source.
-func checkApart(ends ...*end) error {
+func checkApart(ends ...*side) error {
 	var folders []string
 	for _, x := range ends {
-		if x == nil || x.local == nil {
+		if x == nil || x.Local == nil {
 			continue
 		}
-		folder := cmp.Or(x.realPath, "/")
+		folder := cmp.Or(x.RealPath, "/")
 		for _, other := range folders {
 			if contains(folder, other) || contains(other, folder) {
 				return errOverlap(other, folder)
@@ -133,16 +180,4 @@ func contains(outer, inner string) bool {
 			return false
 		}
 	}
-}
-
-// realPath resolves the links in the part of an absolute path that exists.
-func realPath(path string) string {
-	path = filepath.Clean(path)
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
-	}
-	if parent := filepath.Dir(path); parent != path {
-		return filepath.Join(realPath(parent), filepath.Base(path))
-	}
-	return path
 }

@@ -5,6 +5,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
+	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -13,19 +14,19 @@ import (
 // This file renames the files of a move within one place.
 
 // checkRenames turns renaming off if the two folders cannot do it.
-func (s *Syncer) checkRenames() {
-	s.rules.Renames = s.rules.Renames && filemove.CanRename(s.source.entry(""), s.destination.entry(""))
-	s.destination.clonesFolders = s.rules.Renames
+func (p *pair) checkRenames() {
+	p.rules.Renames = p.rules.Renames && filemove.CanRename(p.source.movable(""), p.destination.movable(""))
+	p.destination.clonesFolders = p.rules.Renames
 }
 
 // cloneFolders creates the missing folders above a path with the owners and modes that they have in model.
-func (x *end) cloneFolders(ctx context.Context, path string, model *end) error {
+func (x *side) cloneFolders(ctx context.Context, path string, model *side) error {
 	for folder := range foldersOf(path) {
 		cloner, ok := x.fromAbove(folder).Backend.(backend.FolderCloner)
 		if !ok {
 			return nil
 		}
-		clone := func() error { return cloner.CloneFolder(ctx, model.at(folder), x.at(folder)) }
+		clone := func() error { return cloner.CloneFolder(ctx, model.At(folder), x.At(folder)) }
 		if err := x.cloned.do(ctx, folder, clone); err != nil {
 			return err
 		}
@@ -33,65 +34,51 @@ func (x *end) cloneFolders(ctx context.Context, path string, model *end) error {
 	return nil
 }
 
-// fromAbove is like entry, but can also create and rename the folder of the end itself.
-func (x *end) fromAbove(path string) filemove.File {
-	f := x.entry(path)
-	if path == "" && x.local != nil {
-		f.Backend = x.wholeLocal
+// fromAbove is like movable, but can also create and rename the folder of the side itself.
+func (x *side) fromAbove(path string) filemove.File {
+	f := x.movable(path)
+	if path == "" && x.Local != nil {
+		f.Backend = x.WholeLocal
 	}
 	return f
 }
 
-// renameOrCopy executes the action Copy.
-func (t *task) renameOrCopy(ctx context.Context) error {
-	if t.rules.Renames {
-		if err := t.rename(ctx); !errcode.Has(err, errcode.NotRenamed) {
-			return t.explainObstacle(ctx, err)
-		}
-	}
-	if t.Source.Kind == content.Link && t.rules.Links != syncs.LinksKeep {
-		t.Skip()
-		return nil
-	}
-	return t.copy(ctx)
-}
-
 // rename ends the entry, or fails with source.not_renamed if the file is left to a copy.
-func (t *task) rename(ctx context.Context) error {
-	verified, err := t.examineSource(ctx)
-	if err != nil || t.Action != syncs.Copy {
+func (m *mover) rename(ctx context.Context) error {
+	verified, err := m.examineSource(ctx)
+	if err != nil || m.Action != syncs.Copy {
 		return err
 	}
-	if err := t.source.checkDispensable(t.Path); err != nil {
+	if err := m.source.CheckDispensable(m.Path); err != nil {
 		return err
 	}
-	if err := t.makeRoom(ctx); err != nil {
+	if err := m.preparer.makeRoom(ctx); err != nil {
 		return err
 	}
-	if t.destination.local != nil {
-		t.disconnect() // many files share a flush
+	if m.destination.Local != nil {
+		m.item.Disconnect() // many files share a flush
 	}
-	replace := t.Destination != nil && t.Source.Kind == content.Regular
-	if err := filemove.Rename(ctx, t.source.entry(t.Path), t.destination.entry(t.Path), replace); err != nil {
-		return t.renameFailed(ctx, err)
+	replace := m.Destination != nil && m.Source.Kind == content.Regular
+	if err := filemove.Rename(ctx, m.source.movable(m.Path), m.destination.movable(m.Path), replace); err != nil {
+		return m.renameFailed(ctx, err)
 	}
-	t.rules.EndRenamed(&t.Entry, *t.Source)
+	m.rules.EndRenamed(&m.Entry, *m.Source)
 	if verified != nil {
-		t.Synced.CRC64 = verified.crc
-		t.Synced.HasCRC64 = true
+		m.Synced.CRC64 = verified.CRC64
+		m.Synced.HasCRC64 = true
 	}
 	return nil
 }
 
 // renameFailed returns the error of a rename, unless that has succeeded in spite of a refusal.
-func (t *task) renameFailed(ctx context.Context, cause error) error {
+func (m *mover) renameFailed(ctx context.Context, cause error) error {
 	if !errcode.Has(cause, errcode.NotRenamed) {
 		return cause
 	}
-	if err := t.connect(ctx); err != nil {
+	if err := m.item.Connect(ctx); err != nil {
 		return err
 	}
-	if err := t.findRenamed(ctx); err != nil || t.Renamed {
+	if err := m.recovery.findRenamed(ctx); err != nil || m.Renamed {
 		return err
 	}
 	return cause
@@ -99,52 +86,29 @@ func (t *task) renameFailed(ctx context.Context, cause error) error {
 
 // examineSource ends the entry unless its source has the planned version. It reads the source, and returns its
 // digest, if a checksum is declared, or for the event that names a small local file.
-func (t *task) examineSource(ctx context.Context) (*digest, error) {
-	if t.Source.Kind != content.Regular {
+func (m *mover) examineSource(ctx context.Context) (*filetree.Digest, error) {
+	if m.Source.Kind != content.Regular {
 		return nil, nil
 	}
-	now, err := t.source.stat(ctx, t.Path)
+	now, err := m.source.Stat(ctx, m.Path)
 	switch {
-	case err != nil && !isRefused(err):
+	case err != nil && !filetree.IsRefused(err):
 		return nil, err
 	case now == nil:
 		return nil, errcode.Errorf(errcode.NotRenamed, "the source cannot be found")
-	case !t.Source.SurvivesAs(now):
-		return nil, t.leaveUnstable(ctx, *now)
+	case !m.Source.SurvivesAs(now):
+		return nil, m.stability.leaveUnstable(ctx, *now)
 	}
-	announced := t.spec.Task != nil && t.source.local != nil && t.Source.Size <= syncs.LargeFile
-	if !announced && t.spec.Checksums[t.Path].Algorithm == "" {
+	announced := m.spec.Task != nil && m.source.Local != nil && m.Source.Size <= syncs.LargeFile
+	if !announced && m.spec.Checksums[m.Path].Algorithm == "" {
 		return nil, nil
 	}
-	read, err := t.readSource(ctx)
+	read, err := m.reader.readSource(ctx)
 	if err != nil {
-		return nil, t.sourceFailed(ctx, err)
+		return nil, m.reader.sourceFailed(ctx, err)
 	}
-	if !t.Source.SurvivesAs(&read.version) {
-		return nil, t.leaveUnstable(ctx, read.version)
+	if !m.Source.SurvivesAs(&read.Version) {
+		return nil, m.stability.leaveUnstable(ctx, read.Version)
 	}
 	return &read, nil
-}
-
-// findRenamed ends the entry if an earlier attempt has renamed its source, unless another file has taken
-// the former name.
-func (t *task) findRenamed(ctx context.Context) error {
-	replaced := t.listedDestination
-	wasThere := replaced != nil && !t.rules.MayReplace() && t.Source.SurvivesAs(replaced)
-	if !t.rules.Renames || wasThere {
-		return nil
-	}
-	renamed, err := filemove.IsRenamed(ctx, t.source.entry(t.Path), t.destination.entry(t.Path), *t.Source)
-	if errcode.Has(err, errcode.SourceChanged) {
-		return nil
-	}
-	if err != nil || !renamed {
-		return err
-	}
-	t.Outcome = syncs.New
-	if replaced != nil {
-		t.Outcome = syncs.Changed
-	}
-	t.rules.EndRenamed(&t.Entry, *t.Source)
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/filemove"
+	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
 )
 
@@ -20,12 +21,12 @@ const maxRenaming = 200
 
 // RenameFolders renames the folders that an earlier call has found, and returns how many have their new names.
 // It then finds the next ones: folders of the source that the destination lacks. A call may be repeated.
-func (s *Syncer) RenameFolders(ctx context.Context, guard func(context.Context) error, folders []string) (count int64, next []string, err error) {
+func (s *Syncer) RenameFolders(ctx context.Context, guard Guard, folders []string) (count int64, next []string, err error) {
 	if !s.rules.Renames {
 		return 0, nil, nil
 	}
-	ctx = s.newPage(nil, Hooks{Guard: guard}).fenced(ctx)
-	search := folderSearch{Syncer: s, mounts: s.Mounts()}
+	ctx = guard.fence(ctx)
+	search := folderSearch{pair: s.pair, mounts: s.Mounts().Points()}
 	if len(folders) == 0 {
 		if whole, err := search.findsSource(ctx); whole || err != nil {
 			return 0, []string{""}, err
@@ -43,32 +44,32 @@ func (s *Syncer) RenameFolders(ctx context.Context, guard func(context.Context) 
 	}
 	err = search.descend(ctx, "")
 	if err == nil && len(search.found) > 0 && search.after == "" {
-		err = s.CheckApart(ctx, guard)
+		err = s.overlap.CheckApart(ctx, guard)
 	}
 	return count, search.found, err
 }
 
 // renameFolder reports whether a folder has its new name, from this call or an earlier one.
-func (s *Syncer) renameFolder(ctx context.Context, folder string) (bool, error) {
+func (p *pair) renameFolder(ctx context.Context, folder string) (bool, error) {
 	if folder != "" {
-		if err := s.destination.cloneFolders(ctx, strings.TrimSuffix(folder, "/"), s.source); err != nil {
+		if err := p.destination.cloneFolders(ctx, strings.TrimSuffix(folder, "/"), p.source); err != nil {
 			return false, ifStopsRun(err)
 		}
 	}
-	err := filemove.Rename(ctx, s.source.fromAbove(folder), s.destination.fromAbove(folder), false)
+	err := filemove.Rename(ctx, p.source.fromAbove(folder), p.destination.fromAbove(folder), false)
 	if !errcode.Has(err, errcode.NotRenamed) {
 		return err == nil, err
 	}
-	if _, err := s.source.isEmpty(ctx, s.source.at(folder)); !isMissing(err) {
+	if _, err := p.source.IsEmpty(ctx, p.source.At(folder)); !filetree.IsMissing(err) {
 		return false, ifStopsRun(err)
 	}
-	_, err = s.destination.isEmpty(ctx, s.destination.at(folder))
+	_, err = p.destination.IsEmpty(ctx, p.destination.At(folder))
 	return err == nil, ifStopsRun(err)
 }
 
 // ifStopsRun returns an error, which may be nil, unless it is one that the plan reports for its path.
 func ifStopsRun(err error) error {
-	if err == nil || isRefused(err) {
+	if err == nil || filetree.IsRefused(err) {
 		return nil
 	}
 	return err
@@ -76,7 +77,7 @@ func ifStopsRun(err error) error {
 
 // folderSearch finds folders that can be renamed, in the order of their paths.
 type folderSearch struct {
-	*Syncer
+	*pair
 	mounts []string
 	// after is the last folder that an earlier search has found.
 	after string
@@ -91,7 +92,7 @@ func (f *folderSearch) findsSource(ctx context.Context) (bool, error) {
 	if isFolder, err := filemove.IsFolder(ctx, f.source.fromAbove("")); !isFolder {
 		return false, err
 	}
-	if _, err := f.destination.isEmpty(ctx, f.destination.folder); !isMissing(err) {
+	if _, err := f.destination.IsEmpty(ctx, f.destination.Root); !filetree.IsMissing(err) {
 		return false, ifStopsRun(err)
 	}
 	return f.isMovable(ctx, ""), nil
@@ -108,7 +109,7 @@ func (f *folderSearch) descend(ctx context.Context, folder string) error {
 		return found
 	}
 	taken, err := f.destination.names(ctx, folder, func(name string) bool { return has(subfolders, name) || has(subfolders, name+"/") })
-	if err != nil && !isMissing(err) {
+	if err != nil && !filetree.IsMissing(err) {
 		return ifStopsRun(err)
 	}
 	for _, name := range subfolders {
@@ -130,8 +131,8 @@ func (f *folderSearch) descend(ctx context.Context, folder string) error {
 }
 
 // names returns the sorted names in a folder that selects accepts. Those of folders end in a slash.
-func (x *end) names(ctx context.Context, folder string, selects func(name string) bool) (names []string, _ error) {
-	for info, err := range x.lister.List(ctx, x.at(folder), backend.ListOptions{}) {
+func (x *side) names(ctx context.Context, folder string, selects func(name string) bool) (names []string, _ error) {
+	for info, err := range x.Lister.List(ctx, x.At(folder), backend.ListOptions{}) {
 		if err != nil && info.Path == "" {
 			return nil, err
 		}
@@ -143,38 +144,38 @@ func (x *end) names(ctx context.Context, folder string, selects func(name string
 }
 
 // isReserved reports whether a path belongs to the node at either end.
-func (s *Syncer) isReserved(path string) bool {
-	return s.source.hiddenPart(path) != "" || s.destination.hiddenPart(path) != ""
+func (f *folderSearch) isReserved(path string) bool {
+	return f.source.HiddenPart(path) != "" || f.destination.HiddenPart(path) != ""
 }
 
 // isMovable reports whether a folder has nothing that must stay: a mount point, or what godwit itself uses.
 // The folders of a server are not searched.
 func (f *folderSearch) isMovable(ctx context.Context, folder string) bool {
 	x := f.source
-	if x.local == nil {
+	if x.Local == nil {
 		return true
 	}
-	isInside := func(point string) bool { return strings.HasPrefix(point+"/", x.realPath+"/"+folder) }
+	isInside := func(point string) bool { return strings.HasPrefix(point+"/", x.RealPath+"/"+folder) }
 	return !slices.ContainsFunc(f.mounts, isInside) && !f.holdsOwnFiles(ctx, folder)
 }
 
 // holdsOwnFiles reports whether a local folder may hold the node's files or temporary files. It reads only
 // names, which takes a fraction of the time of a listing.
-func (s *Syncer) holdsOwnFiles(ctx context.Context, folder string) bool {
-	x := s.source
-	entries, err := os.ReadDir(x.name(folder))
-	if ctx.Err() != nil || (err != nil && x.hidden != nil) {
+func (f *folderSearch) holdsOwnFiles(ctx context.Context, folder string) bool {
+	x := f.source
+	entries, err := os.ReadDir(x.Name(folder))
+	if ctx.Err() != nil || (err != nil && x.Hidden != nil) {
 		return true
 	}
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		path := folder + e.Name()
 		_, aside := filemove.Original(e.Name())
 		switch {
-		case aside, walk.Temporary(e.Name()), s.isReserved(path):
+		case aside, walk.Temporary(e.Name()), f.isReserved(path):
 			return true
 		case e.Type() == fs.ModeSymlink:
-			return x.checkDispensable(path) != nil
+			return x.CheckDispensable(path) != nil
 		}
-		return e.IsDir() && s.holdsOwnFiles(ctx, path+"/")
+		return e.IsDir() && f.holdsOwnFiles(ctx, path+"/")
 	})
 }

@@ -120,7 +120,7 @@ func TestCreatedFoldersAreLikeTheirSources(t *testing.T) {
 		p.from.put("d/a", "1")
 		must(t, os.Chmod(p.from.folder+"/d", mode))
 		entries := p.plan()
-		must(t, p.CheckApart(p.Context(), nil))
+		must(t, p.Overlap().CheckApart(p.Context(), nil))
 		p.finish(entries, syncio.Hooks{}, "d/a=new")
 		for _, folder := range []string{"", "d"} {
 			if got, want := p.to.lstat(folder).Mode(), p.from.lstat(folder).Mode(); got != want {

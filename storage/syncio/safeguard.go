@@ -1,21 +1,16 @@
 package syncio
 
 import (
-	"cmp"
 	"context"
 	"path"
 
 	"godwit/storage/backend"
-	"godwit/storage/backend/walk"
-	"godwit/storage/disk"
+	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
 // This file observes what [syncs.Destruction] needs to know.
-
-// maxLookups bounds the paths that are looked up in one folder to check patterns.
-const maxLookups = 200
 
 // CheckNewSync applies the safeguard to a normalized spec before it is stored. The argument source is the
 // URL as the caller has written it. A server is asked only about a pattern that repeats the name of a folder.
@@ -27,103 +22,62 @@ func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *syncs.S
 	to := backend.LocationOf(&spec.Template, spec.Template.Destination)
 	from.Admitted = false
 	to.Admitted = false
-	s, err := newDirect(backends, from, to, *spec)
-	if err != nil { // the access rules or the first run report it, with more detail
-		return safeguard(syncs.Destruction{Patterns: syncs.Patterns{Filter: spec.Filter}})
+	opts := filetree.Options{Follow: spec.Links == syncs.LinksFollow, AnyIndex: spec.AnyIndex, SortFirst: spec.SortFirst}
+	sourceSide, sourceErr := newSide(backends, from, opts)
+	destinationSide, destinationErr := newSide(backends, to, opts)
+	selection := spec.Selection()
+	d := syncs.Destruction{Patterns: syncs.Patterns{Filter: spec.Filter}}
+	if sourceErr != nil || destinationErr != nil || selection.Err() != nil { // the access rules or the first run report it, with more detail
+		return filetree.Safeguard(d)
 	}
-	d := syncs.Destruction{Root: s.destroysInRoot()}
-	if s.source.local != nil && spec.MovesFolderItself(source) {
-		d.Link, _ = s.sourceLink(ctx) // the run reports a source that it cannot reach
+	d.Root = destroysInRoot(spec, sourceSide, destinationSide)
+	if sourceSide.Local != nil && spec.MovesFolderItself(source) {
+		d.Link, _ = sourceSide.linkName(ctx) // the run reports a source that it cannot reach
 	}
-	return s.checkWithPatterns(ctx, d)
+	return filetree.SafeguardPatterns(ctx, d, sourceSide.Tree, destinationSide.Tree, spec.Delete != "")
 }
 
 // CheckSourceLink refuses a move from a symbolic link on an SFTP or FTP server. Unlike for a local link,
 // that is left to the run, because a sync can be created while its server is unreachable.
 func (s *Syncer) CheckSourceLink(ctx context.Context) error {
 	x := s.source
-	if !x.scheme.ServesFiles() || x.scheme.OverHTTP() || !s.spec.MovesFolderItself(x.folder.URL()) {
+	if !x.Scheme.ServesFiles() || x.Scheme.OverHTTP() || !s.spec.MovesFolderItself(x.Root.URL()) {
 		return nil
 	}
-	link, err := s.sourceLink(ctx)
+	link, err := x.linkName(ctx)
 	if err != nil {
 		return err
 	}
-	return safeguard(syncs.Destruction{Link: link})
-}
-
-// safeguard is [syncs.Destruction.Check] with a plain error.
-func safeguard(d syncs.Destruction) error {
-	if e := d.Check(); e != nil {
-		return e
-	}
-	return nil
-}
-
-// checkErasure applies the safeguard to the removal of files from the source folder.
-func (s *Syncer) checkErasure(ctx context.Context) error {
-	return s.checkWithPatterns(ctx, syncs.Destruction{Root: s.source.isRoot(), Patterns: syncs.Patterns{Removal: true}})
-}
-
-// checkWithPatterns adds the patterns and their folders to d, and checks it.
-func (s *Syncer) checkWithPatterns(ctx context.Context, d syncs.Destruction) error {
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	d.Patterns.Filter = s.spec.Filter
-	d.Patterns.Source = s.patternFolder(ctx, s.source, fail)
-	if s.spec.Delete != "" {
-		d.Patterns.Destination = s.patternFolder(ctx, s.destination, fail)
-	}
-	refusal := safeguard(d)
-	return cmp.Or(context.Cause(ctx), refusal)
-}
-
-// patternFolder returns an end as a folder whose paths can be looked up. An error that leaves the answer
-// open is passed to fail, which must end the context.
-func (s *Syncer) patternFolder(ctx context.Context, x *end, fail func(error)) syncs.Folder {
-	known := map[string]bool{}
-	has := func(name string) bool {
-		if found, asked := known[name]; asked {
-			return found
-		}
-		isDestination := x == s.source && x.at(name+"/").Contains(s.destination.folder.Place) // the run creates it
-		if isDestination || len(known) >= maxLookups || ctx.Err() != nil {
-			return true
-		}
-		_, err := walk.Describe(ctx, s.backends, x.at(name), backend.ListOptions{AnyIndex: x.anyIndex, SortFirst: x.sortFirst})
-		if err != nil && !isRefused(err) {
-			fail(err)
-		}
-		known[name] = err == nil
-		return err == nil
-	}
-	return syncs.Folder{End: x.folder.End, Has: has}
+	return filetree.Safeguard(syncs.Destruction{Link: link})
 }
 
 // destroysInRoot reports whether the folder in which the sync removes files is the local root folder.
-func (s *Syncer) destroysInRoot() bool {
-	return (s.spec.RemoveSource && s.source.isRoot()) || (s.spec.Delete != "" && s.destination.isRoot())
+func destroysInRoot(spec *syncs.Spec, source, destination *side) bool {
+	return (spec.RemoveSource && source.IsRoot()) || (spec.Delete != "" && destination.IsRoot())
 }
 
-func (x *end) isRoot() bool { return x.local != nil && disk.IsRoot(x.name("")) }
-
-// sourceLink returns the name of the source if that is a symbolic link, and otherwise "". A file root or the
+// linkName returns the name of the folder if that is a symbolic link, and otherwise "". A file root or the
 // top of a remote has been chosen as a folder, even if it is a link.
-func (s *Syncer) sourceLink(ctx context.Context) (name string, err error) {
-	x := s.source
+func (x *side) linkName(ctx context.Context) (name string, err error) {
 	var info backend.Info
 	switch {
-	case isTop(ctx, s.backends, x.folder):
-	case x.local != nil:
-		info, err = x.wholeLocal.Lstat(ctx, withoutSlash(x.folder))
+	case x.IsTop(ctx):
+	case x.Local != nil:
+		info, err = x.WholeLocal.Lstat(ctx, filetree.WithoutSlash(x.Root))
 	default:
-		info, _, err = x.entryInParent(ctx)
+		info, _, err = x.EntryInParent(ctx)
 	}
-	if err != nil && !isRefused(err) && !errcode.Has(err, errcode.ListFailed) { // a move does not need the parent
+	if err != nil && !filetree.IsRefused(err) && !errcode.Has(err, errcode.ListFailed) { // a move does not need the parent
 		return "", err
 	}
 	if !info.Link {
 		return "", nil
 	}
-	return path.Base(x.folder.Path()), nil
+	return path.Base(x.Root.Path()), nil
+}
+
+// hasTwoMeanings reports whether the server may list one folder and remove files in another. ProFTPD follows a
+// link before ".." only when it changes the folder.
+func (x *side) hasTwoMeanings() bool {
+	return x.Scheme.ServesFiles() && !x.Scheme.SSH && !x.Scheme.OverHTTP() && filetree.LeavesName(x.Root.Path())
 }

@@ -30,7 +30,7 @@ func TestSelectionIsCopiedIntoTheFolderAbove(t *testing.T) {
 			p.spec.Delete = ""
 			p.spec.Filter.Files = []string{"a", "sub/"}
 			p.run("a=new", "sub/b=new")
-			must(t, p.CheckApart(t.Context(), nil))
+			must(t, p.Overlap().CheckApart(t.Context(), nil))
 			p.to.expect(map[string]string{"a": "1", "sub/b": "3", "in/a": "1", "in/in/a": "2", "in/sub/b": "3"})
 		})
 	}

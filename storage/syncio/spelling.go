@@ -17,47 +17,47 @@ import (
 
 // checkSpelling fails if the file at the destination has a differently spelled name that the
 // destination treats as equal. File systems that ignore case or Unicode normalization do that.
-func (t *task) checkSpelling(ctx context.Context) error {
-	x := t.destination
-	if x.scheme.HasBuckets() || !x.mayHaveAlias(ctx, t.Path) {
+func (e *entry) checkSpelling(ctx context.Context) error {
+	x := e.destination
+	if x.Scheme.HasBuckets() || !x.mayHaveAlias(ctx, e.Path) {
 		return nil
 	}
-	exact, other, err := x.spellings(ctx, t.Path)
-	if err != nil || exact || (!other && t.rules.MayHide(t.Path)) {
+	exact, other, err := x.spellings(ctx, e.Path)
+	if err != nil || exact || (!other && e.rules.MayHide(e.Path)) {
 		return err
 	}
 	return errOtherSpelling("name")
 }
 
 // isWantedAsAlias reports whether a file that is about to be deleted may be the copy of a source file
-// with another spelling. [task.checkSpelling] cannot rule that out for a file that listings omit.
-func (t *task) isWantedAsAlias(ctx context.Context) (bool, error) {
-	x := t.destination
-	if x.scheme.HasBuckets() || !t.rules.MayHide(t.Path) {
+// with another spelling. [entry.checkSpelling] cannot rule that out for a file that listings omit.
+func (d *deleter) isWantedAsAlias(ctx context.Context) (bool, error) {
+	x := d.destination
+	if x.Scheme.HasBuckets() || !d.rules.MayHide(d.Path) {
 		return false, nil
 	}
 	// A destination that distinguishes case may have the new spelling too, but hardly this one.
-	if v, err := x.stat(ctx, flipLastLetter(t.Path)); err != nil || v == nil {
+	if v, err := x.Stat(ctx, flipLastLetter(d.Path)); err != nil || v == nil {
 		return false, err
 	}
-	if listed, _, err := x.spellings(ctx, t.Path); err != nil || listed {
+	if listed, _, err := x.spellings(ctx, d.Path); err != nil || listed {
 		return false, err
 	}
-	_, wanted, err := t.source.spellings(ctx, t.Path)
+	_, wanted, err := d.source.spellings(ctx, d.Path)
 	return wanted, err
 }
 
 // spellings reports whether a listing has a file with exactly this path, and with another spelling.
-func (x *end) spellings(ctx context.Context, file string) (exact, other bool, err error) {
+func (x *side) spellings(ctx context.Context, file string) (exact, other bool, err error) {
 	folded := fold(file)
-	opts := x.treeOptions()
+	opts := x.ListOptions()
 	opts.Skip = func(path string) bool {
 		if strings.HasSuffix(path, "/") {
 			return !strings.HasPrefix(folded, fold(path))
 		}
 		return fold(path) != folded
 	}
-	for info, err := range x.lister.List(ctx, x.folder, opts) {
+	for info, err := range x.Lister.List(ctx, x.Root, opts) {
 		if err != nil {
 			return false, false, err
 		}
@@ -73,12 +73,12 @@ func errOtherSpelling(what string) error {
 
 // checkFolderSpelling fails if the destination would put a new file into a folder with another spelling.
 // The next listing would then show the file under a path that the source does not have.
-func (t *task) checkFolderSpelling(ctx context.Context) error {
-	x := t.destination
-	if x.scheme.HasBuckets() || t.Destination != nil {
+func (p *preparer) checkFolderSpelling(ctx context.Context) error {
+	x := p.destination
+	if x.Scheme.HasBuckets() || p.Destination != nil {
 		return nil
 	}
-	for folder := range foldersOf(t.Path) {
+	for folder := range foldersOf(p.Path) {
 		if err := x.spelled.do(ctx, folder, func() error { return x.checkFolder(ctx, folder) }); err != nil {
 			return err
 		}
@@ -87,16 +87,16 @@ func (t *task) checkFolderSpelling(ctx context.Context) error {
 }
 
 // checkFolder checks the spelling of the last name in the path of a folder.
-func (x *end) checkFolder(ctx context.Context, folder string) error {
+func (x *side) checkFolder(ctx context.Context, folder string) error {
 	parent, name := path.Split(strings.TrimSuffix(folder, "/"))
-	ignored := slices.ContainsFunc(otherSpellings(name), func(other string) bool { return x.hasFolder(ctx, parent+other) })
-	if !ignored || !x.hasFolder(ctx, parent+name) {
+	ignored := slices.ContainsFunc(otherSpellings(name), func(other string) bool { return x.HasFolder(ctx, parent+other) })
+	if !ignored || !x.HasFolder(ctx, parent+name) {
 		return nil
 	}
 	folded := fold(name + "/")
 	opts := backend.ListOptions{Skip: func(entry string) bool { return fold(entry) != folded }}
 	var collision error
-	for info, err := range x.lister.List(ctx, x.at(parent), opts) {
+	for info, err := range x.Lister.List(ctx, x.At(parent), opts) {
 		switch {
 		case err != nil:
 			return err
@@ -122,12 +122,12 @@ func otherSpellings(name string) (others []string) {
 }
 
 // mayHaveAlias reports whether the destination may know a path under another spelling.
-func (x *end) mayHaveAlias(ctx context.Context, path string) bool {
+func (x *side) mayHaveAlias(ctx context.Context, path string) bool {
 	if strings.ContainsFunc(path, func(r rune) bool { return r > unicode.MaxASCII }) {
 		return true
 	}
 	return slices.ContainsFunc(otherSpellings(path), func(other string) bool {
-		v, err := x.stat(ctx, other)
+		v, err := x.Stat(ctx, other)
 		return err != nil || v != nil
 	})
 }

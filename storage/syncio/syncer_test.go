@@ -20,6 +20,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
+	"godwit/storage/filetree"
 	"godwit/storage/syncio"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -312,7 +313,7 @@ func TestErrorsOfFilesAndOfTheRun(t *testing.T) {
 				return
 			}
 			err := p.Apply(t.Context(), entries, syncio.Hooks{})
-			if err == nil || !syncio.StopsRun(backend.AsError(err)) || entries[0].Action != syncs.Copy || entries[1].Action != syncs.Copy {
+			if err == nil || !filetree.StopsRun(backend.AsError(err)) || entries[0].Action != syncs.Copy || entries[1].Action != syncs.Copy {
 				t.Errorf("%v, %+v", err, entries)
 			}
 			if status != 503 && requests.Load() != 1 {
@@ -439,12 +440,12 @@ func TestExcludedAndUnreadableFolders(t *testing.T) {
 	}
 	p.folderErrs = nil
 	p.finish(entries, syncio.Hooks{}, "a=new", "z=new")
-	if rest := slices.Collect(p.ListSource(t.Context(), "locked0")); len(rest) != 1 || rest[0].Path != "z" {
+	if rest := slices.Collect(p.Lister().ListSource(t.Context(), "locked0")); len(rest) != 1 || rest[0].Path != "z" {
 		t.Errorf("after a cursor: %v", rest)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if files := slices.Collect(p.ListDestination(ctx, "")); len(files) == 0 || files[len(files)-1].Err == nil {
+	if files := slices.Collect(p.Lister().ListDestination(ctx, "")); len(files) == 0 || files[len(files)-1].Err == nil {
 		t.Errorf("an interrupted listing looks complete: %v", files)
 	}
 }

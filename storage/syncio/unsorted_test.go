@@ -34,7 +34,7 @@ func TestSortFirstAppliesToBothEnds(t *testing.T) {
 		p.fake.SetFaults(func(s3test.Call) s3test.Fault {
 			return s3test.Fault{Status: http.StatusOK, Raw: "<ListBucketResult>" + page.String() + "</ListBucketResult>"}
 		})
-		for _, last := range []syncs.File{lastOf(p.ListSource(t.Context(), "")), lastOf(p.ListDestination(t.Context(), ""))} {
+		for _, last := range []syncs.File{lastOf(p.Lister().ListSource(t.Context(), "")), lastOf(p.Lister().ListDestination(t.Context(), ""))} {
 			if unsorted := last.Err != nil && last.Err.Code == errcode.ListUnsorted; unsorted == sortFirst || (sortFirst && last.Path != "z/1") {
 				t.Errorf("sorted first: %v; the listing ends with %+v", sortFirst, last)
 			}

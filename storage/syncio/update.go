@@ -4,57 +4,58 @@ import (
 	"context"
 	"errors"
 
+	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
 // mayKeep reports whether an entry is about to replace a file that the sync keeps if it is newer.
-func (s *Syncer) mayKeep(e *syncs.Entry) bool {
-	if !s.rules.Update || e.Action != syncs.Copy || e.Destination == nil {
+func (p *pair) mayKeep(e *syncs.Entry) bool {
+	if !p.rules.Update || e.Action != syncs.Copy || e.Destination == nil {
 		return false
 	}
 	return e.Source.Kind == content.Regular && e.Destination.Kind == content.Regular
 }
 
 // keepIfNewer skips the entry if its destination was modified later than its source.
-func (t *task) keepIfNewer(ctx context.Context) error {
+func (r *reader) keepIfNewer(ctx context.Context) error {
 	// Many servers date a file by its upload. The sync's own copy has the time that its source had.
-	if was := t.Synced; was != nil && was.Destination.Same(t.Destination) {
-		if was.Source.NewerThan(t.Source) {
-			t.Skip()
+	if was := r.Synced; was != nil && was.Destination.Same(r.Destination) {
+		if was.Source.NewerThan(r.Source) {
+			r.Skip()
 		}
 		return nil
 	}
-	source, err := t.source.dated(ctx, t.Path, t.Source)
+	source, err := r.source.dated(ctx, r.Path, r.Source)
 	if err != nil {
-		return t.sourceFailed(ctx, err)
+		return r.sourceFailed(ctx, err)
 	}
-	destination, err := t.destination.dated(ctx, t.Path, t.Destination)
+	destination, err := r.destination.dated(ctx, r.Path, r.Destination)
 	switch {
-	case isMissing(err):
+	case filetree.IsMissing(err):
 	case err != nil:
 		return err
 	case source.ModTime.IsZero() || destination.ModTime.IsZero():
 		return errcode.Errorf(errcode.DestExists, "the files differ, and a server reports no time that shows "+
 			"which is newer; remove the file at the destination, or omit --update")
 	case destination.NewerThan(source):
-		t.Skip()
+		r.Skip()
 	}
 	return nil
 }
 
 // dated returns a listed version with the best modification time that the place has. The listing of a
 // bucket has the time of the upload, and that of a server may be coarse or in an unknown zone.
-func (x *end) dated(ctx context.Context, path string, listed *content.Version) (*content.Version, error) {
+func (x *side) dated(ctx context.Context, path string, listed *content.Version) (*content.Version, error) {
 	if !x.timeOf(listed).IsZero() {
 		return listed, nil
 	}
-	info, err := x.describe(ctx, path)
+	info, err := x.Describe(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	v := x.version(info)
+	v := x.Version(info)
 	if stored := info.Metadata.ModTime; !stored.IsZero() {
 		v.ModTime = stored
 	}
@@ -65,16 +66,17 @@ func (x *end) dated(ctx context.Context, path string, listed *content.Version) (
 var errNewer = errors.New("the destination is newer")
 
 // mayKeepUnread reports whether a comparison could take a file from a mailbox that the sync would then skip.
-func (t *task) mayKeepUnread() bool {
-	wasRead := t.Synced != nil && t.Synced.Source.Same(t.Source) // and the server still has it
-	return t.rules.Update && t.Action == syncs.Verify && !wasRead && t.Destination != nil && t.Destination.Kind == content.Regular
+func (r *reader) mayKeepUnread() bool {
+	wasRead := r.Synced != nil && r.Synced.Source.Same(r.Source) // and the server still has it
+	return r.rules.Update && r.Action == syncs.Verify && !wasRead && r.Destination != nil && r.Destination.Kind == content.Regular
 }
 
 // checkNotNewer returns errNewer if the entry would be skipped after its files were found to differ.
-func (t *task) checkNotNewer(ctx context.Context) error {
-	trial := *t
+func (r *reader) checkNotNewer(ctx context.Context) error {
+	trial := *r
+	trial.entry = new(*r.entry)
 	switch err := trial.keepIfNewer(ctx); {
-	case err != nil && !isRefused(err):
+	case err != nil && !filetree.IsRefused(err):
 		return err
 	case trial.Action == syncs.NoAction && trial.Outcome == syncs.Skipped:
 		return errNewer

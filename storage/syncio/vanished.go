@@ -6,85 +6,95 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
-	"godwit/transfer/content"
+	"godwit/storage/filetree"
+	"godwit/storage/filework"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
 // sourceFailed ends the entry as vanished if its source is gone, or as skipped if the source is archived
 // and the sync skips such objects. It returns any other error.
-func (t *task) sourceFailed(ctx context.Context, err error) error {
+func (r *reader) sourceFailed(ctx context.Context, err error) error {
 	if unopened, ok := errors.AsType[*unopenedError](err); ok {
 		if errors.Is(err, errNewer) {
-			t.Skip()
+			r.Skip()
 			return nil
 		}
 		return unopened.error
 	}
-	t.whole = t.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
-	if t.rules.SkipArchived && errcode.Has(err, errcode.StoreArchived) {
-		t.Skip()
-		t.Err = backend.AsError(err)
+	r.whole = r.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
+	if r.rules.SkipArchived && errcode.Has(err, errcode.StoreArchived) {
+		r.Skip()
+		r.Err = backend.AsError(err)
 		return nil
 	}
 	if errors.Is(err, backend.ErrDeclined) {
-		t.compareDeclined()
+		r.compareDeclined()
 		return nil
 	}
-	if !isMissing(err) {
+	if !filetree.IsMissing(err) {
 		return err
 	}
-	if t.source.mayBeGarbled(t.Path) {
+	if r.source.MayBeGarbled(r.Path) {
 		return errGarbled()
 	}
-	if lost := t.rules.MayBeLost(&t.Entry, t.source.scheme); lost != nil {
+	if lost := r.rules.MayBeLost(&r.Entry, r.source.Scheme); lost != nil {
 		return lost
 	}
-	listing, listErr := t.relist(ctx)
+	listing, listErr := r.relister.list(ctx)
 	switch {
-	case isMissing(listErr):
-		return stopping(backend.AsError(listErr))
+	case filetree.IsMissing(listErr):
+		return filework.Stop(backend.AsError(listErr))
 	case listErr != nil:
 		return listErr
 	}
-	switch verdict, cause := listing.Judge(t.Path, backend.AsError(err)); verdict {
+	switch verdict, cause := listing.Judge(r.Path, backend.AsError(err)); verdict {
 	case syncs.SourceGone:
-		return stopping(cause)
+		return filework.Stop(cause)
 	case syncs.FileWithheld:
 		return cause
 	}
-	t.Destination = t.listedDestination // the next run compares it with what an earlier attempt has left
-	t.Vanish()
+	r.Destination = r.listedDestination // the next run compares it with what an earlier attempt has left
+	r.Vanish()
 	return nil
 }
 
 // noteOpened records a request for the content of the source, which has ended with err or nil.
-func (t *task) noteOpened(err error) {
+func (r *reader) noteOpened(err error) {
 	if err == nil {
-		t.Opened = true
+		r.Opened = true
 	} else if !errors.Is(err, backend.ErrDeclined) {
-		t.Opened = t.Opened || t.source.scheme.MayHaveOpened(backend.AsError(err))
+		r.Opened = r.Opened || r.source.Scheme.MayHaveOpened(backend.AsError(err))
 	}
 }
 
-// leaveOpened is like leaveUnstable, for a source that was opened and may be gone for that reason.
-func (t *task) leaveOpened(ctx context.Context, now content.Version) error {
-	if _, err := t.source.describe(ctx, t.Path); isMissing(err) {
-		return t.sourceFailed(ctx, err)
-	}
-	return t.leaveUnstable(ctx, now)
+// relister lists the paths of a page at the source again, at most once.
+type relister struct {
+	*pair
+	paths []string
+	// relisted is nil until relisting has succeeded.
+	relisted  *syncs.Relisting
+	relisting perFolder
 }
 
-// relist returns the second listing of the source, which is made at most once for each page.
-func (p *page) relist(ctx context.Context) (*syncs.Relisting, error) {
-	err := p.relisting.do(ctx, "", func() (err error) {
-		p.relisted, err = p.source.relist(ctx, p.paths)
+func newRelister(p *pair, entries []syncs.Entry) *relister {
+	paths := make([]string, len(entries))
+	for i := range entries {
+		paths[i] = entries[i].Path
+	}
+	return &relister{pair: p, paths: paths}
+}
+
+// list returns the second listing.
+func (r *relister) list(ctx context.Context) (*syncs.Relisting, error) {
+	err := r.relisting.do(ctx, "", func() (err error) {
+		r.relisted, err = r.source.relist(ctx, r.paths)
 		switch {
-		case !p.rules.RemoveSource:
+		case !r.rules.RemoveSource:
 		case err == nil: // an inbox is often empty
-			p.relisted.Empty = false
+			r.relisted.Empty = false
 		case errors.Is(err, backend.ErrNoKeys):
-			p.relisted = &syncs.Relisting{}
+			r.relisted = &syncs.Relisting{}
 			return nil
 		}
 		return err
@@ -92,28 +102,28 @@ func (p *page) relist(ctx context.Context) (*syncs.Relisting, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.relisted, nil
+	return r.relisted, nil
 }
 
 // relist lists the sorted paths.
-func (x *end) relist(ctx context.Context, paths []string) (*syncs.Relisting, error) {
+func (x *side) relist(ctx context.Context, paths []string) (*syncs.Relisting, error) {
 	listing := &syncs.Relisting{Has: map[string]bool{}, FolderErrors: map[string]*errcode.Error{}}
-	for info, err := range x.listOnly(ctx, paths) {
+	for info, err := range x.ListOnly(ctx, paths) {
 		folder := strings.TrimSuffix(info.Path, "/") + "/"
 		switch {
 		case info.Path == "":
 			return nil, err
-		case errcode.Has(err, errcode.ListName) && x.scheme.HasBuckets():
+		case errcode.Has(err, errcode.ListName) && x.Scheme.HasBuckets():
 			listing.Has[info.Path] = true
 		case err != nil:
 			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the file is missing, and its folder cannot be listed: %s", backend.AsError(err).Message)
-		case info.Link && x.follow:
+		case info.Link && x.Follow:
 			listing.FolderErrors[folder] = errcode.Errorf(errcode.ListFailed, "the link that led to the file is broken")
 		default:
 			listing.Has[info.Path] = true
 		}
 	}
-	empty, err := x.isEmpty(ctx, x.folder)
+	empty, err := x.IsEmpty(ctx, x.Root)
 	listing.Empty = empty
 	return listing, err
 }

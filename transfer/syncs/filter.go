@@ -74,6 +74,13 @@ func (s *Spec) Selection() Selection {
 	return selection
 }
 
+// CompileIn is like [Spec.Selection], for work in a single folder.
+func (f *Filter) CompileIn(url string) Selection {
+	selection := f.Compile()
+	selection.err = cmp.Or(f.checkRelativeTo(url, "source"), selection.err)
+	return selection
+}
+
 // Err returns why the filter is refused, or nil. A refused filter selects nothing, so nothing is
 // copied or deleted with it. A stored filter can be refused although an earlier version accepted it.
 func (s *Selection) Err() *errcode.Error { return s.err }
@@ -145,4 +152,10 @@ func (f *Filter) selectsVersion(v *content.Version, now time.Time) bool {
 	}
 	age := now.Sub(v.ModTime)
 	return v.ModTime.IsZero() || ((f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge))
+}
+
+// WithinLimits reports whether a version is within the limits of size and age, and whether the version is
+// precise enough to tell.
+func (f *Filter) WithinLimits(now time.Time, v *content.Version) (within, known bool) {
+	return f.selectsVersion(v, now), !f.needsVersion(v)
 }

@@ -91,12 +91,6 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 	return Undecided, nil
 }
 
-// WithinLimits reports whether a version is within the filter's limits of size and age, and whether the
-// version is precise enough to tell.
-func (r *Rules) WithinLimits(v *content.Version) (within, known bool) {
-	return r.Filter.selectsVersion(v, r.Started), !r.Filter.needsVersion(v)
-}
-
 // CheckListed returns why a request for a relative path may reach another file than the listed one, or nil.
 func CheckListed(scheme place.Scheme, path string) *errcode.Error {
 	if strings.Contains(path, "\x00") {

@@ -123,8 +123,8 @@ func planSync(t *testing.T, o *Backend, to string, folders int) (*syncio.Syncer,
 	syncer, err := syncio.New(backends, spec, rules)
 	must(t, err)
 	input := syncs.Input{
-		Source:      syncer.ListSource(t.Context(), ""),
-		Destination: syncer.ListDestination(t.Context(), ""),
+		Source:      syncer.Lister().ListSource(t.Context(), ""),
+		Destination: syncer.Lister().ListDestination(t.Context(), ""),
 		Index:       func(func([]syncs.Entry, error) bool) {},
 	}
 	var entries []syncs.Entry

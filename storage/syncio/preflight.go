@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -16,20 +17,20 @@ import (
 // cannot list.
 func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
 	x := s.destination
-	if x.scheme.HasBuckets() || s.rules.HandsOver {
+	if x.Scheme.HasBuckets() || s.rules.HandsOver {
 		return nil
 	}
-	at := x.folder
+	at := x.Root
 	for depth := 0; ; depth++ {
-		empty, err := x.isEmpty(ctx, at)
+		empty, err := x.IsEmpty(ctx, at)
 		parent, hasParent := place.ParentURL(at.URL())
 		switch {
 		case empty && depth > 0:
 			return errcode.Errorf(errcode.DestUnmounted, "the destination has had files and is gone, and %s is empty, as if a disk were not mounted there; "+
 				"mount the disk, or create the destination folder to copy everything again", at.Shown())
-		case err != nil && depth == 0 && StopsRun(backend.AsError(err)):
+		case err != nil && depth == 0 && filetree.StopsRun(backend.AsError(err)):
 			return backend.AsError(err) // a refused login must not be repeated
-		case !isMissing(err), !hasParent:
+		case !filetree.IsMissing(err), !hasParent:
 			return nil
 		}
 		at.Place = place.Of(parent)
@@ -46,11 +47,11 @@ func (s *Syncer) CheckChecksums(ctx context.Context) *errcode.Error {
 	example := all[0]
 	selected := slices.DeleteFunc(all, func(path string) bool { return !s.rules.Filter.SelectsPath(path) })
 	if len(selected) > 0 {
-		for info, err := range s.source.listOnly(ctx, selected) {
+		for info, err := range s.source.ListOnly(ctx, selected) {
 			if info.Path == "" {
 				return backend.AsError(err)
 			}
-			if _, declared := slices.BinarySearch(selected, info.Path); declared || (err != nil && hasPrefix(selected, info.Path)) {
+			if _, declared := slices.BinarySearch(selected, info.Path); declared || (err != nil && filetree.HasPrefix(selected, info.Path)) {
 				return nil
 			}
 		}

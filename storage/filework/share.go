@@ -1,4 +1,4 @@
-package syncio
+package filework
 
 import (
 	"context"
@@ -6,39 +6,44 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
+	"godwit/transfer/syncs"
 )
 
-// filesPerConnection is how many small files use one of a page's connections together, if the protocol
+// filesPerConnection is how many small files use one connection together, if the protocol
 // allows that. They have no more bytes in flight than one large file.
 const filesPerConnection = 8
 
 // sharing returns how many small files use one connection together.
-func (s *Syncer) sharing() int {
-	if s.destination.inPlace || s.spec.Template.HasRateLimit() || s.spec.Template.Connections > 0 {
+func (p *Pool) sharing() int {
+	if p.Unshared || p.Connections > 0 {
 		return 1
 	}
 	shared := 1
-	for _, x := range []*end{s.source, s.destination} {
+	hasBucket := false
+	for _, tree := range p.Trees {
 		switch {
-		case x.scheme.SSH:
+		case tree.Scheme.SSH:
 			shared = filesPerConnection
-		case x.local == nil && !x.scheme.HasBuckets():
+		case tree.Scheme.HasBuckets():
+			hasBucket = true
+		case tree.Local == nil:
 			return 1
 		}
 	}
-	if s.source.scheme.HasBuckets() || s.destination.scheme.HasBuckets() {
-		return min(shared, defaultConcurrency/s.Concurrency()) // each file needs a connection to the store
+	if hasBucket {
+		return min(shared, defaultConcurrency/p.Concurrency()) // each file needs a connection to the store
 	}
 	return shared
 }
 
-// shared returns the context for an attempt at the task. It marks a small file that shares a connection.
-func (t *task) shared(ctx context.Context) context.Context {
+// Share returns the context for an attempt that reads or writes the files of an entry. It marks small files,
+// which share a connection.
+func (it *Item) Share(ctx context.Context, e *syncs.Entry) context.Context {
 	large := func(v *content.Version) bool { return v != nil && (v.Size < 0 || v.Size > backend.SmallFile) }
-	if t.sharing() == 1 || t.whole || large(t.Source) || large(t.Destination) {
+	if it.run.pool.sharing() == 1 || large(e.Source) || large(e.Destination) {
 		return ctx
 	}
-	return backend.WithSmallFile(ctx, t.Size())
+	return backend.WithSmallFile(ctx, e.Size())
 }
 
 // shares divides connections among small files. A connection is given to a fixed number of files and

@@ -1,0 +1,117 @@
+package filetree
+
+import (
+	"context"
+	"io"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecompare"
+	"godwit/storage/filecopy"
+	"godwit/transfer/content"
+)
+
+// chunkSize is the maximum size of one read, so that a rate limit is smooth.
+const chunkSize = 128 << 10
+
+// File is one version of a file that is ready to be read.
+type File struct {
+	*backend.Response
+	Version content.Version
+	// growing allows the file to be appended to while it is read.
+	growing bool
+	// Declared is the checksum that the user has declared, or the zero value.
+	Declared content.Checksum
+	// transferred, if not nil, is called after each read.
+	Transferred func(n int) error
+}
+
+// Digest describes a file that was read to its end.
+type Digest struct {
+	Version content.Version
+	CRC64   uint64
+}
+
+// Open opens a file. If whole is set, the size that a file server reports is ignored.
+func (t *Tree) Open(ctx context.Context, path string, whole bool) (*File, error) {
+	return t.OpenRequest(ctx, t.Request(path, whole))
+}
+
+// Request returns the request with which [Tree.Open] opens a file.
+func (t *Tree) Request(path string, whole bool) backend.Request {
+	req := t.At(path).Request()
+	req.Whole = whole || t.Growing || t.Scheme.OverHTTP()
+	req.Growing = t.Growing
+	return req
+}
+
+// OpenRequest opens a file with a request that the caller has adjusted.
+func (t *Tree) OpenRequest(ctx context.Context, req backend.Request) (*File, error) {
+	resp, err := t.Backend.Open(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return &File{Response: resp, Version: t.Version(resp.Info()), growing: t.Growing}, nil
+}
+
+// Read reads the content without checking it; see [File.Reader].
+func (f *File) Read(p []byte) (int, error) {
+	n, err := f.Body.Read(p[:min(len(p), chunkSize)])
+	if n > 0 && f.Transferred != nil {
+		if err := f.Transferred(n); err != nil {
+			return 0, err
+		}
+	}
+	return n, err
+}
+
+// Reader returns the content, checked against its size and its checksums.
+func (f *File) Reader() *filecopy.Reader {
+	var body io.Reader = f
+	if f.growing && f.Size >= 0 {
+		body = io.LimitReader(f, f.Size)
+	}
+	r := filecopy.NewReader(body, f.Size)
+	if f.File.HasCRC64 {
+		r.Expect(content.CRC64Checksum(f.File.CRC64))
+	}
+	if f.Declared.Algorithm == "" { // a declared checksum takes precedence, as in a transfer
+		r.ExpectStored(f.Checksum)
+	}
+	r.Expect(f.Declared)
+	return r
+}
+
+// Drain reads and closes the file.
+func (f *File) Drain() (Digest, error) { return f.drainTo(io.Discard) }
+
+// drainTo is like Drain, and writes the content to w.
+func (f *File) drainTo(w io.Writer) (Digest, error) {
+	defer f.Close()
+	r := f.Reader()
+	if _, err := io.Copy(w, r); err != nil {
+		return Digest{}, err
+	}
+	f.Version.Size = r.Len()
+	return Digest{Version: f.Version, CRC64: r.CRC64()}, nil
+}
+
+// Close closes the file.
+func (f *File) Close() { _ = f.Body.Close() } // the file was only read
+
+// Comparable returns a file that is read with open, which also updates its version.
+func (t *Tree) Comparable(path string, v *content.Version, open func(context.Context) (*File, error)) *filecompare.File {
+	file := filecompare.NewFile(t.Backend, t.At(path), *v)
+	file.ReadTo = func(ctx context.Context, w io.Writer) (uint64, int64, error) {
+		f, err := open(ctx)
+		if err != nil {
+			return 0, 0, err
+		}
+		whole, err := f.drainTo(w)
+		if err != nil {
+			return 0, 0, err
+		}
+		*v = Recorded(v, whole.Version)
+		return whole.CRC64, whole.Version.Size, nil
+	}
+	return file
+}

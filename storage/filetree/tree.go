@@ -1,0 +1,121 @@
+// Package filetree describes, lists, reads and removes the files below a folder of any backend, by their
+// relative paths. Packages syncio, check and remove are built on it.
+package filetree
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// Options say how a tree is listed and read.
+type Options struct {
+	// Follow lists the targets of symbolic links in place of the links.
+	Follow bool
+	// AnyIndex accepts the index pages of an unknown web server.
+	AnyIndex bool
+	// Growing allows files to be appended to while they are read.
+	Growing bool
+	// SortFirst reads the whole listing of a bucket before its first entry is used.
+	SortFirst bool
+	// Connections is the user's limit on the connections of a listing, or 0.
+	Connections int
+}
+
+// Tree is a folder together with its backend. If its root is a file, the path of that file is "".
+type Tree struct {
+	Options
+	// Backend follows no symbolic link below a local folder, unless Follow is set.
+	Backend backend.Backend
+	Lister  backend.Lister
+	Root    backend.Location
+	Scheme  place.Scheme
+	// Local is the same as Backend for a local folder, and nil otherwise. WholeLocal also reaches the
+	// folder itself and the folders above it.
+	Local, WholeLocal backend.FileSystem
+	// RealPath is the path of a local folder without links, and without a final slash.
+	RealPath string
+	// Hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
+	// can belong to the node.
+	Hidden func(path string) bool
+
+	backends *backend.Resolver
+}
+
+// New returns the tree at a location. It sends no request, and fails if the location cannot be listed or
+// the access rules refuse it.
+func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree, error) {
+	b, err := backends.Resolve(root)
+	if err != nil {
+		return nil, err
+	}
+	lister, lists := b.(backend.Lister)
+	if !lists {
+		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", root.Scheme().Name)
+	}
+	t := &Tree{Options: opts, Backend: b, Lister: lister, Root: root, Scheme: root.Scheme(), backends: backends}
+	t.Hidden = hiddenIn(backends, root.URL(), opts.Follow)
+	if files, ok := b.(backend.FileSystem); ok {
+		t.RealPath = strings.TrimSuffix(realPath(t.Name("")), "/")
+		t.WholeLocal = files
+		t.Local = files
+		if !opts.Follow {
+			t.Local = files.Below(root)
+		}
+		t.Backend = t.Local
+	}
+	return t, nil
+}
+
+// realPath resolves the links in the part of an absolute path that exists.
+func realPath(path string) string {
+	path = filepath.Clean(path)
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(realPath(parent), filepath.Base(path))
+	}
+	return path
+}
+
+// At returns the location of a path.
+func (t *Tree) At(path string) backend.Location {
+	at := t.Root
+	at.Place = at.Below(path)
+	return at
+}
+
+// Name returns the name of a path in the store.
+func (t *Tree) Name(path string) string { return t.Root.Name() + path }
+
+// AsFolder returns a valid location with the URL of a folder.
+func AsFolder(at backend.Location) backend.Location {
+	if folder, e := place.ParseFolder(at.URL(), "url"); e == nil {
+		at.Place = folder
+	}
+	return at
+}
+
+// WithoutSlash returns a location without the final slash of its URL.
+func WithoutSlash(at backend.Location) backend.Location {
+	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
+	return at
+}
+
+// Remove removes a file. Where the place allows it, the request names the version, so that it cannot
+// remove a later file if it is delayed.
+func (t *Tree) Remove(ctx context.Context, path string, version *content.Version) error {
+	if t.Local != nil {
+		return t.Local.Unlink(ctx, t.At(path))
+	}
+	if remover, ok := t.Backend.(backend.VersionRemover); ok {
+		return remover.RemoveVersion(ctx, t.At(path), version.ETag)
+	}
+	return t.Backend.(backend.Remover).Remove(ctx, t.At(path))
+}

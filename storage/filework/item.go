@@ -1,0 +1,67 @@
+package filework
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filetree"
+	"godwit/transfer/errcode"
+)
+
+// Item is one file of [Pool.Run], with what its attempts share.
+type Item struct {
+	// Index is the position of the file's path.
+	Index int
+
+	path     string
+	run      *run
+	finished bool
+	// failure is the temporary error of the last attempt.
+	failure *errcode.Error
+	// release releases the item's connections. It is nil if the item has none.
+	release func()
+	// mailbox is the tree that has opened the file and may not deliver it again, and held is the content.
+	// Both may be nil.
+	mailbox *filetree.Tree
+	held    *heldFile
+}
+
+// Connect waits until the item may use connections.
+func (it *Item) Connect(ctx context.Context) error {
+	if err := context.Cause(ctx); err != nil || it.release != nil {
+		return Stop(err)
+	}
+	var err error
+	if _, small := backend.SmallFileSize(ctx); small {
+		it.release, err = it.run.shares.join(ctx, it.run.pool.sharing(), it.run.reserve)
+	} else {
+		it.release, err = it.run.reserve(ctx)
+	}
+	return Stop(err)
+}
+
+// Disconnect releases the item's connections, if it has any. The pool calls it after each attempt.
+func (it *Item) Disconnect() {
+	if it.release != nil {
+		it.release()
+		it.release = nil
+	}
+}
+
+// reserve waits for one of the connections.
+func (r *run) reserve(ctx context.Context) (release func(), err error) {
+	select {
+	case r.slots <- struct{}{}:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	if r.Connection == nil {
+		return func() { <-r.slots }, nil
+	}
+	disconnect, err := r.Connection(ctx)
+	if err != nil {
+		<-r.slots
+		return nil, err
+	}
+	return func() { disconnect(); <-r.slots }, nil
+}

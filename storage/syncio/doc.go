@@ -1,0 +1,25 @@
+// Package syncio does the input and output of a sync or a move, for every pair of backends. Package syncs
+// makes the decisions, package filecopy copies each small file, and package filework runs many at once.
+//
+// A [Syncer] connects the two folders for one run. Before the run, [Mounts] and [OverlapCheck] check them, and a
+// [Lister] feeds the plan. [Syncer.Apply] and [Syncer.Delete] execute the entries of one page, and leave a large
+// file to the caller. [Folders] finishes the run.
+//
+// Each step of an entry has its own type, which uses only those above it:
+//
+//	entry          the state that all steps share
+//	backupMaker    keeps a file that is replaced or deleted
+//	deleter        deletes a file of the destination
+//	sourceRemover  proves the copy of a move, and removes its source
+//	preparer       makes room for a copy
+//	reader         opens the source, and finds out why it is missing
+//	verifier       compares the two files
+//	recovery       finds what an interrupted attempt has written
+//	stability      postpones a source that is changing
+//	copier         copies the file
+//	mover          compares and renames the file of a move
+//	applier        chooses the steps for the action of the entry
+//
+// An error that concerns one file fails its entry. An error that would fail every file stops the
+// page and leaves its entries pending; see [filetree.StopsRun].
+package syncio

@@ -1,0 +1,180 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
+	"godwit/storage/filetree"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
+	"godwit/transfer/syncs"
+)
+
+// recovery finds what an interrupted attempt has written for an entry.
+type recovery struct {
+	*entry
+	verifier *verifier
+}
+
+// recover removes the leftovers of an earlier attempt, and ends the entry if that attempt has
+// published the file. File servers keep no token, so their files are written again.
+func (r *recovery) recover(ctx context.Context) error {
+	x := r.destination
+	if err := r.guard.check(ctx); err != nil {
+		return err
+	}
+	if err := r.discard(ctx, r.Path); err != nil {
+		return err
+	}
+	if r.rules.RemoveSource { // a token does not tell which content the file has
+		return r.findOwnCopy(ctx)
+	}
+	if !x.Scheme.IsStore() || r.Action != syncs.Copy || r.Source.Kind != content.Regular {
+		return nil
+	}
+	info, err := x.Backend.Stat(ctx, x.At(r.Path))
+	if err != nil || info.Token != r.token(r.Path) || (r.Source.Size >= 0 && info.Size != r.Source.Size) {
+		return nil //nolint:nilerr // copying reports the error
+	}
+	if x.Local != nil {
+		// Check the time too. If another program writes to a local file, the file keeps its token
+		// but gets a new modification time.
+		if !info.ModTime.Before(r.rules.Started) && !info.ModTime.Truncate(r.Source.Precision).Equal(r.Source.ModTime) {
+			return nil
+		}
+		if info.CRC64, err = r.VerifyContent(ctx, r.Path); err != nil {
+			return err
+		}
+		if err := x.Local.SyncFolder(ctx, x.At(r.Path)); err != nil {
+			return err
+		}
+		info.HasCRC64 = true
+	}
+	r.succeedUnread(r.listed, info)
+	return nil
+}
+
+// findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file has arrived
+// whatever has become of the source, but only equal content allows the removal.
+func (r *recovery) findOwnCopy(ctx context.Context) error {
+	if err := r.findRenamed(ctx); err != nil || r.Renamed {
+		return err
+	}
+	if !r.rules.RemoveSource || r.Source.Kind != content.Regular {
+		return nil
+	}
+	found, err := r.destination.Stat(ctx, r.Path)
+	planned := syncs.Entry{Source: r.Source, Destination: r.listedDestination}
+	if err != nil && !filetree.IsRefused(err) {
+		return err
+	}
+	if !planned.MayHaveWritten(found) {
+		return nil
+	}
+	if err := r.checkSpelling(ctx); err != nil {
+		return err
+	}
+	c := r.verifier.comparisonOf(evidence.Bytes, unknownVersion, unknownVersion)
+	verdict, err := c.Run(ctx)
+	gone := filetree.IsMissing(err)
+	switch {
+	case c.Copy.Failed:
+		return r.explainUnreadable(err)
+	case err != nil && !gone && !errcode.Has(err, errcode.SourceChanged):
+		return err
+	}
+	aside := false
+	if verdict != evidence.Equal {
+		if aside, err = filemove.IsAside(ctx, r.source.movable(r.Path), r.Source); err != nil {
+			return err
+		}
+	}
+	if err := r.flushCopy(ctx); err != nil {
+		return err
+	}
+	r.Outcome = syncs.New
+	if planned.Destination != nil {
+		r.Outcome = syncs.Changed
+	}
+	if verdict == evidence.Equal {
+		r.succeed(filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
+		r.Synced.Proven = true
+		return nil
+	}
+	r.succeed(filetree.Digest{Version: *r.Source, CRC64: c.Copy.CRC64}, *found)
+	r.Synced.Proven = true // the checksum is that of the copy
+	if !gone {
+		r.Outcome = syncs.Unstable
+	}
+	if !aside { // otherwise the removal compares that file with the copy
+		r.Supersede(r.Outcome)
+	}
+	return nil
+}
+
+// recoverCopy executes the action RecoverCopy.
+func (r *recovery) recoverCopy(ctx context.Context) error {
+	if err := r.findOwnCopy(ctx); err != nil || r.Action == syncs.NoAction {
+		return err
+	}
+	now, err := r.source.Stat(ctx, r.Path)
+	switch {
+	case err != nil:
+		return err
+	case now != nil:
+		r.rules.Postpone(&r.Entry, *now)
+	default:
+		r.Entry = syncs.Entry{Path: r.Path}
+	}
+	return nil
+}
+
+// findRenamed ends the entry if an earlier attempt has renamed its source, unless another file has taken
+// the former name.
+func (r *recovery) findRenamed(ctx context.Context) error {
+	replaced := r.listedDestination
+	wasThere := replaced != nil && !r.rules.MayReplace() && r.Source.SurvivesAs(replaced)
+	if !r.rules.Renames || wasThere {
+		return nil
+	}
+	renamed, err := filemove.IsRenamed(ctx, r.source.movable(r.Path), r.destination.movable(r.Path), *r.Source)
+	if errcode.Has(err, errcode.SourceChanged) {
+		return nil
+	}
+	if err != nil || !renamed {
+		return err
+	}
+	r.Outcome = syncs.New
+	if replaced != nil {
+		r.Outcome = syncs.Changed
+	}
+	r.rules.EndRenamed(&r.Entry, *r.Source)
+	return nil
+}
+
+// discard removes the temporary file that an interrupted write may have left. If a file server refuses
+// that, the file stays; listings ignore it.
+func (p *pair) discard(ctx context.Context, path string) error {
+	err := filecopy.Discard(ctx, p.targetIn(p.destination, path))
+	if err != nil && p.destination.Local == nil && filetree.IsRefused(err) {
+		return nil
+	}
+	return err
+}
+
+// Discard removes the temporary files of the pending entries, for a run that is canceled after a
+// crash.
+func (s *Syncer) Discard(ctx context.Context, entries []syncs.Entry) error {
+	for i := range entries {
+		if entries[i].Action == syncs.NoAction {
+			continue
+		}
+		if err := s.discard(ctx, entries[i].Path); err != nil {
+			return backend.AsError(err)
+		}
+	}
+	return nil
+}

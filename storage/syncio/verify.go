@@ -1,0 +1,255 @@
+package syncio
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/filetree"
+	"godwit/storage/filework"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
+	"godwit/transfer/syncs"
+)
+
+// verifier finds out whether the destination of an entry has the content of its source.
+type verifier struct {
+	*entry
+	reader *reader
+}
+
+// statBoth executes the action Stat.
+func (v *verifier) statBoth(ctx context.Context) error {
+	source := v.Source
+	destination := v.Destination
+	if !filetree.Exact(source) || source.ModTime.IsZero() {
+		info, err := v.source.Backend.Stat(ctx, v.source.At(v.Path))
+		if err != nil {
+			return v.reader.sourceFailed(ctx, err)
+		}
+		source = new(filetree.Described(source, v.source.Version(info)))
+	}
+	if destination != nil && !filetree.Exact(destination) {
+		var err error
+		if destination, err = v.destination.Stat(ctx, v.Path); err != nil {
+			return err
+		}
+		if destination != nil {
+			destination = new(filetree.Described(v.Destination, *destination))
+		}
+		if destination != nil && v.rules.MayHide(v.Path) {
+			if err := v.checkSpelling(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	v.Source = source
+	v.Destination = destination
+	return v.decideExactly(ctx)
+}
+
+// decideExactly chooses the next action after Stat, and corrects the mode of a file that is in sync.
+func (v *verifier) decideExactly(ctx context.Context) error {
+	decided := v.Entry
+	v.rules.DecideExactly(&decided)
+	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
+	unrecorded := v.Synced == nil && (v.maybeWritten || v.rules.MayHide(v.Path))
+	if inSync && unrecorded && v.Source.Kind == content.Regular {
+		// An earlier attempt or a canceled run may have written the file, from content that has changed
+		// within the same second.
+		v.Action = syncs.Verify
+		v.Outcome = syncs.Adopted
+		return nil
+	}
+	if inSync && v.rules.HasModes() && !v.rules.RemoveSource {
+		now, err := v.keepAttributes(ctx, *v.Destination, time.Time{})
+		if err != nil {
+			return err
+		}
+		synced := *decided.Synced
+		synced.Source.Mode = v.Source.Mode
+		if synced.Destination.Same(v.Destination) {
+			synced.Destination = now
+		}
+		decided.Synced = &synced
+	}
+	v.Entry = decided
+	return nil
+}
+
+// verify executes the action Verify. If the index shows a change, and a proof would cost as much as a copy,
+// the files are treated as different.
+func (v *verifier) verify(ctx context.Context) error {
+	was := v.Synced
+	declared := v.spec.Checksums[v.Path]
+	thorough := v.rules.Compare == syncs.CompareChecksum
+	mustReadSource := v.rules.Unverified(&v.Entry)
+	hashed := declared.Algorithm == "" && v.source.Scheme.Hashes
+	showsNoChange := was == nil || v.Source.Coarse() || !filetree.Exact(v.Destination)
+	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
+		return v.adopt(ctx)
+	}
+	if v.spec.OverwritesOnce() && v.source.Scheme.ReadsUnchecked() && v.Source.Size > syncs.LargeFile {
+		v.rules.Differs(&v.Entry) // too large to keep, and the server may deliver it only once
+		return nil
+	}
+	if thorough {
+		return v.compare(ctx, v.newComparison(evidence.Bytes))
+	}
+
+	c := v.newComparison(evidence.Likely)
+	c.Source.Forget()
+	c.Copy.Forget()
+	if was != nil && was.HasCRC64 && was.Destination.Same(v.Destination) {
+		c.Copy.SetCRC64(was.CRC64)
+	}
+	sameSource := was != nil && was.Source.Same(v.Source)
+	stable := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
+	if stable && sameSource && c.Copy.Local {
+		c.Source.Add(declared, evidence.Computed)
+	}
+	if mustReadSource {
+		return v.compare(ctx, c)
+	}
+	tag := evidence.Tag
+	if !v.mustKnow() {
+		tag = evidence.Computed // a false difference costs only a copy
+		c.Source.NoRead = !c.Source.Local && !sameSource
+		c.Copy.NoRead = !c.Copy.Local
+	}
+	if stable && declared.Algorithm == "" && c.Copy.Local {
+		c.Source.Add(md5Of(v.Source), tag)
+	}
+	if !c.Copy.HasCRC64 && c.Source.Local {
+		c.Copy.Add(md5Of(v.Destination), tag)
+	}
+	return v.compare(ctx, c)
+}
+
+// adopt executes the action Verify for files about which the index tells nothing. Files of one size are
+// most likely equal then, so they are compared even if that costs as much as a copy.
+func (v *verifier) adopt(ctx context.Context) error {
+	c := v.newComparison(evidence.Likely)
+	v.acceptTimes(c)
+	// A download costs the same as reading the source, and resumes.
+	c.Source.NoRead = v.Source.Size > syncs.LargeFile && !c.Source.Local && c.Copy.Local && !v.mustKnow()
+	return v.compare(ctx, c)
+}
+
+// mustKnow reports whether files have to be compared even if a copy is cheaper. That includes a
+// destination that must not be replaced, because it is an error only if it differs.
+func (v *verifier) mustKnow() bool {
+	return v.rules.Compare == syncs.CompareChecksum || !v.rules.MayReplace() || v.rules.Backups || v.rules.RemoveSource
+}
+
+// compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
+func (v *verifier) compare(ctx context.Context, c *comparison) error {
+	verdict, err := c.Run(ctx)
+	switch {
+	case filework.IsStop(err), err != nil && ctx.Err() != nil:
+		return err
+	case c.Copy.Failed && v.mustKnow() && !v.spec.OverwritesOnce():
+		return v.differs(v.explainUnreadable(err))
+	case c.Source.Failed && (v.mustKnow() || v.Source.Size <= syncs.LargeFile || v.rules.Unverified(&v.Entry)):
+		return v.reader.sourceFailed(ctx, err)
+	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
+		return v.confirm(ctx, c)
+	}
+	v.rules.Differs(&v.Entry) // a copy needs no readable destination, and that of a large file resumes
+	return nil
+}
+
+// differs handles an error from a comparison. If err means that a file is missing or has a
+// different checksum, differs treats the files as different, chooses the entry's next action and
+// returns nil. It returns any other error.
+func (v *verifier) differs(err error) error {
+	hasNoContent := filetree.IsMissing(err) || errors.Is(err, backend.ErrUnfinished)
+	if e, ok := err.(*errcode.Error); hasNoContent || (ok && e.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
+		v.rules.Differs(&v.Entry)
+		return nil
+	}
+	return err
+}
+
+// confirm ends the entry successfully, once a comparison has found its files equal.
+func (v *verifier) confirm(ctx context.Context, c *comparison) error {
+	destination, err := v.keepAttributes(ctx, c.destination, v.source.timeOf(&c.source))
+	if err != nil {
+		return err
+	}
+	synced := v.rules.InSync(c.source, destination)
+	synced.CRC64, synced.HasCRC64 = c.CRC64()
+	synced.Proven = v.rules.RemoveSource
+	if synced.HasCRC64 && v.wasReplaced(synced.CRC64) {
+		v.Outcome = syncs.Changed
+	}
+	v.Succeed(v.Outcome, synced)
+	return nil
+}
+
+// wasReplaced reports whether an interrupted attempt of this run has copied the file: the destination
+// was listed as the index has it, and now has another checksum.
+func (v *verifier) wasReplaced(crc uint64) bool {
+	was := v.Synced
+	return v.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(v.Destination)
+}
+
+// md5Of returns the MD5 that the ETag of a version looks like, or the zero value.
+func md5Of(v *content.Version) content.Checksum {
+	if v.MD5() == "" {
+		return content.Checksum{}
+	}
+	return content.TagChecksum(v.ETag)
+}
+
+// existing handles a destination file that was expected to be new but already exists. It ends the
+// entry if that file has the content of the source, and returns an error otherwise.
+func (v *verifier) existing(ctx context.Context, source filetree.Digest) error {
+	if err := v.checkSpelling(ctx); err != nil {
+		return err
+	}
+	c := v.comparisonOf(evidence.Proof, source.Version, unknownVersion)
+	c.Source.Forget()
+	c.Source.NoRead = true
+	c.Source.SetCRC64(source.CRC64)
+	c.Copy.Forget()
+	switch verdict, err := c.Run(ctx); {
+	case err != nil:
+		return v.explainUnreadable(err)
+	case verdict != evidence.Equal:
+		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
+	}
+	there, err := v.keepAttributes(ctx, c.destination, time.Time{})
+	if err == nil && v.rules.RemoveSource {
+		err = v.flushCopy(ctx)
+	}
+	if err == nil {
+		v.succeed(source, there)
+		v.Synced.Proven = v.rules.RemoveSource
+	}
+	return err
+}
+
+// refresh executes the action Verify for an object that was stored again with the same content. A local
+// copy gets the object's modification time. Any other copy is replaced, to give it the new metadata.
+func (v *verifier) refresh(ctx context.Context) error {
+	if v.destination.Local == nil {
+		v.rules.Differs(&v.Entry)
+		return nil
+	}
+	if !v.Synced.Destination.Same(v.Destination) || v.rules.Compare == syncs.CompareChecksum || v.rules.Unverified(&v.Entry) {
+		return v.verify(ctx)
+	}
+	object, err := v.source.Backend.Stat(ctx, v.source.At(v.Path))
+	if err != nil {
+		return v.reader.sourceFailed(ctx, err)
+	}
+	synced := *v.Synced
+	synced.Source = *v.Source
+	if synced.Destination, err = v.keepAttributes(ctx, *v.Destination, object.Metadata.ModTime); err == nil {
+		v.Succeed(v.Outcome, &synced)
+	}
+	return err
+}
