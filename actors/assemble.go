@@ -38,7 +38,6 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
-	"godwit/storage/disk"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
 )
@@ -102,7 +101,14 @@ func newSystem(cfg Config) *System {
 	}
 	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, checkTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
-	s.explainer = &explain.Explainer{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router, Lister: s.lists, Groups: s.Requests}
+	s.explainer = &explain.Explainer{
+		Node:      cfg.Node,
+		Slots:     s.actors.Slots,
+		Router:    s.router,
+		Lister:    s.lists,
+		Groups:    s.Requests,
+		GateLimit: cfg.gateLimit,
+	}
 	s.spool = &spool.Spool{
 		Stores:      stores,
 		Folder:      cfg.SpoolURL,
@@ -173,6 +179,7 @@ func newSystem(cfg Config) *System {
 		Short:       s.impairment(placement.Shortage),
 		Logger:      cfg.Logger,
 	}
+	s.hosts = &capacity.Hosts{Node: cfg.Node, Slots: s.actors.Slots, Router: s.router}
 	s.links = &capacity.Links{
 		Node:    cfg.Node,
 		Alone:   cfg.Peers == nil,
@@ -245,7 +252,8 @@ func (s *System) admissionConfig() admission.Config {
 		Node:            s.cfg.Node,
 		Slots:           s.cfg.Slots,
 		HostRules:       s.cfg.HostRules,
-		NodeConnections: admission.NodeConnections(s.cfg.Buffers.Budget(), disk.OpenFileLimit()),
+		Gates:           s.cfg.Gates,
+		NodeConnections: admission.NodeConnections(s.cfg.Buffers.Budget(), s.cfg.OpenFiles),
 		Namespaces:      s.cfg.Namespaces,
 		LoginKey:        func() []byte { return s.cfg.ResultKeys()[0] },
 		Balancing:       s.balancer.Balancing(),
@@ -371,6 +379,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 				Links:       cfg.Links,
 				Memory:      cfg.memory,
 				Restriction: cfg.restriction,
+				GateLimit:   cfg.gateLimit,
 				Transfers:   transfers,
 				Traffic:     cfg.Meter,
 				Transferred: s.throughput.Transferred,

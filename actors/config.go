@@ -17,6 +17,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/syncactor"
 	"godwit/actors/transferactor"
+	"godwit/internal/hostgate"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -24,6 +25,7 @@ import (
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/link"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -100,6 +102,10 @@ type Config struct {
 	Gossip admission.Gossip
 	// HostRules returns the current limits of hosts. It must not block, and may be nil.
 	HostRules func() *hostlimit.Rules
+	// OpenFiles is how many files the process may have open, or 0 if that is unknown.
+	OpenFiles int64
+	// Gates are those that the requests of the backends pass. It may be nil.
+	Gates *hostgate.Gates
 	// Peers sends requests to the other nodes of a cluster; nil without a cluster. OnSelfChanged is
 	// called with the identity and the role of the node after the start and after each change; it
 	// must not block.
@@ -226,6 +232,12 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Slots <= 0 {
 		c.Slots = defaultSlots
 	}
+	if c.Gates == nil {
+		c.Gates = hostgate.New()
+	}
+	if c.HostRules == nil {
+		c.HostRules = func() *hostlimit.Rules { return nil }
+	}
 	c.setTimes()
 	if c.OnSelfChanged == nil {
 		c.OnSelfChanged = func(ownership.Self) {}
@@ -299,6 +311,18 @@ func (c *Config) restriction(t *request.Spec) string {
 	}
 	if d := c.Links.Decide(t.Server().Host(), t); d.Pause != "" {
 		return d.Message
+	}
+	return ""
+}
+
+// gateLimit names the limit of a host for which the requests of a transfer or a sync wait, or returns "".
+func (c *Config) gateLimit(t *request.Spec) string {
+	for _, end := range []*place.End{&t.Source, &t.Destination} {
+		host := hostlimit.KeyOf(end.Place)
+		limit := admission.DescribeGate(c.Gates.UsageOf(host), namespace.Of(t.ID), c.HostRules().For(host), hostlimit.Limits{})
+		if limit != "" {
+			return limit
+		}
 	}
 	return ""
 }

@@ -6,6 +6,7 @@ import (
 
 	"godwit/actors/internal/base/message"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/hostlimit"
 )
 
 // SetTopology sets the members of the cluster. On a node with peers, it must be called before the
@@ -64,6 +65,12 @@ func (s *System) Cordon(ctx context.Context, name string, cordoned bool) (NodeSt
 func (s *System) Drain(ctx context.Context, name string) (NodeStatus, error) {
 	return s.nodes.Drain(ctx, name)
 }
+
+// Hosts returns the hosts that the cluster uses, in order. It leaves out the nodes that do not respond.
+func (s *System) Hosts(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.List(ctx) }
+
+// HostsHere is like [System.Hosts], with only this node's share and use of each host.
+func (s *System) HostsHere(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.Here(ctx) }
 
 // Links returns the network links of this node.
 func (s *System) Links() []LinkStatus { return s.cfg.Links.List() }

@@ -37,6 +37,8 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, s.lists.ServeStatus)
 	case router.KindRole:
 		return serve(ctx, body, s.nodes.ServeRole)
+	case router.KindHosts:
+		return serve(ctx, body, s.hosts.Serve)
 	case router.KindShare:
 		return serve(ctx, body, s.links.ServeShare)
 	case router.KindExplain:

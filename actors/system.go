@@ -60,6 +60,7 @@ type System struct {
 	nodes      *admin.Nodes
 	balancer   *capacity.Balancer
 	links      *capacity.Links
+	hosts      *capacity.Hosts
 
 	failed chan error
 	// closing guards against a second Stop, which would panic in the library.

@@ -35,6 +35,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/hf"
 	"godwit/storage/backend/s3"
+	"godwit/storage/disk"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
@@ -415,6 +416,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Links:         n.links,
 		Shortage:      n.whyWait,
 		Retention:     n.cfg.Retention,
+		OpenFiles:     disk.OpenFileLimit(),
 		Brief:         n.role.foreground,
 		OnDemand:      n.role.ofCommand(),
 		Ended:         &n.ended,

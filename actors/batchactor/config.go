@@ -36,6 +36,8 @@ type Config struct {
 	Memory    *admission.Memory
 	// Restriction returns why files of a sync with this template must not be copied now, "" if they may.
 	Restriction func(template *request.Spec) string
+	// GateLimit names the limit of a host for which the requests of some work wait, or returns "". It may be nil.
+	GateLimit func(template *request.Spec) string
 	// Transfers runs the transfers of large files.
 	Transfers *children.Transfers
 	Traffic   TrafficMeter

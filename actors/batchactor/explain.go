@@ -37,11 +37,18 @@ func (l *logic) limits(whyNoSlot string) (limits []string) {
 	if l.cfg.Memory.Share(l.state.Spec.Name).Waits() {
 		limits = append(limits, "small files wait for their share of the node's memory (--memory-budget)")
 	}
+	t := &l.state.Spec.Template
+	gate := ""
+	if l.cfg.GateLimit != nil {
+		gate = l.cfg.GateLimit(t)
+	}
 	switch {
 	case s.path.Held():
-		limits = append(limits, "the speed is limited by "+admission.DescribeLink(s.path.Slowest(), &l.state.Spec.Template))
-	case s.blocked.Load() > 0 && l.host() != "":
-		limits = append(limits, fmt.Sprintf("small files wait for connections to %s, which all transfers share", l.host()))
+		limits = append(limits, "the speed is limited by "+admission.DescribeLink(s.path.Slowest(), t))
+	case gate != "":
+		limits = append(limits, "the speed is limited by "+gate)
+	case s.blocked.Load() > 0 && t.HostKey() != "":
+		limits = append(limits, fmt.Sprintf("small files wait for connections to %s, which all transfers share (--host-connections)", t.HostKey()))
 	}
 	return limits
 }

@@ -21,6 +21,10 @@ func KeyOf(p place.Place) Key {
 // IsBucket reports whether k names a bucket.
 func (k Key) IsBucket() bool { return strings.Contains(string(k), "://") }
 
+// IsWork reports whether k names the limits that some work or a remote has at a host. Such a key is that of the
+// host, a space and a name.
+func (k Key) IsWork() bool { return strings.Contains(string(k), " ") }
+
 // splitPort returns the name of a server, and its port with the colon or "".
 func (k Key) splitPort() (name, port string) {
 	host := string(k)

@@ -1,11 +1,19 @@
 package hostlimit
 
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
 // Status describes a host that is in use.
 type Status struct {
 	Host Key
 	// Stated has the limits of the settings. Allowed has those that apply now, which include the defaults
 	// and the effect of refusals. An allowed rate of 0 means no limit.
 	Stated, Allowed Limits
+	// Throttled means that refusals have lowered Allowed.
+	Throttled bool
 	// Connections is the number of requests in progress, and RequestRate how many have recently begun per
 	// second.
 	Connections int
@@ -21,4 +29,59 @@ type Waiting struct {
 	Node, Namespace string
 	// Jobs counts the transfers and batches that have not started, and Requests the requests of running work.
 	Jobs, Requests int
+}
+
+// Bottleneck names the limit for which work waits, and its setting. It returns "" if nothing waits.
+func (s Status) Bottleneck() string {
+	requestsWait := slices.ContainsFunc(s.Waiting, func(w Waiting) bool { return w.Requests > 0 })
+	allInUse := s.Connections > 0 && s.Connections >= s.Allowed.Connections
+	switch {
+	case len(s.Waiting) == 0:
+		return ""
+	case s.Throttled:
+		return fmt.Sprintf("%s, which has refused requests; a lower --request-rate or --host-connections avoids that", s.Host)
+	case s.Stated.RequestRate > 0 && requestsWait && !allInUse:
+		return fmt.Sprintf("the request rate for %s (--request-rate %v)", s.Host, s.Stated.RequestRate)
+	case s.Stated.Connections > 0:
+		return fmt.Sprintf("the number of connections to %s (--host-connections %d)", s.Host, s.Stated.Connections)
+	}
+	return fmt.Sprintf("the number of connections to %s (--host-connections)", s.Host)
+}
+
+// Merge combines what each node reports into one Status for each host, in order. It reorders parts.
+func Merge(parts []Status) (hosts []Status) {
+	slices.SortStableFunc(parts, func(a, b Status) int { return cmp.Compare(a.Host, b.Host) })
+	for _, part := range parts {
+		if len(hosts) == 0 || hosts[len(hosts)-1].Host != part.Host {
+			hosts = append(hosts, Status{Host: part.Host})
+		}
+		hosts[len(hosts)-1].add(part)
+	}
+	for i := range hosts {
+		hosts[i].addUnleased()
+		slices.SortStableFunc(hosts[i].Waiting, func(a, b Waiting) int { return cmp.Compare(a.Node, b.Node) })
+	}
+	return hosts
+}
+
+func (s *Status) add(part Status) {
+	s.Stated = s.Stated.Lower(part.Stated)
+	s.Allowed.Connections += part.Allowed.Connections
+	s.Allowed.RequestRate += part.Allowed.RequestRate
+	s.Throttled = s.Throttled || part.Throttled
+	s.Connections += part.Connections
+	s.RequestRate += part.RequestRate
+	s.Refusals += part.Refusals
+	s.Waiting = append(s.Waiting, part.Waiting...)
+}
+
+// addUnleased raises Allowed from the sum of the nodes' shares to what the nodes could get.
+func (s *Status) addUnleased() {
+	switch {
+	case s.Throttled:
+	case s.Host.IsBucket():
+		s.Allowed = s.Stated.or(s.Allowed)
+	default:
+		s.Allowed = s.Stated.or(Limits{Connections: ServerConnections})
+	}
 }

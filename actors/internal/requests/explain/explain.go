@@ -16,6 +16,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/request"
 )
 
 // Explainer collects the reasons from a transfer's shard, from admission and from the transfer's
@@ -27,6 +28,8 @@ type Explainer struct {
 	Router *router.Router
 	Lister *lists.Lister
 	Groups *groups.Requests
+	// GateLimit names the limit of a host for which the requests of some work wait, or returns "".
+	GateLimit func(*request.Spec) string
 }
 
 // Explain returns the reasons why a transfer does not run, the most important first. For a running
@@ -68,6 +71,7 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 		BottleneckReport: res.Performance,
 		Host:             res.Snapshot.State.Server().Host(),
 		InFlight:         res.Snapshot.InFlight,
+		Gate:             e.GateLimit(&res.Snapshot.State.Spec),
 	}
 	return &message.Result{Snapshot: res.Snapshot, Reasons: reasons(&res.Snapshot.State, waiting, now)}
 }

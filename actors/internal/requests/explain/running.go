@@ -22,6 +22,8 @@ type progress struct {
 	Host string
 	// InFlight is the number of bytes that have been transferred but are not stored yet.
 	InFlight int64
+	// Gate names the limit of a host for which requests wait, or is "".
+	Gate string
 }
 
 // sentences describes the speed of the transfer and the limiting factor.
@@ -33,6 +35,9 @@ func (r progress) sentences(s *transfer.State) []string {
 	}
 	if r.Leader != "" {
 		return []string{status + " and copies the data that transfer " + r.Leader + " downloads from the same URL"}
+	}
+	if r.Limit == fetch.LimitUnknown && r.Gate != "" {
+		return []string{status, limitedBy + r.Gate}
 	}
 	if r.Limit == fetch.LimitUnknown {
 		return []string{status}
@@ -73,10 +78,12 @@ func (r progress) limit(s *transfer.State) string {
 		return "the transfer's rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"
 	case r.Limit == fetch.Link:
 		return admission.DescribeLink(r.Link, &s.Spec)
+	case r.Gate != "":
+		return r.Gate
 	case r.Limit == fetch.Connections && s.MaxConnections() > 0 && r.Connections >= s.MaxConnections():
 		return server + "; more connections may help (--connections)"
 	case r.Limit == fetch.Connections:
-		return "the number of connections to " + r.Host + ", which all transfers share"
+		return "the number of connections to " + r.Host + ", which all transfers share (--host-connections)"
 	case (r.Limit == fetch.Source) != upload:
 		return server
 	case upload:

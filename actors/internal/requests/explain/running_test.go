@@ -43,7 +43,7 @@ func TestRunning(t *testing.T) {
 		{with(fetch.Rate, 1), func(s *request.Spec) { s.RateLimit = 1 << 20 }, "the transfer's rate limit of 1.0 MiB/s (--limit-rate)"},
 		{link, nil, "the link lte, which"},
 		{with(fetch.Link, 1), nil, "the rate limit of the node"},
-		{with(fetch.Connections, 2), nil, "the number of connections to h, which all transfers share"},
+		{with(fetch.Connections, 2), nil, "the number of connections to h, which all transfers share (--host-connections)"},
 		{with(fetch.Connections, 2), func(s *request.Spec) { s.Connections = 2 }, "the network path to it; more connections may help (--connections)"},
 		{with(fetch.Destination, 1), func(s *request.Spec) { s.Direction = request.Upload }, "the server h or the network path to it"},
 		{with(fetch.Source, 1), func(s *request.Spec) { s.Direction = request.Upload }, "the disk or store of the source"},

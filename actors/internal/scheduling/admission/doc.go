@@ -2,7 +2,8 @@
 // node.
 //
 // It manages the node's slots, the queue of waiting jobs, and the connections to each host. One
-// node, the host's coordinator, leases those connections to the other nodes. Namespaces share slots
+// node, the host's coordinator, leases those connections and the host's request rate to the other nodes,
+// whose gates (package hostgate) enforce the leases. Namespaces share slots
 // and connections by weight, within their quotas. The package reports the node's load, and gives
 // shards to nodes with more capacity. It does not start or stop jobs: it sends a message to the
 // actor that requested a slot.

@@ -3,7 +3,9 @@ package admission
 import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"godwit/internal/hostgate"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/hostlimit"
 )
 
 // maxDemands is the limit for hosts in one request.
@@ -13,10 +15,14 @@ func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
 	out := &clusterpb.HostLimitCall{}
 	for _, d := range demands {
 		wire := &clusterpb.HostDemand{
-			Host:      d.host,
-			Transfers: int32(d.jobs),
-			Running:   int32(d.connections),
-			Quota:     int64(d.quota),
+			Host:        d.host,
+			Transfers:   int32(d.jobs),
+			Running:     int32(d.connections),
+			Quota:       int64(d.quota),
+			Stated:      encodeLimits(d.stated),
+			RequestRate: d.rate,
+			WantedRate:  d.wantedRate,
+			Warnings:    encodeWarnings(d.warnings),
 		}
 		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(d.busy)
 		for _, c := range d.claims {
@@ -41,6 +47,10 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 			connections: int(d.GetRunning()),
 			busy:        decodePauses(d.GetBusyUntil(), d.GetLoginsBusyUntil()),
 			quota:       int(d.GetQuota()),
+			stated:      decodeLimits(d.GetStated()),
+			rate:        d.GetRequestRate(),
+			wantedRate:  d.GetWantedRate(),
+			warnings:    decodeWarnings(d.GetWarnings()),
 		}
 		for _, c := range d.GetClaims() {
 			next.claims = append(next.claims, claim{
@@ -58,7 +68,14 @@ func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 	out := &clusterpb.HostLimitResult{}
 	for _, l := range leases {
-		wire := &clusterpb.HostLease{Host: l.host, Connections: int32(l.connections), Surplus: l.surplus}
+		wire := &clusterpb.HostLease{
+			Host:        l.host,
+			Connections: int32(l.connections),
+			Surplus:     l.surplus,
+			Stated:      encodeLimits(l.stated),
+			RequestRate: l.rate,
+			Warnings:    encodeWarnings(l.warnings),
+		}
 		wire.BusyUntil, wire.LoginsBusyUntil = encodePauses(l.busy)
 		out.Leases = append(out.Leases, wire)
 	}
@@ -68,8 +85,15 @@ func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 	var out []lease
 	for _, l := range r.GetLeases() {
-		busy := decodePauses(l.GetBusyUntil(), l.GetLoginsBusyUntil())
-		out = append(out, lease{l.GetHost(), int(l.GetConnections()), busy, l.GetSurplus()})
+		out = append(out, lease{
+			host:        l.GetHost(),
+			connections: int(l.GetConnections()),
+			rate:        l.GetRequestRate(),
+			stated:      decodeLimits(l.GetStated()),
+			warnings:    decodeWarnings(l.GetWarnings()),
+			busy:        decodePauses(l.GetBusyUntil(), l.GetLoginsBusyUntil()),
+			surplus:     l.GetSurplus(),
+		})
 	}
 	return out
 }
@@ -91,4 +115,70 @@ func decodePauses(ofEveryone *timestamppb.Timestamp, ofLogins map[string]*timest
 		p = p.with(pauses{login: until.AsTime()})
 	}
 	return p
+}
+
+func encodeLimits(l hostlimit.Limits) *clusterpb.HostLimits {
+	return &clusterpb.HostLimits{Connections: int64(l.Connections), RequestRate: l.RequestRate}
+}
+
+func decodeLimits(l *clusterpb.HostLimits) hostlimit.Limits {
+	return hostlimit.Limits{Connections: int(l.GetConnections()), RequestRate: l.GetRequestRate()}
+}
+
+func encodeWarnings(warnings []warning) (out []*clusterpb.HostWarning) {
+	for _, w := range warnings {
+		out = append(out, &clusterpb.HostWarning{Namespace: w.login.Namespace, Account: w.login.Account, Learned: encodeLimits(w.learned)})
+	}
+	return out
+}
+
+func decodeWarnings(warnings []*clusterpb.HostWarning) (out []warning) {
+	for _, w := range warnings {
+		login := hostgate.Login{Namespace: w.GetNamespace(), Account: w.GetAccount()}
+		out = append(out, warning{login: login, learned: decodeLimits(w.GetLearned())})
+	}
+	return out
+}
+
+// EncodeHosts returns the hosts of this node as a message to another node.
+func EncodeHosts(hosts []hostlimit.Status) *clusterpb.HostsResult {
+	out := &clusterpb.HostsResult{}
+	for _, h := range hosts[:min(len(hosts), maxDemands)] {
+		wire := &clusterpb.HostsResult_Host{
+			Host:        string(h.Host),
+			Stated:      encodeLimits(h.Stated),
+			Allowed:     encodeLimits(h.Allowed),
+			Throttled:   h.Throttled,
+			Connections: int64(h.Connections),
+			RequestRate: h.RequestRate,
+			Refusals:    int64(h.Refusals),
+		}
+		for _, w := range h.Waiting {
+			waiting := &clusterpb.HostsResult_Waiting{Namespace: w.Namespace, Jobs: int64(w.Jobs), Requests: int64(w.Requests)}
+			wire.Waiting = append(wire.Waiting, waiting)
+		}
+		out.Hosts = append(out.Hosts, wire)
+	}
+	return out
+}
+
+// DecodeHosts is the inverse of [EncodeHosts] for the message of a node.
+func DecodeHosts(node string, r *clusterpb.HostsResult) (hosts []hostlimit.Status) {
+	for _, h := range r.GetHosts() {
+		status := hostlimit.Status{
+			Host:        hostlimit.Key(h.GetHost()),
+			Stated:      decodeLimits(h.GetStated()),
+			Allowed:     decodeLimits(h.GetAllowed()),
+			Throttled:   h.GetThrottled(),
+			Connections: int(h.GetConnections()),
+			RequestRate: h.GetRequestRate(),
+			Refusals:    int(h.GetRefusals()),
+		}
+		for _, w := range h.GetWaiting() {
+			waiting := hostlimit.Waiting{Node: node, Namespace: w.GetNamespace(), Jobs: int(w.GetJobs()), Requests: int(w.GetRequests())}
+			status.Waiting = append(status.Waiting, waiting)
+		}
+		hosts = append(hosts, status)
+	}
+	return hosts
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 )
 
@@ -25,8 +26,28 @@ type hostLimit struct {
 	since time.Time
 	nodes map[string]*nodeUse
 	// busy has the pauses that the host has asked any node for.
-	busy pauses
+	busy     pauses
+	warnings []postedWarning
+	// complete means that no node can hold a part of a stated limit that is unknown here.
+	complete bool
+	// window is the [rateWindow] of the stated rate.
+	window time.Duration
+	spent  []spentRate
 }
+
+// terms has what a lease depends on besides the demands.
+type terms struct {
+	// limit is the number of connections or slots to divide.
+	limit int
+	// nodes and members are as in [policy]. cutOff counts the unreachable members that have no lease.
+	nodes, members, cutOff int
+	// unknownLeases means that leases of an earlier coordinator may be valid. No node then gets more of a stated
+	// limit than it has.
+	unknownLeases bool
+}
+
+// reserved returns the part of a stated limit that stays free for the members that are cut off.
+func (t terms) reserved(limit int) int { return t.cutOff * (limit / t.members) }
 
 // nodeUse is a node's part of the connections to a host.
 type nodeUse struct {
@@ -34,15 +55,17 @@ type nodeUse struct {
 	claims            []claim
 	expires           time.Time
 	incarnation       string
+	// rate is the highest rate at which the node may be sending, and wantedUnits how many units it could use.
+	rate        float64
+	wantedUnits int
 }
 
 func newHostLimit(now time.Time) *hostLimit {
 	return &hostLimit{since: now, nodes: map[string]*nodeUse{}}
 }
 
-// lease returns how many connections a node may open: its share of limit, excluding connections
-// that other nodes still hold. nodes is the size of the cluster.
-func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time) lease {
+// lease returns a node's share of the limits, excluding what other nodes still hold.
+func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lease {
 	l.expire(now)
 	use := l.nodes[node]
 	if use == nil {
@@ -52,8 +75,28 @@ func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time
 	use.jobs = d.jobs
 	use.claims = d.claims
 	use.expires = now.Add(leaseTTL)
+	if isStated(d.stated) {
+		use.expires = use.expires.Add(leaseTTL) // the node counts from the arrival of the response
+	}
 	if d.claims == nil {
 		use.claims = []claim{{name: namespace.Default, weight: 1, demand: d.jobs, inUse: min(d.jobs, d.connections)}}
+	}
+	out := lease{host: d.host, stated: d.stated, busy: maps.Clone(l.busy), warnings: l.warningsFor(node)}
+	out.connections, out.surplus = l.leaseConnections(node, d, terms, now)
+	if d.stated.RequestRate > 0 {
+		out.rate = l.leaseRate(node, d, terms, now)
+	}
+	return out
+}
+
+// leaseConnections returns how many connections a node may open, and the value for lease.surplus.
+func (l *hostLimit) leaseConnections(node string, d demand, terms terms, now time.Time) (connections int, surplus []string) {
+	if isPerNode(d.host, d.stated) && d.host != localDisks { // only an earlier version asks for local disks
+		return hostlimit.BucketConnections, nil
+	}
+	limit := terms.limit
+	if d.stated.Connections > 0 {
+		limit -= terms.reserved(limit)
 	}
 	free := limit
 	for name, other := range l.nodes {
@@ -61,23 +104,25 @@ func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time
 			free -= other.connections
 		}
 	}
-	out := lease{host: d.host, busy: maps.Clone(l.busy)}
 	switch claims := l.claims(); {
-	case d.quota > 0:
-		out.connections = l.quotaShare(node, limit, nodes, now)
 	case len(claims) > 1:
-		out.connections, out.surplus = l.weightedShare(node, limit, claims)
+		connections, surplus = l.weightedShare(node, limit, claims)
+	case d.quota > 0, d.stated.Connections > 0 && l.jobs() > limit:
+		connections = l.quotaShare(node, limit, terms.nodes, now)
 	default:
-		out.connections = l.fairShare(node, limit)
+		connections = l.fairShare(node, limit)
 	}
-	out.connections = min(out.connections, max(free, 0))
+	connections = min(connections, max(free, 0))
 	if now.Sub(l.since) < leaseTTL {
-		out.connections = min(out.connections, staticShare(limit, nodes))
+		connections = min(connections, staticShare(limit, terms.nodes))
+	}
+	if d.stated.Connections > 0 && terms.unknownLeases {
+		connections = min(connections, d.connections)
 	}
 	// A smaller lease does not close the node's open connections, so they stay unavailable to other
 	// nodes.
-	use.connections = max(out.connections, d.connections)
-	return out
+	l.nodes[node].connections = max(connections, d.connections)
+	return connections, surplus
 }
 
 // claims returns the sum of the claims of all nodes for each namespace.
@@ -121,14 +166,11 @@ const quotaTurn = 10 * time.Second
 // node gets one slot, and the remaining slots are divided in proportion to the nodes' other jobs.
 // If there are too few slots for that, the nodes take turns.
 func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int {
-	total := 0
-	for _, use := range l.nodes {
-		total += use.jobs
-	}
+	total := l.jobs()
 	if total <= quota {
 		return l.nodes[node].jobs + (quota-total)/nodes // so that new jobs start without a request
 	}
-	names := slices.Sorted(maps.Keys(l.nodes))
+	names := inTurn(slices.Collect(maps.Keys(l.nodes)), quotaTurn, now)
 	shares := map[string]int{}
 	left := quota
 	if rest := quota - len(names); rest >= 0 {
@@ -137,8 +179,7 @@ func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int
 			left -= shares[name]
 		}
 	}
-	first := int(now.Unix() / int64(quotaTurn.Seconds()) % int64(len(names)))
-	for _, name := range slices.Concat(names[first:], names[:first]) {
+	for _, name := range names {
 		if left > 0 && shares[name] < l.nodes[name].jobs {
 			shares[name]++
 			left--
@@ -147,13 +188,25 @@ func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int
 	return shares[node]
 }
 
-// fairShare divides limit in proportion to the numbers of jobs. A node with jobs gets at least one
-// connection.
-func (l *hostLimit) fairShare(node string, limit int) int {
-	total := 0
+// inTurn returns names in an order in which each is first for one turn. It sorts its argument.
+func inTurn(names []string, turn time.Duration, now time.Time) []string {
+	slices.Sort(names)
+	first := int(now.Unix() / int64(turn.Seconds()) % int64(max(1, len(names))))
+	return slices.Concat(names[first:], names[:first])
+}
+
+// jobs returns the number of jobs on all nodes.
+func (l *hostLimit) jobs() (total int) {
 	for _, use := range l.nodes {
 		total += use.jobs
 	}
+	return total
+}
+
+// fairShare divides limit in proportion to the numbers of jobs. A node with jobs gets at least one
+// connection.
+func (l *hostLimit) fairShare(node string, limit int) int {
+	total := l.jobs()
 	mine := l.nodes[node].jobs
 	if mine == 0 || total == 0 {
 		return 0
@@ -162,16 +215,23 @@ func (l *hostLimit) fairShare(node string, limit int) int {
 }
 
 // remove removes a node that needs no connections any more.
-func (l *hostLimit) remove(node string) { delete(l.nodes, node) }
+func (l *hostLimit) remove(node string, now time.Time) {
+	if l.nodes[node] != nil {
+		l.holdRate(node, 0, now)
+		delete(l.nodes, node)
+	}
+}
 
 // expire removes the leases and the pauses that have ended.
 func (l *hostLimit) expire(now time.Time) {
 	l.busy.expire(now)
+	l.spent = slices.DeleteFunc(l.spent, func(s spentRate) bool { return !s.until.After(now) })
+	l.warnings = slices.DeleteFunc(l.warnings, func(w postedWarning) bool { return !w.expires.After(now) })
 	maps.DeleteFunc(l.nodes, func(_ string, use *nodeUse) bool { return !use.expires.After(now) })
 }
 
 // unused reports whether no node needs connections and the host is not busy.
 func (l *hostLimit) unused(now time.Time) bool {
 	l.expire(now)
-	return len(l.nodes) == 0 && len(l.busy) == 0
+	return len(l.nodes)+len(l.busy)+len(l.spent)+len(l.warnings) == 0
 }

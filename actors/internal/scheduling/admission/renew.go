@@ -29,7 +29,8 @@ type (
 func (s *slots) renew(ctx actor.Context) {
 	now := time.Now()
 	s.refreshPolicy()
-	if s.coordinator.expire(now) {
+	gatesInUse := s.scheduler.examineGates(now)
+	if s.coordinator.expire(now) || gatesInUse {
 		s.scheduleRenewal(ctx)
 	}
 	s.demand(ctx, s.scheduler.demands(now))
@@ -93,6 +94,11 @@ func (s *slots) onAnswered(ctx actor.Context, msg *answered) {
 	next := slices.Collect(maps.Values(s.requested[msg.node]))
 	delete(s.requested, msg.node)
 	s.take(ctx, msg.leases)
+	for i, d := range next {
+		if _, isQuota := quotaOf(d.host); !isQuota {
+			next[i] = s.scheduler.demand(d.host, time.Now()) // the node may hold more by now
+		}
+	}
 	s.demand(ctx, next)
 	s.admit(ctx)
 }

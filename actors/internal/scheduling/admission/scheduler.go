@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/record"
+	"godwit/internal/hostgate"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 )
@@ -27,6 +28,11 @@ type scheduler struct {
 	// of each such request, and toAsk has the hosts whose requests are still to be sent.
 	asked map[string]time.Time
 	toAsk []string
+	// gates enforce the leases. enforced has what each gate was given, and examined is the time of the last
+	// call of examineGates.
+	gates    *hostgate.Gates
+	enforced map[string]allowance
+	examined time.Time
 	// unneeded are hosts for which this node may have a lease that no job needs.
 	unneeded []string
 	// quotaDemands are the demands for quotas to send now.
@@ -81,7 +87,10 @@ type waiter struct {
 // hostLease is a limit that expires.
 type hostLease struct {
 	connections int
-	expires     time.Time
+	rate        float64
+	// stated has the limits that the coordinator has divided.
+	stated  hostlimit.Limits
+	expires time.Time
 	// surplus lists the namespaces that use more than their share across the cluster while another
 	// namespace uses less than its own. exceededSince is when this node began to run more jobs than
 	// the lease allows while there was such a surplus.
@@ -92,7 +101,9 @@ type hostLease struct {
 func newScheduler(slots, hostConnections int) *scheduler {
 	return &scheduler{
 		slots:       slots,
-		policy:      policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1},
+		policy:      policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1, members: 1},
+		gates:       hostgate.New(),
+		enforced:    map[string]allowance{},
 		namespaces:  namespace.Fixed{},
 		tenants:     map[string]*tenant{},
 		byID:        map[string]*waiter{},
@@ -244,16 +255,7 @@ func (s *scheduler) unblockAll(now time.Time) {
 
 // limit returns how many connections this node may open to a host.
 func (s *scheduler) limit(host string, now time.Time) int {
-	return min(s.allowed(host, now), s.affordable(len(s.perHost)))
-}
-
-// allowed returns this node's part of the connections that a host allows.
-func (s *scheduler) allowed(host string, now time.Time) int {
-	stated := s.stated(host)
-	if l := s.leases[host]; l.expires.After(now) && !isPerNode(host, stated) {
-		return l.connections
-	}
-	return s.staticConnections(host, stated)
+	return min(s.allowance(host, now).connections, s.affordable(len(s.perHost)))
 }
 
 // admit removes the jobs that may run now from the queue and returns them, best first.
@@ -356,11 +358,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	case !s.hasSlot() || !s.mayUseSlot(e.request.Host):
 		return "all slots of this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
 	case !s.hasConnection(e.tenant, e.request.Host, now):
-		others := e.tenant.whyBehind(e.tenant.hosts[e.request.Host].open, s.connections[e.request.Host])
-		if s.allowed(e.request.Host, now) < s.staticConnections(e.request.Host, s.stated(e.request.Host)) {
-			return "all connections to " + e.request.Host + " are in use, by other nodes too" + others
-		}
-		return "all connections to " + e.request.Host + " are in use" + others
+		return s.whyNoConnection(e.tenant, e.request.Host, now)
 	}
 	return AboutToRun
 }

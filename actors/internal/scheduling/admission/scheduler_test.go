@@ -202,7 +202,7 @@ func TestSchedulerWhy(t *testing.T) {
 	a.add(newRequest("time", func(w *Request) { w.NotBefore = at(60) }))
 	a.add(newRequest("ready", func(w *Request) { w.Host = "i" }))
 	tests := map[string]string{
-		"host":    "all connections to h are in use",
+		"host":    "all connections to h are in use (--host-connections)",
 		"time":    "the transfer waits until 2026-01-01T00:01:00Z before the next attempt",
 		"ready":   "the transfer is about to run",
 		"runs":    "",

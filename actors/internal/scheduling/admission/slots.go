@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/internal/base/owner"
 	"godwit/cluster/placement"
+	"godwit/internal/hostgate"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
@@ -22,6 +23,8 @@ type Config struct {
 	Slots int
 	// HostRules returns the current limits of hosts. It may be nil.
 	HostRules func() *hostlimit.Rules
+	// Gates enforce the limits of hosts for each request. It may be nil.
+	Gates *hostgate.Gates
 	// NodeConnections is the result of [NodeConnections].
 	NodeConnections int
 	// Namespaces has the weights and quotas; nil if there is only the default namespace.
@@ -138,6 +141,10 @@ type (
 	Explain struct{ ID string }
 	// Explanation is the response to Explain. Text is empty if the job is not waiting.
 	Explanation struct{ Text string }
+	// ListHosts asks for this node's share and use of each host. The response is HostList.
+	ListHosts struct{}
+	// HostList is the response to ListHosts.
+	HostList struct{ Hosts []hostlimit.Status }
 	// LeaseRequest has another node's demands for hosts that this node coordinates. The response is
 	// a *clusterpb.HostLimitResult.
 	LeaseRequest struct {
@@ -153,11 +160,21 @@ type (
 // NewSlots returns the producer of the actor that manages the slots of a node. It must receive
 // every new *placement.Topology.
 func NewSlots(cfg Config) actor.Producer {
+	if cfg.HostRules == nil {
+		cfg.HostRules = func() *hostlimit.Rules { return nil }
+	}
+	if cfg.Gates == nil {
+		cfg.Gates = hostgate.New()
+	}
+	if cfg.Namespaces == nil {
+		cfg.Namespaces = namespace.Fixed{}
+	}
+	cfg.Gates.SetWeights(func(name string) int { return weightOf(cfg.Namespaces, name) })
 	return func() actor.Actor {
 		s := &slots{
 			cfg:         cfg,
 			requested:   map[string]map[string]demand{},
-			coordinator: &coordinator{hostConnections: hostlimit.ServerConnections, limits: map[string]*hostLimit{}},
+			coordinator: &coordinator{self: cfg.Node, hostConnections: hostlimit.ServerConnections, limits: map[string]*hostLimit{}},
 		}
 		s.reset()
 		return s
@@ -169,33 +186,20 @@ func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, hostlimit.ServerConnections)
 	s.refreshPolicy()
 	s.scheduler.loginKey = s.cfg.LoginKey
-	if s.cfg.Namespaces != nil {
-		s.scheduler.namespaces = s.cfg.Namespaces
-	}
+	s.scheduler.namespaces = s.cfg.Namespaces
+	s.scheduler.gates = s.cfg.Gates
 	s.balancer = newBalancer()
 	stop(&s.next)
-}
-
-// refreshPolicy applies the current settings and topology.
-func (s *slots) refreshPolicy() {
-	if s.cfg.HostRules != nil {
-		s.coordinator.rules = s.cfg.HostRules()
-	}
-	s.scheduler.policy = policy{
-		rules:           s.coordinator.rules,
-		hostConnections: hostlimit.ServerConnections,
-		nodeConnections: s.cfg.NodeConnections,
-		nodes:           s.coordinator.nodes(),
-		clustered:       s.coordinator.clustered(),
-	}
 }
 
 func (s *slots) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *actor.Started:
 		s.scope = owner.NewScope(context.Background())
+		s.watchGates(ctx, 0)
 	case *actor.Stopping, *actor.Restarting:
 		s.scope.Stop()
+		s.scheduler.clearGates()
 		stop(&s.next)
 		stop(&s.renewal)
 		stop(&s.tick)
@@ -228,7 +232,13 @@ func (s *slots) Receive(ctx actor.Context) {
 		ctx.Respond(&Placed{Node: s.place(time.Now())})
 	case *giftsRefused:
 		s.onGiftsRefused(ctx, msg)
+	case *gatesChanged:
+		s.onGatesChanged(ctx)
+	case *ListHosts:
+		s.refreshPolicy()
+		ctx.Respond(&HostList{Hosts: s.scheduler.hosts(s.cfg.Node, time.Now())})
 	case *Reset:
+		s.scheduler.clearGates()
 		s.reset()
 	case *Explain:
 		ctx.Respond(&Explanation{Text: s.scheduler.explain(msg.ID, time.Now())})
@@ -262,7 +272,7 @@ func (s *slots) onReleaseAll(ctx actor.Context, msg *ReleaseAll) {
 }
 
 func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
-	s.coordinator.setTopology(topology)
+	s.coordinator.setTopology(topology, time.Now())
 	s.renewFast(ctx, rebalanceTime)
 	s.renew(ctx)
 	s.proposeOwners()

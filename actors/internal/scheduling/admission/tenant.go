@@ -44,6 +44,12 @@ type hostUse struct {
 	queued             int
 }
 
+// weightOf returns the weight of a namespace, which is at least 1.
+func weightOf(namespaces namespace.Directory, name string) int {
+	settings, _ := namespaces.Lookup(name)
+	return max(1, settings.Weight)
+}
+
 // join returns the namespace of a new job.
 func (s *scheduler) join(id string) *tenant {
 	name := namespace.Of(id)

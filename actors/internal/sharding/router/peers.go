@@ -45,6 +45,7 @@ const (
 	KindList     = "list"
 	KindEntities = "entities"
 	KindMembers  = "census"
+	KindHosts    = "hosts"
 	KindRelay    = "relay"
 	KindRevoked  = "revoked"
 	// KindCreateWithAccount is like KindCreate, for a transfer with an account, a rate schedule or

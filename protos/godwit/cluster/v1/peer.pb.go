@@ -1966,8 +1966,14 @@ type HostDemand struct {
 	Claims []*HostDemand_Claim `protobuf:"bytes,6,rep,name=claims,proto3" json:"claims,omitempty"`
 	// Like busy_until, for the requests of one login. The keys are keyed hashes of credentials, or "anonymous".
 	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,7,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The limits for all nodes in the caller's settings.
+	Stated *HostLimits `protobuf:"bytes,8,opt,name=stated,proto3" json:"stated,omitempty"`
+	// The requests per second that the caller may be sending, and those that it could use.
+	RequestRate   float64        `protobuf:"fixed64,9,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
+	WantedRate    float64        `protobuf:"fixed64,10,opt,name=wanted_rate,json=wantedRate,proto3" json:"wanted_rate,omitempty"`
+	Warnings      []*HostWarning `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HostDemand) Reset() {
@@ -2049,6 +2055,148 @@ func (x *HostDemand) GetLoginsBusyUntil() map[string]*timestamppb.Timestamp {
 	return nil
 }
 
+func (x *HostDemand) GetStated() *HostLimits {
+	if x != nil {
+		return x.Stated
+	}
+	return nil
+}
+
+func (x *HostDemand) GetRequestRate() float64 {
+	if x != nil {
+		return x.RequestRate
+	}
+	return 0
+}
+
+func (x *HostDemand) GetWantedRate() float64 {
+	if x != nil {
+		return x.WantedRate
+	}
+	return 0
+}
+
+func (x *HostDemand) GetWarnings() []*HostWarning {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+// In HostLimits, 0 means no limit.
+type HostLimits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Connections   int64                  `protobuf:"varint,1,opt,name=connections,proto3" json:"connections,omitempty"`
+	RequestRate   float64                `protobuf:"fixed64,2,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostLimits) Reset() {
+	*x = HostLimits{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostLimits) ProtoMessage() {}
+
+func (x *HostLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostLimits.ProtoReflect.Descriptor instead.
+func (*HostLimits) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *HostLimits) GetConnections() int64 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *HostLimits) GetRequestRate() float64 {
+	if x != nil {
+		return x.RequestRate
+	}
+	return 0
+}
+
+// HostWarning says that a host has refused a login, and to which limits the refused node keeps.
+type HostWarning struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Account       string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
+	Learned       *HostLimits            `protobuf:"bytes,3,opt,name=learned,proto3" json:"learned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostWarning) Reset() {
+	*x = HostWarning{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostWarning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostWarning) ProtoMessage() {}
+
+func (x *HostWarning) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostWarning.ProtoReflect.Descriptor instead.
+func (*HostWarning) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *HostWarning) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *HostWarning) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *HostWarning) GetLearned() *HostLimits {
+	if x != nil {
+		return x.Learned
+	}
+	return nil
+}
+
 type HostLimitResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Leases        []*HostLease           `protobuf:"bytes,1,rep,name=leases,proto3" json:"leases,omitempty"`
@@ -2058,7 +2206,7 @@ type HostLimitResult struct {
 
 func (x *HostLimitResult) Reset() {
 	*x = HostLimitResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2070,7 +2218,7 @@ func (x *HostLimitResult) String() string {
 func (*HostLimitResult) ProtoMessage() {}
 
 func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2083,7 +2231,7 @@ func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimitResult.ProtoReflect.Descriptor instead.
 func (*HostLimitResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HostLimitResult) GetLeases() []*HostLease {
@@ -2102,13 +2250,19 @@ type HostLease struct {
 	// The namespaces that have more than their share of the connections, while another has less.
 	Surplus         []string                          `protobuf:"bytes,4,rep,name=surplus,proto3" json:"surplus,omitempty"`
 	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,5,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The stated limits of which the lease is a part. Earlier versions know none.
+	Stated *HostLimits `protobuf:"bytes,6,opt,name=stated,proto3" json:"stated,omitempty"`
+	// How many requests the caller may send per second, if a rate is stated.
+	RequestRate float64 `protobuf:"fixed64,7,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
+	// The recent warnings of other nodes.
+	Warnings      []*HostWarning `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HostLease) Reset() {
 	*x = HostLease{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2274,7 @@ func (x *HostLease) String() string {
 func (*HostLease) ProtoMessage() {}
 
 func (x *HostLease) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2287,7 @@ func (x *HostLease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLease.ProtoReflect.Descriptor instead.
 func (*HostLease) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HostLease) GetHost() string {
@@ -2171,6 +2325,108 @@ func (x *HostLease) GetLoginsBusyUntil() map[string]*timestamppb.Timestamp {
 	return nil
 }
 
+func (x *HostLease) GetStated() *HostLimits {
+	if x != nil {
+		return x.Stated
+	}
+	return nil
+}
+
+func (x *HostLease) GetRequestRate() float64 {
+	if x != nil {
+		return x.RequestRate
+	}
+	return 0
+}
+
+func (x *HostLease) GetWarnings() []*HostWarning {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+// HostsCall asks a node for its share and its use of each host.
+type HostsCall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostsCall) Reset() {
+	*x = HostsCall{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostsCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostsCall) ProtoMessage() {}
+
+func (x *HostsCall) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostsCall.ProtoReflect.Descriptor instead.
+func (*HostsCall) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
+}
+
+type HostsResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hosts         []*HostsResult_Host    `protobuf:"bytes,1,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostsResult) Reset() {
+	*x = HostsResult{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostsResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostsResult) ProtoMessage() {}
+
+func (x *HostsResult) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostsResult.ProtoReflect.Descriptor instead.
+func (*HostsResult) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *HostsResult) GetHosts() []*HostsResult_Host {
+	if x != nil {
+		return x.Hosts
+	}
+	return nil
+}
+
 // EntityCall is a request to a completion group, a transfer group or a task.
 type EntityCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2186,7 +2442,7 @@ type EntityCall struct {
 
 func (x *EntityCall) Reset() {
 	*x = EntityCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2198,7 +2454,7 @@ func (x *EntityCall) String() string {
 func (*EntityCall) ProtoMessage() {}
 
 func (x *EntityCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2211,7 +2467,7 @@ func (x *EntityCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityCall.ProtoReflect.Descriptor instead.
 func (*EntityCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EntityCall) GetKind() string {
@@ -2255,7 +2511,7 @@ type EntityResult struct {
 
 func (x *EntityResult) Reset() {
 	*x = EntityResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2523,7 @@ func (x *EntityResult) String() string {
 func (*EntityResult) ProtoMessage() {}
 
 func (x *EntityResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2536,7 @@ func (x *EntityResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityResult.ProtoReflect.Descriptor instead.
 func (*EntityResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EntityResult) GetBody() []byte {
@@ -2325,7 +2581,7 @@ type EntityListCall struct {
 
 func (x *EntityListCall) Reset() {
 	*x = EntityListCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2337,7 +2593,7 @@ func (x *EntityListCall) String() string {
 func (*EntityListCall) ProtoMessage() {}
 
 func (x *EntityListCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2350,7 +2606,7 @@ func (x *EntityListCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListCall.ProtoReflect.Descriptor instead.
 func (*EntityListCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EntityListCall) GetKind() string {
@@ -2396,7 +2652,7 @@ type EntityListResult struct {
 
 func (x *EntityListResult) Reset() {
 	*x = EntityListResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2408,7 +2664,7 @@ func (x *EntityListResult) String() string {
 func (*EntityListResult) ProtoMessage() {}
 
 func (x *EntityListResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2421,7 +2677,7 @@ func (x *EntityListResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListResult.ProtoReflect.Descriptor instead.
 func (*EntityListResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EntityListResult) GetIds() []string {
@@ -2467,7 +2723,7 @@ type CensusCall struct {
 
 func (x *CensusCall) Reset() {
 	*x = CensusCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2479,7 +2735,7 @@ func (x *CensusCall) String() string {
 func (*CensusCall) ProtoMessage() {}
 
 func (x *CensusCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2492,7 +2748,7 @@ func (x *CensusCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusCall.ProtoReflect.Descriptor instead.
 func (*CensusCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CensusCall) GetGroup() string {
@@ -2536,7 +2792,7 @@ type CensusResult struct {
 
 func (x *CensusResult) Reset() {
 	*x = CensusResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2804,7 @@ func (x *CensusResult) String() string {
 func (*CensusResult) ProtoMessage() {}
 
 func (x *CensusResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2817,7 @@ func (x *CensusResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusResult.ProtoReflect.Descriptor instead.
 func (*CensusResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CensusResult) GetMembers() []*Member {
@@ -2609,7 +2865,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2621,7 +2877,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2634,7 +2890,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Member) GetId() string {
@@ -2727,7 +2983,7 @@ type TurnCall struct {
 
 func (x *TurnCall) Reset() {
 	*x = TurnCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2995,7 @@ func (x *TurnCall) String() string {
 func (*TurnCall) ProtoMessage() {}
 
 func (x *TurnCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +3008,7 @@ func (x *TurnCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnCall.ProtoReflect.Descriptor instead.
 func (*TurnCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TurnCall) GetId() string {
@@ -2795,7 +3051,7 @@ type CompletionState struct {
 
 func (x *CompletionState) Reset() {
 	*x = CompletionState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2807,7 +3063,7 @@ func (x *CompletionState) String() string {
 func (*CompletionState) ProtoMessage() {}
 
 func (x *CompletionState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2820,7 +3076,7 @@ func (x *CompletionState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionState.ProtoReflect.Descriptor instead.
 func (*CompletionState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CompletionState) GetGroup() *v1.CompletionGroup {
@@ -2892,7 +3148,7 @@ type TaskState struct {
 
 func (x *TaskState) Reset() {
 	*x = TaskState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2904,7 +3160,7 @@ func (x *TaskState) String() string {
 func (*TaskState) ProtoMessage() {}
 
 func (x *TaskState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2917,7 +3173,7 @@ func (x *TaskState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
 func (*TaskState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TaskState) GetTask() *v1.Task {
@@ -2959,7 +3215,7 @@ type GroupState struct {
 
 func (x *GroupState) Reset() {
 	*x = GroupState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2971,7 +3227,7 @@ func (x *GroupState) String() string {
 func (*GroupState) ProtoMessage() {}
 
 func (x *GroupState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2984,7 +3240,7 @@ func (x *GroupState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupState.ProtoReflect.Descriptor instead.
 func (*GroupState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GroupState) GetGroup() *v1.Group {
@@ -3055,7 +3311,7 @@ type MemberCall struct {
 
 func (x *MemberCall) Reset() {
 	*x = MemberCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3323,7 @@ func (x *MemberCall) String() string {
 func (*MemberCall) ProtoMessage() {}
 
 func (x *MemberCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3336,7 @@ func (x *MemberCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberCall.ProtoReflect.Descriptor instead.
 func (*MemberCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MemberCall) GetId() string {
@@ -3113,7 +3369,7 @@ type GroupChange struct {
 
 func (x *GroupChange) Reset() {
 	*x = GroupChange{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3125,7 +3381,7 @@ func (x *GroupChange) String() string {
 func (*GroupChange) ProtoMessage() {}
 
 func (x *GroupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3138,7 +3394,7 @@ func (x *GroupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChange.ProtoReflect.Descriptor instead.
 func (*GroupChange) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GroupChange) GetEtag() string {
@@ -3201,7 +3457,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3469,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3482,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Move) GetId() string {
@@ -3259,7 +3515,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3271,7 +3527,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3284,7 +3540,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 // ShareCall requests bandwidth from the node that distributes the rate of a network link. The node
@@ -3301,7 +3557,7 @@ type ShareCall struct {
 
 func (x *ShareCall) Reset() {
 	*x = ShareCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3313,7 +3569,7 @@ func (x *ShareCall) String() string {
 func (*ShareCall) ProtoMessage() {}
 
 func (x *ShareCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3326,7 +3582,7 @@ func (x *ShareCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareCall.ProtoReflect.Descriptor instead.
 func (*ShareCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ShareCall) GetLink() string {
@@ -3358,7 +3614,7 @@ type ShareResult struct {
 
 func (x *ShareResult) Reset() {
 	*x = ShareResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3626,7 @@ func (x *ShareResult) String() string {
 func (*ShareResult) ProtoMessage() {}
 
 func (x *ShareResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3639,7 @@ func (x *ShareResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareResult.ProtoReflect.Descriptor instead.
 func (*ShareResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 // LeadCall asks which transfer is the leader for the content that key identifies, that is, which
@@ -3400,7 +3656,7 @@ type LeadCall struct {
 
 func (x *LeadCall) Reset() {
 	*x = LeadCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3412,7 +3668,7 @@ func (x *LeadCall) String() string {
 func (*LeadCall) ProtoMessage() {}
 
 func (x *LeadCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3425,7 +3681,7 @@ func (x *LeadCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadCall.ProtoReflect.Descriptor instead.
 func (*LeadCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LeadCall) GetKey() []byte {
@@ -3458,7 +3714,7 @@ type LeadResult struct {
 
 func (x *LeadResult) Reset() {
 	*x = LeadResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3726,7 @@ func (x *LeadResult) String() string {
 func (*LeadResult) ProtoMessage() {}
 
 func (x *LeadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3739,7 @@ func (x *LeadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadResult.ProtoReflect.Descriptor instead.
 func (*LeadResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LeadResult) GetId() string {
@@ -3506,7 +3762,7 @@ type HostDemand_Claim struct {
 
 func (x *HostDemand_Claim) Reset() {
 	*x = HostDemand_Claim{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3518,7 +3774,7 @@ func (x *HostDemand_Claim) String() string {
 func (*HostDemand_Claim) ProtoMessage() {}
 
 func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3560,6 +3816,166 @@ func (x *HostDemand_Claim) GetInUse() int64 {
 		return x.InUse
 	}
 	return 0
+}
+
+type HostsResult_Waiting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Jobs          int64                  `protobuf:"varint,2,opt,name=jobs,proto3" json:"jobs,omitempty"`
+	Requests      int64                  `protobuf:"varint,3,opt,name=requests,proto3" json:"requests,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostsResult_Waiting) Reset() {
+	*x = HostsResult_Waiting{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostsResult_Waiting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostsResult_Waiting) ProtoMessage() {}
+
+func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostsResult_Waiting.ProtoReflect.Descriptor instead.
+func (*HostsResult_Waiting) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34, 0}
+}
+
+func (x *HostsResult_Waiting) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *HostsResult_Waiting) GetJobs() int64 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *HostsResult_Waiting) GetRequests() int64 {
+	if x != nil {
+		return x.Requests
+	}
+	return 0
+}
+
+type HostsResult_Host struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Host          string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
+	Stated        *HostLimits            `protobuf:"bytes,2,opt,name=stated,proto3" json:"stated,omitempty"`
+	Allowed       *HostLimits            `protobuf:"bytes,3,opt,name=allowed,proto3" json:"allowed,omitempty"`
+	Throttled     bool                   `protobuf:"varint,4,opt,name=throttled,proto3" json:"throttled,omitempty"`
+	Connections   int64                  `protobuf:"varint,5,opt,name=connections,proto3" json:"connections,omitempty"`
+	RequestRate   float64                `protobuf:"fixed64,6,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
+	Refusals      int64                  `protobuf:"varint,7,opt,name=refusals,proto3" json:"refusals,omitempty"`
+	Waiting       []*HostsResult_Waiting `protobuf:"bytes,8,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostsResult_Host) Reset() {
+	*x = HostsResult_Host{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostsResult_Host) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostsResult_Host) ProtoMessage() {}
+
+func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostsResult_Host.ProtoReflect.Descriptor instead.
+func (*HostsResult_Host) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34, 1}
+}
+
+func (x *HostsResult_Host) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *HostsResult_Host) GetStated() *HostLimits {
+	if x != nil {
+		return x.Stated
+	}
+	return nil
+}
+
+func (x *HostsResult_Host) GetAllowed() *HostLimits {
+	if x != nil {
+		return x.Allowed
+	}
+	return nil
+}
+
+func (x *HostsResult_Host) GetThrottled() bool {
+	if x != nil {
+		return x.Throttled
+	}
+	return false
+}
+
+func (x *HostsResult_Host) GetConnections() int64 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *HostsResult_Host) GetRequestRate() float64 {
+	if x != nil {
+		return x.RequestRate
+	}
+	return 0
+}
+
+func (x *HostsResult_Host) GetRefusals() int64 {
+	if x != nil {
+		return x.Refusals
+	}
+	return 0
+}
+
+func (x *HostsResult_Host) GetWaiting() []*HostsResult_Waiting {
+	if x != nil {
+		return x.Waiting
+	}
+	return nil
 }
 
 var File_godwit_cluster_v1_peer_proto protoreflect.FileDescriptor
@@ -3735,7 +4151,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"RoleResult\"H\n" +
 	"\rHostLimitCall\x127\n" +
-	"\ademands\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.HostDemandR\ademands\"\x94\x04\n" +
+	"\ademands\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.HostDemandR\ademands\"\xcb\x05\n" +
 	"\n" +
 	"HostDemand\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x1c\n" +
@@ -3745,7 +4161,13 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\x12\x14\n" +
 	"\x05quota\x18\x05 \x01(\x03R\x05quota\x12;\n" +
 	"\x06claims\x18\x06 \x03(\v2#.godwit.cluster.v1.HostDemand.ClaimR\x06claims\x12^\n" +
-	"\x11logins_busy_until\x18\a \x03(\v22.godwit.cluster.v1.HostDemand.LoginsBusyUntilEntryR\x0floginsBusyUntil\x1al\n" +
+	"\x11logins_busy_until\x18\a \x03(\v22.godwit.cluster.v1.HostDemand.LoginsBusyUntilEntryR\x0floginsBusyUntil\x125\n" +
+	"\x06stated\x18\b \x01(\v2\x1d.godwit.cluster.v1.HostLimitsR\x06stated\x12!\n" +
+	"\frequest_rate\x18\t \x01(\x01R\vrequestRate\x12\x1f\n" +
+	"\vwanted_rate\x18\n" +
+	" \x01(\x01R\n" +
+	"wantedRate\x12:\n" +
+	"\bwarnings\x18\v \x03(\v2\x1e.godwit.cluster.v1.HostWarningR\bwarnings\x1al\n" +
 	"\x05Claim\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x03R\x06weight\x12\x16\n" +
@@ -3753,19 +4175,46 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06in_use\x18\x04 \x01(\x03R\x05inUse\x1a^\n" +
 	"\x14LoginsBusyUntilEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
-	"\x05value\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05value:\x028\x01\"G\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05value:\x028\x01\"Q\n" +
+	"\n" +
+	"HostLimits\x12 \n" +
+	"\vconnections\x18\x01 \x01(\x03R\vconnections\x12!\n" +
+	"\frequest_rate\x18\x02 \x01(\x01R\vrequestRate\"~\n" +
+	"\vHostWarning\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x18\n" +
+	"\aaccount\x18\x02 \x01(\tR\aaccount\x127\n" +
+	"\alearned\x18\x03 \x01(\v2\x1d.godwit.cluster.v1.HostLimitsR\alearned\"G\n" +
 	"\x0fHostLimitResult\x124\n" +
-	"\x06leases\x18\x01 \x03(\v2\x1c.godwit.cluster.v1.HostLeaseR\x06leases\"\xd5\x02\n" +
+	"\x06leases\x18\x01 \x03(\v2\x1c.godwit.cluster.v1.HostLeaseR\x06leases\"\xeb\x03\n" +
 	"\tHostLease\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12 \n" +
 	"\vconnections\x18\x02 \x01(\x05R\vconnections\x129\n" +
 	"\n" +
 	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\x12\x18\n" +
 	"\asurplus\x18\x04 \x03(\tR\asurplus\x12]\n" +
-	"\x11logins_busy_until\x18\x05 \x03(\v21.godwit.cluster.v1.HostLease.LoginsBusyUntilEntryR\x0floginsBusyUntil\x1a^\n" +
+	"\x11logins_busy_until\x18\x05 \x03(\v21.godwit.cluster.v1.HostLease.LoginsBusyUntilEntryR\x0floginsBusyUntil\x125\n" +
+	"\x06stated\x18\x06 \x01(\v2\x1d.godwit.cluster.v1.HostLimitsR\x06stated\x12!\n" +
+	"\frequest_rate\x18\a \x01(\x01R\vrequestRate\x12:\n" +
+	"\bwarnings\x18\b \x03(\v2\x1e.godwit.cluster.v1.HostWarningR\bwarnings\x1a^\n" +
 	"\x14LoginsBusyUntilEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
-	"\x05value\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05value:\x028\x01\"T\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05value:\x028\x01\"\v\n" +
+	"\tHostsCall\"\xef\x03\n" +
+	"\vHostsResult\x129\n" +
+	"\x05hosts\x18\x01 \x03(\v2#.godwit.cluster.v1.HostsResult.HostR\x05hosts\x1aW\n" +
+	"\aWaiting\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04jobs\x18\x02 \x01(\x03R\x04jobs\x12\x1a\n" +
+	"\brequests\x18\x03 \x01(\x03R\brequests\x1a\xcb\x02\n" +
+	"\x04Host\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\x125\n" +
+	"\x06stated\x18\x02 \x01(\v2\x1d.godwit.cluster.v1.HostLimitsR\x06stated\x127\n" +
+	"\aallowed\x18\x03 \x01(\v2\x1d.godwit.cluster.v1.HostLimitsR\aallowed\x12\x1c\n" +
+	"\tthrottled\x18\x04 \x01(\bR\tthrottled\x12 \n" +
+	"\vconnections\x18\x05 \x01(\x03R\vconnections\x12!\n" +
+	"\frequest_rate\x18\x06 \x01(\x01R\vrequestRate\x12\x1a\n" +
+	"\brefusals\x18\a \x01(\x03R\brefusals\x12@\n" +
+	"\awaiting\x18\b \x03(\v2&.godwit.cluster.v1.HostsResult.WaitingR\awaiting\"T\n" +
 	"\n" +
 	"EntityCall\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
@@ -3888,7 +4337,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -3919,43 +4368,49 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*RoleResult)(nil),            // 26: godwit.cluster.v1.RoleResult
 	(*HostLimitCall)(nil),         // 27: godwit.cluster.v1.HostLimitCall
 	(*HostDemand)(nil),            // 28: godwit.cluster.v1.HostDemand
-	(*HostLimitResult)(nil),       // 29: godwit.cluster.v1.HostLimitResult
-	(*HostLease)(nil),             // 30: godwit.cluster.v1.HostLease
-	(*EntityCall)(nil),            // 31: godwit.cluster.v1.EntityCall
-	(*EntityResult)(nil),          // 32: godwit.cluster.v1.EntityResult
-	(*EntityListCall)(nil),        // 33: godwit.cluster.v1.EntityListCall
-	(*EntityListResult)(nil),      // 34: godwit.cluster.v1.EntityListResult
-	(*CensusCall)(nil),            // 35: godwit.cluster.v1.CensusCall
-	(*CensusResult)(nil),          // 36: godwit.cluster.v1.CensusResult
-	(*Member)(nil),                // 37: godwit.cluster.v1.Member
-	(*TurnCall)(nil),              // 38: godwit.cluster.v1.TurnCall
-	(*CompletionState)(nil),       // 39: godwit.cluster.v1.CompletionState
-	(*TaskState)(nil),             // 40: godwit.cluster.v1.TaskState
-	(*GroupState)(nil),            // 41: godwit.cluster.v1.GroupState
-	(*MemberCall)(nil),            // 42: godwit.cluster.v1.MemberCall
-	(*GroupChange)(nil),           // 43: godwit.cluster.v1.GroupChange
-	(*Move)(nil),                  // 44: godwit.cluster.v1.Move
-	(*Empty)(nil),                 // 45: godwit.cluster.v1.Empty
-	(*ShareCall)(nil),             // 46: godwit.cluster.v1.ShareCall
-	(*ShareResult)(nil),           // 47: godwit.cluster.v1.ShareResult
-	(*LeadCall)(nil),              // 48: godwit.cluster.v1.LeadCall
-	(*LeadResult)(nil),            // 49: godwit.cluster.v1.LeadResult
-	nil,                           // 50: godwit.cluster.v1.ListCall.LabelsEntry
-	nil,                           // 51: godwit.cluster.v1.StatusResult.TransfersEntry
-	nil,                           // 52: godwit.cluster.v1.StatusResult.AttentionEntry
-	nil,                           // 53: godwit.cluster.v1.StatusResult.RatesEntry
-	(*HostDemand_Claim)(nil),      // 54: godwit.cluster.v1.HostDemand.Claim
-	nil,                           // 55: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	nil,                           // 56: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	(*v1.Transfer)(nil),           // 57: godwit.record.v1.Transfer
-	(*timestamppb.Timestamp)(nil), // 58: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 59: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 60: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 61: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 62: godwit.record.v1.Group
+	(*HostLimits)(nil),            // 29: godwit.cluster.v1.HostLimits
+	(*HostWarning)(nil),           // 30: godwit.cluster.v1.HostWarning
+	(*HostLimitResult)(nil),       // 31: godwit.cluster.v1.HostLimitResult
+	(*HostLease)(nil),             // 32: godwit.cluster.v1.HostLease
+	(*HostsCall)(nil),             // 33: godwit.cluster.v1.HostsCall
+	(*HostsResult)(nil),           // 34: godwit.cluster.v1.HostsResult
+	(*EntityCall)(nil),            // 35: godwit.cluster.v1.EntityCall
+	(*EntityResult)(nil),          // 36: godwit.cluster.v1.EntityResult
+	(*EntityListCall)(nil),        // 37: godwit.cluster.v1.EntityListCall
+	(*EntityListResult)(nil),      // 38: godwit.cluster.v1.EntityListResult
+	(*CensusCall)(nil),            // 39: godwit.cluster.v1.CensusCall
+	(*CensusResult)(nil),          // 40: godwit.cluster.v1.CensusResult
+	(*Member)(nil),                // 41: godwit.cluster.v1.Member
+	(*TurnCall)(nil),              // 42: godwit.cluster.v1.TurnCall
+	(*CompletionState)(nil),       // 43: godwit.cluster.v1.CompletionState
+	(*TaskState)(nil),             // 44: godwit.cluster.v1.TaskState
+	(*GroupState)(nil),            // 45: godwit.cluster.v1.GroupState
+	(*MemberCall)(nil),            // 46: godwit.cluster.v1.MemberCall
+	(*GroupChange)(nil),           // 47: godwit.cluster.v1.GroupChange
+	(*Move)(nil),                  // 48: godwit.cluster.v1.Move
+	(*Empty)(nil),                 // 49: godwit.cluster.v1.Empty
+	(*ShareCall)(nil),             // 50: godwit.cluster.v1.ShareCall
+	(*ShareResult)(nil),           // 51: godwit.cluster.v1.ShareResult
+	(*LeadCall)(nil),              // 52: godwit.cluster.v1.LeadCall
+	(*LeadResult)(nil),            // 53: godwit.cluster.v1.LeadResult
+	nil,                           // 54: godwit.cluster.v1.ListCall.LabelsEntry
+	nil,                           // 55: godwit.cluster.v1.StatusResult.TransfersEntry
+	nil,                           // 56: godwit.cluster.v1.StatusResult.AttentionEntry
+	nil,                           // 57: godwit.cluster.v1.StatusResult.RatesEntry
+	(*HostDemand_Claim)(nil),      // 58: godwit.cluster.v1.HostDemand.Claim
+	nil,                           // 59: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	nil,                           // 60: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	(*HostsResult_Waiting)(nil),   // 61: godwit.cluster.v1.HostsResult.Waiting
+	(*HostsResult_Host)(nil),      // 62: godwit.cluster.v1.HostsResult.Host
+	(*v1.Transfer)(nil),           // 63: godwit.record.v1.Transfer
+	(*timestamppb.Timestamp)(nil), // 64: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 65: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 66: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 67: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 68: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	57, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	63, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
@@ -3964,40 +4419,49 @@ var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
 	9,  // 6: godwit.cluster.v1.CommandCall.update:type_name -> godwit.cluster.v1.Update
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
-	58, // 9: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	64, // 9: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
 	15, // 10: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	59, // 11: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	57, // 12: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	65, // 11: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	63, // 12: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
 	16, // 13: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
-	50, // 14: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
+	54, // 14: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
 	15, // 15: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	59, // 16: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	65, // 16: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
 	15, // 17: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	51, // 18: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
-	52, // 19: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
-	53, // 20: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
+	55, // 18: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
+	56, // 19: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
+	57, // 20: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
 	28, // 21: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	58, // 22: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
-	54, // 23: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
-	55, // 24: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	30, // 25: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	58, // 26: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	56, // 27: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	59, // 28: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
-	37, // 29: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	58, // 30: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	58, // 31: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	60, // 32: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	61, // 33: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	62, // 34: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	44, // 35: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	58, // 36: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	58, // 37: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	64, // 22: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	58, // 23: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
+	59, // 24: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	29, // 25: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
+	30, // 26: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
+	29, // 27: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
+	32, // 28: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
+	64, // 29: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	60, // 30: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	29, // 31: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
+	30, // 32: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
+	62, // 33: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
+	65, // 34: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	41, // 35: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
+	64, // 36: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	64, // 37: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	66, // 38: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	67, // 39: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	68, // 40: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	48, // 41: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	64, // 42: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	64, // 43: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	29, // 44: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
+	29, // 45: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
+	61, // 46: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
+	47, // [47:47] is the sub-list for method output_type
+	47, // [47:47] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_peer_proto_init() }
@@ -4016,14 +4480,14 @@ func file_godwit_cluster_v1_peer_proto_init() {
 		(*CommandCall_Delete)(nil),
 	}
 	file_godwit_cluster_v1_peer_proto_msgTypes[9].OneofWrappers = []any{}
-	file_godwit_cluster_v1_peer_proto_msgTypes[43].OneofWrappers = []any{}
+	file_godwit_cluster_v1_peer_proto_msgTypes[47].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   57,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

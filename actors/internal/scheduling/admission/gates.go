@@ -1,0 +1,68 @@
+package admission
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/internal/hostgate"
+	"godwit/internal/retry"
+	"godwit/transfer/hostlimit"
+)
+
+// gateInterval is the least time between two examinations of all gates.
+const gateInterval = 20 * time.Millisecond
+
+// gatesChanged is sent when a gate may need a lease, or has a warning for other nodes.
+type gatesChanged struct{}
+
+// watchGates sends gatesChanged once, no sooner than after a delay.
+func (s *slots) watchGates(ctx actor.Context, delay time.Duration) {
+	wanted := s.cfg.Gates.Wanted()
+	s.scope.Go(ctx, func(c context.Context) any {
+		if retry.Sleep(c, delay) != nil {
+			return nil
+		}
+		select {
+		case <-wanted:
+			return &gatesChanged{}
+		case <-c.Done():
+			return nil
+		}
+	})
+}
+
+func (s *slots) onGatesChanged(ctx actor.Context) {
+	s.watchGates(ctx, gateInterval)
+	s.refreshPolicy()
+	s.scheduleRenewal(ctx)
+	if s.scheduler.clustered {
+		s.scheduler.examineGates(time.Now())
+		s.admit(ctx)
+	}
+}
+
+// refreshPolicy applies the current settings and topology.
+func (s *slots) refreshPolicy() {
+	next := policy{
+		rules:           s.cfg.HostRules(),
+		hostConnections: hostlimit.ServerConnections,
+		nodeConnections: s.cfg.NodeConnections,
+		nodes:           s.coordinator.nodes(),
+		members:         s.coordinator.members(),
+		clustered:       s.coordinator.clustered(),
+	}
+	if next == s.scheduler.policy {
+		return
+	}
+	s.scheduler.policy = next
+	s.coordinator.rules = next.rules
+	rules := s.cfg.HostRules // an idle node learns of new rules only after the first request
+	s.cfg.Gates.SetDefault(func(host hostlimit.Key, stated hostlimit.Limits) hostgate.Share {
+		if !host.IsWork() {
+			stated = rules().For(host)
+		}
+		return next.gateShare(next.unleased(string(host), stated), stated)
+	})
+}

@@ -1,0 +1,317 @@
+package admission
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/cluster/placement"
+	"godwit/internal/hostgate"
+	"godwit/internal/retry"
+	"godwit/internal/seedtest"
+	"godwit/internal/speedtest"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/hostlimit"
+	"godwit/transfer/namespace"
+)
+
+const gatedHost = "example.org"
+
+// gatedCluster has the slots actors and gates of three nodes, and records what reaches gatedHost. The first node is
+// the host's coordinator.
+type gatedCluster struct {
+	*testing.T
+	root    *actor.RootContext
+	members []placement.Member
+	slots   map[string]*actor.PID
+	gates   []*hostgate.Gates
+	rules   atomic.Pointer[hostlimit.Rules]
+	// isolated is the name of a node whose messages are lost. outdated removes from the leases what earlier
+	// versions do not know.
+	isolated atomic.Value
+	outdated atomic.Bool
+	// own has the limits of the work.
+	own     hostlimit.Limits
+	senders sync.WaitGroup
+
+	mu             sync.Mutex
+	began          []time.Time
+	byNode         [3]int
+	open, mostOpen int
+}
+
+func inGatedCluster(t *testing.T, stated hostlimit.Limits, test func(*gatedCluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+		c := &gatedCluster{T: t, root: system.Root, slots: map[string]*actor.PID{}}
+		c.state(stated)
+		for i := range 3 {
+			c.members = append(c.members, placement.Member{Name: fmt.Sprint("n", i), State: placement.Alive})
+		}
+		for placement.OwnerOfKey(c.members, gatedHost) != c.members[0].Name {
+			c.members = append(c.members[1:], c.members[0])
+		}
+		for _, m := range c.members {
+			c.start(m.Name)
+		}
+		defer func() {
+			for _, pid := range c.slots {
+				_ = c.root.StopFuture(pid).Wait()
+			}
+			system.Shutdown()
+			time.Sleep(10 * time.Second) // what the library has started ends by itself
+		}()
+		c.gossip()
+		time.Sleep(2 * leaseTTL)
+		test(c)
+	})
+}
+
+func (c *gatedCluster) state(limits hostlimit.Limits) {
+	rules, err := hostlimit.NewRules(limits, nil)
+	if err != nil {
+		c.Fatal(err)
+	}
+	c.rules.Store(rules)
+}
+
+func (c *gatedCluster) start(name string) {
+	cfg := Config{Node: name, Slots: 8, HostRules: c.rules.Load, Gates: hostgate.New()}
+	cfg.Namespaces = namespace.Fixed{{Name: "heavy", Weight: 3}}
+	cfg.Ask = func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
+		if c.separated(name, to.Name) {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		response, err := c.root.RequestFuture(c.slots[to.Name], &LeaseRequest{From: name, Call: call}, time.Second).Result()
+		time.Sleep(5 * time.Millisecond)
+		result, _ := response.(*clusterpb.HostLimitResult)
+		for i, l := range result.GetLeases() {
+			if c.outdated.Load() {
+				result.Leases[i] = &clusterpb.HostLease{Host: l.GetHost(), Connections: hostlimit.ServerConnections}
+			}
+		}
+		return result, err
+	}
+	c.gates = append(c.gates, cfg.Gates)
+	c.slots[name] = c.root.Spawn(actor.PropsFromProducer(NewSlots(cfg)))
+}
+
+func (c *gatedCluster) separated(a, b string) bool {
+	return (c.isolated.Load() == a) != (c.isolated.Load() == b)
+}
+
+// gossip tells each node which nodes it can reach.
+func (c *gatedCluster) gossip() {
+	for name, pid := range c.slots {
+		members := slices.Clone(c.members)
+		for i := range members {
+			if c.separated(name, members[i].Name) {
+				members[i].State = placement.Dead
+			}
+		}
+		c.root.Send(pid, &placement.Topology{Members: members})
+	}
+}
+
+// send makes a namespace send requests from a node for some time, as fast as the gate allows.
+func (c *gatedCluster) send(node int, ns string, d time.Duration, outcome hostlimit.Outcome) {
+	for worker := range 8 {
+		c.senders.Go(func() {
+			ctx, cancel := context.WithTimeout(c.Context(), d)
+			defer cancel()
+			ctx = c.gates[node].Context(ctx, hostgate.Call{Host: gatedHost, Login: hostgate.Login{Namespace: ns}})
+			ctx = hostgate.WithLimits(ctx, "work", c.own)
+			for ctx.Err() == nil {
+				pass, err := hostgate.Enter(ctx, hostgate.Request{Subject: fmt.Sprint(worker)})
+				if err != nil {
+					return
+				}
+				c.serve(ctx, node)
+				pass.Report(outcome)
+				pass.Leave()
+			}
+		})
+	}
+}
+
+func (c *gatedCluster) serve(ctx context.Context, node int) {
+	c.mu.Lock()
+	c.began = append(c.began, time.Now())
+	c.byNode[node]++
+	c.open++
+	c.mostOpen = max(c.mostOpen, c.open)
+	c.mu.Unlock()
+	_ = retry.Sleep(ctx, 200*time.Millisecond)
+	c.mu.Lock()
+	c.open--
+	c.mu.Unlock()
+}
+
+// keptTo waits for the senders, and checks that the host has never seen more than its limits.
+func (c *gatedCluster) keptTo(limits hostlimit.Limits) {
+	c.Helper()
+	c.senders.Wait()
+	if limits.Connections > 0 && c.mostOpen > limits.Connections {
+		c.Errorf("%d requests were open at a time, want at most %d", c.mostOpen, limits.Connections)
+	}
+	n := max(1, int(limits.RequestRate))
+	for i := n; i < len(c.began) && limits.RequestRate > 0; i++ {
+		if took := c.began[i].Sub(c.began[i-n]); took.Seconds() < float64(n)/limits.RequestRate {
+			c.Fatalf("%d requests in %v at %v, want at most %v per second", n+1, took, c.began[i].Sub(c.began[0]), limits.RequestRate)
+		}
+	}
+}
+
+func TestStatedLimitsHoldWhileWorkComesAndGoes(t *testing.T) {
+	speedtest.Slow(t)
+	for _, limits := range []hostlimit.Limits{{RequestRate: 20}, {RequestRate: 0.5}, {Connections: 4}, {Connections: 1, RequestRate: 2}} {
+		inGatedCluster(t, limits, func(c *gatedCluster) {
+			random := rand.New(rand.NewPCG(seedtest.Seed(), 0))
+			for range 30 {
+				c.send(random.IntN(3), namespace.Default, time.Duration(random.IntN(8000))*time.Millisecond, hostlimit.Served)
+				time.Sleep(time.Duration(random.IntN(4000)) * time.Millisecond)
+			}
+			c.keptTo(limits)
+		})
+	}
+}
+
+func TestAllNodesGetAPartOfStatedLimits(t *testing.T) {
+	speedtest.Slow(t)
+	for name, test := range map[string]struct {
+		ofHost, ofWork hostlimit.Limits
+		// least is a number of requests in a minute.
+		least int
+	}{
+		"rate":                         {ofHost: hostlimit.Limits{RequestRate: 20}, least: 1100},
+		"fewer requests than nodes":    {ofHost: hostlimit.Limits{RequestRate: 1}, least: 40},
+		"fewer connections than nodes": {ofHost: hostlimit.Limits{Connections: 1}, least: 200},
+		"rate of the work":             {ofWork: hostlimit.Limits{RequestRate: 10}, least: 530},
+		"connections of the work":      {ofWork: hostlimit.Limits{Connections: 3}, least: 850},
+	} {
+		inGatedCluster(t, test.ofHost, func(c *gatedCluster) {
+			c.own = test.ofWork
+			for node := range 3 {
+				c.send(node, namespace.Default, time.Minute, hostlimit.Served)
+			}
+			c.keptTo(test.ofHost.Lower(test.ofWork))
+			if len(c.began) < test.least || slices.Min(c.byNode[:]) < test.least/5 {
+				c.Errorf("%s: the nodes sent %v requests, want similar parts of at least %d", name, c.byNode, test.least)
+			}
+		})
+	}
+}
+
+func TestNodeThatIsCutOffKeepsToItsShare(t *testing.T) {
+	speedtest.Slow(t)
+	for _, limits := range []hostlimit.Limits{{RequestRate: 15}, {Connections: 3}} {
+		for isolated := range 3 {
+			inGatedCluster(t, limits, func(c *gatedCluster) {
+				c.send(1, namespace.Default, time.Minute, hostlimit.Served) // it gets the whole limit
+				time.Sleep(10 * time.Second)
+				c.isolated.Store(c.members[isolated].Name)
+				c.send(0, namespace.Default, 30*time.Second, hostlimit.Served)
+				c.send(2, namespace.Default, 30*time.Second, hostlimit.Served)
+				time.Sleep(3 * time.Second)
+				c.gossip()
+				time.Sleep(27 * time.Second)
+				c.isolated.Store("")
+				c.gossip()
+				c.keptTo(limits)
+				if slices.Min(c.byNode[:]) < 75 {
+					c.Errorf("%v without node %d: the nodes sent %v requests, want at least 75 each", limits, isolated, c.byNode)
+				}
+			})
+		}
+	}
+}
+
+func TestNamespacesOnDifferentNodesShareARateByWeight(t *testing.T) {
+	inGatedCluster(t, hostlimit.Limits{RequestRate: 16}, func(c *gatedCluster) {
+		c.send(0, "heavy", time.Minute, hostlimit.Served)
+		c.send(1, namespace.Default, time.Minute, hostlimit.Served)
+		c.send(2, namespace.Default, time.Minute, hostlimit.Served)
+		c.senders.Wait()
+		if part := float64(c.byNode[0]) / float64(len(c.began)); part < 0.68 || part > 0.8 {
+			c.Errorf("the nodes sent %v requests, want three quarters from the first", c.byNode)
+		}
+	})
+}
+
+func TestRefusalsSlowTheSameLoginOnOtherNodes(t *testing.T) {
+	inGatedCluster(t, hostlimit.Limits{}, func(c *gatedCluster) {
+		c.send(1, "heavy", time.Second, hostlimit.TooManyRequests)
+		c.send(2, "heavy", 2*time.Second, hostlimit.Served)
+		c.send(2, namespace.Default, 2*time.Second, hostlimit.Served)
+		c.senders.Wait()
+		for _, login := range c.gates[2].UsageOf(gatedHost).Logins {
+			if slowed := login.Learned.RequestRate > 0; slowed != (login.Namespace == "heavy") {
+				c.Errorf("the namespace %s keeps to %v, want limits only for the one that was refused", login.Namespace, login.Learned)
+			}
+		}
+	})
+}
+
+func TestStatedLimitsHoldWithACoordinatorOfAnEarlierVersion(t *testing.T) {
+	limits := hostlimit.Limits{Connections: 3, RequestRate: 6}
+	inGatedCluster(t, limits, func(c *gatedCluster) {
+		c.outdated.Store(true)
+		c.send(1, namespace.Default, 10*time.Second, hostlimit.Served)
+		c.keptTo(hostlimit.Limits{Connections: 1, RequestRate: 2})
+		if len(c.began) < 18 {
+			c.Errorf("the node sent %d requests, want at least 18", len(c.began))
+		}
+	})
+}
+
+func TestNewRulesApplyToRunningWork(t *testing.T) {
+	inGatedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *gatedCluster) {
+		for node := range 3 {
+			c.send(node, namespace.Default, 15*time.Second, hostlimit.Served)
+		}
+		time.Sleep(5 * time.Second)
+		lower := hostlimit.Limits{RequestRate: 6}
+		c.state(lower)
+		time.Sleep(2 * renewInterval)
+		c.mu.Lock()
+		c.began = nil
+		c.mu.Unlock()
+		c.keptTo(lower)
+	})
+}
+
+func TestConnectionsOfANode(t *testing.T) {
+	for _, test := range []struct {
+		hosts             []string
+		memory, openFiles int64
+		want              int
+	}{
+		{[]string{"example.org"}, 256 << 20, 4096, 8},
+		{[]string{"s3://lake"}, 256 << 20, 4096, 256},
+		{[]string{localDisks}, 256 << 20, 0, 256},
+		{[]string{"s3://lake"}, 16 << 20, 4096, 128},
+		{[]string{"s3://lake"}, 256 << 20, 256, 32},
+		{[]string{"s3://a", "s3://b", "gs://c", "az://d"}, 256 << 20, 4096, 128},
+	} {
+		s := newScheduler(8, hostlimit.ServerConnections)
+		s.nodes = 4
+		s.nodeConnections = NodeConnections(test.memory, test.openFiles)
+		for _, host := range test.hosts {
+			s.add(newRequest("job "+host, func(r *Request) { r.Host = host }))
+		}
+		s.admit(at(0))
+		if got := s.limit(test.hosts[0], at(0)); got != test.want {
+			t.Errorf("%+v: one of four nodes may open %d connections", test, got)
+		}
+	}
+}

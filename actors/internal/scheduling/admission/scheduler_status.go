@@ -1,0 +1,103 @@
+package admission
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"godwit/internal/hostgate"
+	"godwit/transfer/hostlimit"
+)
+
+// hosts describes the hosts that this node uses, in order.
+func (s *scheduler) hosts(node string, now time.Time) (all []hostlimit.Status) {
+	names := slices.Collect(maps.Keys(s.perHost))
+	names = slices.AppendSeq(names, maps.Keys(s.queued))
+	for _, gate := range s.gates.Usage() {
+		names = append(names, string(gate.Host))
+	}
+	slices.Sort(names)
+	for _, host := range slices.Compact(names) {
+		if host == localDisks || hostlimit.Key(host).IsWork() {
+			continue
+		}
+		gate := s.gate(host)
+		part := s.allowance(host, now)
+		share := hostlimit.Limits{Connections: s.limit(host, now), RequestRate: part.rate}
+		status := statusOf(gate, s.stated(host), share)
+		status.Host = hostlimit.Key(host)
+		status.Waiting = s.waitingFor(node, host, gate, now)
+		all = append(all, status)
+	}
+	return all
+}
+
+// statusOf describes a gate that has a share of its host, except for who waits there.
+func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Status {
+	allowed := share
+	for _, login := range gate.Logins {
+		if share.Connections > 0 {
+			allowed = allowed.Lower(login.Learned)
+		}
+	}
+	return hostlimit.Status{
+		Host:        gate.Host,
+		Stated:      stated,
+		Allowed:     allowed,
+		Throttled:   allowed != share,
+		Connections: gate.InUse,
+		RequestRate: gate.RequestRate,
+		Refusals:    gate.Refusals,
+	}
+}
+
+// waitingFor counts the jobs and requests that wait for a host. Jobs that lack only a slot do not count.
+func (s *scheduler) waitingFor(node, host string, gate hostgate.Usage, now time.Time) (all []hostlimit.Waiting) {
+	byNamespace := map[string]hostlimit.Waiting{}
+	for name, t := range s.tenants {
+		if jobs := t.hosts[host].queued; jobs > 0 && !s.hasConnection(t, host, now) {
+			byNamespace[name] = hostlimit.Waiting{Jobs: jobs}
+		}
+	}
+	for _, login := range gate.Logins {
+		w := byNamespace[login.Namespace]
+		w.Requests += login.Waiting
+		byNamespace[login.Namespace] = w
+	}
+	for name, w := range byNamespace {
+		w.Node = node
+		w.Namespace = name
+		if w.Jobs+w.Requests > 0 {
+			all = append(all, w)
+		}
+	}
+	slices.SortFunc(all, func(a, b hostlimit.Waiting) int { return cmp.Compare(a.Namespace, b.Namespace) })
+	return all
+}
+
+// whyNoConnection explains why a job of a namespace gets no connection to a host.
+func (s *scheduler) whyNoConnection(t *tenant, host string, now time.Time) string {
+	why := "all connections to " + cmp.Or(host, "local disks") + " are in use"
+	switch allowed := s.allowance(host, now).connections; {
+	case s.limit(host, now) < allowed:
+		why += ", as far as this node can afford them (--memory-budget and the limit on open files)"
+	case allowed < s.staticConnections(host, s.stated(host)):
+		why += ", by other nodes too (--host-connections)"
+	case host != localDisks:
+		why += " (--host-connections)"
+	}
+	return why + t.whyBehind(t.hosts[host].open, s.connections[host])
+}
+
+// DescribeGate names the limit for which the requests of a namespace wait at a host's gate, or returns "" if none
+// waits. own has the limits of the work itself.
+func DescribeGate(gate hostgate.Usage, ns string, stated, own hostlimit.Limits) string {
+	gate.Logins = slices.DeleteFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Namespace != ns || l.Waiting == 0 })
+	share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
+	status := statusOf(gate, stated.Lower(own), share.Lower(own))
+	for _, login := range gate.Logins {
+		status.Waiting = append(status.Waiting, hostlimit.Waiting{Namespace: ns, Requests: login.Waiting})
+	}
+	return status.Bottleneck()
+}
