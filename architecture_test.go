@@ -77,7 +77,7 @@ var layers = map[string][]string{
 	"client":   {"protos/..."},
 	"embedded": {"client", "node", "node/config"},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
-	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
 	"storage":  {"internal/network/...", "internal/openssh", "internal/retry", "transfer/*", "protos/godwit/record/v1"},
 	"internal": {"transfer/..."},
