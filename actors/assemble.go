@@ -379,6 +379,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 				Links:       cfg.Links,
 				Memory:      cfg.memory,
 				Restriction: cfg.restriction,
+				HostRules:   cfg.HostRules,
 				GateLimit:   cfg.gateLimit,
 				Transfers:   transfers,
 				Traffic:     cfg.Meter,

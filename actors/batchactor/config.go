@@ -16,6 +16,7 @@ import (
 	"godwit/storage/syncio"
 	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -36,6 +37,8 @@ type Config struct {
 	Memory    *admission.Memory
 	// Restriction returns why files of a sync with this template must not be copied now, "" if they may.
 	Restriction func(template *request.Spec) string
+	// HostRules returns the current limits of hosts. It may be nil.
+	HostRules func() *hostlimit.Rules
 	// GateLimit names the limit of a host for which the requests of some work wait, or returns "". It may be nil.
 	GateLimit func(template *request.Spec) string
 	// Transfers runs the transfers of large files.
@@ -59,6 +62,9 @@ func (c *Config) NewSyncer(spec *syncs.Spec, rules *syncs.Rules) (*syncio.Syncer
 		return nil, err
 	}
 	syncer.Backoff = func(failures int) time.Duration { return batch.FileBackoff(failures, c.Random()) }
+	if c.HostRules != nil {
+		syncer.SetHostRules(c.HostRules())
+	}
 	return syncer, nil
 }
 

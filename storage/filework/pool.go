@@ -11,9 +11,10 @@ import (
 	"sync/atomic"
 
 	"godwit/storage/filetree"
+	"godwit/transfer/hostlimit"
 )
 
-// defaultConcurrency applies unless a scheme has a limit of its own.
+// defaultConcurrency applies between local folders.
 const defaultConcurrency = 32
 
 // probeName is the name of a nonexistent file, which IsOutage looks up to test whether a server responds.
@@ -25,6 +26,8 @@ type Pool struct {
 	Trees []*filetree.Tree
 	// Connections is the user's limit, or 0.
 	Connections int
+	// Hosts has the stated limits of hosts. It may be nil.
+	Hosts *hostlimit.Rules
 	// Unshared gives each small file a connection of its own.
 	Unshared bool
 	// LoggedIn is set once the servers have accepted their logins. Until then one file is attempted at a time.
@@ -33,11 +36,17 @@ type Pool struct {
 
 // Concurrency returns the default number of files that use connections at a time. The user's limit only lowers it.
 func (p *Pool) Concurrency() int {
-	limit := cmp.Or(p.Connections, defaultConcurrency)
-	for _, tree := range p.Trees {
-		limit = min(limit, cmp.Or(tree.Scheme.Connections, defaultConcurrency))
+	limit := defaultConcurrency
+	if slices.ContainsFunc(p.Trees, func(tree *filetree.Tree) bool { return tree.Scheme.IsRemote() }) {
+		limit = hostlimit.BucketConnections
 	}
-	return limit
+	for _, tree := range p.Trees {
+		if tree.Scheme.HasHost() {
+			stated := p.Hosts.For(hostlimit.KeyOf(tree.Root.Place))
+			limit = min(limit, cmp.Or(tree.Scheme.Connections, max(stated.Connections, hostlimit.ServerConnections))) // the gate applies a lower limit
+		}
+	}
+	return min(limit, cmp.Or(p.Connections, limit))
 }
 
 // IsOutage reports whether files fail because a server is unavailable, as opposed to a problem

@@ -21,7 +21,15 @@ const extraWorkers = 128
 
 // spareWorkers bounds the extra workers of all pools. Each may have three files open, and the limit of
 // open files is one for the whole process. No pool waits for them.
-var spareWorkers = semaphore.NewWeighted(min(4*extraWorkers, disk.OpenFileLimit()/16))
+var spareWorkers = semaphore.NewWeighted(min(16*extraWorkers, disk.OpenFileLimit()/16))
+
+// borrowWorkers acquires up to n spare workers, and returns their number.
+func borrowWorkers(n int) (borrowed int) {
+	for borrowed < n && spareWorkers.TryAcquire(1) {
+		borrowed++
+	}
+	return borrowed
+}
 
 // Work says what to do with each file. Attempt and Done are required.
 type Work struct {
@@ -100,11 +108,11 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 	}
 	workers := r.Concurrency * r.pool.sharing()
 	if trees[len(trees)-1].Local != nil {
-		workers *= 2
-		if len(items) > workers && spareWorkers.TryAcquire(extraWorkers) {
-			defer spareWorkers.Release(extraWorkers)
-			workers += extraWorkers
-		}
+		own := 2 * min(r.Concurrency, defaultConcurrency) * r.pool.sharing()
+		wanted := max(own, workers) + extraWorkers
+		borrowed := borrowWorkers(min(wanted, len(items)) - own)
+		defer spareWorkers.Release(int64(borrowed))
+		workers = own + borrowed
 	}
 	// After an error in one item the other items still finish, so that they leave nothing behind.
 	var group errgroup.Group

@@ -31,7 +31,7 @@ func (p *Pool) sharing() int {
 		}
 	}
 	if hasBucket {
-		return min(shared, defaultConcurrency/p.Concurrency()) // each file needs a connection to the store
+		return min(shared, max(1, defaultConcurrency/p.Concurrency())) // each file needs a connection to the store
 	}
 	return shared
 }

@@ -11,6 +11,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
 	"godwit/storage/filework"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
@@ -129,3 +130,7 @@ func (p *pair) VerifyContent(ctx context.Context, path string) (uint64, error) {
 	}
 	return read.CRC64, nil
 }
+
+// SetHostRules makes [Syncer.Concurrency] follow the stated limits of servers. It must be called before the Syncer
+// is used.
+func (s *Syncer) SetHostRules(rules *hostlimit.Rules) { s.pool.Hosts = rules }
