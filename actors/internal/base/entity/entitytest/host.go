@@ -68,7 +68,7 @@ func NewHost(t *testing.T, records storage.RecordStore, incarnation string) *Hos
 	store := actorstest.Records()
 	store.Records = records
 	h := &Host{t: t, rows: map[record.Address]*row{}}
-	h.ctx, h.kill = context.WithCancel(t.Context())
+	h.ctx, h.kill = context.WithCancel(context.WithoutCancel(t.Context())) // Kill must still stop the actors
 	h.system = local.New(store.Logger).System
 	h.Config = &entity.Config{
 		Self:       ownership.Owner{Node: "n1", Incarnation: incarnation},
