@@ -139,9 +139,6 @@ func (h *heldShards) finished(shard int, number uint64) {
 	}
 }
 
-// isActive reports whether the node may write records of a shard.
-func (h *heldShards) isActive(shard int) bool { return h.states[shard] != idle }
-
 // plan returns the table with the changes that this node wants. They take effect only if the store
 // accepts a write that is conditional on the version of t.
 func (h *heldShards) plan(t Table, v *view) (plan Table, changed bool) {

@@ -26,3 +26,6 @@ func TestIdleShardIsNotGivenToABarredNode(t *testing.T) {
 		}
 	}
 }
+
+// isActive reports whether the node may write records of a shard.
+func (h *heldShards) isActive(shard int) bool { return h.states[shard] != idle }
