@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors/batchactor"
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
 	"godwit/storage/syncio"
@@ -18,6 +19,24 @@ import (
 // previewConnections is how many files a dry run compares at a time. It has no slot, so it uses few
 // connections.
 const previewConnections = 8
+
+// maxPageDelay is the longest backoff of a listing that waits for its next page.
+const maxPageDelay = 30 * time.Second
+
+// lister returns the Lister of a plan, which divides large buckets by the index of the last run.
+func (w *worker) lister(syncer *syncio.Syncer, c *syncs.StartPlan, report func(any)) *syncio.Lister {
+	lister := syncer.Lister()
+	lister.SplitPoints = w.pages.SplitPoints(c.Index)
+	lister.Retry = retry.Policy{
+		Retries:   c.Spec.Template.Retries,
+		Retryable: retry.IsTemporary,
+		Backoff:   retry.Jitter(time.Second, maxPageDelay),
+		Waiting: func(cause error, _ time.Duration) {
+			report(syncs.PlanDelayed{Plan: c.Plan, Err: backend.AsError(cause)})
+		},
+	}
+	return lister
+}
 
 // plan plans a run from its cursor, and reports each page when it is stored. It returns nil only if the
 // plan is complete.
@@ -57,7 +76,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			return syncs.PageIsDue(progress.Table.Len(), paths, time.Since(pageBegan), nodes)
 		},
 	}
-	p := &planner{pages: w.pages, syncer: syncer, rules: rules, input: input, lost: lost}
+	p := &planner{pages: w.pages, lister: w.lister(syncer, c, report), rules: rules, input: input, lost: lost}
 	planned := p.all(ctx, c.Index)
 	if c.Run.Partial {
 		planned = p.named(ctx, c.Index, c.Run.Files)

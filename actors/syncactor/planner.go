@@ -13,7 +13,7 @@ import (
 // planner feeds [syncs.Plan] with listings and the index.
 type planner struct {
 	pages  *pages.Store
-	syncer *syncio.Syncer
+	lister *syncio.Lister
 	rules  *syncs.Rules
 	// input lacks the streams. Its cursor follows the pages that were yielded.
 	input syncs.Input
@@ -26,7 +26,7 @@ type yieldPage = func(*syncs.Page, error) bool
 // all yields the pages of a run that lists the source.
 func (p *planner) all(ctx context.Context, index syncs.Table) iter.Seq2[*syncs.Page, error] {
 	return func(yield yieldPage) {
-		p.merge(ctx, p.syncer.Lister().ListSource(ctx, p.input.From.After), index, yield)
+		p.merge(ctx, p.lister.ListSource(ctx, p.input.From.After), index, yield)
 	}
 }
 
@@ -45,7 +45,7 @@ func (p *planner) named(ctx context.Context, index syncs.Table, paths []string) 
 			}
 			mayBeBegun := start != "" && start == p.input.From.After
 			if err != nil || len(own) > 0 || ref.Counts.Removed > 0 || mayBeBegun { // merge meets the error again
-				if !p.merge(ctx, p.syncer.Lister().NamedSource(ctx, own), syncs.Table{ref}, yield) {
+				if !p.merge(ctx, p.lister.NamedSource(ctx, own), syncs.Table{ref}, yield) {
 					return
 				}
 				continue
@@ -55,7 +55,7 @@ func (p *planner) named(ctx context.Context, index syncs.Table, paths []string) 
 				return
 			}
 		}
-		p.merge(ctx, p.syncer.Lister().NamedSource(ctx, rest), nil, yield)
+		p.merge(ctx, p.lister.NamedSource(ctx, rest), nil, yield)
 	}
 }
 
@@ -74,11 +74,11 @@ func (p *planner) merge(ctx context.Context, source iter.Seq[syncs.File], index 
 	input.Index = p.pages.Index(ctx, index, input.From.After, p.lost)
 	if p.rules.LooksUp() {
 		var stop func()
-		input.Source, input.Destination, stop = p.syncer.Lister().LookUp(ctx, source)
+		input.Source, input.Destination, stop = p.lister.LookUp(ctx, source)
 		defer stop()
 	} else {
 		input.Source = source
-		input.Destination = p.syncer.Lister().ListDestination(ctx, input.From.After)
+		input.Destination = p.lister.ListDestination(ctx, input.From.After)
 	}
 	for page, err := range syncs.Plan(p.rules, input) {
 		if !yield(page, err) || err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -158,8 +159,13 @@ type ListOptions struct {
 	// Skip, if not nil, omits the entries for which it returns true. An omitted folder is not read.
 	// A listing makes one call at a time, but possibly in another goroutine and while it yields an entry.
 	Skip func(path string) bool
-	// Concurrency, if not 0, lowers the number of folders that a recursive listing reads at a time.
+	// Concurrency, if not 0, lowers the number of folders or ranges that a recursive listing reads at a time.
 	Concurrency int
+	// SplitPoints, if not nil, tells where a large bucket can be divided into ranges. It affects only the speed.
+	SplitPoints SplitPoints
+	// Retry repeats the requests for the later pages of a bucket, so that the listing keeps its position. Resuming with
+	// After may read all pages again, and trusts the server's order. The policy gets errors of type *errcode.Error.
+	Retry retry.Policy
 	// SortFirst reads a whole S3 listing before the first entry, for servers that do not sort.
 	SortFirst bool
 	// AnyIndex accepts the index page of an unknown web server.
@@ -168,6 +174,10 @@ type ListOptions struct {
 	// leads out of the listed folder or forms a loop is listed as a link.
 	FollowLinks bool
 }
+
+// SplitPoints yields ascending paths after a path, each with an estimate of the number of files since the one before.
+// The paths need not exist. It is called in another goroutine, and must end when ctx does.
+type SplitPoints func(ctx context.Context, after string) iter.Seq2[string, int64]
 
 // Lister is a Backend that lists folders.
 type Lister interface {

@@ -43,6 +43,7 @@ func (t *Tree) ListOnly(ctx context.Context, paths []string) iter.Seq2[backend.I
 	if t.Scheme.HasBuckets() { // a bucket cannot skip keys, but can begin at one
 		_, size := utf8.DecodeLastRuneInString(first)
 		opts.After = first[:len(first)-size]
+		opts.Concurrency = 1 // ranges would be read beyond the last path
 	} else {
 		opts.Skip = func(path string) bool {
 			_, wanted := slices.BinarySearch(paths, path)

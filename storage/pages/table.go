@@ -10,6 +10,7 @@ import (
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/syncs"
 )
 
@@ -66,6 +67,23 @@ func (s *Store) Refs(ctx context.Context, table syncs.Table, q Query) iter.Seq2[
 		s.walk(ctx, table, q, func(ref syncs.PageRef, err error) bool {
 			return (ref.Pages > 1 && err == nil) || yield(ref, err)
 		})
+	}
+}
+
+// SplitPoints returns the last path and the number of entries of each page, for a listing that expects about the same
+// paths. It reads no page of entries, and omits the parts of the table that cannot be read.
+func (s *Store) SplitPoints(table syncs.Table) backend.SplitPoints {
+	return func(ctx context.Context, after string) iter.Seq2[string, int64] {
+		return func(yield func(string, int64) bool) {
+			for ref, err := range s.Refs(ctx, table, Query{After: after}) {
+				if ctx.Err() != nil {
+					return
+				}
+				if err == nil && !yield(ref.Last, ref.Counts.Entries()) {
+					return
+				}
+			}
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
 	"godwit/storage/filetree"
@@ -17,6 +18,10 @@ import (
 
 // Lister lists the selected files of two folders for a plan or a comparison.
 type Lister struct {
+	// SplitPoints and Retry are the same as in [backend.ListOptions], for both folders.
+	SplitPoints backend.SplitPoints
+	Retry       retry.Policy
+
 	rules               *syncs.Rules
 	source, destination *filetree.Tree
 	// backup is the backup folder, or nil.
@@ -113,6 +118,7 @@ func readAhead(ctx context.Context, list func(context.Context, func(syncs.File) 
 // listing is the state of one listing.
 type listing struct {
 	*filetree.Tree
+	opts   backend.ListOptions
 	filter *syncs.Selection
 	after  string
 	yield  func(syncs.File) bool
@@ -125,7 +131,12 @@ type listing struct {
 
 // newListing returns the listing of a side. The destination is listed whole if excluded files are deleted.
 func (l *Lister) newListing(x *filetree.Tree, after string, yield func(syncs.File) bool) *listing {
-	ls := &listing{Tree: x, filter: &l.rules.Filter, after: after, yield: yield}
+	ls := &listing{Tree: x, opts: x.ListOptions(), filter: &l.rules.Filter, after: after, yield: yield}
+	ls.opts.SplitPoints = l.SplitPoints
+	ls.opts.Retry = l.Retry
+	if l.rules.RemoveSource && x.Scheme.HasBuckets() {
+		ls.opts.Concurrency = 1 // ranges cost requests, and an inbox is listed all day
+	}
 	if x == l.destination && l.rules.DeleteExcluded {
 		ls.filter = &syncs.Selection{}
 	}
@@ -134,7 +145,7 @@ func (l *Lister) newListing(x *filetree.Tree, after string, yield func(syncs.Fil
 
 // list runs the listing, and returns the error that ended it, if any.
 func (ls *listing) list(ctx context.Context) *errcode.Error {
-	opts := ls.ListOptions()
+	opts := ls.opts
 	opts.After = ls.after
 	opts.Folders = ls.folders
 	opts.Skip = ls.Hidden

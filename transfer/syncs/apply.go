@@ -71,6 +71,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.Sync = Sync{Name: m.Name, OnDemand: m.OnDemand, plans: m.plans, alarm: m.alarm}
 	case PagePlanned:
 		m.onPagePlanned(ev)
+	case PlanDelayed:
+		m.onPlanDelayed(ev)
 	case PlanEnded:
 		m.onPlanEnded(ev)
 	case BatchesDeleted:

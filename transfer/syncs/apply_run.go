@@ -221,6 +221,14 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	m.hurry()
 }
 
+// onPlanDelayed shows the reason for a wait until the next page is planned.
+func (m *machine) onPlanDelayed(ev PlanDelayed) {
+	if m.isPlanning(ev.Plan) {
+		m.activity.planning.reason = RetryReason("the listing", ev.Err)
+		m.hurry()
+	}
+}
+
 // onPlanEnded completes the plan, or after a temporary error resumes it at the cursor.
 func (m *machine) onPlanEnded(ev PlanEnded) {
 	if !m.isPlanning(ev.Plan) {

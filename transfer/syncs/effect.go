@@ -23,8 +23,8 @@ type (
 	// EndActivity interrupts the planner and the call in progress. The call must still be answered,
 	// with any result.
 	EndActivity struct{}
-	// StartPlan plans a run from its cursor. Answered by PagePlanned for each page, and by
-	// PlanEnded.
+	// StartPlan plans a run from its cursor. Answered by PagePlanned for each page, by
+	// PlanDelayed for each wait, and by PlanEnded.
 	StartPlan struct {
 		Pass
 		Plan  int64

@@ -318,6 +318,15 @@ func (c *Counts) Count(e *Entry, run int64) {
 	}
 }
 
+// Entries returns the number of entries.
+func (c Counts) Entries() int64 {
+	n := c.Pending.Files + c.Deletable.Files
+	for _, done := range c.Done {
+		n += done.Files
+	}
+	return n
+}
+
 // HasFiles reports whether any entry was in sync.
 func (c Counts) HasFiles() bool {
 	return slices.ContainsFunc(c.Done[New:Unchanged+1], func(a Amount) bool { return a.Files > 0 })

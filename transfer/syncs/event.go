@@ -82,6 +82,11 @@ type (
 		// Apart is the new value of [State.Apart].
 		Apart bool
 	}
+	// PlanDelayed reports that a listing of the planner waits to repeat a request.
+	PlanDelayed struct {
+		Plan int64
+		Err  *errcode.Error
+	}
 	// PlanEnded reports the end of the planner. Err is nil if the plan is complete.
 	PlanEnded struct {
 		Plan int64
@@ -194,6 +199,7 @@ func (Recovered) event()         {}
 func (Tick) event()              {}
 func (Forgotten) event()         {}
 func (PagePlanned) event()       {}
+func (PlanDelayed) event()       {}
 func (PlanEnded) event()         {}
 func (BatchesDeleted) event()    {}
 func (CallEnded) event()         {}

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/service"
@@ -35,6 +34,7 @@ func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 			return
 		}
 		opts.SortFirst = opts.SortFirst || kind != flat
+		opts.Concurrency = 1 // a listing cannot begin at a key, so it has no ranges
 		objstore.Keys(c.keys).List(ctx, at, opts)(yield)
 	}
 }
@@ -94,7 +94,7 @@ type entry struct {
 // entries yields a listing with up to limit entries per request. It ignores q.After, because the library
 // does not send its option StartFrom.
 func (c *client) entries(ctx context.Context, q objstore.KeyQuery, limit int32) iter.Seq2[entry, error] {
-	return pages(ctx, q.Bucket+"/"+q.Prefix, q.Timeout, func(ctx context.Context, marker *string) ([]entry, *string, error) {
+	return pages(ctx, q.Bucket+"/"+q.Prefix, q, func(ctx context.Context, marker *string) ([]entry, *string, error) {
 		api := c.service.NewContainerClient(q.Bucket)
 		opts := container.ListBlobsFlatOptions{
 			Include:    container.ListBlobsInclude{Metadata: true, Copy: true},
@@ -135,8 +135,9 @@ func entriesOf(blobs []*container.BlobItem, prefixes []*container.BlobPrefix) (e
 }
 
 // pages yields the items of all pages of a listing. Any page may be empty; only an empty marker ends the listing.
+// Of q it uses the timeout and the retries.
 func pages[T any](
-	ctx context.Context, name string, timeout time.Duration,
+	ctx context.Context, name string, q objstore.KeyQuery,
 	get func(ctx context.Context, marker *string) (items []T, next *string, err error),
 ) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
@@ -145,8 +146,11 @@ func pages[T any](
 		for {
 			var items []T
 			var next *string
-			_, err := retry(ctx, "list", name, cmp.Or(timeout, requestTimeout), func(ctx context.Context) (err error) {
-				items, next, err = get(ctx, marker)
+			err := q.RequestPage(ctx, marker != nil, func() error {
+				_, err := retry(ctx, "list", name, cmp.Or(q.Timeout, requestTimeout), func(ctx context.Context) (err error) {
+					items, next, err = get(ctx, marker)
+					return err
+				})
 				return err
 			})
 			if err == nil && (next == nil || (marker != nil && *next == *marker)) {
@@ -180,7 +184,7 @@ func (b *Backend) ListBuckets(ctx context.Context, at backend.Location) (contain
 		page, err := c.service.NewListContainersPager(&service.ListContainersOptions{Marker: marker}).NextPage(ctx)
 		return page.ContainerItems, page.NextMarker, err
 	}
-	for item, err := range pages(ctx, "the containers", 0, get) {
+	for item, err := range pages(ctx, "the containers", objstore.KeyQuery{}, get) {
 		if err != nil {
 			return nil, err
 		}

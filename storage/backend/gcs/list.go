@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -31,13 +30,16 @@ func (p *listResponse) valid() bool {
 	return p.Kind == "storage#objects" || p.Kind == "storage#buckets"
 }
 
-// pages yields the pages of a listing, any of which may be empty.
-func (c *client) pages(ctx context.Context, r *request, timeout time.Duration) iter.Seq2[*listResponse, error] {
+// pages yields the pages of a listing, any of which may be empty. Of q it uses the timeout and the retries.
+func (c *client) pages(ctx context.Context, r *request, q objstore.KeyQuery) iter.Seq2[*listResponse, error] {
 	return func(yield func(*listResponse, error) bool) {
 		r.query.Set("prettyPrint", "false")
 		for {
 			var p listResponse
-			_, err := c.call(ctx, r, timeout, &p)
+			err := q.RequestPage(ctx, r.query.Has("pageToken"), func() error {
+				_, err := c.call(ctx, r, cmp.Or(q.Timeout, requestTimeout), &p)
+				return err
+			})
 			if err == nil && p.NextPageToken != "" && p.NextPageToken == r.query.Get("pageToken") {
 				err = errcode.Errorf(errcode.ListFailed, "the server repeats a page of the listing")
 			}
@@ -55,6 +57,9 @@ func (p *listResponse) keys() []objstore.Key {
 	for _, o := range p.Items {
 		keys = append(keys, objstore.Key{Name: o.Name, Size: o.Size, ModTime: o.uploaded(), ETag: o.Generation})
 	}
+	if len(p.Prefixes) == 0 {
+		return keys // in the order of the server, so that callers can check it
+	}
 	for _, prefix := range p.Prefixes {
 		keys = append(keys, objstore.Key{Name: prefix, Prefix: true, Size: content.UnknownSize})
 	}
@@ -62,7 +67,7 @@ func (p *listResponse) keys() []objstore.Key {
 	return keys
 }
 
-// keys implements [objstore.Keys].
+// keys implements [objstore.Keys]. Google lists in byte order, so q.Ahead needs no care.
 func (c *client) keys(ctx context.Context, q objstore.KeyQuery) iter.Seq2[objstore.Key, error] {
 	return func(yield func(objstore.Key, error) bool) {
 		r := &request{op: "list", name: q.Bucket + "/" + q.Prefix, method: http.MethodGet, path: apiPath + objectsPath(q.Bucket)}
@@ -72,7 +77,7 @@ func (c *client) keys(ctx context.Context, q objstore.KeyQuery) iter.Seq2[objsto
 				r.query.Set(name, value)
 			}
 		}
-		for p, err := range c.pages(ctx, r, cmp.Or(q.Timeout, requestTimeout)) {
+		for p, err := range c.pages(ctx, r, q) {
 			if errors.Is(err, storage.ErrNotFound) {
 				err = backend.MissingSource(backend.ErrNoBucket)
 			}
@@ -119,7 +124,7 @@ func (b *Backend) ListBuckets(ctx context.Context, at backend.Location) (buckets
 	}
 	r := &request{op: "list", name: "the buckets", method: http.MethodGet, path: apiPath + "/b"}
 	r.query = url.Values{"project": {project}, "fields": {"kind,nextPageToken,items(name,timeCreated)"}}
-	for p, err := range c.pages(ctx, r, requestTimeout) {
+	for p, err := range c.pages(ctx, r, objstore.KeyQuery{}) {
 		if project == "" && statusOf(err) == http.StatusBadRequest { // emulators need no project
 			return nil, r.fail(storage.ErrInvalid, errNoProject)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/transfer/content"
@@ -29,6 +30,31 @@ type KeyQuery struct {
 	Bucket, Prefix, Delimiter, After string
 	// Timeout is how long a page may take; 0 means the default of the store.
 	Timeout time.Duration
+	// Ahead marks a range that is read ahead. It may omit its first keys, but from then on must have every key that a
+	// listing without After has there, even one that is out of order.
+	Ahead bool
+	// Retry is the policy of [KeyQuery.RequestPage].
+	Retry retry.Policy
+}
+
+// RequestPage makes the request for a page, and returns its last error. It repeats the request only if the listing
+// has begun; until then the caller loses nothing by starting again.
+func (q KeyQuery) RequestPage(ctx context.Context, begun bool, request func() error) (err error) {
+	if !begun {
+		return request()
+	}
+	_ = retry.Do(ctx, q.Retry, func() error { // err keeps the backend's own form of the result
+		err = request()
+		converted := err
+		backend.Convert(&converted)
+		return converted
+	})
+	return err
+}
+
+// keyAt returns a value for After that does not sort after the key of a path.
+func (q KeyQuery) keyAt(path string) string {
+	return strings.ToValidUTF8(q.Prefix+path, "\x01") // which sorts before the bytes that it replaces
 }
 
 // Keys yields the keys of a bucket in the order of the server, perhaps also some before q.After. An error, which
@@ -38,16 +64,17 @@ type Keys func(ctx context.Context, q KeyQuery) iter.Seq2[Key, error]
 // List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
 // whole bucket or if a key begins with it; an empty object whose key ends in a slash marks a folder.
 func (keys Keys) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	q := KeyQuery{Timeout: at.Network.FirstByteTimeout}
+	q := KeyQuery{Timeout: at.Network.FirstByteTimeout, Retry: opts.Retry}
 	if q.Bucket, q.Prefix, _ = strings.Cut(at.Name(), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
 		q.Prefix += "/"
 	}
 	if !opts.Recursive {
 		q.Delimiter = "/"
 	}
+	ranged := keys.inRanges(opts)
 	return walk.Keys(func(ctx context.Context, after string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
-			if err := keys.list(ctx, q, after, yield); err != nil {
+			if err := ranged.list(ctx, q, after, yield); err != nil {
 				yield(backend.Info{}, err)
 			}
 		}
@@ -57,7 +84,7 @@ func (keys Keys) List(ctx context.Context, at backend.Location, opts backend.Lis
 func (keys Keys) list(ctx context.Context, all KeyQuery, after string, yield func(backend.Info, error) bool) error {
 	q := all
 	if after != "" {
-		q.After = strings.ToValidUTF8(q.Prefix+after, "\x01") // which sorts before the bytes that it replaces
+		q.After = q.keyAt(after)
 	}
 	exists := q.Prefix == ""
 	for key, err := range keys(ctx, q) {

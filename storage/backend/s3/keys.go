@@ -64,7 +64,12 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 	query := q.values()
 	seen := map[uint64]bool{}
 	for empty := 0; empty < maxEmptyPages; empty++ {
-		page, err := s.keyPage(ctx, q, query)
+		var page keyPage
+		begun := len(seen) > 0
+		err := objstore.KeyQuery(q).RequestPage(ctx, begun, func() (err error) {
+			page, err = s.keyPage(ctx, q, query)
+			return err
+		})
 		if err == nil && page.byFolder && query.Has("start-after") {
 			q.After = q.startByFolder()
 			query = q.values()
@@ -82,6 +87,9 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 		for _, key := range page.keys {
 			last = key.Name
 			empty = -1
+			if q.Ahead && !begun {
+				continue // see values
+			}
 			if !yield(key, nil) {
 				return nil
 			}
@@ -176,12 +184,17 @@ func (q keyQuery) bad(err error) error {
 	}
 }
 
+// values returns the query for the first page. A range that is read ahead uses that page only for its token: a server
+// may apply start-after as a filter, which would hide the keys that it lists out of order.
 func (q keyQuery) values() url.Values {
 	query := url.Values{"list-type": {"2"}, "encoding-type": {"url"}, "max-keys": {strconv.Itoa(maxPage)}}
 	for name, value := range map[string]string{"prefix": q.Prefix, "delimiter": q.Delimiter, "start-after": q.After} {
 		if value != "" {
 			query.Set(name, value)
 		}
+	}
+	if q.Ahead {
+		query.Set("max-keys", "1")
 	}
 	return query
 }
@@ -201,6 +214,7 @@ type keyPage struct {
 // version of ListObjects.
 func (p keyPage) advance(query url.Values, last string) {
 	query.Del("start-after")
+	query.Set("max-keys", strconv.Itoa(maxPage))
 	if p.token != "" {
 		query.Set("continuation-token", p.token)
 		return

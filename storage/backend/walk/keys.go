@@ -75,7 +75,7 @@ func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) 
 				return false
 			}
 		}
-		first = nil
+		first = first[:0]
 		return true
 	}
 	last := ""

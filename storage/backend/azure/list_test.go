@@ -1,0 +1,48 @@
+package azure
+
+import (
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	retries "godwit/internal/retry"
+	"godwit/internal/speedtest"
+	"godwit/storage/backend"
+	"godwit/storage/backend/azure/azuretest"
+	"godwit/storage/backend/backendtest"
+)
+
+func TestListingResumesAtItsMarker(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	fake, _ := newScene(t)
+	fake.PageSize = 1
+	want := []string{"a", "b", "c"}
+	for _, name := range want {
+		fake.Put("box/"+name, azuretest.Blob{})
+	}
+	var pages atomic.Int32
+	var waited atomic.Bool
+	s := behind(t, func(w http.ResponseWriter, r *http.Request) {
+		if pages.Load() == 2 && !waited.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		if r.URL.Query().Get("comp") == "list" {
+			pages.Add(1)
+		}
+		fake.ServeHTTP(w, r)
+	})
+	policy := retries.Policy{
+		Retries:   1,
+		Retryable: retries.IsTemporary,
+		Backoff:   func(int) time.Duration { return 0 },
+		Waiting:   func(error, time.Duration) { waited.Store(true) },
+	}
+	got := backendtest.Paths(s.b.List(t.Context(), s.at(""), backend.ListOptions{Recursive: true, Retry: policy}))
+	if !slices.Equal(got, want) || pages.Load() != 3 {
+		t.Errorf("got %q from %d pages, want %q from 3", got, pages.Load(), want)
+	}
+}
