@@ -1,9 +1,12 @@
 package syncactor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"godwit/actors/internal/base/entity"
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
@@ -55,14 +58,19 @@ func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.R
 }
 
 // addPage stores entries of a run, and returns the table extended by their page.
-func (w *worker) addPage(
-	ctx context.Context, run int64, table syncs.Table, entries []syncs.Entry,
+// addPages stores pages, and appends them to a table.
+func (w *worker) addPages(
+	ctx context.Context, run int64, table syncs.Table, entries ...[]syncs.Entry,
 ) (syncs.Table, error) {
-	ref, err := w.pages.Put(ctx, run, entries)
-	if err != nil {
+	refs := make([]syncs.PageRef, len(entries))
+	errs := make([]error, len(entries))
+	panics.ForEach(ctx, entity.ParallelRequests, entries, func(i int, page []syncs.Entry) {
+		refs[i], errs[i] = w.pages.Put(ctx, run, page)
+	})
+	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	return w.pages.Append(ctx, run, table, ref)
+	return w.pages.Append(ctx, run, table, refs...)
 }
 
 func (w *worker) copyPreview(ctx context.Context, c *syncs.CopyPreview) (syncs.Result, *errcode.Error) {
@@ -119,7 +127,7 @@ func (w *worker) rewriteIndex(ctx context.Context, c *syncs.RewriteIndex) (resul
 				return err
 			}
 			own := c.Trust.Apply(entries)
-			longer, err := w.addPage(ctx, c.Run, result.Index, own)
+			longer, err := w.addPages(ctx, c.Run, result.Index, own)
 			if err != nil {
 				return err
 			}

@@ -65,21 +65,20 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		w.warn(ctx, "a page of the index is lost; its files are compared as in a first run", backend.StoreError(err))
 	}
 	pageBegan := time.Now()
-	paths := 0
 	input := syncs.Input{
 		Hidden:    syncer.Lister().HidesSource,
 		HasFolder: syncer.Lister().SourceFolders(ctx),
 		From:      c.Run.Cursor,
-		Due: func() bool {
-			paths++
-			_, nodes := w.cfg.Place("")
-			return syncs.PageIsDue(progress.Table.Len(), paths, time.Since(pageBegan), nodes)
-		},
+		Due:       func() bool { return syncs.PageIsDue(progress.Table.Len(), time.Since(pageBegan)) },
 	}
 	p := &planner{pages: w.pages, lister: w.lister(syncer, c, report), rules: rules, input: input, lost: lost}
 	planned := p.all(ctx, c.Index)
 	if c.Run.Partial {
 		planned = p.named(ctx, c.Index, c.Run.Files)
+	}
+	if !c.Run.DryRun && !c.Spec.HasRunLimit() { // otherwise no two batches run at a time
+		_, nodes := w.cfg.Place("")
+		planned = syncs.Split(planned, nodes, time.Now)
 	}
 	for page, err := range planned {
 		if ctx.Err() != nil { // the listings have ended early
@@ -112,7 +111,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			if page.Kept != nil {
 				progress.Table, err = w.pages.Append(ctx, c.Run.Number, shorter, *page.Kept)
 			} else {
-				progress.Table, err = w.addPage(ctx, c.Run.Number, shorter, page.Entries)
+				progress.Table, err = w.addPages(ctx, c.Run.Number, shorter, page.Parts()...)
 			}
 			return err
 		})
@@ -123,7 +122,6 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		progress.FolderErrors = page.FolderErrors
 		report(progress)
 		pageBegan = time.Now()
-		paths = 0
 	}
 	if ctx.Err() != nil {
 		return backend.AsError(context.Cause(ctx))

@@ -16,9 +16,11 @@ const (
 	// reservePerNode is how many extra batch ids per node one write of the sync's record reserves
 	// in advance.
 	reservePerNode = 6
-	// maxWindow limits the number of pages between the oldest unfinished batch and the newest
-	// batch.
-	maxWindow = 256
+	// The window has the pages from the oldest unfinished batch to the newest batch. It may have
+	// windowPerNode pages for each node, within these bounds.
+	windowPerNode = 16
+	minWindow     = 256
+	maxWindow     = 1024
 	// pollInterval is how often batches are asked for their progress.
 	pollInterval = 250 * time.Millisecond
 	// checkpointInterval is how long progress may stay unrecorded.
@@ -187,7 +189,7 @@ func (m *machine) fill() {
 	run := m.run()
 	for d.position < run.Table.Len() {
 		if len(d.queue) == 0 {
-			m.call(ReadRefs{Table: run.Table, After: d.last, Limit: maxWindow})
+			m.call(ReadRefs{Table: run.Table, After: d.last, Limit: minWindow})
 			return
 		}
 		if d.position >= m.Work.Done.Len() {
@@ -254,7 +256,7 @@ func (m *machine) windowIsFull() bool {
 	if i, _ := m.findOpen(); i < len(m.Work.Open) {
 		return false
 	}
-	if len(d.window) >= maxWindow {
+	if _, nodes := m.Place(""); len(d.window) >= min(max(windowPerNode*nodes, minWindow), maxWindow) {
 		return true
 	}
 	if !m.needsBatch(d.queue[0]) {

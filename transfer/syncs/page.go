@@ -7,24 +7,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-const (
-	// slowPage is the time after which a page with work is closed even if it is not full.
-	slowPage = 700 * time.Millisecond
-	// In a cluster, each of the first smallPages pages is closed after about smallPagePaths paths
-	// that need work, so that even a small sync has enough pages for all nodes.
-	smallPages     = 64
-	smallPagePaths = 100
-)
+// slowPage is the time after which a page with work is closed even if it is not full.
+const slowPage = 700 * time.Millisecond
 
 // PageIsDue is the rule for [Input.Due]. The run has a number of earlier pages, and the current page
-// has an age and a number of paths since it first had work.
-func PageIsDue(earlier int64, paths int, age time.Duration, nodes int) bool {
-	// Vary the page lengths. Otherwise the batches of a node, which share its rate, would all end
-	// together.
-	length := smallPagePaths/2 + int(earlier)*37%smallPagePaths
-	if nodes > 1 && paths >= length && earlier < smallPages {
-		return true
-	}
+// has an age.
+func PageIsDue(earlier int64, age time.Duration) bool {
 	return age >= slowPage*time.Duration(1+min(earlier, 10))
 }
 

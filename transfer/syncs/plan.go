@@ -64,6 +64,8 @@ type Page struct {
 	FolderErrors []FolderError
 	// Next is where the plan resumes after this page.
 	Next Cursor
+	// cuts has the indexes of the entries that begin a new part.
+	cuts []int
 }
 
 // Input has the streams of a plan. The listings must begin after From.After; the index may begin

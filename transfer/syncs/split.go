@@ -1,0 +1,136 @@
+package syncs
+
+import (
+	"iter"
+	"time"
+)
+
+// In a cluster, the pages at the beginning and at the end of a plan are split, so that a short run has batches
+// for all nodes and the nodes finish together. Work is measured in bytes.
+const (
+	// fileWork is the work for a file apart from its content, and minBatchWork the least that is worth a batch.
+	fileWork     = 16 << 10
+	minBatchWork = 1 << 20
+	// A batch gets one of partsPerNode parts of a node's remaining work, but at least one of maxPartsPerNode
+	// parts of a node's whole work.
+	partsPerNode    = batchesPerNode + 1
+	maxPartsPerNode = 32
+	// To see the end coming, up to maxLookahead pages are held back until a page arrives after lookaheadTime.
+	maxLookahead  = 64
+	lookaheadTime = slowPage
+)
+
+// Split sets the parts of the pages of a plan for a number of nodes; see [Page.Parts].
+func Split(pages iter.Seq2[*Page, error], nodes int, now func() time.Time) iter.Seq2[*Page, error] {
+	if nodes < 2 {
+		return pages
+	}
+	return func(yield func(*Page, error) bool) {
+		s := splitter{nodes: int64(nodes)}
+		var failure error
+		began := now()
+		for page, err := range pages {
+			if err != nil {
+				failure = err
+				break
+			}
+			s.hold(page, began)
+			for arrived := now(); s.mustRelease(arrived); {
+				if !yield(s.release(), nil) {
+					return
+				}
+			}
+			began = now()
+		}
+		s.ended = true
+		for len(s.held) > 0 {
+			if !yield(s.release(), nil) {
+				return
+			}
+		}
+		if failure != nil {
+			yield(nil, failure)
+		}
+	}
+}
+
+type splitter struct {
+	nodes int64
+	held  []heldPage
+	// planned is the work of all pages so far, and remaining that of the held pages.
+	planned, remaining int64
+	// ended means that no further page follows.
+	ended bool
+}
+
+// heldPage is a page with the time at which its planning began.
+type heldPage struct {
+	*Page
+	began time.Time
+}
+
+func (s *splitter) hold(page *Page, began time.Time) {
+	s.held = append(s.held, heldPage{page, began})
+	for i := range page.Entries {
+		work := page.Entries[i].work()
+		s.planned += work
+		s.remaining += work
+	}
+}
+
+func (s *splitter) mustRelease(now time.Time) bool {
+	if len(s.held) == 0 {
+		return false
+	}
+	full := int64(len(s.held)) > min(partsPerNode*s.nodes, maxLookahead)
+	return full || s.remaining == 0 || now.Sub(s.held[0].began) >= lookaheadTime
+}
+
+// release splits and returns the first held page.
+func (s *splitter) release() *Page {
+	page := s.held[0].Page
+	s.held = s.held[1:]
+	var part int64
+	for i := range page.Entries {
+		work := page.Entries[i].work()
+		if work > 0 && part > 0 && part+work/2 > s.batchWork() {
+			page.cuts = append(page.cuts, i)
+			s.remaining -= part
+			part = 0
+		}
+		part += work
+	}
+	s.remaining -= part
+	return page
+}
+
+// batchWork returns how much work the next batch should have. Until the end is in sight, as much work is
+// assumed to follow as has been planned.
+func (s *splitter) batchWork() int64 {
+	remaining := s.planned
+	if s.ended {
+		remaining = s.remaining
+	}
+	return max(remaining/(partsPerNode*s.nodes), s.planned/(maxPartsPerNode*s.nodes), minBatchWork)
+}
+
+// work returns the work that an entry causes for its batch. The transfer of a large file finds its own node.
+func (e *Entry) work() int64 {
+	switch {
+	case e.Action == NoAction || e.Action == Delete:
+		return 0
+	case e.Size() > LargeFile:
+		return fileWork
+	}
+	return fileWork + e.Size()
+}
+
+// Parts returns the entries of the page in one or more parts. Each is stored as a page, and becomes a batch.
+func (p *Page) Parts() (parts [][]Entry) {
+	start := 0
+	for _, end := range p.cuts {
+		parts = append(parts, p.Entries[start:end])
+		start = end
+	}
+	return append(parts, p.Entries[start:])
+}
