@@ -175,6 +175,7 @@ func newSystem(cfg Config) *System {
 		Links:       cfg.Links,
 		Gossip:      cfg.Gossip,
 		Constrained: cfg.Constrained,
+		Transferred: s.throughput.Total,
 		Congested:   cfg.Congested,
 		Short:       s.impairment(placement.Shortage),
 		Logger:      cfg.Logger,

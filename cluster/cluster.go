@@ -331,7 +331,7 @@ func (c *Cluster) keepPublishing() {
 			_ = retry.Sleep(c.ctx, c.cfg.Debounce)
 		}
 		if c.ctx.Err() == nil && c.publish() {
-			c.sendLoad() // to new members
+			c.sendLoad(c.instances.others(c.id)) // to new members
 			c.cfg.OnTopology(c.Topology())
 		}
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,8 +15,11 @@ import (
 
 // A node's load changes several times per second. That is too often to put it in Meta, because
 // every member retransmits each change of Meta many times. Instead, the node sends each new load
-// directly to all members, in one datagram each. The load is also part of every response to a
+// directly to the members, in one datagram each. The load is also part of every response to a
 // probe, which makes up for lost datagrams. Earlier versions ignore the load in both places.
+
+// loadFanout is how many members get a load at a time. In a larger cluster they take turns.
+const loadFanout = 8
 
 // loadTable has the latest load of each instance.
 type loadTable struct {
@@ -23,6 +27,8 @@ type loadTable struct {
 	// note is the encoded load of this instance, nil before the first.
 	note []byte
 	byID map[string]reportedLoad
+	// turn counts the datagrams to members that took turns, and changed is its value at the last change of note.
+	turn, changed int
 }
 
 type reportedLoad struct {
@@ -30,20 +36,42 @@ type reportedLoad struct {
 	sequence uint64
 }
 
-// SetLoad reports the load of this node to the other members, if it has changed.
+// SetLoad reports the load of this node to the other members. In a large cluster, a load reaches all of
+// them only after several calls.
 func (c *Cluster) SetLoad(load placement.Load) {
-	if c.gossip.loads.setOwn(c.id, load) {
-		c.sendLoad()
+	helped := c.gossip.loads.setOwn(c.id, load)
+	isPartner := func(other instance, reported placement.Load) bool {
+		return other.name == helped || other.name == load.Helps || reported.Helps == c.cfg.Name
 	}
+	c.sendLoad(c.gossip.loads.recipients(c.id, c.instances.others(c.id), isPartner))
 }
 
-// sendLoad sends the load of this node to all members.
-func (c *Cluster) sendLoad() {
+// recipients returns the members whose turn it is, and those with which this node is about to exchange
+// work. It returns none if all members have got the current load. others is sorted by id.
+func (t *loadTable) recipients(self string, others []instance, isPartner func(instance, placement.Load) bool) (to []instance) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.turn-t.changed >= len(others) {
+		return nil
+	}
+	successor := max(0, slices.IndexFunc(others, func(other instance) bool { return other.id > self }))
+	for i := range others {
+		other := others[(successor+t.turn+i)%len(others)]
+		if i < loadFanout || isPartner(other, t.byID[other.id].Load) {
+			to = append(to, other)
+		}
+	}
+	t.turn += min(loadFanout, len(others))
+	return to
+}
+
+// sendLoad sends the load of this node to members.
+func (c *Cluster) sendLoad(to []instance) {
 	note := c.gossip.AckPayload()
 	if note == nil || c.ctx.Err() != nil {
 		return
 	}
-	for _, other := range c.instances.others(c.id) {
+	for _, other := range to {
 		_ = c.list.SendBestEffort(&memberlist.Node{Name: other.id, Addr: other.ip, Port: other.port}, note) // the next probe repeats it
 	}
 }
@@ -64,22 +92,23 @@ func (c *Cluster) Loads() map[string]placement.Load {
 	return loads
 }
 
-// setOwn sets the load of this instance, and reports whether it has changed.
-func (t *loadTable) setOwn(id string, load placement.Load) bool {
+// setOwn sets the load of this instance, and returns the node that it has helped until now.
+func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	last, known := t.byID[id]
 	if known && last.Load == load {
-		return false
+		return last.Helps
 	}
 	next := reportedLoad{load, last.sequence + 1}
 	note, err := proto.Marshal(&clusterv1.Note{Kind: &clusterv1.Note_Load{Load: encodeLoad(id, next)}})
 	if err != nil {
-		return false // only for a name that is not UTF-8
+		return last.Helps // only for a name that is not UTF-8
 	}
 	t.note = note
 	t.put(id, next)
-	return true
+	t.changed = t.turn
+	return last.Helps
 }
 
 // receive stores the load that body encodes, unless a newer load has already arrived. It ignores
@@ -124,20 +153,24 @@ func (g *gossip) NotifyPingComplete(_ *memberlist.Node, _ time.Duration, payload
 
 func encodeLoad(id string, l reportedLoad) *clusterv1.Load {
 	wire := &clusterv1.Load{
-		Sender:       id,
-		Sequence:     l.sequence,
-		Slots:        int64(l.Slots),
-		Running:      int64(l.Running),
-		Waiting:      int64(l.Waiting),
-		WaitingHigh:  int64(l.WaitingHigh),
-		Steady:       int64(l.Steady),
-		Preemptible:  int64(l.Preemptible),
-		Turnover:     int64(l.Turnover),
-		TurnoverHigh: int64(l.TurnoverHigh),
-		Remaining:    l.Remaining,
-		Rate:         l.Rate,
-		Closed:       l.Closed,
-		Moving:       l.Moving,
+		Sender:        id,
+		Sequence:      l.sequence,
+		Slots:         int64(l.Slots),
+		Running:       int64(l.Running),
+		Waiting:       int64(l.Waiting),
+		WaitingHigh:   int64(l.WaitingHigh),
+		Preemptible:   int64(l.Preemptible),
+		Turnover:      int64(l.Turnover),
+		TurnoverHigh:  int64(l.TurnoverHigh),
+		Remaining:     l.Remaining,
+		Rate:          l.Rate,
+		Closed:        l.Closed,
+		Moving:        l.Moving,
+		Speed:         l.Speed,
+		SlowSource:    l.SlowSource,
+		Helps:         l.Helps,
+		SpareLossless: l.Spare.Lossless,
+		SpareLossy:    l.Spare.Lossy,
 	}
 	for _, o := range l.Offers {
 		wire.Offers = append(wire.Offers, &clusterv1.Load_Offer{Total: o.Total, Smallest: o.Smallest})
@@ -152,7 +185,6 @@ func decodeLoad(wire *clusterv1.Load) placement.Load {
 		Running:      count(wire.GetRunning()),
 		Waiting:      count(wire.GetWaiting()),
 		WaitingHigh:  count(wire.GetWaitingHigh()),
-		Steady:       count(wire.GetSteady()),
 		Preemptible:  count(wire.GetPreemptible()),
 		Turnover:     count(wire.GetTurnover()),
 		TurnoverHigh: count(wire.GetTurnoverHigh()),
@@ -160,6 +192,10 @@ func decodeLoad(wire *clusterv1.Load) placement.Load {
 		Rate:         max(0, wire.GetRate()),
 		Closed:       wire.GetClosed(),
 		Moving:       wire.GetMoving(),
+		Speed:        max(0, wire.GetSpeed()),
+		SlowSource:   wire.GetSlowSource(),
+		Helps:        wire.GetHelps(),
+		Spare:        placement.Spare{Lossless: wire.GetSpareLossless(), Lossy: wire.GetSpareLossy()},
 	}
 	for i, o := range wire.GetOffers()[:min(len(wire.GetOffers()), len(l.Offers))] {
 		l.Offers[i] = placement.Offer{Total: o.GetTotal(), Smallest: o.GetSmallest()}

@@ -81,9 +81,21 @@ func (l *logic) Receive(ctx actor.Context) {
 			l.onExplanation(msg)
 			l.Step(ctx)
 		}
+	case *message.StopAll:
+		l.leave(ctx)
 	default:
 		l.Shell.Receive(ctx)
 	}
+}
+
+// leave prepares the move to another node.
+func (l *logic) leave(ctx actor.Context) {
+	if !l.Owns() || !l.state.Exists() {
+		l.release(ctx)
+		return
+	}
+	l.report(batch.Leaving{})
+	l.Step(ctx)
 }
 
 // Restore implements entity.Logic.

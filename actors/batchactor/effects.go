@@ -33,6 +33,8 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 		l.askSync(ctx)
 	case batch.Announce:
 		l.announce()
+	case batch.Release:
+		l.release(ctx)
 	case recordRemoved:
 		l.onRemoved()
 
@@ -105,6 +107,9 @@ func (l *logic) announce() {
 	c := context.WithoutCancel(l.Scope)
 	panics.Go(c, func() { _ = send(c) }) // the sync also polls
 }
+
+// release tells the shard that it may stop the actor.
+func (l *logic) release(ctx actor.Context) { ctx.Send(l.Reports, &entity.Released{At: l.At}) }
 
 func (l *logic) onRemoved() {
 	l.report(batch.Removed{})

@@ -90,6 +90,7 @@ func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 		Rank:      request.Rank(t.Priority, l.state.Created),
 		Started:   e.Started,
 		NotBefore: e.NotBefore,
+		Size:      e.Size,
 	})
 }
 
@@ -109,6 +110,8 @@ func (l *logic) reportProgress(ctx actor.Context, e batch.ReportProgress) {
 		Remaining:   e.Remaining,
 		Connections: int(min(e.Files, maxConnections)),
 		Resumable:   e.Estimated,
+		Movable:     e.Movable,
+		Unsaved:     e.Unsaved,
 		Left:        e.Left,
 	})
 }

@@ -49,6 +49,8 @@ func (s *shard) receiveEntities(ctx actor.Context) bool {
 		s.onEntityOwned(ctx, msg)
 	case *entity.Idle:
 		s.onEntityIdle(ctx, msg)
+	case *entity.Released:
+		s.onEntityReleased(ctx, msg)
 	case *entity.Lost:
 		s.reloadLater(ctx, msg.At)
 	case *entityReload:
@@ -190,12 +192,24 @@ func (s *shard) stopMonitoring(r *entityRow) {
 }
 
 // stopEntities stops all entities after their pending messages, which would otherwise get no
-// response.
-func (s *shard) stopEntities(ctx actor.Context) {
+// response. If the node stays, a batch first gets some time to record its progress.
+func (s *shard) stopEntities(ctx actor.Context, msg *message.StopAll) {
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})
-		if r.isActive() {
+		switch {
+		case !r.isActive():
+		case r.at.Kind == record.KindBatch && msg.NodeStays:
+			ctx.Send(r.pid, msg)
+			r.timer = owner.SendLater(ctx, msg.Grace, &entity.Released{At: r.at})
+		default:
 			r.poison(ctx)
 		}
+	}
+}
+
+func (s *shard) onEntityReleased(ctx actor.Context, msg *entity.Released) {
+	if r := s.entities[msg.At]; r != nil && r.isActive() {
+		r.schedule(ctx, time.Time{})
+		r.poison(ctx)
 	}
 }

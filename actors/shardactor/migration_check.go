@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/record"
 	"godwit/transfer"
 )
 
@@ -19,13 +20,13 @@ type (
 	Movable bool
 )
 
-// mayMove reports whether moving the shard would interrupt only the given transfers. It must not
+// mayMove reports whether moving the shard would interrupt only batches and the given transfers. It must not
 // interrupt the delivery of a task, a group, or a transfer that is being published without a slot.
 // The shard also cannot move while a new record is being written, because the interrupted transfers
 // would have to wait for that write.
 func (s *shard) mayMove(resumable []string) Movable {
 	for _, r := range s.entities {
-		if r.pid != nil {
+		if r.pid != nil && r.at.Kind != record.KindBatch {
 			return false
 		}
 	}

@@ -14,7 +14,7 @@ import (
 func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	s.leaving = true
 	s.postponedStop = msg
-	s.stopEntities(ctx)
+	s.stopEntities(ctx, msg)
 	s.maybeLeave(ctx)
 }
 

@@ -50,13 +50,16 @@ func (g gossip) Loads() map[string]placement.Load {
 	return maps.Clone(g.cluster.loads)
 }
 
-// inBalanced runs a test whose downloads take a minute. Downloads with "once" in their ids cannot
-// resume. The argument old names a node that does not report its load.
+// inBalanced runs a test whose downloads take a minute, or 4 s with "quick" in their ids. Those with
+// "once" cannot resume. The argument old names a node that does not report its load.
 func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 	t.Helper()
 	inCluster(t, 8, 0, func(tc *testCluster) {
 		c := &balanced{testCluster: tc, loads: map[string]placement.Load{}}
 		c.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+			if strings.Contains(req.URL, "quick") {
+				return actorstest.Answer{Rate: 2 * partSize}
+			}
 			return actorstest.Answer{Rate: 8 * partSize / 60, NoRanges: strings.Contains(req.URL, "once")}
 		}
 		c.hook = func(call storagetest.Call) storagetest.Fault {
@@ -168,6 +171,23 @@ func TestRunningTransfersMoveOnlyIfTheyResume(t *testing.T) {
 			c.Errorf("%d bytes were fetched, want %d", got, want)
 		}
 	})
+}
+
+// The idle nodes have been fast, so one of them tries the download. It finds the source slow, and keeps it.
+func TestSlowSourceMovesOnce(t *testing.T) {
+	t.Parallel()
+	for prefix, want := range map[string]int64{"t": 1, "once": 0} {
+		inBalanced(t, 32, "", func(c *balanced) {
+			for _, node := range []string{"n1", "n2", "n3"} {
+				c.createOn(node, "quick", 1, request.PriorityDefault)
+			}
+			settle(10 * time.Second)
+			c.completed(c.any(0), c.createOn("n1", prefix, 1, request.PriorityDefault)[0])
+			if got := c.ownerWrites.Load(); got != want {
+				c.Errorf("%s: %d moves, want %d", prefix, got, want)
+			}
+		})
+	}
 }
 
 func TestHighPriorityTakesTheSlotOfLowOnAnotherNode(t *testing.T) {

@@ -19,8 +19,8 @@ const (
 	// minSample is how long a transfer runs before its speed is estimated.
 	minSample = 300 * time.Millisecond
 	// maxPartTime applies to destinations that keep only whole parts: such a transfer can move to
-	// another node only if a part takes at most this long. It is less than the time that a moving
-	// transfer gets to finish its parts.
+	// another node without loss only if a part takes at most this long. It is less than the time that a
+	// moving transfer gets to finish its parts.
 	maxPartTime = 5 * time.Second
 )
 
@@ -58,6 +58,10 @@ func (t *logic) reportProgress(ctx actor.Context, responded bool) {
 		}
 		// On average, the parts in flight are half complete.
 		p.Resumable = s.Traits.ReadBack || (s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime)
+		p.Movable = true
+		if !p.Resumable {
+			p.Unsaved = max(1, t.run.InFlight())
+		}
 		p.Left = timeFor(p.Remaining)
 		p.Connections = t.usefulConnections()
 	}

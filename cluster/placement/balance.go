@@ -14,10 +14,8 @@ const (
 	// multiple of the giving node's [Load.Turnover]. The extra work keeps the receiving node busy
 	// for some seconds even if the jobs are short.
 	refill = 8
-	// A running job moves only if it has at least minLeft remaining. minLeftToSpread applies
-	// instead if the move only evens out the number of running jobs.
-	minLeft         = 2 * time.Second
-	minLeftToSpread = 10 * time.Second
+	// A running job moves only if it has at least minLeft remaining.
+	minLeft = 2 * time.Second
 )
 
 // Move gives a shard to another node.
@@ -33,12 +31,8 @@ type Move struct {
 type measure struct {
 	// weight returns the weight of a shard, or 0 if this measure gives no reason to move the shard.
 	weight func(Work) int64
-	// side evaluates a node's load under this measure. limited is set if every node has a rate
-	// limit.
-	side func(l Load, limited bool) side
-	// The gain of a move is the giving node's old level minus the receiving node's new level. It
-	// must exceed both minGain and relativeGain times the giving node's old level.
-	minGain, relativeGain float64
+	// side evaluates a node's load under this measure.
+	side func(Load) side
 }
 
 // side describes a node under one measure, as a giver and as a receiver of shards.
@@ -46,67 +40,30 @@ type side struct {
 	// surplus is the maximum weight that the node gives away, and shortfall is the weight that it
 	// wants to receive. The last shard that moves may exceed either amount.
 	surplus, shortfall int64
-	// atLeast and atMost are the bounds of the node's load. The node's level is atLeast/capacity
-	// when it gives a shard and atMost/capacity when it receives one, so that uncertainty never
-	// causes a move.
-	atLeast, atMost, capacity int64
+	// atLeast is the node's level when it gives a shard, and atMost when it receives one, so that
+	// uncertainty never causes a move.
+	atLeast, atMost int64
 	// refill is how much weight other nodes may take from this node beyond their shortfall.
 	refill int64
-	// needsSlots limits the jobs that the node accepts to its free capacity.
-	needsSlots bool
 }
 
-// measures are in the order of precedence. Gossip identifies them by position.
+// measures are in the order of precedence. Gossip identifies them by position; earlier versions have two more.
 var measures = [measureCount]measure{
 	// Jobs wait for a slot while another node has a free one.
 	{
-		weight: func(w Work) int64 { return when(w.Waiting > 0 && w.lasts(minLeft), int64(w.jobs())) },
-		side:   func(l Load, _ bool) side { return queueSide(l, -l.room(), l.Turnover+l.TurnoverHigh) },
+		weight: func(w Work) int64 { return when(w.Waiting > 0 && w.lasts() && w.Unsaved == 0, int64(w.jobs())) },
+		side:   func(l Load) side { return queueSide(l, -l.room(), l.Turnover+l.TurnoverHigh) },
 	},
 	// Jobs of high priority wait while another node runs jobs of lower priority.
 	{
 		weight: func(w Work) int64 { return when(w.Running == 0, int64(w.WaitingHigh)) },
-		side: func(l Load, _ bool) side {
+		side: func(l Load) side {
 			return queueSide(l, l.WaitingHigh-l.Free()-l.Preemptible-l.Turnover, l.TurnoverHigh)
 		},
 	},
-	// Every node has a rate limit, and one node needs longer for its remaining bytes than another.
-	{
-		weight: func(w Work) int64 { return when(w.lasts(minLeft), w.Remaining) },
-		side: func(l Load, limited bool) side {
-			return side{
-				surplus:    when(limited, l.Remaining),
-				shortfall:  when(limited, unbounded),
-				atLeast:    l.Remaining,
-				atMost:     l.Remaining,
-				capacity:   max(1, l.Rate),
-				needsSlots: true,
-			}
-		},
-		minGain:      0.2,
-		relativeGain: 0.02,
-	},
-	// One node runs more long jobs than another node that has no rate limit.
-	{
-		weight: func(w Work) int64 { return when(w.Waiting == 0 && w.lasts(minLeftToSpread), int64(w.Running)) },
-		side: func(l Load, _ bool) side {
-			return side{
-				surplus:    int64(l.Steady),
-				shortfall:  when(l.Rate == 0, unbounded),
-				atLeast:    int64(l.Steady),
-				atMost:     int64(l.Running + l.Waiting),
-				capacity:   1,
-				needsSlots: true,
-			}
-		},
-		relativeGain: 0.19,
-	},
 }
 
-const (
-	measureCount = 4
-	unbounded    = 1 << 62
-)
+const measureCount = 2
 
 func when(condition bool, n int64) int64 {
 	if condition {
@@ -124,26 +81,21 @@ func queueSide(l Load, length, turnover int) side {
 		shortfall: int64(-length),
 		atLeast:   stuck,
 		atMost:    int64(length),
-		capacity:  1,
 		refill:    int64(refill * turnover),
 	}
 }
 
-// Balance returns the shards that the node self should give to other nodes. loads holds all nodes
-// that may receive work, including self. work holds the movable shards of self.
+// Balance returns the shards that the node self should give to nodes with free slots. loads holds all
+// nodes that may receive work, including self. work holds the movable shards of self.
 //
 // Every node plans the moves of all nodes, based on their [Load.Offers], but executes only its own
 // moves. This keeps several nodes from filling the same free slot.
 func Balance(self string, loads map[string]Load, work []Work) []Move {
-	limited := true
-	for _, l := range loads {
-		limited = limited && (l.Rate > 0 || l.Closed)
-	}
 	for i := range measures {
 		p := planner{measure: &measures[i], self: self}
 		for _, name := range slices.Sorted(maps.Keys(loads)) {
 			l := loads[name]
-			n := &party{name: name, side: p.side(l, limited), offer: l.Offers[i], room: l.room()}
+			n := &party{name: name, side: p.side(l), offer: l.Offers[i]}
 			n.takes = n.shortfall > 0 && !l.Closed
 			p.parties = append(p.parties, n)
 		}
@@ -159,7 +111,6 @@ type party struct {
 	side
 	name  string
 	offer Offer
-	room  int
 	takes bool
 }
 
@@ -184,10 +135,8 @@ func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 			continue
 		}
 		weight := from.offer.Smallest
-		jobs := 1
 		if from.name == p.self {
 			weight = p.weight(work[at])
-			jobs = work[at].jobs()
 			moves = append(moves, Move{Shard: work[at].Shard, To: to.name})
 			work = slices.Delete(work, at, at+1)
 		}
@@ -197,7 +146,6 @@ func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 		from.takes = false
 		to.shortfall -= weight
 		to.atMost += weight
-		to.room -= jobs
 		to.surplus = 0
 		planned = true
 		n++
@@ -208,22 +156,19 @@ func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 // fullest returns the node with the highest level that has work to give, or nil.
 func (p *planner) fullest() (best *party) {
 	for _, n := range p.parties {
-		if n.surplus > 0 && n.offer.Total > 0 && n.offer.Smallest > 0 && (best == nil || n.level(n.atLeast) > best.level(best.atLeast)) {
+		if n.surplus > 0 && n.offer.Total > 0 && n.offer.Smallest > 0 && (best == nil || n.atLeast > best.atLeast) {
 			best = n
 		}
 	}
 	return best
 }
 
-func (n *party) level(weight int64) float64 { return float64(weight) / float64(n.capacity) }
-
 // next returns the node that should receive the next shard of the node from, or nil if there is
 // none. If from is the local node, next also returns the index of that shard in work.
 func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	smallest := from.offer.Smallest
 	for _, n := range p.parties {
-		if n.takes && n != from && n.shortfall+from.refill > 0 && p.pays(from, n, smallest, 1) &&
-			(to == nil || n.level(n.atMost+smallest) < to.level(to.atMost+smallest)) {
+		if n.takes && n != from && n.shortfall+from.refill > 0 && pays(from, n, smallest) && (to == nil || n.atMost < to.atMost) {
 			to = n
 		}
 	}
@@ -232,7 +177,7 @@ func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	}
 	at = -1
 	for i, w := range work {
-		if p.pays(from, to, p.weight(w), w.jobs()) && (at < 0 || p.compare(from, to, w, work[at]) < 0) {
+		if pays(from, to, p.weight(w)) && (at < 0 || p.compare(from, to, w, work[at]) < 0) {
 			at = i
 		}
 	}
@@ -242,19 +187,13 @@ func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	return to, at
 }
 
-// pays reports whether a move gains enough.
-func (p *planner) pays(from, to *party, weight int64, jobs int) bool {
-	before := from.level(from.atLeast)
-	gain := before - to.level(to.atMost+weight)
-	return gain > max(0, p.minGain, p.relativeGain*before) && (!to.needsSlots || jobs <= to.room)
-}
+// pays reports whether a move lowers the higher of two levels.
+func pays(from, to *party, weight int64) bool { return to.atMost+weight < from.atLeast }
 
 // compare orders the shards that could move: those that interrupt nothing come first, then those
 // with jobs of high priority, then those that make the two levels most alike.
 func (p *planner) compare(from, to *party, a, b Work) int {
-	highest := func(w Work) float64 {
-		return max(from.level(from.atLeast-p.weight(w)), to.level(to.atMost+p.weight(w)))
-	}
+	highest := func(w Work) int64 { return max(from.atLeast-p.weight(w), to.atMost+p.weight(w)) }
 	return cmp.Or(
 		cmp.Compare(min(a.Running, 1), min(b.Running, 1)), cmp.Compare(min(b.WaitingHigh, 1), min(a.WaitingHigh, 1)),
 		cmp.Compare(highest(a), highest(b)), cmp.Compare(p.weight(a), p.weight(b)), cmp.Compare(a.Shard, b.Shard),

@@ -21,10 +21,10 @@ type job struct {
 }
 
 type node struct {
-	slots  int
-	rate   int64
-	closed bool
-	jobs   []*job
+	slots       int
+	rate, speed int64
+	closed      bool
+	jobs        []*job
 }
 
 type model map[string]*node
@@ -60,7 +60,7 @@ func (n *node) admit() {
 func (n *node) load() (placement.Load, []placement.Work) {
 	running := n.count(isRunning)
 	l := placement.Load{
-		Slots: n.slots, Rate: n.rate, Closed: n.closed, Running: running, Steady: running, Waiting: len(n.jobs) - running,
+		Slots: n.slots, Rate: n.rate, Closed: n.closed, Running: running, Speed: n.speed, Waiting: len(n.jobs) - running,
 		WaitingHigh: n.count(isWaitingHigh), Preemptible: n.count(isPreemptible),
 	}
 	work := map[int]placement.Work{}
@@ -88,7 +88,27 @@ func (n *node) load() (placement.Load, []placement.Work) {
 	}
 	movable := slices.Collect(maps.Values(work))
 	l.Offers = placement.Offers(movable)
+	l.Spare = placement.SpareOf(movable)
 	return l, movable
+}
+
+// plan returns the moves of each node: to free slots, or else to helpers.
+func plan(loads map[string]placement.Load, work map[string][]placement.Work) map[string][]placement.Move {
+	moves := map[string][]placement.Move{}
+	helping := map[string]placement.Load{}
+	for name, l := range loads {
+		if own := placement.Balance(name, loads, work[name]); len(own) > 0 {
+			moves[name] = own
+		}
+		l.Helps = placement.Straggler(name, loads)
+		helping[name] = l
+	}
+	if len(moves) == 0 {
+		for name := range loads {
+			moves[name] = placement.Relieve(name, helping, work[name])
+		}
+	}
+	return moves
 }
 
 // round lets all nodes plan from the same loads and move at the same time. It returns the moves.
@@ -101,8 +121,9 @@ func (c model) round(t *testing.T) (all []placement.Move) {
 		n.admit()
 		loads[name], work[name] = n.load()
 	}
+	moves := plan(loads, work)
 	for _, name := range names {
-		for _, m := range placement.Balance(name, loads, work[name]) {
+		for _, m := range moves[name] {
 			from := c[name]
 			to := c[m.To]
 			if to == from || to.closed || !slices.ContainsFunc(work[name], func(w placement.Work) bool { return w.Shard == m.Shard }) {
@@ -126,7 +147,7 @@ func randomModel(r *rand.Rand, jobsPerShard int) model {
 	shard := 0
 	limits := r.IntN(3)
 	for i := range 2 + r.IntN(6) {
-		n := &node{slots: 1 + r.IntN(8), closed: r.IntN(12) == 0}
+		n := &node{slots: 1 + r.IntN(8), closed: r.IntN(12) == 0, speed: r.Int64N(5)}
 		if limits == 1 || (limits == 2 && r.IntN(2) == 0) {
 			n.rate = 1 + r.Int64N(3)
 		}
@@ -183,23 +204,23 @@ func TestBalanceInOneRound(t *testing.T) {
 		pinned     bool
 		jobs, want []int
 	}{
-		"waiting jobs":             {slots: 2, pinned: true, jobs: []int{6, 0, 0}, want: []int{2, 2, 2}},
-		"two givers":               {slots: 2, pinned: true, jobs: []int{3, 3, 0}, want: []int{2, 2, 2}},
-		"one free slot for many":   {slots: 2, pinned: true, jobs: []int{3, 3, 3, 1}, want: []int{2, 3, 3, 2}},
-		"all are full":             {slots: 2, jobs: []int{50, 2, 3}, want: []int{50, 2, 3}},
-		"running jobs":             {slots: 32, jobs: []int{6, 0, 0}, want: []int{2, 2, 2}},
-		"one idle node for many":   {slots: 32, jobs: []int{2, 2, 2, 2, 0}, want: []int{1, 2, 2, 2, 1}},
-		"a difference of one":      {slots: 32, jobs: []int{2, 1, 1}, want: []int{2, 1, 1}},
-		"a small difference":       {slots: 32, jobs: []int{22, 20, 18}, want: []int{22, 20, 18}},
-		"the same with rate limit": {slots: 32, rate: 2, jobs: []int{22, 20, 18}, want: []int{20, 20, 20}},
-		"jobs that cannot resume":  {slots: 32, pinned: true, jobs: []int{6, 0, 0}, want: []int{6, 0, 0}},
+		"waiting jobs":            {slots: 2, pinned: true, jobs: []int{6, 0, 0}, want: []int{2, 2, 2}},
+		"two givers":              {slots: 2, pinned: true, jobs: []int{3, 3, 0}, want: []int{2, 2, 2}},
+		"one free slot for many":  {slots: 2, pinned: true, jobs: []int{3, 3, 3, 1}, want: []int{2, 3, 3, 2}},
+		"all are full":            {slots: 2, jobs: []int{50, 2, 3}, want: []int{50, 2, 3}},
+		"running jobs":            {slots: 32, jobs: []int{6, 0, 0}, want: []int{2, 2, 2}},
+		"one idle node for many":  {slots: 32, jobs: []int{2, 2, 2, 2, 0}, want: []int{1, 2, 2, 2, 1}},
+		"a difference of one":     {slots: 32, jobs: []int{2, 1, 1}, want: []int{2, 1, 1}},
+		"a small difference":      {slots: 32, jobs: []int{22, 20, 18}, want: []int{22, 20, 18}},
+		"a large difference":      {slots: 32, rate: 2, jobs: []int{30, 20, 10}, want: []int{20, 20, 20}},
+		"jobs that cannot resume": {slots: 32, pinned: true, jobs: []int{6, 0, 0}, want: []int{6, 0, 0}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := model{}
 			for i, jobs := range tc.jobs {
-				n := &node{slots: tc.slots, rate: tc.rate}
+				n := &node{slots: tc.slots, rate: tc.rate, speed: 5}
 				for k := range jobs {
-					n.jobs = append(n.jobs, &job{shard: 100*i + k, bytes: 1, pinned: tc.pinned})
+					n.jobs = append(n.jobs, &job{shard: 100*i + k, bytes: 100, pinned: tc.pinned})
 				}
 				c[fmt.Sprint(i)] = n
 			}
@@ -221,13 +242,15 @@ func TestBalanceLeavesWorkThatEndsSoon(t *testing.T) {
 		work placement.Work
 	}{
 		"short queue": {placement.Load{Slots: 4, Running: 4, Waiting: 5, Turnover: 5}, placement.Work{Waiting: 1}},
-		"almost done": {placement.Load{Slots: 4, Running: 4, Steady: 4}, placement.Work{Running: 1, Left: 5 * time.Second}},
-		"short jobs":  {placement.Load{Slots: 4, Running: 4, Steady: 1}, placement.Work{Running: 1, Left: time.Hour}},
+		"almost done": {placement.Load{Slots: 4, Running: 4, Remaining: 100, Speed: 1}, placement.Work{Running: 1, Remaining: 1, Left: time.Second}},
+		"short jobs":  {placement.Load{Slots: 4, Running: 3, Waiting: 1, Remaining: 100, Speed: 100}, placement.Work{Waiting: 1, Remaining: 25}},
 		"busy host":   {placement.Load{Slots: 4, Running: 1, Waiting: 50}, placement.Work{Waiting: 1}},
 	} {
 		work := []placement.Work{tc.work}
 		tc.load.Offers = placement.Offers(work)
-		if moves := placement.Balance("a", map[string]placement.Load{"a": tc.load, "b": {Slots: 4}}, work); len(moves) > 0 {
+		tc.load.Spare = placement.SpareOf(work)
+		loads := map[string]placement.Load{"a": tc.load, "b": {Slots: 4}}
+		if moves := plan(loads, map[string][]placement.Work{"a": work})["a"]; len(moves) > 0 {
 			t.Errorf("%s: moves %v", name, moves)
 		}
 	}

@@ -1,6 +1,9 @@
 package placement
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Load is the work that a node has, as gossip carries it. Loads can be compared with ==.
 type Load struct {
@@ -9,21 +12,28 @@ type Load struct {
 	// Running counts the jobs that have a slot. Waiting counts the jobs that lack only a slot or a
 	// connection to their host. WaitingHigh counts the waiting jobs that have high priority.
 	Running, Waiting, WaitingHigh int
-	// Steady counts the running jobs that have not just started. Preemptible counts the running
-	// jobs that would yield their slot to a high-priority job.
-	Steady, Preemptible int
+	// Preemptible counts the running jobs that would yield their slot to a high-priority job.
+	Preemptible int
 	// TurnoverHigh is how many slots high-priority jobs have freed within a period as long as one
 	// shard move. Turnover is the same count for all other jobs.
 	Turnover, TurnoverHigh int
 	// Remaining is an estimate of the bytes that running and waiting jobs have left. Rate is the
 	// node's limit in bytes per second, 0 for none.
 	Remaining, Rate int64
+	// Speed is the number of bytes per second that the node has achieved when it last had work, 0 if that
+	// is not known. SlowSource is set if the node's work was as slow on another node. See [Speedometer].
+	Speed      int64
+	SlowSource bool
+	// Helps is the node from which this node would take work, or ""; see [Straggler].
+	Helps string
+	// Spare summarizes the shards that the node could give to a helper.
+	Spare Spare
 	// Closed is set if the node would pause any new work.
 	Closed bool
 	// Moving is set if the node has just given shards away, which the reported loads may not
 	// reflect yet.
 	Moving bool
-	// Offers summarizes the shards that the node could give away; see [Offers].
+	// Offers summarizes the shards that the node could give to a node with free slots; see [Offers].
 	Offers [measureCount]Offer
 }
 
@@ -34,6 +44,27 @@ func (l Load) Free() int { return max(0, l.Slots-l.Running) }
 // for a slot.
 func (l Load) room() int { return l.Slots - l.Running - l.Waiting }
 
+// speed returns the lower of the measured speed and the limit, 0 if the node has neither.
+func (l Load) speed() int64 { return min(cmp.Or(l.Speed, l.Rate), cmp.Or(l.Rate, l.Speed)) }
+
+// Spare has the bytes that another node would have to transfer for the smallest movable shard: among
+// those that have no unsaved bytes, and among the others. 0 means that there is no such shard.
+type Spare struct{ Lossless, Lossy int64 }
+
+// SpareOf returns the value of [Load.Spare] for a node's movable shards.
+func SpareOf(work []Work) (spare Spare) {
+	for _, w := range work {
+		smallest := &spare.Lossless
+		if w.Unsaved > 0 {
+			smallest = &spare.Lossy
+		}
+		if w.lasts() && w.cost() > 0 && (*smallest == 0 || w.cost() < *smallest) {
+			*smallest = w.cost()
+		}
+	}
+	return spare
+}
+
 // Offer summarizes a node's movable shards under one measure. It holds their total weight and the
 // weight of the smallest shard.
 type Offer struct{ Total, Smallest int64 }
@@ -42,16 +73,20 @@ type Offer struct{ Total, Smallest int64 }
 type Work struct {
 	Shard                         int
 	Running, Waiting, WaitingHigh int
-	// Remaining is an estimate of the bytes that its jobs have left.
-	Remaining int64
+	// Remaining is an estimate of the bytes that its jobs have left. Unsaved is how many of the other
+	// bytes the next node would transfer again.
+	Remaining, Unsaved int64
 	// Left is the time until the first of its running jobs ends.
 	Left time.Duration
 }
 
 func (w Work) jobs() int { return w.Running + w.Waiting }
 
-// lasts reports whether every running job will keep running for at least d.
-func (w Work) lasts(d time.Duration) bool { return w.Running == 0 || w.Left >= d }
+// cost returns the bytes that the next node would have to transfer.
+func (w Work) cost() int64 { return w.Remaining + w.Unsaved }
+
+// lasts reports whether every running job has enough time left to be worth a move.
+func (w Work) lasts() bool { return w.Running == 0 || w.Left >= minLeft }
 
 // Offers returns the value of [Load.Offers] for a node's movable shards.
 func Offers(work []Work) (offers [measureCount]Offer) {

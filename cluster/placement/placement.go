@@ -2,7 +2,7 @@
 // from the same members, without communication.
 //
 // The package defines the hash and the rules for which members may receive work. It never decides
-// actual ownership (a conditional write to the store does), keeps no state and imports no other
+// actual ownership (a conditional write to the store does), has no clock and imports no other
 // godwit package.
 package placement
 

@@ -175,6 +175,8 @@ func (m *machine) onReport(ev Event) {
 		m.onSlotGranted()
 	case Preempted:
 		m.stopSmall()
+	case Leaving:
+		m.leaving = true
 	case SmallEnded:
 		m.onSmallEnded(ev)
 	case LargeFound:
@@ -204,7 +206,7 @@ func (m *machine) advance() {
 	}
 	ending := m.Canceled || m.problem.givenUp
 	complete := m.entries != nil && m.remaining() == 0 && !m.small.running()
-	if m.deleting || ending || complete || m.waitsForResume() {
+	if m.deleting || m.leaving || ending || complete || m.waitsForResume() {
 		smallStopped := m.stopSmall()
 		largeStopped := m.stopLarge()
 		if !smallStopped || !largeStopped {
@@ -219,6 +221,8 @@ func (m *machine) advance() {
 			Transfers:   slices.Clone(m.Transfers),
 			KeepPartial: m.ended() && !m.Canceled,
 		})
+	case m.leaving:
+		m.release()
 	case m.ended():
 	case m.waitsForResume() && !ending:
 		m.park()
@@ -316,6 +320,14 @@ func (m *machine) onProblem(err *errcode.Error) {
 	p.givenUp = !errcode.Retry(err.Code.Class(), p.failures, m.Spec.Template.Retries)
 	backoff := min(errcode.Backoff(p.failures, m.Random), maxProblemWait)
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
+}
+
+// release records the progress, so that the next node need not find it out. The transfers keep running.
+func (m *machine) release() {
+	if m.hasUnrecordedProgress() {
+		m.persist()
+	}
+	m.do(Release{})
 }
 
 // park records the progress of a batch that does not continue, and pauses its transfers.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
@@ -27,6 +28,39 @@ func TestSmallFileCausesNoEffect(t *testing.T) {
 	done := SmallDone{Index: index, Entry: w.decide(e, syncs.New)}
 	if _, effects, _ := Apply(w.state, done, Context{Now: w.now.Add(time.Hour)}); len(effects) > 0 {
 		t.Errorf("effects %v", effects)
+	}
+}
+
+func TestLeavingBatchRecordsItsProgressFirst(t *testing.T) {
+	w := copyingBatch(t, 2)
+	w.finishSmall(0, syncs.New)
+	state, effects, _ := Apply(w.state, Leaving{}, Context{Now: w.now})
+	if want := []Effect{StopSmall{}}; !slices.Equal(effects, want) {
+		t.Errorf("got %#v while files are copied, want %#v", effects, want)
+	}
+	_, effects, _ = Apply(state, SmallEnded{Stopped: true}, Context{Now: w.now})
+	if want := []Effect{ReleaseSlot{}, Persist{}, Release{}}; !slices.Equal(effects, want) {
+		t.Errorf("got %#v afterwards, want %#v", effects, want)
+	}
+}
+
+func TestBatchStaysIfAnInterruptionCouldCostAFile(t *testing.T) {
+	for _, tc := range []struct {
+		source        string
+		removes, want bool
+	}{
+		{"s3://bucket/", false, true},
+		{"webdav://host.test/", false, true},
+		{"s3://bucket/", true, false},
+		{"sftp://host.test/", false, false},
+		{"ftp://host.test/", false, false},
+	} {
+		spec := &syncs.Spec{Template: request.Spec{Source: place.EndAt(tc.source)}}
+		spec.RemoveSource = tc.removes
+		state := State{Record: Record{Spec: spec}}
+		if got := state.movable(); got != tc.want {
+			t.Errorf("%+v: got %v", tc, got)
+		}
 	}
 }
 

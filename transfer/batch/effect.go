@@ -23,6 +23,8 @@ type (
 	AskSync struct{}
 	// Announce tells the sync that the batch has ended, so that it need not wait for its next poll.
 	Announce struct{}
+	// Release lets the batch move to another node: its work has stopped, and its progress is recorded.
+	Release struct{}
 )
 
 // Steps. One runs at a time, and never while files are copied.
@@ -53,9 +55,10 @@ type (
 // Effects on files.
 type (
 	// RequestSlot requests a slot for small files. Started means that the batch has worked before.
-	// Answered by SlotGranted.
+	// Size is that of the files, in bytes. Answered by SlotGranted.
 	RequestSlot struct {
 		Started   bool
+		Size      int64
 		NotBefore time.Time
 	}
 	// ReleaseSlot frees the slot, or withdraws the request for it.
@@ -71,12 +74,14 @@ type (
 	// StopSmall makes CopySmall end soon.
 	StopSmall struct{}
 	// ReportProgress tells the giver of the slot that the host responds, and how much is left: Files
-	// small files, and Remaining of Size bytes. Left estimates their duration, if Estimated.
+	// small files, and Remaining of Size bytes. Left estimates their duration; Estimated means that
+	// finished files support the estimate. If Movable, another node may go on, and reads Unsaved bytes again.
 	ReportProgress struct {
-		Files           int64
-		Size, Remaining int64
-		Left            time.Duration
-		Estimated       bool
+		Files              int64
+		Size, Remaining    int64
+		Left               time.Duration
+		Estimated, Movable bool
+		Unsaved            int64
 	}
 	// HostFailed reports an error of the host, which has asked work to pause for Wait, if that
 	// is not zero. Status is that of its response, or 0.
@@ -101,6 +106,7 @@ func (Remove) effect()         {}
 func (WakeAt) effect()         {}
 func (AskSync) effect()        {}
 func (Announce) effect()       {}
+func (Release) effect()        {}
 func (ReadPlan) effect()       {}
 func (PauseTransfers) effect() {}
 func (WriteResult) effect()    {}

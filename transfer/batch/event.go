@@ -55,6 +55,8 @@ type (
 	SlotGranted struct{}
 	// Preempted reports that other work needs the slot.
 	Preempted struct{}
+	// Leaving reports that the batch moves to another node. Answered by Release.
+	Leaving struct{}
 	// SmallDone reports the outcome of an entry of CopySmall.
 	SmallDone struct {
 		Index int
@@ -114,6 +116,7 @@ func (Tick) event()            {}
 func (PlanRead) event()        {}
 func (SlotGranted) event()     {}
 func (Preempted) event()       {}
+func (Leaving) event()         {}
 func (SmallDone) event()       {}
 func (LargeFound) event()      {}
 func (SmallRetrying) event()   {}

@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"math"
 	"time"
 
 	"godwit/transfer/errcode"
@@ -79,7 +80,7 @@ func (m *machine) advanceSmall() {
 		m.stopSmall()
 	case m.small.phase == noAttempt && m.remainingSmall() > 0:
 		m.small.phase = awaitingSlot
-		m.do(RequestSlot{Started: m.interrupted, NotBefore: m.problem.notBefore})
+		m.do(RequestSlot{Started: m.interrupted, Size: m.smallBytes(), NotBefore: m.problem.notBefore})
 	}
 }
 
@@ -158,18 +159,38 @@ func (m *machine) reportProgress() {
 	if !a.running() || (a.files == 0 && m.Read == 0) {
 		return
 	}
-	pending := m.counts.Pending.Bytes
-	for i := range m.large {
-		pending -= m.entries[i].Size()
-	}
+	pending := m.smallBytes()
 	p := ReportProgress{
 		Files:     m.remainingSmall(),
 		Size:      pending + a.bytes,
 		Remaining: max(0, pending-a.inFlight(m.Read)),
+		Movable:   m.movable(),
+		Unsaved:   max(1, a.inFlight(m.Read)), // requests in flight are lost too
 	}
 	if a.files > 0 {
 		p.Estimated = true
 		p.Left = m.Now.Sub(a.began) / time.Duration(a.files) * time.Duration(p.Files)
 	}
+	if m.Read > 0 { // the largest files finish last
+		byBytes := m.Now.Sub(a.began).Seconds() * float64(p.Remaining) / float64(m.Read)
+		p.Left = max(p.Left, time.Duration(min(byBytes, math.MaxInt32)*float64(time.Second)))
+	}
 	m.do(p)
+}
+
+// smallBytes returns the size of the pending small files.
+func (s *State) smallBytes() (bytes int64) {
+	for i := range s.entries {
+		e := &s.entries[i]
+		if e.Action != syncs.NoAction && e.Action != syncs.Delete && e.Size() <= syncs.LargeFile && s.large[i] == nil {
+			bytes += e.Size()
+		}
+	}
+	return bytes
+}
+
+// movable reports whether speed is reason enough to interrupt the small files. It is not if the batch removes
+// files, or reads from an SFTP or FTP server, which may deliver a file only once.
+func (s *State) movable() bool {
+	return !s.Deletes && !s.Spec.RemoveSource && !s.Spec.Template.Source.Scheme().ReadsUnchecked()
 }

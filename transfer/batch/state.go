@@ -44,6 +44,8 @@ type State struct {
 	// parked means that the transfers have been paused.
 	parked   bool
 	deleting bool
+	// leaving means that the batch moves to another node, and starts nothing here.
+	leaving bool
 
 	step  step
 	small attempt

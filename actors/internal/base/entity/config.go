@@ -65,6 +65,8 @@ type (
 		// Version is the version of the entity's record.
 		Version storage.Version
 	}
+	// Released reports that the entity is ready to move to another node.
+	Released struct{ At record.Address }
 	// Lost reports that another owner has written the record.
 	Lost struct{ At record.Address }
 	// Faulty reports that the record is invalid.

@@ -3,6 +3,7 @@ package lists
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/transfer/request"
@@ -13,12 +14,17 @@ import (
 type Throughput struct {
 	received, sent namespaceRates
 	byKind         [len(request.Kinds)]namespaceRates
+	total          atomic.Int64
 }
 
 // Transferred counts n bytes for a kind of transfer. A byte that is received and sent counts once.
 func (t *Throughput) Transferred(ns string, kind request.Kind, n int64) {
 	t.byKind[slices.Index(request.Kinds[:], kind)].add(ns, n)
+	t.total.Add(n)
 }
+
+// Total returns the sum of all bytes that Transferred has counted.
+func (t *Throughput) Total() int64 { return t.total.Load() }
 
 // Received counts n bytes that a transfer of a namespace has received.
 func (t *Throughput) Received(ns string, n int64) { t.received.add(ns, n) }

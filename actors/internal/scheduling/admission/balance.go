@@ -12,14 +12,14 @@ import (
 	"godwit/cluster/placement"
 )
 
-// A node reports its load to the other nodes, and gives them shards as placement.Balance decides.
+// A node reports its load to the other nodes, and gives them shards as package placement decides.
 // This file adds the delays that keep work from moving back and forth.
 
 const (
 	// tickInterval is how often a node with jobs examines its load; idleInterval is the interval
 	// for a cluster member without jobs.
 	tickInterval = 200 * time.Millisecond
-	idleInterval = 2 * time.Second
+	idleInterval = time.Second
 	// turnoverTicks is about how long a move takes.
 	turnoverTicks = 3
 	// settleTime is how long after a move the loads of all nodes are assumed to reflect the move. A
@@ -27,9 +27,11 @@ const (
 	settleTime  = time.Second
 	moveTimeout = 10 * time.Second
 	// A borrowed shard, which the hash proposes for a different node, stays on this node for at
-	// least minStay, or for minStayRunning if moving it would interrupt a job.
-	minStay        = 5 * time.Second
-	minStayRunning = 30 * time.Second
+	// least minStay. By then the node has measured its speed with the new work.
+	minStay = 5 * time.Second
+	// For minStay after it has helped, a node keeps the jobs that end within finishOwn. They would only
+	// occupy the next helper.
+	finishOwn = 10 * time.Second
 	// returnAfter is how long a borrowed shard may be idle before it is returned to the node that
 	// the hash proposes.
 	returnAfter = 30 * time.Second
@@ -57,6 +59,8 @@ type Balancing struct {
 	// Capacity returns the node's limit in bytes per second, 0 for none, and reports whether the
 	// node would pause new work.
 	Capacity func() (rate int64, closed bool)
+	// Transferred returns how many bytes the jobs of the node have transferred so far.
+	Transferred func() int64
 	// Constrained reports whether the node lacks disk space or memory. Short is told when the node
 	// must give up its shards for that reason, and when that ends.
 	Constrained func() bool
@@ -85,7 +89,13 @@ type (
 // balancer is the state of balancing on one node.
 type balancer struct {
 	// freed has the slots that were freed in each of the last ticks.
-	freed [turnoverTicks]freedSlots
+	freed       [turnoverTicks]freedSlots
+	speedometer placement.Speedometer
+	// helps is the last value of Load.Helps. anyBusy means that some node has work, and may soon need help.
+	helps   string
+	anyBusy bool
+	// helped is when the node that this one helps last gave shards away.
+	helped time.Time
 	// intent holds the nodes' loads from the last tick if those loads called for a move. Otherwise
 	// it is nil.
 	intent map[string]placement.Load
@@ -119,7 +129,7 @@ func newBalancer() *balancer {
 
 // active reports whether the balancer needs the next tick soon.
 func (b *balancer) active(now time.Time) bool {
-	return len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
+	return b.anyBusy || b.helps != "" || len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
 }
 
 // balance reports the load of this node, and gives shards away if that is worthwhile.
@@ -128,7 +138,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	table := s.cfg.Balancing.Owners()
 	running := s.scheduler.runningByShard()
 	calm := s.followOwners(table, running, now)
-	load, work := s.scheduler.load(now, func(w placement.Work) bool { return calm && b.mayMove(w, now) })
+	load, work := s.scheduler.load(func(w placement.Work) bool { return calm && b.mayMove(w, now) })
 	copy(b.freed[1:], b.freed[:])
 	b.freed[0] = s.scheduler.freed
 	s.scheduler.freed = freedSlots{}
@@ -142,7 +152,11 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	loads := s.peerLoads()
 	s.hurryLeases(ctx, loads)
 	s.followShortage(loads, now)
-	moves := b.decide(s.cfg.Node, load, loads, work)
+	load = s.offerHelp(load, loads, now)
+	moves := b.decide(s.cfg.Node, load, maps.Clone(loads), work)
+	if len(moves) == 0 && !load.Moving {
+		moves = placement.Relieve(s.cfg.Node, loads, work)
+	}
 	if len(moves) > 0 {
 		load.Moving = true
 		b.movingUntil = now.Add(settleTime)
@@ -151,6 +165,26 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	}
 	s.cfg.Balancing.Gossip.SetLoad(load)
 	s.give(ctx, moves, running, now)
+}
+
+// offerHelp adds the node's speed to its load, and the node that it would help. It updates loads too.
+func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, now time.Time) placement.Load {
+	b := s.balancer
+	if loads[b.helps].Moving {
+		b.helped = now
+	}
+	load.Helps = b.helps
+	load = b.speedometer.Measure(load, s.cfg.Balancing.Transferred(), loads, now)
+	if _, takesPart := loads[s.cfg.Node]; takesPart {
+		loads[s.cfg.Node] = load
+	}
+	b.helps = placement.Straggler(s.cfg.Node, loads)
+	load.Helps = b.helps
+	b.anyBusy = false
+	for _, l := range loads {
+		b.anyBusy = b.anyBusy || l.Running > 0
+	}
+	return load
 }
 
 // followShortage reports when a shortage of only this node has begun or ended.
@@ -188,7 +222,7 @@ func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) 
 	}
 }
 
-// decide returns the moves to start now. A move must be called for in two consecutive ticks, and
+// decide returns the moves to free slots. A move must be called for in two consecutive ticks, and
 // planning does not begin while any node is moving shards. If a node starts moving between the two
 // ticks, its load from the first tick is used, so that nodes that planned together also move
 // together.
@@ -198,7 +232,6 @@ func (b *balancer) decide(self string, own placement.Load, loads map[string]plac
 	if _, takesPart := loads[self]; !takesPart || own.Moving || len(work) == 0 {
 		return nil
 	}
-	loads[self] = own
 	for name, l := range loads {
 		if earlier, ok := before[name]; l.Moving && ok {
 			loads[name] = earlier
@@ -271,8 +304,11 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	if _, refused := b.refused[w.Shard]; refused {
 		return false
 	}
+	if w.Running > 0 && w.Left < finishOwn && now.Sub(b.helped) < minStay {
+		return false
+	}
 	st := b.borrowed[w.Shard]
-	return st == nil || now.Sub(st.arrived) >= minStayRunning || (w.Running == 0 && now.Sub(st.arrived) >= minStay)
+	return st == nil || now.Sub(st.arrived) >= minStay
 }
 
 // returns lists the moves that give idle borrowed shards back to the nodes that the hash proposes.

@@ -52,6 +52,8 @@ type scheduler struct {
 	perHost, queued, connections map[string]int
 	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
+	// queuedSizes has the queued jobs whose requests have a size.
+	queuedSizes map[*waiter]int
 	// busy has the pauses that each host has asked for, and loginKey is the key of their pseudonyms.
 	busy     map[string]pauses
 	loginKey func() []byte
@@ -113,6 +115,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		queued:      map[string]int{},
 		connections: map[string]int{},
 		queuedIn:    map[int]int{},
+		queuedSizes: map[*waiter]int{},
 		pending:     map[string]int{},
 		overdrawn:   map[string]bool{},
 		leases:      map[string]hostLease{},
@@ -209,6 +212,9 @@ func (s *scheduler) postpone(e *waiter) { heap.Push(s.delayed, e) }
 func (s *scheduler) countQueued(e *waiter, n int) {
 	addCount(s.queued, e.request.Host, n)
 	addCount(s.queuedIn, e.shard, n)
+	if e.request.Size > 0 {
+		addCount(s.queuedSizes, e, n)
+	}
 	e.tenant.countQueued(e, n)
 }
 

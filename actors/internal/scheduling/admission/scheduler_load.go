@@ -1,17 +1,15 @@
 package admission
 
 import (
+	"cmp"
 	"container/heap"
 	"maps"
 	"slices"
-	"time"
 
 	"godwit/cluster/placement"
 )
 
 const (
-	// steadyAfter is how long a new job runs before it counts as steady.
-	steadyAfter = time.Second
 	// The size of a job that has not started is estimated from about sizesAveraged earlier jobs.
 	// No job counts for more than maxSize bytes, so that sums do not overflow.
 	sizesAveraged = 32
@@ -21,7 +19,7 @@ const (
 // load returns the load of the node, except for the fields that only the caller knows, and the work
 // in the movable shards. A shard is movable if all its running jobs can resume and mayMove returns
 // true for it.
-func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
+func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
 	l := placement.Load{Slots: s.slots, Running: len(s.running)}
 	work := map[int]placement.Work{}
 	pinned := map[int]bool{}
@@ -44,15 +42,21 @@ func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (plac
 			l.Remaining += bytes
 		}
 	}
+	for e := range s.queuedSizes {
+		if !e.tenant.capped() {
+			correction := min(e.request.Size, maxSize) - s.meanSize
+			w := work[e.shard]
+			w.Remaining += correction
+			work[e.shard] = w
+			l.Remaining += correction
+		}
+	}
 	for _, g := range s.running {
-		remaining := s.meanSize
+		remaining := cmp.Or(min(g.Size, maxSize), s.meanSize)
 		if g.progress.Size > 0 {
 			remaining = min(g.progress.Remaining, maxSize)
 		}
 		l.Remaining += remaining
-		if g.Started || now.Sub(g.since) >= steadyAfter {
-			l.Steady++
-		}
 		if g.preemptible() {
 			l.Preemptible++
 		}
@@ -62,13 +66,15 @@ func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (plac
 		}
 		w.Shard = g.shard
 		w.Running++
+		w.Unsaved += g.progress.Unsaved
 		w.Remaining += remaining
 		work[g.shard] = w
-		pinned[g.shard] = pinned[g.shard] || !g.progress.Resumable
+		pinned[g.shard] = pinned[g.shard] || !g.progress.Movable
 	}
 	maps.DeleteFunc(work, func(shard int, w placement.Work) bool { return pinned[shard] || s.held[shard] != nil || !mayMove(w) })
 	movable := slices.Collect(maps.Values(work))
 	l.Offers = placement.Offers(movable)
+	l.Spare = placement.SpareOf(movable)
 	return l, movable
 }
 

@@ -80,6 +80,8 @@ type (
 		Started bool
 		// NotBefore is the earliest time at which the job may run.
 		NotBefore time.Time
+		// Size is the number of bytes that the job has left, 0 if that is not known.
+		Size int64
 	}
 	// Release withdraws a request, and frees its slot.
 	Release struct{ ID string }
@@ -113,10 +115,12 @@ type (
 		Priority request.Priority
 		// Size and Remaining are in bytes; Size is negative if it is not known.
 		Size, Remaining int64
-		// Resumable means that the job can be stopped and resumed without loss. If it is set, Left
-		// is an estimate of the job's remaining time.
-		Resumable bool
-		Left      time.Duration
+		// Resumable means that the job can be stopped and resumed without loss. Movable means that another
+		// node can resume it, and would transfer Unsaved bytes again. If either is set, Left is an estimate
+		// of the job's remaining time.
+		Resumable, Movable bool
+		Unsaved            int64
+		Left               time.Duration
 		// Connections is how many connections the job could use; 0 means 1.
 		Connections int
 	}

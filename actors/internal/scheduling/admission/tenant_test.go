@@ -229,7 +229,7 @@ func TestQuotaMakesJobsWait(t *testing.T) {
 			t.Errorf("%s waits because %q, want %q", id, got, want)
 		}
 	}
-	if load, _ := s.load(s.now, func(placement.Work) bool { return true }); load.Waiting != 4 {
+	if load, _ := s.load(func(placement.Work) bool { return true }); load.Waiting != 4 {
 		t.Errorf("the load has %d waiting jobs, want the 4 that a free slot would help", load.Waiting)
 	}
 	s.submit("a", 1, simulatedJob{host: "h", duration: time.Hour, priority: request.PriorityHigh})

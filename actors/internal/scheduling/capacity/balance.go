@@ -25,6 +25,8 @@ type Balancer struct {
 	Owners          *ownership.Directory
 	Lease           *ownership.Guard
 	Links           *admission.Links
+	// Transferred returns how many bytes the node has transferred so far.
+	Transferred func() int64
 	// Gossip is nil if the hash alone places work.
 	Gossip admission.Gossip
 	// Constrained reports whether a shortage holds back transfers of this node, and Congested whether
@@ -58,6 +60,7 @@ func (b *Balancer) Balancing() *admission.Balancing {
 			rate, closed := b.Links.NodeRate()
 			return rate, closed || b.storeLags() || b.constrained()
 		},
+		Transferred: b.Transferred,
 		Constrained: b.constrained,
 		Short:       b.Short,
 	}

@@ -293,22 +293,31 @@ func (*Note_Load) isNote_Kind() {}
 type Load struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The gossip name of the sender, and a number that grows with each change.
-	Sender       string `protobuf:"bytes,1,opt,name=sender,proto3" json:"sender,omitempty"`
-	Sequence     uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Slots        int64  `protobuf:"varint,3,opt,name=slots,proto3" json:"slots,omitempty"`
-	Running      int64  `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	Waiting      int64  `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	WaitingHigh  int64  `protobuf:"varint,6,opt,name=waiting_high,json=waitingHigh,proto3" json:"waiting_high,omitempty"`
-	Steady       int64  `protobuf:"varint,7,opt,name=steady,proto3" json:"steady,omitempty"`
-	Preemptible  int64  `protobuf:"varint,8,opt,name=preemptible,proto3" json:"preemptible,omitempty"`
-	Turnover     int64  `protobuf:"varint,9,opt,name=turnover,proto3" json:"turnover,omitempty"`
-	TurnoverHigh int64  `protobuf:"varint,10,opt,name=turnover_high,json=turnoverHigh,proto3" json:"turnover_high,omitempty"`
+	Sender      string `protobuf:"bytes,1,opt,name=sender,proto3" json:"sender,omitempty"`
+	Sequence    uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Slots       int64  `protobuf:"varint,3,opt,name=slots,proto3" json:"slots,omitempty"`
+	Running     int64  `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
+	Waiting     int64  `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	WaitingHigh int64  `protobuf:"varint,6,opt,name=waiting_high,json=waitingHigh,proto3" json:"waiting_high,omitempty"`
+	// Only earlier versions set and read steady.
+	Steady       int64 `protobuf:"varint,7,opt,name=steady,proto3" json:"steady,omitempty"`
+	Preemptible  int64 `protobuf:"varint,8,opt,name=preemptible,proto3" json:"preemptible,omitempty"`
+	Turnover     int64 `protobuf:"varint,9,opt,name=turnover,proto3" json:"turnover,omitempty"`
+	TurnoverHigh int64 `protobuf:"varint,10,opt,name=turnover_high,json=turnoverHigh,proto3" json:"turnover_high,omitempty"`
 	// remaining is in bytes, and rate is in bytes per second.
-	Remaining     int64         `protobuf:"varint,11,opt,name=remaining,proto3" json:"remaining,omitempty"`
-	Rate          int64         `protobuf:"varint,12,opt,name=rate,proto3" json:"rate,omitempty"`
-	Closed        bool          `protobuf:"varint,13,opt,name=closed,proto3" json:"closed,omitempty"`
-	Moving        bool          `protobuf:"varint,14,opt,name=moving,proto3" json:"moving,omitempty"`
-	Offers        []*Load_Offer `protobuf:"bytes,15,rep,name=offers,proto3" json:"offers,omitempty"`
+	Remaining int64         `protobuf:"varint,11,opt,name=remaining,proto3" json:"remaining,omitempty"`
+	Rate      int64         `protobuf:"varint,12,opt,name=rate,proto3" json:"rate,omitempty"`
+	Closed    bool          `protobuf:"varint,13,opt,name=closed,proto3" json:"closed,omitempty"`
+	Moving    bool          `protobuf:"varint,14,opt,name=moving,proto3" json:"moving,omitempty"`
+	Offers    []*Load_Offer `protobuf:"bytes,15,rep,name=offers,proto3" json:"offers,omitempty"`
+	// The measured bytes per second, and whether the source is known to be what limits them.
+	Speed      int64 `protobuf:"varint,16,opt,name=speed,proto3" json:"speed,omitempty"`
+	SlowSource bool  `protobuf:"varint,17,opt,name=slow_source,json=slowSource,proto3" json:"slow_source,omitempty"`
+	// The name of the node from which the sender would take work.
+	Helps string `protobuf:"bytes,18,opt,name=helps,proto3" json:"helps,omitempty"`
+	// The bytes in the smallest shard that can move without, and with, repeating bytes.
+	SpareLossless int64 `protobuf:"varint,19,opt,name=spare_lossless,json=spareLossless,proto3" json:"spare_lossless,omitempty"`
+	SpareLossy    int64 `protobuf:"varint,20,opt,name=spare_lossy,json=spareLossy,proto3" json:"spare_lossy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -448,6 +457,41 @@ func (x *Load) GetOffers() []*Load_Offer {
 	return nil
 }
 
+func (x *Load) GetSpeed() int64 {
+	if x != nil {
+		return x.Speed
+	}
+	return 0
+}
+
+func (x *Load) GetSlowSource() bool {
+	if x != nil {
+		return x.SlowSource
+	}
+	return false
+}
+
+func (x *Load) GetHelps() string {
+	if x != nil {
+		return x.Helps
+	}
+	return ""
+}
+
+func (x *Load) GetSpareLossless() int64 {
+	if x != nil {
+		return x.SpareLossless
+	}
+	return 0
+}
+
+func (x *Load) GetSpareLossy() int64 {
+	if x != nil {
+		return x.SpareLossy
+	}
+	return 0
+}
+
 // State is sent when two nodes exchange their full gossip state.
 type State struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -578,7 +622,7 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\x04Note\x12\x1a\n" +
 	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +
-	"\x04kind\"\xf6\x03\n" +
+	"\x04kind\"\x8b\x05\n" +
 	"\x04Load\x12\x16\n" +
 	"\x06sender\x18\x01 \x01(\tR\x06sender\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x14\n" +
@@ -595,7 +639,14 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\x04rate\x18\f \x01(\x03R\x04rate\x12\x16\n" +
 	"\x06closed\x18\r \x01(\bR\x06closed\x12\x16\n" +
 	"\x06moving\x18\x0e \x01(\bR\x06moving\x125\n" +
-	"\x06offers\x18\x0f \x03(\v2\x1d.godwit.cluster.v1.Load.OfferR\x06offers\x1a9\n" +
+	"\x06offers\x18\x0f \x03(\v2\x1d.godwit.cluster.v1.Load.OfferR\x06offers\x12\x14\n" +
+	"\x05speed\x18\x10 \x01(\x03R\x05speed\x12\x1f\n" +
+	"\vslow_source\x18\x11 \x01(\bR\n" +
+	"slowSource\x12\x14\n" +
+	"\x05helps\x18\x12 \x01(\tR\x05helps\x12%\n" +
+	"\x0espare_lossless\x18\x13 \x01(\x03R\rspareLossless\x12\x1f\n" +
+	"\vspare_lossy\x18\x14 \x01(\x03R\n" +
+	"spareLossy\x1a9\n" +
 	"\x05Offer\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x1a\n" +
 	"\bsmallest\x18\x02 \x01(\x03R\bsmallest\"\x1b\n" +
