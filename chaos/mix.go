@@ -188,6 +188,9 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 		defer cancel()
 		m.load.await(waiting)
 	}
+	if err == nil && !m.crippled {
+		err = m.straggle(ctx)
+	}
 	stop()
 	workers.Wait()
 	if err != nil {

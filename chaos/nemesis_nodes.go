@@ -92,6 +92,13 @@ var processNemeses = []Nemesis{
 // linkNemeses disturb the network between nodes, and between nodes and the store.
 var linkNemeses = []Nemesis{
 	{
+		Kind:   history.FaultSlow,
+		About:  "a node gets a tenth of the rate of one connection from the origin",
+		Needs:  needSimulation,
+		Weight: 3,
+		Strike: lasting(5, 20, slowDown),
+	},
+	{
 		Kind:   "cut.full",
 		About:  "cut a node, or half of them, off from all others",
 		Needs:  needLinks | needMany,

@@ -62,6 +62,7 @@ var simulatedBugs = map[string]simulatedBug{
 	"unrevoked_lease":        {"S18", only(20)},
 	"trusted_gossip":         {"S18", only(20)},
 	"kept_shards":            {"L5", MixOptions{Faults: 2, Nodes: 3, Permanent: "cut.store"}},
+	"ignored_speed":          {"L8", only(2, "link.slow")},
 	"lost_renewal":           {"L4", only(30, "cut.store", "store.lost")},
 	"unstored_role":          {".* does not become ready", only(50, "drain", "kill.fresh", "store.outage")},
 	"forgotten_files":        {"S11", only(30, "kill.copy")},

@@ -30,4 +30,5 @@ var All = []Check{
 	{"L5", "When a node is broken for good, the others accept all new work after 20 s.", othersTakeOver},
 	{"L6", "Each run of a sync ends and is reported. It completes unless a file cannot be copied.", runsEnd},
 	{"L7", "After the partner's last write, one run completes and empties the inbox.", ofInbox(endsEmpty)},
+	{"L8", "No node idles for 20 s while a slow node has work that can move.", nobodyIdles},
 }

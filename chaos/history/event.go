@@ -88,6 +88,10 @@ const (
 	FaultMachine = "kill.machine"
 	// FaultRestart stops a node gracefully and starts it again.
 	FaultRestart = "restart"
+	// FaultSlow makes the link of a node to the origin slow.
+	FaultSlow = "link.slow"
+	// FaultStraggler is FaultSlow in a phase without other faults, in which all work can move.
+	FaultStraggler = "link.slow.alone"
 )
 
 // Is reports whether the fault has the given kind or a subkind of it.

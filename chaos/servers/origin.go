@@ -45,12 +45,14 @@ const stalled = 20 * time.Second
 
 // Origin serves different content under each path, and records every response.
 type Origin struct {
-	rec      *history.Recorder
-	rate     int64
-	Server   *http.Server
-	addr     string
-	mu       sync.Mutex // guards what follows
-	contents map[string]*served
+	rec    *history.Recorder
+	rate   int64
+	Server *http.Server
+	addr   string
+	// slowLinks has a *rate.Limiter for the IP address of each slow client.
+	slowLinks sync.Map
+	mu        sync.Mutex // guards what follows
+	contents  map[string]*served
 	// fault is injected into responses that begin while it is set. The field every selects them:
 	// with a value of n, each n-th response is affected. hits lists the affected ids.
 	fault  Fault
@@ -234,7 +236,11 @@ func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Conte
 		if off >= middle {
 			middle = last + 1 // once
 		}
-		p := buf[:min(int64(len(buf)), last-off+1)]
+		allowed, err := o.awaitLink(r, int(min(int64(len(buf)), last-off+1)))
+		if err != nil {
+			return
+		}
+		p := buf[:allowed]
 		next = next.Add(time.Duration(int64(len(p)) * int64(time.Second) / o.rate))
 		select {
 		case <-time.After(time.Until(next)):
