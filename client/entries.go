@@ -4,8 +4,6 @@ import (
 	"context"
 	"iter"
 
-	"google.golang.org/protobuf/proto"
-
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -16,7 +14,7 @@ import (
 // The listing is complete only if there is no error and no entry has its field Error set.
 func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.Seq2[*pb.Entry, error] {
 	return func(yield func(*pb.Entry, error) bool) {
-		l := &entryStream{req: proto.CloneOf(req), retry: newReconnect(c), yield: yield}
+		l := &entryStream{req: withPlaceRetries(ctx, req), retry: newReconnect(c), yield: yield}
 		for {
 			err := l.receive(ctx)
 			if err == nil {
@@ -60,6 +58,7 @@ func (l *entryStream) receive(ctx context.Context) error {
 		_ = stream.Close() // the outcome is known
 	}()
 	for known := l.last; stream.Receive(); {
+		reportWait(ctx, stream.Msg().Message)
 		for _, entry := range stream.Msg().Message.(*pb.ListEntriesResponse).GetEntries() {
 			path := EntryPath(entry)
 			if path <= known {

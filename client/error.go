@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -63,6 +64,9 @@ type Error struct {
 	Message string
 	// Retryable reports whether the same call may succeed later.
 	Retryable bool
+	// Busy reports that a place has refused a request for now. RetryAfter is the delay that it has asked for, or 0.
+	Busy       bool
+	RetryAfter time.Duration
 	// Err is the cause, if the failure did not come from a server.
 	Err error
 }
@@ -125,12 +129,14 @@ func Terminal(s pb.Transfer_Status) bool {
 
 func fromMessage(op, id string, m *pb.Error) *Error {
 	e := &Error{
-		Op:        op,
-		ID:        id,
-		Code:      m.GetCode(),
-		Field:     m.GetField(),
-		Message:   m.GetMessage(),
-		Retryable: m.GetRetryable(),
+		Op:         op,
+		ID:         id,
+		Code:       m.GetCode(),
+		Field:      m.GetField(),
+		Message:    m.GetMessage(),
+		Retryable:  m.GetRetryable(),
+		Busy:       m.GetRetryAfter() != nil,
+		RetryAfter: m.GetRetryAfter().AsDuration(),
 	}
 	if e.Code == "" {
 		e.Code = CodeInternal

@@ -12,13 +12,13 @@ import (
 // ComparePlaces yields the differences between two files or folders, with the counts so far. The places
 // are equal only if the sequence has no error and no difference.
 func (c *Client) ComparePlaces(ctx context.Context, req *pb.ComparePlacesRequest) iter.Seq2[*pb.ComparePlacesResponse, error] {
-	return responses[*pb.ComparePlacesResponse](ctx, c, "compare places", req)
+	return responses[*pb.ComparePlacesResponse](ctx, c, "compare places", withPlaceRetries(ctx, req))
 }
 
 // PlanRemoval yields the entries that [Client.RemoveEntries] needs to remove a file or a folder. It
 // changes nothing.
 func (c *Client) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest) iter.Seq2[*pb.PlanRemovalResponse, error] {
-	return responses[*pb.PlanRemovalResponse](ctx, c, "plan removal", req)
+	return responses[*pb.PlanRemovalResponse](ctx, c, "plan removal", withPlaceRetries(ctx, req))
 }
 
 // RemoveEntries removes up to 1,000 entries of a plan, and returns them. Those that were not removed have
@@ -44,6 +44,9 @@ func responses[Response proto.Message](ctx context.Context, c *Client, name stri
 			defer stream.Close()
 			defer cancel() // first, or Close would read the rest
 			for stream.Receive() {
+				if reportWait(ctx, stream.Msg().Message) {
+					continue
+				}
 				begun = true
 				retry.ok()
 				if !yield(stream.Msg().Message.(Response), nil) {

@@ -39,4 +39,5 @@ func Jitter(first, longest time.Duration) func(failures int) time.Duration {
 	}
 }
 
-func likeTransfer(failures int) time.Duration { return errcode.Backoff(failures, rand.Float64()) }
+// LikeTransfer is the backoff of a transfer; see [errcode.Backoff].
+func LikeTransfer(failures int) time.Duration { return errcode.Backoff(failures, rand.Float64()) }

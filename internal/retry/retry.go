@@ -24,6 +24,9 @@ type Policy struct {
 	Backoff func(failures int) time.Duration
 	// IgnoreRetryAfter keeps to Backoff even if the server has asked for a longer delay.
 	IgnoreRetryAfter bool
+	// Progressed, unless it is nil, reports whether the attempt that has just failed has achieved something. Its
+	// failure then counts as the first.
+	Progressed func() bool
 	// Waiting, unless it is nil, is called before each delay.
 	Waiting func(cause error, delay time.Duration)
 }
@@ -32,6 +35,9 @@ type Policy struct {
 func Do(ctx context.Context, p Policy, request func() error) error {
 	for failures := 1; ; failures++ {
 		err := request()
+		if err != nil && p.Progressed != nil && p.Progressed() {
+			failures = 1
+		}
 		if err == nil || !p.allows(failures, err) || ctx.Err() != nil {
 			return err
 		}
@@ -64,7 +70,7 @@ func (p Policy) allows(failures int, err error) bool {
 func (p Policy) delay(failures int, err error) time.Duration {
 	backoff := p.Backoff
 	if backoff == nil {
-		backoff = likeTransfer
+		backoff = LikeTransfer
 	}
 	delay := backoff(failures)
 	if e, ok := errors.AsType[*errcode.Error](err); ok && !p.IgnoreRetryAfter {

@@ -27,6 +27,7 @@ func TestDo(t *testing.T) {
 		"permanent error":     {Policy{Retries: 5, Retryable: IsTemporary}, []error{busy, missing, nil}, []int{0, 1}},
 		"Retry-After":         {Policy{Retries: 5}, []error{later, nil}, []int{0, 30}},
 		"Retry-After ignored": {Policy{Retries: 5, IgnoreRetryAfter: true}, []error{later, nil}, []int{0, 1}},
+		"progress":            {Policy{Retries: 1, Progressed: func() bool { return true }}, []error{busy, busy, nil}, []int{0, 1, 2}},
 		"context ends":        {Policy{Retries: Forever}, []error{later, later, nil}, []int{0, 30}},
 	} {
 		t.Run(name, func(t *testing.T) {

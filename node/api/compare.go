@@ -12,14 +12,18 @@ import (
 )
 
 func (s *service) ComparePlaces(ctx context.Context, req *connect.Request[pb.ComparePlacesRequest], stream *connect.ServerStream[pb.ComparePlacesResponse]) error {
+	out := shareStream(stream)
+	defer out.close()
+	announce := func(wait *pb.RetryWait) error { return out.send(&pb.ComparePlacesResponse{Wait: wait}) }
+	busy, retriesErr := whileBusy(req.Msg.GetRetries(), announce)
 	from, fromErr := s.locate(ctx, req.Msg.GetSource(), false, "source")
 	to, toErr := s.locate(ctx, req.Msg.GetDestination(), false, "destination")
 	spec, specErr := translate.ToComparison(req.Msg)
-	if e := cmp.Or(fromErr, toErr, specErr); e != nil {
+	if e := cmp.Or(retriesErr, fromErr, toErr, specErr); e != nil {
 		return e
 	}
 	counts := &pb.ComparisonCounts{}
-	return check.Compare(ctx, s.places(ctx), from, to, spec, func(findings []check.Finding) error {
-		return stream.Send(&pb.ComparePlacesResponse{Differences: translate.Differences(findings, counts), Counts: counts})
+	return check.Compare(ctx, s.places(ctx), from, to, spec, busy, func(findings []check.Finding) error {
+		return out.send(&pb.ComparePlacesResponse{Differences: translate.Differences(findings, counts), Counts: counts})
 	})
 }

@@ -4,16 +4,19 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"iter"
 	"time"
 
 	"connectrpc.com/connect"
 
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/filemove"
+	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
 )
 
@@ -29,8 +32,13 @@ const (
 type Places func(ctx context.Context) *backend.Resolver
 
 func (s *service) ListEntries(ctx context.Context, req *connect.Request[pb.ListEntriesRequest], stream *connect.ServerStream[pb.ListEntriesResponse]) error {
-	list := func(ctx context.Context, send func(*pb.Entry) error) error { return s.listEntries(ctx, req.Msg, send) }
-	return inBatches(ctx, list, func(batch []*pb.Entry) error { return stream.Send(&pb.ListEntriesResponse{Entries: batch}) })
+	out := shareStream(stream)
+	defer out.close()
+	announce := func(wait *pb.RetryWait) error { return out.send(&pb.ListEntriesResponse{Wait: wait}) }
+	list := func(ctx context.Context, send func(*pb.Entry) error) error {
+		return s.listEntries(ctx, req.Msg, announce, send)
+	}
+	return inBatches(ctx, list, func(batch []*pb.Entry) error { return out.send(&pb.ListEntriesResponse{Entries: batch}) })
 }
 
 // inBatches sends the entries that list produces.
@@ -76,8 +84,8 @@ func batchOf(first *pb.Entry, more <-chan *pb.Entry) []*pb.Entry {
 	return batch
 }
 
-// listEntries calls send for each entry of a listing.
-func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error {
+// listEntries calls send for each entry of a listing; see whileBusy for announce.
+func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, announce func(*pb.RetryWait) error, send func(*pb.Entry) error) error {
 	place := req.GetPlace()
 	if place == nil {
 		place = &pb.Endpoint{Url: req.GetUrl()}
@@ -92,8 +100,12 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, s
 	if e != nil {
 		return e
 	}
+	busy, e := whileBusy(req.GetRetries(), announce)
+	if e != nil {
+		return e
+	}
 	if req.GetIdentify() {
-		return identify(ctx, s.places(ctx), at, send)
+		return retry.Do(ctx, busy, func() error { return identify(ctx, s.places(ctx), at, send) })
 	}
 	opts := backend.ListOptions{
 		Recursive: req.GetRecursive(),
@@ -103,7 +115,10 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, s
 	}
 	backends := s.places(ctx)
 	opts.Skip = backends.Hidden(at.URL())
-	for info, err := range walk.Place(ctx, backends, at, opts) {
+	list := func(opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+		return walk.Place(ctx, backends, at, opts)
+	}
+	for info, err := range filetree.Resume(ctx, busy, opts, list) {
 		if err != nil && info.Path == "" {
 			return err
 		}

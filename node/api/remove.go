@@ -20,23 +20,27 @@ import (
 const maxRemovals = 1000
 
 func (s *service) PlanRemoval(ctx context.Context, req *connect.Request[pb.PlanRemovalRequest], stream *connect.ServerStream[pb.PlanRemovalResponse]) error {
+	out := shareStream(stream)
+	defer out.close()
+	announce := func(wait *pb.RetryWait) error { return out.send(&pb.PlanRemovalResponse{Wait: wait}) }
+	busy, retriesErr := whileBusy(req.Msg.GetRetries(), announce)
 	at, placeErr := s.locate(ctx, req.Msg.GetPlace(), true, "place")
 	spec, specErr := translate.ToSelection(req.Msg.GetFilter(), req.Msg.GetConnections())
 	wildcard, wildcardErr := translate.ToSelection(req.Msg.GetWildcard(), 0)
-	if e := cmp.Or(placeErr, specErr, wildcardErr); e != nil {
+	if e := cmp.Or(placeErr, specErr, wildcardErr, retriesErr); e != nil {
 		return e
 	}
 	if f := wildcard.Filter; f.MinSize != 0 || f.MaxSize != 0 || f.MinAge != 0 || f.MaxAge != 0 {
 		return errcode.Invalid(errcode.Filter, "wildcard", "limits of size and age belong in filter")
 	}
 	spec.SortFirst = req.Msg.GetSortFirst()
-	selection := remove.Selection{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.Msg.GetRecursive()}
+	selection := remove.Selection{At: at, Spec: spec, Wildcard: wildcard.Filter, Recursive: req.Msg.GetRecursive(), Busy: busy}
 	plan := func(ctx context.Context, send func(*pb.Entry) error) error {
 		return selection.Plan(ctx, s.places(ctx), func(info backend.Info, failure error) error {
 			return send(translate.PlannedEntry(info, failure))
 		})
 	}
-	return inBatches(ctx, plan, func(batch []*pb.Entry) error { return stream.Send(&pb.PlanRemovalResponse{Entries: batch}) })
+	return inBatches(ctx, plan, func(batch []*pb.Entry) error { return out.send(&pb.PlanRemovalResponse{Entries: batch}) })
 }
 
 func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.RemoveEntriesRequest]) (*connect.Response[pb.RemoveEntriesResponse], error) {

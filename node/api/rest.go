@@ -28,7 +28,7 @@ func (s *service) plain(calls http.Handler, guard gate.Guard, syncs Syncs) http.
 		},
 		Entries: func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error {
 			audit.From(ctx).Describe(req)
-			return s.listEntries(ctx, req, send)
+			return s.listEntries(ctx, req, nil, send)
 		},
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

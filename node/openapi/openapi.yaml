@@ -1998,6 +1998,12 @@ paths:
           name: identify
           schema:
             type: boolean
+        - description: How often in a row to retry while the place is busy; by default the call fails at once. The listing resumes where it has stopped.
+          in: query
+          name: retries
+          schema:
+            format: int32
+            type: integer
       responses:
         "200":
           content:
@@ -2930,6 +2936,10 @@ components:
             - KEEP
             - FOLLOW
           type: string
+        retries:
+          description: As in ListEntriesRequest.
+          format: int32
+          type: integer
         sortFirst:
           description: As in ListEntriesRequest.
           type: boolean
@@ -2949,6 +2959,9 @@ components:
           items:
             $ref: '#/components/schemas/Difference'
           type: array
+        wait:
+          $ref: '#/components/schemas/RetryWait'
+          description: Announces a retry. Such a response has no other field.
       type: object
       x-go-name: ComparePlacesAnswer
     ComparisonCounts:
@@ -3585,6 +3598,10 @@ components:
           type: string
         message:
           type: string
+        retryAfter:
+          description: 'Present if a place has responded that it is busy, as with status 429 or 503: the delay that it has asked for, or zero. Seconds followed by s, such as 3600s.'
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
         retryable:
           type: boolean
         webErrorStatus:
@@ -4127,6 +4144,10 @@ components:
         recursive:
           description: Lists the files in all subfolders too, and omits the folders themselves.
           type: boolean
+        retries:
+          description: How often in a row to retry while the place is busy; by default the call fails at once. The listing resumes where it has stopped.
+          format: int32
+          type: integer
         sortFirst:
           description: Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
           type: boolean
@@ -4140,6 +4161,9 @@ components:
           items:
             $ref: '#/components/schemas/Entry'
           type: array
+        wait:
+          $ref: '#/components/schemas/RetryWait'
+          description: Announces a retry. Such a response has no other field.
       type: object
       x-go-name: ListEntriesAnswer
     ListGroupsRequest:
@@ -4770,6 +4794,10 @@ components:
         recursive:
           description: Allows a folder, and includes the folders that become empty.
           type: boolean
+        retries:
+          description: As in ListEntriesRequest.
+          format: int32
+          type: integer
         sortFirst:
           description: As in ListEntriesRequest.
           type: boolean
@@ -4786,6 +4814,9 @@ components:
           items:
             $ref: '#/components/schemas/Entry'
           type: array
+        wait:
+          $ref: '#/components/schemas/RetryWait'
+          description: Announces a retry. Such a response has no other field.
       type: object
       x-go-name: PlanRemovalAnswer
     Presigned:
@@ -5065,6 +5096,16 @@ components:
           type: string
       required:
         - id
+      type: object
+    RetryWait:
+      description: RetryWait is a delay before a request to a place is repeated.
+      properties:
+        cause:
+          $ref: '#/components/schemas/Error'
+        delay:
+          description: Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
       type: object
     RevokeTokenRequest:
       additionalProperties: false

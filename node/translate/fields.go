@@ -5,8 +5,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -76,13 +78,17 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 	if message == "" {
 		message = e.Error()
 	}
-	return &pb.Error{
+	m := &pb.Error{
 		Code:           string(e.Code),
 		Field:          e.Field,
 		Message:        chars.EscapeInvalid(message),
 		Retryable:      e.Code.Retryable(),
 		WebErrorStatus: e.WebErrorStatus(),
 	}
+	if backend.IsBusy(e) {
+		m.RetryAfter = durationpb.New(e.RetryAfter)
+	}
+	return m
 }
 
 // ErrorIn is [ErrorMessage] for an error that may name records of the namespace ns.

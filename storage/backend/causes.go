@@ -42,7 +42,7 @@ var (
 	ErrKeyUnusable = errors.New("the encryption key cannot be used")
 )
 
-// ErrBusy is a cause of storage.ErrUnavailable: the server has responded, but cannot serve the request now.
+// ErrBusy is a cause of temporary errors: the server has responded, but cannot serve the request now.
 var ErrBusy = errors.New("the server is busy")
 
 // ErrNoBucket is a cause of storage.ErrNotFound: the server reports that the whole bucket is missing.

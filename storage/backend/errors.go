@@ -3,6 +3,7 @@ package backend
 import (
 	"context"
 	"errors"
+	"net/http"
 	"path"
 	"syscall"
 
@@ -127,6 +128,15 @@ func IsTemporary(err error) bool { return err != nil && AsError(err).Code.Retrya
 
 // IsTransient is like [IsTemporary], but excludes the errors after which a transfer starts over.
 func IsTransient(err error) bool { return err != nil && AsError(err).Code.Class() == errcode.Transient }
+
+// IsBusy reports whether a server has responded that it cannot serve a request now. The error may be nil.
+func IsBusy(err error) bool {
+	if !IsTemporary(err) {
+		return false
+	}
+	e := AsError(err)
+	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || e.RetryAfter > 0 || errors.Is(err, ErrBusy)
+}
 
 // AsError returns err as an error with a code.
 func AsError(err error) *errcode.Error {

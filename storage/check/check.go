@@ -5,8 +5,10 @@ package check
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/filetree"
@@ -27,17 +29,23 @@ type Finding struct {
 }
 
 // Compare compares two files or folders with the filter and the options of spec, and changes nothing. It
-// passes the findings to report, many at a time. A missing destination counts as empty.
-func Compare(ctx context.Context, backends *backend.Resolver, from, to backend.Location, spec syncs.Spec, report func([]Finding) error) error {
+// passes the findings to report, many at a time. A missing destination counts as empty. The policy is for
+// the errors of [backend.IsBusy].
+func Compare(
+	ctx context.Context, backends *backend.Resolver, from, to backend.Location, spec syncs.Spec, busy retry.Policy, report func([]Finding) error,
+) error {
 	opts := backend.ListOptions{AnyIndex: spec.AnyIndex}
-	source, err := walk.Describe(ctx, backends, from, opts)
+	describe := func(at backend.Location) (backend.Info, error) {
+		return retry.Get(ctx, busy, func() (backend.Info, error) { return walk.Describe(ctx, backends, at, opts) })
+	}
+	source, err := describe(from)
 	if err != nil {
 		return atPlace(false, from, err)
 	}
-	destination, err := walk.Describe(ctx, backends, to, opts)
+	destination, err := describe(to)
 	if err == nil && destination.Dir && !source.Dir {
 		to.Place = filetree.AsFolder(to).Below(source.Path)
-		destination, err = walk.Describe(ctx, backends, to, opts)
+		destination, err = describe(to)
 	}
 	exists := err == nil
 	switch {
@@ -50,7 +58,7 @@ func Compare(ctx context.Context, backends *backend.Resolver, from, to backend.L
 		}
 		return report([]Finding{{Path: cmp.Or(source.Path, destination.Path), Err: e}})
 	case source.Dir:
-		c, err := newChecker(backends, filetree.AsFolder(from), filetree.AsFolder(to), spec)
+		c, err := newChecker(backends, filetree.AsFolder(from), filetree.AsFolder(to), spec, busy)
 		if err != nil {
 			return err
 		}
@@ -60,7 +68,7 @@ func Compare(ctx context.Context, backends *backend.Resolver, from, to backend.L
 	case !exists:
 		return report([]Finding{{Path: source.Path, Result: syncs.OnlyAtSource}})
 	}
-	c, err := newChecker(backends, from, to, spec)
+	c, err := newChecker(backends, from, to, spec, busy)
 	if err != nil {
 		return err
 	}
@@ -79,10 +87,11 @@ type checker struct {
 	spec                *syncs.Spec
 	rules               *syncs.Rules
 	pool                *filework.Pool
+	busy                retry.Policy
 }
 
 // newChecker applies the access rules to two locations.
-func newChecker(backends *backend.Resolver, from, to backend.Location, spec syncs.Spec) (*checker, error) {
+func newChecker(backends *backend.Resolver, from, to backend.Location, spec syncs.Spec, busy retry.Policy) (*checker, error) {
 	spec.Template.Source = from.End
 	spec.Template.Destination = to.End
 	rules := spec.Rules(1, time.Now())
@@ -103,9 +112,11 @@ func newChecker(backends *backend.Resolver, from, to backend.Location, spec sync
 	if err != nil {
 		return nil, err
 	}
+	source.Lister = filetree.Resuming(source.Lister, busy)
+	destination.Lister = filetree.Resuming(destination.Lister, busy)
 	pool := &filework.Pool{Trees: []*filetree.Tree{source, destination}, Connections: opts.Connections}
 	pool.LoggedIn.Store(true) // both places are listed before any file is read
-	return &checker{source: source, destination: destination, spec: &spec, rules: rules, pool: pool}, nil
+	return &checker{source: source, destination: destination, spec: &spec, rules: rules, pool: pool, busy: busy}, nil
 }
 
 func (c *checker) compareFolders(ctx context.Context, report func([]Finding) error) (failure error) {
@@ -148,22 +159,45 @@ func (c *checker) compareFolders(ctx context.Context, report func([]Finding) err
 	return failure
 }
 
-// compareFiles returns a finding for each entry.
+// compareFiles returns a finding for each entry. It repeats the files that a busy server has refused.
 func (c *checker) compareFiles(ctx context.Context, entries []syncs.Entry) ([]Finding, error) {
 	found := make([]Finding, len(entries))
-	paths := make([]string, len(entries))
+	var pending []int
 	for i, e := range entries {
-		paths[i] = e.Path
+		found[i] = Finding{Path: e.Path, Err: e.Err}
+		if e.Err == nil {
+			pending = append(pending, i)
+		}
+	}
+	var attempted int
+	var stopped error
+	policy := c.busy
+	policy.Progressed = func() bool { return len(pending) < attempted }
+	_ = retry.Do(ctx, policy, func() error { // the error is in stopped or in a finding
+		attempted = len(pending)
+		stopped = c.judgeAll(ctx, entries, found, pending)
+		pending = slices.DeleteFunc(pending, func(i int) bool { return found[i].Err == nil || !backend.IsBusy(found[i].Err) })
+		if stopped != nil || len(pending) == 0 {
+			return stopped
+		}
+		return found[pending[0]].Err
+	})
+	return found, cmp.Or(stopped, context.Cause(ctx))
+}
+
+// judgeAll completes the findings with the given indexes. A returned error concerns all files.
+func (c *checker) judgeAll(ctx context.Context, entries []syncs.Entry, found []Finding, indexes []int) error {
+	paths := make([]string, len(indexes))
+	for n, i := range indexes {
+		paths[n] = entries[i].Path
 	}
 	failures, err := c.pool.Each(ctx, paths, func(ctx context.Context, it *filework.Item) (err error) {
-		if e := &entries[it.Index]; e.Err == nil {
-			found[it.Index].Result, err = c.judge(it.Share(ctx, e), it, e)
-		}
+		i := indexes[it.Index]
+		found[i].Result, err = c.judge(it.Share(ctx, &entries[i]), it, &entries[i])
 		return err
 	})
-	for i, e := range entries {
-		found[i].Path = e.Path
-		found[i].Err = cmp.Or(e.Err, failures[i])
+	for n, i := range indexes {
+		found[i].Err = failures[n]
 	}
-	return found, err
+	return err
 }

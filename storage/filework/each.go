@@ -13,6 +13,7 @@ const eachRetries = 3
 
 // Each is like [Pool.Run], for a command whose user waits. It returns the failure of each path, or nil. If all
 // further paths would fail in the same way, it returns that error too, and it is the failure of those paths.
+// Waiting for a busy server is left to the caller, which can tell its user.
 func (p *Pool) Each(ctx context.Context, paths []string, attempt func(context.Context, *Item) error) ([]*errcode.Error, error) {
 	failures := make([]*errcode.Error, len(paths))
 	finished := make([]bool, len(paths))
@@ -23,6 +24,7 @@ func (p *Pool) Each(ctx context.Context, paths []string, attempt func(context.Co
 			failures[it.Index] = failure
 		},
 		Retries: eachRetries,
+		Final:   backend.IsBusy,
 		Backoff: func(failures int) time.Duration { return time.Duration(failures) * time.Second },
 	})
 	for i := range paths {

@@ -116,5 +116,8 @@ func (r *run) postpone(ctx context.Context, it *Item, e *errcode.Error) error {
 		return e
 	}
 	it.failure = e
+	if r.Final != nil && r.Final(e) {
+		r.finish(it, e)
+	}
 	return nil
 }

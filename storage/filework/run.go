@@ -44,6 +44,8 @@ type Work struct {
 	Connection func(ctx context.Context) (release func(), err error)
 	// Retries is how many rounds may follow the first.
 	Retries int
+	// Final selects temporary errors that get no other round.
+	Final func(error) bool
 	// Backoff returns the delay after so many rounds. If it is nil, files are retried at once.
 	Backoff func(failures int) time.Duration
 	// Waiting is called before such a delay, with one of the failed files.

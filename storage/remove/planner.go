@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
 	"godwit/transfer/content"
@@ -17,6 +18,7 @@ import (
 // planner selects from the listing of a folder.
 type planner struct {
 	tree             *filetree.Tree
+	busy             retry.Policy
 	filter, wildcard syncs.Selection
 	// now is the time from which ages count.
 	now time.Time
@@ -51,7 +53,7 @@ func (p *planner) list(ctx context.Context, itself bool) error {
 		return !tree.Scheme.HasBuckets() && p.skipsFolder(parent)
 	}
 	p.open = []openFolder{{wanted: itself, stays: !itself}}
-	for info, failure := range tree.Lister.List(ctx, tree.Root, opts) {
+	for info, failure := range filetree.Resuming(tree.Lister, p.busy).List(ctx, tree.Root, opts) {
 		if failure != nil && info.Path == "" {
 			return failure
 		}
@@ -115,11 +117,11 @@ func (p *planner) withinLimits(ctx context.Context, info backend.Info) (bool, er
 	if known || info.Link || info.Special {
 		return within && known, nil
 	}
-	info, err := p.tree.Describe(ctx, info.Path)
+	exact, err := retry.Get(ctx, p.busy, func() (backend.Info, error) { return p.tree.Describe(ctx, info.Path) })
 	if err != nil {
 		return true, err
 	}
-	if within, known = p.filter.WithinLimits(p.now, new(p.tree.Version(info))); !known {
+	if within, known = p.filter.WithinLimits(p.now, new(p.tree.Version(exact))); !known {
 		return true, errcode.Errorf(errcode.ListFailed, "the server does not report the exact size or time that the filter needs")
 	}
 	return within, nil

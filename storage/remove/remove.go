@@ -108,6 +108,9 @@ func (r *remover) removeGroup(ctx context.Context, group []int) error {
 	})
 	for n, i := range group {
 		r.failures[i] = cmp.Or(r.failures[i], failures[n])
+		if err == nil && failures[n] != nil && backend.IsBusy(failures[n]) {
+			err = failures[n] // the folders above it have to wait too
+		}
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/storage/filetree"
@@ -21,6 +22,8 @@ type Selection struct {
 	Wildcard syncs.Filter
 	// Recursive allows At to be a folder, and includes the folders that become empty.
 	Recursive bool
+	// Busy is the policy for the errors of [backend.IsBusy].
+	Busy retry.Policy
 }
 
 // Plan passes to send what [Entries] has to remove, each folder after its content, and changes nothing.
@@ -43,7 +46,7 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 	if err != nil {
 		return err
 	}
-	p := &planner{tree: tree, filter: filter, now: time.Now(), wildcard: s.Wildcard.Compile(), folders: s.Recursive, send: send}
+	p := &planner{tree: tree, busy: s.Busy, filter: filter, now: time.Now(), wildcard: s.Wildcard.Compile(), folders: s.Recursive, send: send}
 	if e := p.wildcard.Err(); e != nil {
 		return e
 	}
@@ -53,7 +56,12 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 		}
 		return p.list(ctx, false)
 	}
-	info, isRoot, err := s.lookUp(ctx, backends, tree)
+	var info backend.Info
+	var isRoot bool
+	err = retry.Do(ctx, s.Busy, func() (err error) {
+		info, isRoot, err = s.lookUp(ctx, backends, tree)
+		return err
+	})
 	if err == nil && info.Dir {
 		err = s.safeguard(ctx, tree)
 	}
@@ -63,7 +71,7 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 	case err != nil:
 		return err
 	case info.Dir && !s.Recursive:
-		for first, err := range tree.Lister.List(ctx, tree.Root, backend.ListOptions{}) {
+		for first, err := range filetree.Resuming(tree.Lister, s.Busy).List(ctx, tree.Root, backend.ListOptions{}) {
 			if err != nil && first.Path == "" { // only the URL has said that it is a folder
 				return err
 			}
@@ -117,5 +125,5 @@ func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree 
 // safeguard refuses to remove files from the root folder, or with patterns that look like a mistake.
 func (s Selection) safeguard(ctx context.Context, tree *filetree.Tree) error {
 	d := syncs.Destruction{Root: tree.IsRoot(), Patterns: syncs.Patterns{Filter: s.Spec.Filter, Removal: true}}
-	return filetree.SafeguardPatterns(ctx, d, tree, nil, false)
+	return retry.Do(ctx, s.Busy, func() error { return filetree.SafeguardPatterns(ctx, d, tree, nil, false) })
 }

@@ -194,8 +194,14 @@ func checkNumbers(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size reads a file from its start, so it excludes --continue and --random-access")
 	case s.RandomAccess && s.Direction == Upload:
 		return errcode.Invalid(errcode.Field, "randomAccess", "only a download can be read while it runs")
-	case s.Retries < 0 || s.Retries > maxRetries:
-		return errcode.Invalid(errcode.Retries, "retries", "the number of retries must be 0 to %d, not %d", maxRetries, s.Retries)
+	}
+	return CheckRetries(s.Retries)
+}
+
+// CheckRetries refuses a number of retries that is negative or too large.
+func CheckRetries(retries int) *errcode.Error {
+	if retries < 0 || retries > maxRetries {
+		return errcode.Invalid(errcode.Retries, "retries", "the number of retries must be 0 to %d, not %d", maxRetries, retries)
 	}
 	return nil
 }

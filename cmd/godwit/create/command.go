@@ -2,7 +2,10 @@ package create
 
 import (
 	"context"
+
 	"github.com/spf13/cobra"
+
+	"godwit/client"
 	"godwit/cmd/godwit/cli"
 )
 
@@ -72,7 +75,7 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 				return err
 			}
 			defer c.places.Connect(ctx, c.App, &c.Target)()
-			return run(ctx, args)
+			return run(client.WithPlaceRetries(ctx, c.retries, c.waitPrinter()), args)
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
@@ -63,7 +64,7 @@ func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
 		folder.Headers = t.GetHeaders()
 		folder.Network = t.GetNetwork()
 	}
-	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	ctx, cancel := context.WithTimeout(client.WithPlaceRetries(ctx, 0, nil), adviceTimeout)
 	defer cancel()
 	for _, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder}) {
 		return err == nil

@@ -782,7 +782,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:  "retries",
 				value: &c.retries,
-				in:    fileCmds | syncCmds,
+				in:    allCmds,
 				usage: "maximum number of consecutive retries without progress",
 			},
 			{name: "timeout", in: fileCmds | syncCmd},

@@ -35,8 +35,13 @@ func (c *getCommand) getFolder(ctx context.Context, args []string) error {
 		}
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
-		if w := c.locator.wildcardOf(source); w != nil && c.wildcards.expands(ctx, s, w, operand{}) {
-			return c.runSync(ctx, s, w.Folder, c.folderArgument(args, "."), w)
+		if w := c.locator.wildcardOf(source); w != nil {
+			switch expands, err := c.wildcards.expands(ctx, s, w, operand{}); {
+			case err != nil:
+				return err
+			case expands:
+				return c.runSync(ctx, s, w.Folder, c.folderArgument(args, "."), w)
+			}
 		}
 		bare, _ := place.CutLogin(source)
 		if _, below, ok := remote.Cut(source); ok && c.places.Names(source) {
@@ -72,7 +77,11 @@ func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, 
 	if w == nil || (!isSource(w.Folder) && !c.places.Names(w.Folder)) {
 		return false, nil
 	}
-	if s, err := c.Target.Session(ctx, c.App); err != nil || !c.wildcards.expands(ctx, s, w, operand{}) {
+	s, err := c.Target.Session(ctx, c.App)
+	if err != nil {
+		return true, err
+	}
+	if expands, err := c.wildcards.expands(ctx, s, w, operand{}); !expands {
 		return err != nil, err
 	}
 	return true, c.Target.With(ctx, c.App, func(s *session.Session) error {

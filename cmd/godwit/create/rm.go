@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -323,13 +322,10 @@ func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error
 			req.Entries = append(req.Entries, entry)
 			size += proto.Size(entry)
 		}
-		entries, err := r.session.RemoveEntries(ctx, req)
-		if err != nil {
+		if err := r.removeEntries(ctx, req); err != nil {
 			return err
 		}
-		if len(entries) != len(req.GetEntries()) {
-			return errors.New("the service has not reported on all files")
-		}
+		entries := req.GetEntries()
 		if e := entries[0].GetError(); e != nil && onlyOne && entries[0].GetPath() == "" {
 			return &cli.Error{Code: e.GetCode(), Message: e.GetMessage()}
 		}

@@ -10,6 +10,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
@@ -32,18 +33,28 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 }
 
 // expands reports whether w should be treated as a pattern. That is the case if no entry has that
-// literal name and at least one file matches. In case of doubt w is treated as a name, so that its
-// use reports the error.
-func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) bool {
+// literal name and at least one file matches.
+func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
 	listing, err := m.listing(w, to)
 	if err != nil {
-		return false
+		return false, nil //nolint:nilerr // the use of the name reports it
 	}
 	if named, err := m.isName(ctx, s, listing.GetPlace(), w); named || err != nil {
-		return false
+		return false, ifUndecided(w, err)
 	}
-	matched, _ := m.hasMatch(ctx, s, listing, w)
-	return matched
+	matched, err := m.hasMatch(ctx, s, listing, w)
+	return matched, ifUndecided(w, err)
+}
+
+// ifUndecided returns the error of a listing if using w as a name could wrongly report a missing file. Other
+// errors are left to that use. Without a star, w is a name wherever its folder cannot be listed at all.
+func ifUndecided(w *address.Wildcard, err error) error {
+	code := errcode.Code(client.CodeOf(err))
+	unlistable := strings.HasPrefix(string(code), "list.") && code != errcode.NotFolder
+	if code.Retryable() || (unlistable && w.HasStar) {
+		return err
+	}
+	return nil
 }
 
 // hasMatch reports whether a file of a listing matches w. Without --glob it reports false if the listing

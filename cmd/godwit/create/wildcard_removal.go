@@ -31,7 +31,7 @@ func (m *matcher) removesMatches(ctx context.Context, s *session.Session, folder
 // expandsSource is like expands for a source of cp or mv.
 func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
 	if !m.moves {
-		return m.expands(ctx, s, w, to), nil
+		return m.expands(ctx, s, w, to)
 	}
 	listing, err := m.listing(w, to)
 	if err != nil {
@@ -42,7 +42,7 @@ func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *addr
 		return false, err
 	}
 	if !isPattern {
-		if m.expands(ctx, s, w, to) {
+		if expands, _ := m.expands(ctx, s, w, to); expands { // only the warning depends on it
 			m.warnOfName(w)
 		}
 		return false, nil
@@ -52,7 +52,7 @@ func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *addr
 	}
 	switch matched, err := m.hasMatch(ctx, s, listing, w); {
 	case matched, !m.glob: // without a match, the source fails alone as a missing file
-		return matched, nil
+		return matched, ifUndecided(w, err)
 	case err != nil:
 		return false, err
 	}

@@ -253,7 +253,7 @@ func tooManyTransfers() error {
 // createOrGet creates the transfer, or returns the existing one and whether it has the same
 // options.
 func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.Transfer, same bool, err error) {
-	got, err = q.session.Create(ctx, want, q.start)
+	got, err = q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
 	if client.CodeOf(err) != string(errcode.IDConflict) {
 		return got, true, err
 	}
@@ -263,7 +263,7 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 
 // changeOptions gives an unfinished upload the options of want, and reports whether that was possible.
 func (q *acquirer) changeOptions(ctx context.Context, t, want *pb.Transfer) (_ *pb.Transfer, same bool, _ error) {
-	changed, err := q.session.Replace(ctx, want, q.start)
+	changed, err := q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Replace(ctx, want, q.start) })
 	if code := errcode.Code(client.CodeOf(err)); code == errcode.IDConflict || code == errcode.State {
 		return t, false, nil // it sends something else, or has started meanwhile
 	}

@@ -127,7 +127,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	}
 	same := proto.CloneOf(want)
 	same.Id = last.GetId()
-	t, err := q.session.Replace(ctx, same, q.start)
+	t, err := q.whileBusy(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
 	if client.CodeOf(err) == string(errcode.State) {
 		return acquired{}, false, &cli.Error{
 			Code:    string(errcode.DestBusy),
@@ -156,7 +156,7 @@ func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquire
 		if n > 1 {
 			want.Id = fmt.Sprintf("%s-%d", base, n)
 		}
-		t, err := q.session.Create(ctx, want, q.start)
+		t, err := q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
 		switch {
 		case client.CodeOf(err) == string(errcode.IDConflict):
 		case err == nil && client.Terminal(t.GetStatus()) && !t.GetCreateTime().AsTime().After(last.GetCreateTime().AsTime()):

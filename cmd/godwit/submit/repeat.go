@@ -39,7 +39,7 @@ func (q *acquirer) isCurrent(ctx context.Context, done, want *pb.Transfer) (bool
 		q.note(progress.Name(done) + ": checking the earlier upload")
 	}
 	var found *pb.FindResultResponse
-	err := q.withRetries(ctx, want, func() (err error) {
+	err := q.withRetries(ctx, want, isTemporary, func() (err error) {
 		found, err = q.compareRepeated(ctx, done, want)
 		return err
 	})

@@ -2,28 +2,22 @@ package submit
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
-	"godwit/internal/retry"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/request"
 )
 
 // revalidate determines the work that remains after a completed download to the same destination.
@@ -128,7 +122,7 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (fou
 	refusedIfUnproven := q.asksServers && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
 	if (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven {
 		// A brief outage of the source must not cause a new download, nor its refusal.
-		err = q.withRetries(ctx, next, func() (err error) {
+		err = q.withRetries(ctx, next, isTemporary, func() (err error) {
 			t, err = q.session.FindResult(ctx, next, q.onlyNewer)
 			return err
 		})
@@ -211,25 +205,4 @@ func readFile(path string, into io.Writer) error {
 // keptWhatExisted reports whether a transfer has ended because of --if-exists skip.
 func keptWhatExisted(t *pb.Transfer) bool {
 	return t.GetSkipped() && t.GetIfExists() == pb.ExistsPolicy_SKIP
-}
-
-// withRetries repeats a request about the source after errors, as often as the transfer would.
-func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, ask func() error) error {
-	tries := request.DefaultRetries
-	if want.Retries != nil {
-		tries = int(want.GetRetries())
-	}
-	why := ""
-	var refusal *client.Error
-	policy := retry.Policy{Retries: tries}
-	policy.Retryable = func(err error) bool { return errors.As(err, &refusal) && errcode.Code(refusal.Code).Retryable() }
-	policy.Waiting = func(_ error, delay time.Duration) {
-		why = cli.Printable(refusal.Message) + " [" + refusal.Code + "]"
-		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(delay)))
-	}
-	err := retry.Do(ctx, policy, ask)
-	if policy.Retryable(err) && ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
-	return withReason(err, want, why)
 }

@@ -80,7 +80,7 @@ func (x Difference_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Difference_Kind.Descriptor instead.
 func (Difference_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{6, 0}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{7, 0}
 }
 
 type ListEntriesRequest struct {
@@ -100,7 +100,10 @@ type ListEntriesRequest struct {
 	AnyIndex bool `protobuf:"varint,6,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
 	// Lists nothing, and returns the one entry "./". Its etag is the same for all names that symbolic
 	// links give this folder on its server, and is absent if the server does not resolve links.
-	Identify      *bool `protobuf:"varint,7,opt,name=identify,proto3,oneof" json:"identify,omitempty"`
+	Identify *bool `protobuf:"varint,7,opt,name=identify,proto3,oneof" json:"identify,omitempty"`
+	// How often in a row to retry while the place is busy; by default the call fails at once. The
+	// listing resumes where it has stopped.
+	Retries       int32 `protobuf:"varint,8,opt,name=retries,proto3" json:"retries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -184,16 +187,78 @@ func (x *ListEntriesRequest) GetIdentify() bool {
 	return false
 }
 
-type ListEntriesResponse struct {
+func (x *ListEntriesRequest) GetRetries() int32 {
+	if x != nil {
+		return x.Retries
+	}
+	return 0
+}
+
+// RetryWait is a delay before a request to a place is repeated.
+type RetryWait struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Entries       []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	Cause         *Error                 `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
+	Delay         *durationpb.Duration   `protobuf:"bytes,2,opt,name=delay,proto3" json:"delay,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryWait) Reset() {
+	*x = RetryWait{}
+	mi := &file_godwit_v1_place_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryWait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryWait) ProtoMessage() {}
+
+func (x *RetryWait) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_place_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryWait.ProtoReflect.Descriptor instead.
+func (*RetryWait) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RetryWait) GetCause() *Error {
+	if x != nil {
+		return x.Cause
+	}
+	return nil
+}
+
+func (x *RetryWait) GetDelay() *durationpb.Duration {
+	if x != nil {
+		return x.Delay
+	}
+	return nil
+}
+
+type ListEntriesResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	// Announces a retry. Such a response has no other field.
+	Wait          *RetryWait `protobuf:"bytes,2,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListEntriesResponse) Reset() {
 	*x = ListEntriesResponse{}
-	mi := &file_godwit_v1_place_proto_msgTypes[1]
+	mi := &file_godwit_v1_place_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -205,7 +270,7 @@ func (x *ListEntriesResponse) String() string {
 func (*ListEntriesResponse) ProtoMessage() {}
 
 func (x *ListEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[1]
+	mi := &file_godwit_v1_place_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -218,12 +283,19 @@ func (x *ListEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEntriesResponse.ProtoReflect.Descriptor instead.
 func (*ListEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{1}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ListEntriesResponse) GetEntries() []*Entry {
 	if x != nil {
 		return x.Entries
+	}
+	return nil
+}
+
+func (x *ListEntriesResponse) GetWait() *RetryWait {
+	if x != nil {
+		return x.Wait
 	}
 	return nil
 }
@@ -259,7 +331,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_godwit_v1_place_proto_msgTypes[2]
+	mi := &file_godwit_v1_place_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -271,7 +343,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[2]
+	mi := &file_godwit_v1_place_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -284,7 +356,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{2}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Entry) GetPath() string {
@@ -379,7 +451,7 @@ type EntryTotals struct {
 
 func (x *EntryTotals) Reset() {
 	*x = EntryTotals{}
-	mi := &file_godwit_v1_place_proto_msgTypes[3]
+	mi := &file_godwit_v1_place_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -391,7 +463,7 @@ func (x *EntryTotals) String() string {
 func (*EntryTotals) ProtoMessage() {}
 
 func (x *EntryTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[3]
+	mi := &file_godwit_v1_place_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -404,7 +476,7 @@ func (x *EntryTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryTotals.ProtoReflect.Descriptor instead.
 func (*EntryTotals) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{3}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EntryTotals) GetFiles() int64 {
@@ -451,14 +523,16 @@ type ComparePlacesRequest struct {
 	SortFirst bool `protobuf:"varint,6,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
 	AnyIndex  bool `protobuf:"varint,7,opt,name=any_index,json=anyIndex,proto3" json:"any_index,omitempty"`
 	// Lowers the number of files that are compared at a time.
-	Connections   int32 `protobuf:"varint,8,opt,name=connections,proto3" json:"connections,omitempty"`
+	Connections int32 `protobuf:"varint,8,opt,name=connections,proto3" json:"connections,omitempty"`
+	// As in ListEntriesRequest.
+	Retries       int32 `protobuf:"varint,9,opt,name=retries,proto3" json:"retries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ComparePlacesRequest) Reset() {
 	*x = ComparePlacesRequest{}
-	mi := &file_godwit_v1_place_proto_msgTypes[4]
+	mi := &file_godwit_v1_place_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +544,7 @@ func (x *ComparePlacesRequest) String() string {
 func (*ComparePlacesRequest) ProtoMessage() {}
 
 func (x *ComparePlacesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[4]
+	mi := &file_godwit_v1_place_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +557,7 @@ func (x *ComparePlacesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComparePlacesRequest.ProtoReflect.Descriptor instead.
 func (*ComparePlacesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{4}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ComparePlacesRequest) GetSource() *Endpoint {
@@ -542,18 +616,27 @@ func (x *ComparePlacesRequest) GetConnections() int32 {
 	return 0
 }
 
+func (x *ComparePlacesRequest) GetRetries() int32 {
+	if x != nil {
+		return x.Retries
+	}
+	return 0
+}
+
 type ComparePlacesResponse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Differences []*Difference          `protobuf:"bytes,1,rep,name=differences,proto3" json:"differences,omitempty"`
 	// The counts so far.
-	Counts        *ComparisonCounts `protobuf:"bytes,2,opt,name=counts,proto3" json:"counts,omitempty"`
+	Counts *ComparisonCounts `protobuf:"bytes,2,opt,name=counts,proto3" json:"counts,omitempty"`
+	// Announces a retry. Such a response has no other field.
+	Wait          *RetryWait `protobuf:"bytes,3,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ComparePlacesResponse) Reset() {
 	*x = ComparePlacesResponse{}
-	mi := &file_godwit_v1_place_proto_msgTypes[5]
+	mi := &file_godwit_v1_place_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +648,7 @@ func (x *ComparePlacesResponse) String() string {
 func (*ComparePlacesResponse) ProtoMessage() {}
 
 func (x *ComparePlacesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[5]
+	mi := &file_godwit_v1_place_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +661,7 @@ func (x *ComparePlacesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComparePlacesResponse.ProtoReflect.Descriptor instead.
 func (*ComparePlacesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{5}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ComparePlacesResponse) GetDifferences() []*Difference {
@@ -591,6 +674,13 @@ func (x *ComparePlacesResponse) GetDifferences() []*Difference {
 func (x *ComparePlacesResponse) GetCounts() *ComparisonCounts {
 	if x != nil {
 		return x.Counts
+	}
+	return nil
+}
+
+func (x *ComparePlacesResponse) GetWait() *RetryWait {
+	if x != nil {
+		return x.Wait
 	}
 	return nil
 }
@@ -610,7 +700,7 @@ type Difference struct {
 
 func (x *Difference) Reset() {
 	*x = Difference{}
-	mi := &file_godwit_v1_place_proto_msgTypes[6]
+	mi := &file_godwit_v1_place_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -622,7 +712,7 @@ func (x *Difference) String() string {
 func (*Difference) ProtoMessage() {}
 
 func (x *Difference) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[6]
+	mi := &file_godwit_v1_place_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -635,7 +725,7 @@ func (x *Difference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Difference.ProtoReflect.Descriptor instead.
 func (*Difference) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{6}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Difference) GetKind() Difference_Kind {
@@ -684,7 +774,7 @@ type ComparisonCounts struct {
 
 func (x *ComparisonCounts) Reset() {
 	*x = ComparisonCounts{}
-	mi := &file_godwit_v1_place_proto_msgTypes[7]
+	mi := &file_godwit_v1_place_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +786,7 @@ func (x *ComparisonCounts) String() string {
 func (*ComparisonCounts) ProtoMessage() {}
 
 func (x *ComparisonCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[7]
+	mi := &file_godwit_v1_place_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +799,7 @@ func (x *ComparisonCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComparisonCounts.ProtoReflect.Descriptor instead.
 func (*ComparisonCounts) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{7}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ComparisonCounts) GetEqual() int64 {
@@ -774,14 +864,16 @@ type PlanRemovalRequest struct {
 	// As in ListEntriesRequest.
 	SortFirst bool `protobuf:"varint,5,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`
 	// Lowers the number of folders that are read at a time.
-	Connections   int32 `protobuf:"varint,6,opt,name=connections,proto3" json:"connections,omitempty"`
+	Connections int32 `protobuf:"varint,6,opt,name=connections,proto3" json:"connections,omitempty"`
+	// As in ListEntriesRequest.
+	Retries       int32 `protobuf:"varint,7,opt,name=retries,proto3" json:"retries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanRemovalRequest) Reset() {
 	*x = PlanRemovalRequest{}
-	mi := &file_godwit_v1_place_proto_msgTypes[8]
+	mi := &file_godwit_v1_place_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -793,7 +885,7 @@ func (x *PlanRemovalRequest) String() string {
 func (*PlanRemovalRequest) ProtoMessage() {}
 
 func (x *PlanRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[8]
+	mi := &file_godwit_v1_place_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -806,7 +898,7 @@ func (x *PlanRemovalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRemovalRequest.ProtoReflect.Descriptor instead.
 func (*PlanRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{8}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PlanRemovalRequest) GetPlace() *Endpoint {
@@ -851,18 +943,27 @@ func (x *PlanRemovalRequest) GetConnections() int32 {
 	return 0
 }
 
+func (x *PlanRemovalRequest) GetRetries() int32 {
+	if x != nil {
+		return x.Retries
+	}
+	return 0
+}
+
 type PlanRemovalResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Paths are relative to the place, and empty for the place itself. An entry with an error cannot
 	// be removed.
-	Entries       []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	// Announces a retry. Such a response has no other field.
+	Wait          *RetryWait `protobuf:"bytes,2,opt,name=wait,proto3,oneof" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanRemovalResponse) Reset() {
 	*x = PlanRemovalResponse{}
-	mi := &file_godwit_v1_place_proto_msgTypes[9]
+	mi := &file_godwit_v1_place_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +975,7 @@ func (x *PlanRemovalResponse) String() string {
 func (*PlanRemovalResponse) ProtoMessage() {}
 
 func (x *PlanRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[9]
+	mi := &file_godwit_v1_place_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,12 +988,19 @@ func (x *PlanRemovalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRemovalResponse.ProtoReflect.Descriptor instead.
 func (*PlanRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{9}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PlanRemovalResponse) GetEntries() []*Entry {
 	if x != nil {
 		return x.Entries
+	}
+	return nil
+}
+
+func (x *PlanRemovalResponse) GetWait() *RetryWait {
+	if x != nil {
+		return x.Wait
 	}
 	return nil
 }
@@ -911,7 +1019,7 @@ type RemoveEntriesRequest struct {
 
 func (x *RemoveEntriesRequest) Reset() {
 	*x = RemoveEntriesRequest{}
-	mi := &file_godwit_v1_place_proto_msgTypes[10]
+	mi := &file_godwit_v1_place_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -923,7 +1031,7 @@ func (x *RemoveEntriesRequest) String() string {
 func (*RemoveEntriesRequest) ProtoMessage() {}
 
 func (x *RemoveEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[10]
+	mi := &file_godwit_v1_place_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -936,7 +1044,7 @@ func (x *RemoveEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEntriesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{10}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RemoveEntriesRequest) GetPlace() *Endpoint {
@@ -970,7 +1078,7 @@ type RemoveEntriesResponse struct {
 
 func (x *RemoveEntriesResponse) Reset() {
 	*x = RemoveEntriesResponse{}
-	mi := &file_godwit_v1_place_proto_msgTypes[11]
+	mi := &file_godwit_v1_place_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +1090,7 @@ func (x *RemoveEntriesResponse) String() string {
 func (*RemoveEntriesResponse) ProtoMessage() {}
 
 func (x *RemoveEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[11]
+	mi := &file_godwit_v1_place_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +1103,7 @@ func (x *RemoveEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEntriesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{11}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RemoveEntriesResponse) GetEntries() []*Entry {
@@ -1009,7 +1117,7 @@ var File_godwit_v1_place_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
-	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\xef\x01\n" +
+	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\x89\x02\n" +
 	"\x12ListEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1c\n" +
@@ -1018,10 +1126,16 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
 	"sort_first\x18\x05 \x01(\bR\tsortFirst\x12\x1b\n" +
 	"\tany_index\x18\x06 \x01(\bR\banyIndex\x12\x1f\n" +
-	"\bidentify\x18\a \x01(\bH\x00R\bidentify\x88\x01\x01B\v\n" +
-	"\t_identify\"A\n" +
+	"\bidentify\x18\a \x01(\bH\x00R\bidentify\x88\x01\x01\x12\x18\n" +
+	"\aretries\x18\b \x01(\x05R\aretriesB\v\n" +
+	"\t_identify\"d\n" +
+	"\tRetryWait\x12&\n" +
+	"\x05cause\x18\x01 \x01(\v2\x10.godwit.v1.ErrorR\x05cause\x12/\n" +
+	"\x05delay\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05delay\"y\n" +
 	"\x13ListEntriesResponse\x12*\n" +
-	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\"\xab\x03\n" +
+	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12-\n" +
+	"\x04wait\x18\x02 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01B\a\n" +
+	"\x05_wait\"\xab\x03\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x17\n" +
 	"\x04size\x18\x02 \x01(\x03H\x00R\x04size\x88\x01\x01\x125\n" +
@@ -1046,7 +1160,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x18\n" +
 	"\afolders\x18\x02 \x01(\x03R\afolders\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12#\n" +
-	"\runknown_sizes\x18\x04 \x01(\x03R\funknownSizes\"\xce\x02\n" +
+	"\runknown_sizes\x18\x04 \x01(\x03R\funknownSizes\"\xe8\x02\n" +
 	"\x14ComparePlacesRequest\x12+\n" +
 	"\x06source\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x06source\x125\n" +
 	"\vdestination\x18\x02 \x01(\v2\x13.godwit.v1.EndpointR\vdestination\x12-\n" +
@@ -1056,10 +1170,13 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
 	"sort_first\x18\x06 \x01(\bR\tsortFirst\x12\x1b\n" +
 	"\tany_index\x18\a \x01(\bR\banyIndex\x12 \n" +
-	"\vconnections\x18\b \x01(\x05R\vconnections\"\x85\x01\n" +
+	"\vconnections\x18\b \x01(\x05R\vconnections\x12\x18\n" +
+	"\aretries\x18\t \x01(\x05R\aretries\"\xbd\x01\n" +
 	"\x15ComparePlacesResponse\x127\n" +
 	"\vdifferences\x18\x01 \x03(\v2\x15.godwit.v1.DifferenceR\vdifferences\x123\n" +
-	"\x06counts\x18\x02 \x01(\v2\x1b.godwit.v1.ComparisonCountsR\x06counts\"\xf4\x01\n" +
+	"\x06counts\x18\x02 \x01(\v2\x1b.godwit.v1.ComparisonCountsR\x06counts\x12-\n" +
+	"\x04wait\x18\x03 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01B\a\n" +
+	"\x05_wait\"\xf4\x01\n" +
 	"\n" +
 	"Difference\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.godwit.v1.Difference.KindR\x04kind\x12\x12\n" +
@@ -1081,7 +1198,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x05extra\x18\x04 \x01(\x03R\x05extra\x12\x1c\n" +
 	"\tdiffering\x18\x05 \x01(\x03R\tdiffering\x12\x16\n" +
 	"\x06failed\x18\x06 \x01(\x03R\x06failed\x12\x18\n" +
-	"\askipped\x18\a \x01(\x03R\askipped\"\x80\x02\n" +
+	"\askipped\x18\a \x01(\x03R\askipped\"\x9a\x02\n" +
 	"\x12PlanRemovalRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x1c\n" +
 	"\trecursive\x18\x02 \x01(\bR\trecursive\x12-\n" +
@@ -1089,9 +1206,12 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\bwildcard\x18\x04 \x01(\v2\x15.godwit.v1.SyncFilterR\bwildcard\x12\x1d\n" +
 	"\n" +
 	"sort_first\x18\x05 \x01(\bR\tsortFirst\x12 \n" +
-	"\vconnections\x18\x06 \x01(\x05R\vconnections\"A\n" +
+	"\vconnections\x18\x06 \x01(\x05R\vconnections\x12\x18\n" +
+	"\aretries\x18\a \x01(\x05R\aretries\"y\n" +
 	"\x13PlanRemovalResponse\x12*\n" +
-	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\"\x8f\x01\n" +
+	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12-\n" +
+	"\x04wait\x18\x02 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01B\a\n" +
+	"\x05_wait\"\x8f\x01\n" +
 	"\x14RemoveEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12*\n" +
 	"\aentries\x18\x02 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12 \n" +
@@ -1117,62 +1237,68 @@ func file_godwit_v1_place_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_place_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_v1_place_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_godwit_v1_place_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_godwit_v1_place_proto_goTypes = []any{
 	(Difference_Kind)(0),          // 0: godwit.v1.Difference.Kind
 	(*ListEntriesRequest)(nil),    // 1: godwit.v1.ListEntriesRequest
-	(*ListEntriesResponse)(nil),   // 2: godwit.v1.ListEntriesResponse
-	(*Entry)(nil),                 // 3: godwit.v1.Entry
-	(*EntryTotals)(nil),           // 4: godwit.v1.EntryTotals
-	(*ComparePlacesRequest)(nil),  // 5: godwit.v1.ComparePlacesRequest
-	(*ComparePlacesResponse)(nil), // 6: godwit.v1.ComparePlacesResponse
-	(*Difference)(nil),            // 7: godwit.v1.Difference
-	(*ComparisonCounts)(nil),      // 8: godwit.v1.ComparisonCounts
-	(*PlanRemovalRequest)(nil),    // 9: godwit.v1.PlanRemovalRequest
-	(*PlanRemovalResponse)(nil),   // 10: godwit.v1.PlanRemovalResponse
-	(*RemoveEntriesRequest)(nil),  // 11: godwit.v1.RemoveEntriesRequest
-	(*RemoveEntriesResponse)(nil), // 12: godwit.v1.RemoveEntriesResponse
-	(*Endpoint)(nil),              // 13: godwit.v1.Endpoint
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	(*RetryWait)(nil),             // 2: godwit.v1.RetryWait
+	(*ListEntriesResponse)(nil),   // 3: godwit.v1.ListEntriesResponse
+	(*Entry)(nil),                 // 4: godwit.v1.Entry
+	(*EntryTotals)(nil),           // 5: godwit.v1.EntryTotals
+	(*ComparePlacesRequest)(nil),  // 6: godwit.v1.ComparePlacesRequest
+	(*ComparePlacesResponse)(nil), // 7: godwit.v1.ComparePlacesResponse
+	(*Difference)(nil),            // 8: godwit.v1.Difference
+	(*ComparisonCounts)(nil),      // 9: godwit.v1.ComparisonCounts
+	(*PlanRemovalRequest)(nil),    // 10: godwit.v1.PlanRemovalRequest
+	(*PlanRemovalResponse)(nil),   // 11: godwit.v1.PlanRemovalResponse
+	(*RemoveEntriesRequest)(nil),  // 12: godwit.v1.RemoveEntriesRequest
+	(*RemoveEntriesResponse)(nil), // 13: godwit.v1.RemoveEntriesResponse
+	(*Endpoint)(nil),              // 14: godwit.v1.Endpoint
 	(*Error)(nil),                 // 15: godwit.v1.Error
 	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
-	(*SyncFilter)(nil),            // 17: godwit.v1.SyncFilter
-	(Sync_Links)(0),               // 18: godwit.v1.Sync.Links
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*SyncFilter)(nil),            // 18: godwit.v1.SyncFilter
+	(Sync_Links)(0),               // 19: godwit.v1.Sync.Links
 }
 var file_godwit_v1_place_proto_depIdxs = []int32{
-	13, // 0: godwit.v1.ListEntriesRequest.place:type_name -> godwit.v1.Endpoint
-	3,  // 1: godwit.v1.ListEntriesResponse.entries:type_name -> godwit.v1.Entry
-	14, // 2: godwit.v1.Entry.mod_time:type_name -> google.protobuf.Timestamp
-	15, // 3: godwit.v1.Entry.error:type_name -> godwit.v1.Error
-	16, // 4: godwit.v1.Entry.precision:type_name -> google.protobuf.Duration
-	13, // 5: godwit.v1.ComparePlacesRequest.source:type_name -> godwit.v1.Endpoint
-	13, // 6: godwit.v1.ComparePlacesRequest.destination:type_name -> godwit.v1.Endpoint
-	17, // 7: godwit.v1.ComparePlacesRequest.filter:type_name -> godwit.v1.SyncFilter
-	18, // 8: godwit.v1.ComparePlacesRequest.links:type_name -> godwit.v1.Sync.Links
-	7,  // 9: godwit.v1.ComparePlacesResponse.differences:type_name -> godwit.v1.Difference
-	8,  // 10: godwit.v1.ComparePlacesResponse.counts:type_name -> godwit.v1.ComparisonCounts
-	0,  // 11: godwit.v1.Difference.kind:type_name -> godwit.v1.Difference.Kind
-	15, // 12: godwit.v1.Difference.error:type_name -> godwit.v1.Error
-	13, // 13: godwit.v1.PlanRemovalRequest.place:type_name -> godwit.v1.Endpoint
-	17, // 14: godwit.v1.PlanRemovalRequest.filter:type_name -> godwit.v1.SyncFilter
-	17, // 15: godwit.v1.PlanRemovalRequest.wildcard:type_name -> godwit.v1.SyncFilter
-	3,  // 16: godwit.v1.PlanRemovalResponse.entries:type_name -> godwit.v1.Entry
-	13, // 17: godwit.v1.RemoveEntriesRequest.place:type_name -> godwit.v1.Endpoint
-	3,  // 18: godwit.v1.RemoveEntriesRequest.entries:type_name -> godwit.v1.Entry
-	3,  // 19: godwit.v1.RemoveEntriesResponse.entries:type_name -> godwit.v1.Entry
-	1,  // 20: godwit.v1.PlaceService.ListEntries:input_type -> godwit.v1.ListEntriesRequest
-	5,  // 21: godwit.v1.PlaceService.ComparePlaces:input_type -> godwit.v1.ComparePlacesRequest
-	9,  // 22: godwit.v1.PlaceService.PlanRemoval:input_type -> godwit.v1.PlanRemovalRequest
-	11, // 23: godwit.v1.PlaceService.RemoveEntries:input_type -> godwit.v1.RemoveEntriesRequest
-	2,  // 24: godwit.v1.PlaceService.ListEntries:output_type -> godwit.v1.ListEntriesResponse
-	6,  // 25: godwit.v1.PlaceService.ComparePlaces:output_type -> godwit.v1.ComparePlacesResponse
-	10, // 26: godwit.v1.PlaceService.PlanRemoval:output_type -> godwit.v1.PlanRemovalResponse
-	12, // 27: godwit.v1.PlaceService.RemoveEntries:output_type -> godwit.v1.RemoveEntriesResponse
-	24, // [24:28] is the sub-list for method output_type
-	20, // [20:24] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	14, // 0: godwit.v1.ListEntriesRequest.place:type_name -> godwit.v1.Endpoint
+	15, // 1: godwit.v1.RetryWait.cause:type_name -> godwit.v1.Error
+	16, // 2: godwit.v1.RetryWait.delay:type_name -> google.protobuf.Duration
+	4,  // 3: godwit.v1.ListEntriesResponse.entries:type_name -> godwit.v1.Entry
+	2,  // 4: godwit.v1.ListEntriesResponse.wait:type_name -> godwit.v1.RetryWait
+	17, // 5: godwit.v1.Entry.mod_time:type_name -> google.protobuf.Timestamp
+	15, // 6: godwit.v1.Entry.error:type_name -> godwit.v1.Error
+	16, // 7: godwit.v1.Entry.precision:type_name -> google.protobuf.Duration
+	14, // 8: godwit.v1.ComparePlacesRequest.source:type_name -> godwit.v1.Endpoint
+	14, // 9: godwit.v1.ComparePlacesRequest.destination:type_name -> godwit.v1.Endpoint
+	18, // 10: godwit.v1.ComparePlacesRequest.filter:type_name -> godwit.v1.SyncFilter
+	19, // 11: godwit.v1.ComparePlacesRequest.links:type_name -> godwit.v1.Sync.Links
+	8,  // 12: godwit.v1.ComparePlacesResponse.differences:type_name -> godwit.v1.Difference
+	9,  // 13: godwit.v1.ComparePlacesResponse.counts:type_name -> godwit.v1.ComparisonCounts
+	2,  // 14: godwit.v1.ComparePlacesResponse.wait:type_name -> godwit.v1.RetryWait
+	0,  // 15: godwit.v1.Difference.kind:type_name -> godwit.v1.Difference.Kind
+	15, // 16: godwit.v1.Difference.error:type_name -> godwit.v1.Error
+	14, // 17: godwit.v1.PlanRemovalRequest.place:type_name -> godwit.v1.Endpoint
+	18, // 18: godwit.v1.PlanRemovalRequest.filter:type_name -> godwit.v1.SyncFilter
+	18, // 19: godwit.v1.PlanRemovalRequest.wildcard:type_name -> godwit.v1.SyncFilter
+	4,  // 20: godwit.v1.PlanRemovalResponse.entries:type_name -> godwit.v1.Entry
+	2,  // 21: godwit.v1.PlanRemovalResponse.wait:type_name -> godwit.v1.RetryWait
+	14, // 22: godwit.v1.RemoveEntriesRequest.place:type_name -> godwit.v1.Endpoint
+	4,  // 23: godwit.v1.RemoveEntriesRequest.entries:type_name -> godwit.v1.Entry
+	4,  // 24: godwit.v1.RemoveEntriesResponse.entries:type_name -> godwit.v1.Entry
+	1,  // 25: godwit.v1.PlaceService.ListEntries:input_type -> godwit.v1.ListEntriesRequest
+	6,  // 26: godwit.v1.PlaceService.ComparePlaces:input_type -> godwit.v1.ComparePlacesRequest
+	10, // 27: godwit.v1.PlaceService.PlanRemoval:input_type -> godwit.v1.PlanRemovalRequest
+	12, // 28: godwit.v1.PlaceService.RemoveEntries:input_type -> godwit.v1.RemoveEntriesRequest
+	3,  // 29: godwit.v1.PlaceService.ListEntries:output_type -> godwit.v1.ListEntriesResponse
+	7,  // 30: godwit.v1.PlaceService.ComparePlaces:output_type -> godwit.v1.ComparePlacesResponse
+	11, // 31: godwit.v1.PlaceService.PlanRemoval:output_type -> godwit.v1.PlanRemovalResponse
+	13, // 32: godwit.v1.PlaceService.RemoveEntries:output_type -> godwit.v1.RemoveEntriesResponse
+	29, // [29:33] is the sub-list for method output_type
+	25, // [25:29] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_place_proto_init() }
@@ -1184,14 +1310,17 @@ func file_godwit_v1_place_proto_init() {
 	file_godwit_v1_transfer_proto_init()
 	file_godwit_v1_place_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[2].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[3].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[6].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[7].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_place_proto_rawDesc), len(file_godwit_v1_place_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

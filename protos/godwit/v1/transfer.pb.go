@@ -2664,8 +2664,11 @@ type Error struct {
 	Retryable bool   `protobuf:"varint,4,opt,name=retryable,proto3" json:"retryable,omitempty"`
 	// The name of this error in the WebErrorStatus enumeration.
 	WebErrorStatus string `protobuf:"bytes,5,opt,name=web_error_status,json=webErrorStatus,proto3" json:"web_error_status,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Present if a place has responded that it is busy, as with status 429 or 503: the delay that it
+	// has asked for, or zero.
+	RetryAfter    *durationpb.Duration `protobuf:"bytes,6,opt,name=retry_after,json=retryAfter,proto3,oneof" json:"retry_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Error) Reset() {
@@ -2731,6 +2734,13 @@ func (x *Error) GetWebErrorStatus() string {
 		return x.WebErrorStatus
 	}
 	return ""
+}
+
+func (x *Error) GetRetryAfter() *durationpb.Duration {
+	if x != nil {
+		return x.RetryAfter
+	}
+	return nil
 }
 
 type Checksums struct {
@@ -5258,13 +5268,16 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tresumable\x18\x04 \x01(\bR\tresumable\x12\x1d\n" +
 	"\n" +
 	"body_bytes\x18\x05 \x01(\x03R\tbodyBytes\x12%\n" +
-	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\x93\x01\n" +
+	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\xe4\x01\n" +
 	"\x05Error\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
 	"\tretryable\x18\x04 \x01(\bR\tretryable\x12(\n" +
-	"\x10web_error_status\x18\x05 \x01(\tR\x0ewebErrorStatus\"\xd2\x01\n" +
+	"\x10web_error_status\x18\x05 \x01(\tR\x0ewebErrorStatus\x12?\n" +
+	"\vretry_after\x18\x06 \x01(\v2\x19.google.protobuf.DurationH\x00R\n" +
+	"retryAfter\x88\x01\x01B\x0e\n" +
+	"\f_retry_after\"\xd2\x01\n" +
 	"\tChecksums\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x1c\n" +
 	"\tcrc64nvme\x18\x02 \x01(\tR\tcrc64nvme\x12\x1b\n" +
@@ -5631,85 +5644,86 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	21,  // 50: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
 	24,  // 51: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
 	22,  // 52: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	8,   // 53: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 54: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	32,  // 55: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 56: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	27,  // 57: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 58: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	64,  // 59: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 60: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	21,  // 61: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 62: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	65,  // 63: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	66,  // 64: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	67,  // 65: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	22,  // 66: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 67: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 68: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	22,  // 69: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 70: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	69,  // 71: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 72: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	34,  // 73: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	68,  // 74: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 75: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	24,  // 76: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	70,  // 77: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	69,  // 78: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 79: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	26,  // 80: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 81: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 82: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 83: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	27,  // 84: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	29,  // 85: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	30,  // 86: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	33,  // 87: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	34,  // 88: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	36,  // 89: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	38,  // 90: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	39,  // 91: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	40,  // 92: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	41,  // 93: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	42,  // 94: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	43,  // 95: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	44,  // 96: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	47,  // 97: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	45,  // 98: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	49,  // 99: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	51,  // 100: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	53,  // 101: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	55,  // 102: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	57,  // 103: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	59,  // 104: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	61,  // 105: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 106: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	31,  // 107: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 108: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	35,  // 109: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	37,  // 110: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 111: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 112: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 113: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 114: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 115: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 116: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 117: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	48,  // 118: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	46,  // 119: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	50,  // 120: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	52,  // 121: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	54,  // 122: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	56,  // 123: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	58,  // 124: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	60,  // 125: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	62,  // 126: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	106, // [106:127] is the sub-list for method output_type
-	85,  // [85:106] is the sub-list for method input_type
-	85,  // [85:85] is the sub-list for extension type_name
-	85,  // [85:85] is the sub-list for extension extendee
-	0,   // [0:85] is the sub-list for field type_name
+	70,  // 53: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	8,   // 54: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 55: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	32,  // 56: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 57: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	27,  // 58: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 59: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	64,  // 60: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 61: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	21,  // 62: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 63: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	65,  // 64: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	66,  // 65: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	67,  // 66: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	22,  // 67: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 68: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 69: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	22,  // 70: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 71: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	69,  // 72: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 73: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	34,  // 74: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	68,  // 75: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 76: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	24,  // 77: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	70,  // 78: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	69,  // 79: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 80: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	26,  // 81: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 82: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 83: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 84: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	27,  // 85: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	29,  // 86: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	30,  // 87: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	33,  // 88: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	34,  // 89: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	36,  // 90: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	38,  // 91: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	39,  // 92: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	40,  // 93: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	41,  // 94: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	42,  // 95: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	43,  // 96: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	44,  // 97: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	47,  // 98: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	45,  // 99: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	49,  // 100: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	51,  // 101: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	53,  // 102: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	55,  // 103: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	57,  // 104: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	59,  // 105: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	61,  // 106: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 107: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	31,  // 108: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 109: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	35,  // 110: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	37,  // 111: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 112: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 113: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 114: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 115: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 116: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 117: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 118: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	48,  // 119: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	46,  // 120: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	50,  // 121: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	52,  // 122: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	54,  // 123: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	56,  // 124: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	58,  // 125: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	60,  // 126: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	62,  // 127: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	107, // [107:128] is the sub-list for method output_type
+	86,  // [86:107] is the sub-list for method input_type
+	86,  // [86:86] is the sub-list for extension type_name
+	86,  // [86:86] is the sub-list for extension extendee
+	0,   // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
@@ -5720,6 +5734,7 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[7].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[15].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[19].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[20].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[21].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[22].OneofWrappers = []any{}

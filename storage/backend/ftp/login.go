@@ -188,7 +188,9 @@ func (c *conn) setupFailed(err error, permanent string) error {
 		return err
 	}
 	if r.class() == transientFailure || isBusy(r) {
-		return errcode.Errorf(errcode.StatusRetry, "the server is not available now: %v", c.withoutPassword(r))
+		e := errcode.Errorf(errcode.StatusRetry, "the server is not available now: %v", c.withoutPassword(r))
+		e.Err = backend.ErrBusy
+		return e
 	}
 	return errcode.Errorf(errcode.Status, "%s: %v", permanent, c.withoutPassword(r))
 }

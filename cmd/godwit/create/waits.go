@@ -1,0 +1,31 @@
+package create
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"godwit/cmd/godwit/cli"
+	pb "godwit/protos/godwit/v1"
+)
+
+// silentWait is how long a command may wait for a busy place without saying so.
+const silentWait = 2 * time.Second
+
+// waitPrinter returns a function that prints a wait once the waits since the last line add up to silentWait.
+func (c *invocation) waitPrinter() func(*pb.RetryWait) {
+	var mu sync.Mutex
+	var silent time.Duration
+	return func(wait *pb.RetryWait) {
+		mu.Lock()
+		defer mu.Unlock()
+		delay := wait.GetDelay().AsDuration()
+		silent += delay
+		if silent < silentWait || c.Quiet.Quiet {
+			return
+		}
+		silent = 0
+		cause := wait.GetCause()
+		c.App.Warn(fmt.Sprintf("%s [%s], next try in %s", cause.GetMessage(), cause.GetCode(), cli.ShortDuration(max(delay, time.Second))))
+	}
+}

@@ -1,0 +1,51 @@
+package submit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/internal/retry"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// withRetries repeats a request about a place after the errors that retries selects, as often as the transfer would.
+func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, ask func() error) error {
+	tries := request.DefaultRetries
+	if want.Retries != nil {
+		tries = int(want.GetRetries())
+	}
+	why := ""
+	var refusal *client.Error
+	policy := retry.Policy{Retries: tries}
+	policy.Retryable = func(err error) bool { return errors.As(err, &refusal) && retries(refusal) }
+	policy.Backoff = func(failures int) time.Duration { return max(retry.LikeTransfer(failures), refusal.RetryAfter) }
+	policy.Waiting = func(_ error, delay time.Duration) {
+		why = cli.Printable(refusal.Message) + " [" + refusal.Code + "]"
+		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(delay)))
+	}
+	err := retry.Do(ctx, policy, ask)
+	if policy.Retryable(err) && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return withReason(err, want, why)
+}
+
+func isTemporary(e *client.Error) bool { return errcode.Code(e.Code).Retryable() }
+
+func isBusy(e *client.Error) bool { return e.Busy }
+
+// whileBusy repeats a call for which the node looks at the places of a transfer, while one of them is busy.
+func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
+	err = q.withRetries(ctx, want, isBusy, func() (err error) {
+		t, err = call()
+		return err
+	})
+	return t, err
+}

@@ -1,0 +1,56 @@
+package api
+
+import (
+	"io"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/internal/retry"
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// whileBusy returns the policy of a call that waits for a busy place. It passes each wait to announce, which
+// may be nil.
+func whileBusy(retries int32, announce func(*pb.RetryWait) error) (retry.Policy, *errcode.Error) {
+	policy := retry.Policy{Retries: int(retries), Retryable: backend.IsBusy}
+	if announce != nil {
+		policy.Waiting = func(cause error, delay time.Duration) {
+			wait := &pb.RetryWait{Cause: translate.ErrorMessage(backend.AsError(cause)), Delay: durationpb.New(delay)}
+			_ = announce(wait) // a broken stream ends the context
+		}
+	}
+	return policy, request.CheckRetries(policy.Retries)
+}
+
+// sharedStream is a stream that several goroutines write, some of which may outlast the call.
+type sharedStream[Response any] struct {
+	// idle holds the stream while nobody writes it.
+	idle chan *connect.ServerStream[Response]
+}
+
+func shareStream[Response any](stream *connect.ServerStream[Response]) sharedStream[Response] {
+	s := sharedStream[Response]{idle: make(chan *connect.ServerStream[Response], 1)}
+	s.idle <- stream
+	return s
+}
+
+func (s sharedStream[Response]) send(response *Response) error {
+	stream, open := <-s.idle
+	if !open {
+		return io.ErrClosedPipe
+	}
+	defer func() { s.idle <- stream }()
+	return stream.Send(response)
+}
+
+// close waits for a write in progress, and makes later ones fail.
+func (s sharedStream[Response]) close() {
+	<-s.idle
+	close(s.idle)
+}

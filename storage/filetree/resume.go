@@ -1,0 +1,73 @@
+package filetree
+
+import (
+	"context"
+	"iter"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+)
+
+// Resume runs a listing, and continues it after its last path when it ends with an error that the policy retries.
+// A listing that has advanced is also continued after any other temporary error.
+func Resume(
+	ctx context.Context, policy retry.Policy, opts backend.ListOptions, list func(backend.ListOptions) iter.Seq2[backend.Info, error],
+) iter.Seq2[backend.Info, error] {
+	return func(yield func(backend.Info, error) bool) {
+		r := &resumption{opts: opts, list: list, yield: yield}
+		resuming := policy
+		resuming.Progressed = r.hasAdvanced
+		resuming.Retryable = func(err error) bool {
+			return backend.IsTemporary(err) && (r.hasAdvanced() || policy.Retryable == nil || policy.Retryable(err))
+		}
+		if err := retry.Do(ctx, resuming, r.attempt); err != nil {
+			yield(backend.Info{}, err)
+		}
+	}
+}
+
+// resumption is the state of [Resume].
+type resumption struct {
+	opts  backend.ListOptions
+	list  func(backend.ListOptions) iter.Seq2[backend.Info, error]
+	yield func(backend.Info, error) bool
+	// last is the greatest path that was yielded, and lastFailed the latest one that had an error.
+	last, lastFailed string
+}
+
+func (r *resumption) hasAdvanced() bool { return r.last > r.opts.After }
+
+// attempt lists the remaining entries, and returns the error that ends the listing.
+func (r *resumption) attempt() error {
+	r.opts.After = max(r.opts.After, r.last)
+	for info, err := range r.list(r.opts) {
+		switch {
+		case err == nil:
+		case info.Path == "":
+			return err
+		case info.Path == r.lastFailed && info.Path == r.opts.After: // the folder in which a listing resumes is read again
+			continue
+		default:
+			r.lastFailed = info.Path
+		}
+		r.last = max(r.last, info.Path)
+		if !r.yield(info, err) {
+			break
+		}
+	}
+	return nil
+}
+
+// Resuming returns a Lister whose listings use [Resume].
+func Resuming(lister backend.Lister, policy retry.Policy) backend.Lister {
+	return resumingLister{lister, policy}
+}
+
+type resumingLister struct {
+	lister backend.Lister
+	policy retry.Policy
+}
+
+func (l resumingLister) List(ctx context.Context, dir backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return Resume(ctx, l.policy, opts, func(opts backend.ListOptions) iter.Seq2[backend.Info, error] { return l.lister.List(ctx, dir, opts) })
+}
