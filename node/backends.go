@@ -42,6 +42,8 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 		NeedsLink: rules.NeedsLink,
 		Remotes:   n.remotes.In(rules.Namespace()),
 		Personal:  n.role.foreground,
+		Gates:     n.gates,
+		Namespace: rules.Namespace(),
 	}
 	if files != nil {
 		r.Register(files.Bind, "file")

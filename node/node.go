@@ -20,6 +20,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/cluster"
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/webhook"
 	"godwit/node/attach"
@@ -69,6 +70,7 @@ type Node struct {
 	fileStore *file.Backend
 	buffers   *backend.BufferPool
 	routes    *network.Routes
+	gates     *hostgate.Gates
 	backends  *backend.Resolver
 	// namespaces has the settings of namespaces. scopes has the resources that their work may use.
 	namespaces  namespace.Directory
@@ -147,6 +149,7 @@ func New(cfg config.Config) (*Node, error) {
 // newNode creates a node from a validated configuration.
 func newNode(cfg config.Config, r role) (*Node, error) {
 	n := &Node{
+		gates:      hostgate.New(),
 		cfg:        cfg,
 		role:       r,
 		readiness:  newReadiness(),
@@ -396,6 +399,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		return nil, err
 	}
 	cfg := actors.Config{
+		Gates:         n.gates,
 		Node:          n.cfg.Name,
 		Incarnation:   ulid.Make().String(),
 		Version:       n.cfg.Version,

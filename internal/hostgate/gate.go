@@ -13,6 +13,9 @@ import (
 // checkInterval is how often a gate looks at the requests that wait for a connection, if none is freed.
 const checkInterval = 100 * time.Millisecond
 
+// handoverTimeout is how long a request waits for the connection of a spare one before it opens another.
+const handoverTimeout = 2 * time.Second
+
 // gate is the gate of one host. Its methods need the lock of its Gates, unless they say otherwise.
 type gate struct {
 	all *Gates
@@ -40,6 +43,10 @@ type gate struct {
 type login struct {
 	limiter
 	learner hostlimit.Learner
+	// peak is the most connections that were in use at a time.
+	peak int
+	// spare has the holders with Request.Spare.
+	spare []*Pass
 }
 
 func (l *login) set(learner hostlimit.Learner) {
@@ -47,6 +54,14 @@ func (l *login) set(learner hostlimit.Learner) {
 	limits := learner.Limits()
 	l.Connections = limits.Connections
 	l.RequestRate = limits.RequestRate
+}
+
+// awaitsHandover reports whether a request waits for the connection of a spare one.
+func (l *login) awaitsHandover(p *Pass, now time.Time) bool {
+	if len(l.spare) == 0 || len(l.holders) < l.spare[0].request.Spare {
+		return false
+	}
+	return p.request.Spare > 0 || now.Sub(p.arrived) < handoverTimeout
 }
 
 func (g *gate) applyShare() {
@@ -75,6 +90,7 @@ func (g *gate) join(p *Pass, weight int) <-chan struct{} {
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
 	now := time.Now()
+	p.arrived = now
 	p.login = g.loginOf(p.call.Login, now)
 	p.limiters = append(p.limiters, &g.shared, &p.login.limiter)
 	if slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.requests == 0 }) {
@@ -132,13 +148,21 @@ func (g *gate) dispatch(now time.Time) {
 // due returns when a request may begin, or when to look at it again.
 func (g *gate) due(p *Pass, now time.Time) time.Time {
 	due := p.login.learner.PausedUntil
+	if p.login.awaitsHandover(p, now) {
+		return nextCheck(now)
+	}
 	for _, l := range p.limiters {
 		if !l.hasRoom(p) && !g.mayOverdraw(l, p, now) {
-			return now.Truncate(checkInterval).Add(checkInterval)
+			return nextCheck(now)
 		}
 		due = later(due, l.nextTurn())
 	}
 	return due
+}
+
+// nextCheck returns the next of fixed times, so that frequent events do not postpone the check.
+func nextCheck(now time.Time) time.Time {
+	return now.Add(checkInterval - time.Duration(now.Nanosecond())%checkInterval)
 }
 
 func (g *gate) admit(p *Pass, now time.Time) {
@@ -149,7 +173,11 @@ func (g *gate) admit(p *Pass, now time.Time) {
 		l.admit(p, now)
 	}
 	g.rank = max(g.rank, p.rank)
+	if p.request.Spare > 0 {
+		p.login.spare = append(p.login.spare, p)
+	}
 	p.beside = len(p.login.holders)
+	p.login.peak = max(p.login.peak, p.beside)
 	if p.ready != nil {
 		close(p.ready)
 	}

@@ -55,7 +55,7 @@ func enterAfter(ctx context.Context, t *testing.T, want time.Duration) *Pass {
 
 func respond(p *Pass, body io.Reader) io.ReadCloser {
 	resp := &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(body)}
-	p.Respond(resp, 0)
+	p.Respond(context.Background(), resp, 0)
 	return resp.Body
 }
 
@@ -209,4 +209,35 @@ func TestWarningSlowsAGateUntilItIsForgotten(t *testing.T) {
 			t.Errorf("got %+v, want no host", got)
 		}
 	})
+}
+
+func TestSpareRequestsTakeOnlySpareConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for others, want := range map[int]int{1: 3, 5: 6} {
+			gates := New()
+			ctx := gates.Context(t.Context(), read)
+			for range others {
+				enterAfter(ctx, t, 0)
+			}
+			for range 3 {
+				go func() { _, _ = Enter(ctx, Request{Spare: 3}) }()
+			}
+			time.Sleep(never)
+			if got := gates.UsageOf(host).InUse; got != want {
+				t.Errorf("with %d other requests, %d connections are in use, want %d", others, got, want)
+			}
+		}
+	})
+}
+
+func TestRequestWaitsBrieflyForASpareConnection(t *testing.T) {
+	for held, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: handoverTimeout} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx := New().Context(t.Context(), read)
+			spare, _ := Enter(ctx, Request{Spare: 2})
+			defer time.AfterFunc(held, spare.Leave).Stop()
+			enterAfter(ctx, t, 0)
+			enterAfter(ctx, t, want)
+		})
+	}
 }

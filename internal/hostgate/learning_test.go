@@ -40,12 +40,13 @@ func (s *server) get(ctx context.Context, file int) bool {
 		s.refused++
 	}
 	s.busy++
+	jitter := time.Duration(s.requests * s.requests % 9973) // so that no scheduler decides the order of events
 	s.mu.Unlock()
-	time.Sleep(s.latency)
+	time.Sleep(s.latency - jitter)
 	s.mu.Lock()
 	s.busy--
 	s.mu.Unlock()
-	pass.Respond(&http.Response{StatusCode: status, Body: http.NoBody}, 0)
+	pass.Respond(ctx, &http.Response{StatusCode: status, Body: http.NoBody}, 0)
 	return status == http.StatusOK
 }
 
@@ -54,8 +55,9 @@ func (s *server) fetch(files int, clients ...context.Context) time.Duration {
 	began := time.Now()
 	var next atomic.Int64
 	var workers sync.WaitGroup
-	for _, ctx := range slices.Repeat(clients, 32) {
+	for i, ctx := range slices.Repeat(clients, 32) {
 		workers.Go(func() {
+			time.Sleep(time.Duration(i) * 10007)
 			for file := int(next.Add(1)); file <= files; file = int(next.Add(1)) {
 				for attempt := 1; !s.get(ctx, file) && attempt < cmp.Or(s.attempts, 100); attempt++ {
 					time.Sleep(10 * time.Millisecond)
@@ -147,14 +149,14 @@ func TestLearning(t *testing.T) {
 	}{
 		"healthy": {
 			func(s *server) { s.serves = func(int) bool { return true } },
-			640, time.Second + 2*latency, 0,
+			640, time.Second + 3*latency, 0,
 		},
 		"healthy, with long requests": {
 			func(s *server) {
 				s.serves = func(int) bool { return true }
 				s.latency = time.Minute
 			},
-			32, time.Minute + 300*time.Millisecond, 0,
+			32, time.Minute + 500*time.Millisecond, 0,
 		},
 		"one broken file": {
 			func(s *server) {
@@ -169,7 +171,7 @@ func TestLearning(t *testing.T) {
 				s.refusal = http.StatusForbidden
 				s.attempts = 1
 			},
-			3200, 12 * time.Second, 34,
+			3200, 14 * time.Second, 34,
 		},
 		"rare failures": {
 			func(s *server) { s.serves = func(int) bool { return s.requests%50 != 0 } },

@@ -20,6 +20,9 @@ type Request struct {
 	Subject string
 	// Multiplexed means that the request shares a connection. Only stated limits count it as one.
 	Multiplexed bool
+	// Spare, if not 0, marks a request that can wait, at a server that may accept only so many connections. While
+	// such requests run, the login keeps to that number, and other requests take their connections over.
+	Spare int
 }
 
 // Pass is the permission for one request. It is safe for concurrent use. The methods of a nil Pass do nothing.
@@ -34,8 +37,8 @@ type Pass struct {
 	state state
 	rank  float64
 	// ready is nil unless the request has had to wait.
-	ready chan struct{}
-	began time.Time
+	ready          chan struct{}
+	arrived, began time.Time
 	// beside is how many connections the login had when the request began.
 	beside int
 	// unreadSince is the time from began to the end of the last read of the body, or awaitsServer.
@@ -102,15 +105,29 @@ func (p *Pass) countWaiting(change int) {
 	}
 }
 
-// Waited reports whether the request was delayed.
-func (p *Pass) Waited() bool { return p != nil && p.ready != nil }
+// Waited returns how long the request has waited at the gate.
+func (p *Pass) Waited() time.Duration {
+	if p == nil {
+		return 0
+	}
+	return p.began.Sub(p.arrived)
+}
 
 // Report tells the gate how the host has responded.
 func (p *Pass) Report(outcome hostlimit.Outcome) { p.report(hostlimit.Event{Outcome: outcome}) }
 
-// ReportLimit tells the gate that the host seems to accept only so many connections.
-func (p *Pass) ReportLimit(connections int) {
-	p.report(hostlimit.Event{Outcome: hostlimit.TooManyConnections, InUse: connections + 1})
+// HalveConnections tells the gate that a request, which began at the given time, has probably failed because
+// of the number of connections. Requests that have failed together count once.
+func (p *Pass) HalveConnections(began time.Time) {
+	if p == nil || p.request.Multiplexed {
+		return
+	}
+	p.gate.all.mu.Lock()
+	defer p.gate.all.mu.Unlock()
+	if l := p.login; !began.Before(l.learner.Lowered) {
+		accepted := max(min(l.peak, l.Connections)/2, 1)
+		p.gate.learn(l, hostlimit.Event{Outcome: hostlimit.TooManyConnections, Now: time.Now(), InUse: accepted + 1})
+	}
 }
 
 func (p *Pass) report(e hostlimit.Event) {
@@ -123,7 +140,10 @@ func (p *Pass) report(e hostlimit.Event) {
 	defer g.all.mu.Unlock()
 	e.Began = p.began
 	e.Now = time.Now()
-	e.InUse = cmp.Or(e.InUse, max(p.beside, len(p.login.holders)))
+	e.InUse = len(p.login.holders)
+	if e.Outcome != hostlimit.TooManyConnections { // there, the others that were refused must not count
+		e.InUse = max(e.InUse, p.beside)
+	}
 	g.learn(p.login, e)
 	g.dispatch(e.Now)
 }
@@ -141,6 +161,7 @@ func (p *Pass) Leave() {
 	case queued:
 		g.dequeue(slices.Index(g.queue, p))
 	case admitted:
+		p.login.spare = slices.DeleteFunc(p.login.spare, func(other *Pass) bool { return other == p })
 		for _, l := range p.limiters {
 			l.release(p, now)
 		}

@@ -1,15 +1,18 @@
 package hostgate
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/transfer/hostlimit"
 )
 
 // Respond reports an HTTP response, and replaces its body with one at whose end the request leaves the gate.
-func (p *Pass) Respond(resp *http.Response, retryAfter time.Duration) {
+// The request also leaves when ctx ends.
+func (p *Pass) Respond(ctx context.Context, resp *http.Response, retryAfter time.Duration) {
 	if p == nil {
 		return
 	}
@@ -18,7 +21,8 @@ func (p *Pass) Respond(resp *http.Response, retryAfter time.Duration) {
 		p.Leave()
 		return
 	}
-	resp.Body = responseBody{ReadCloser: p.Watch(resp.Body), pass: p}
+	stop := context.AfterFunc(ctx, panics.Guard(ctx, p.Leave))
+	resp.Body = responseBody{ReadCloser: p.Watch(resp.Body), pass: p, stop: stop}
 }
 
 func outcomeOf(host hostlimit.Key, status int) hostlimit.Outcome {
@@ -58,6 +62,7 @@ func (b watchedBody) Read(p []byte) (int, error) {
 type responseBody struct {
 	io.ReadCloser
 	pass *Pass
+	stop func() bool
 }
 
 func (b responseBody) Read(p []byte) (int, error) {
@@ -69,6 +74,7 @@ func (b responseBody) Read(p []byte) (int, error) {
 }
 
 func (b responseBody) Close() error {
+	b.stop()
 	defer b.pass.Leave()
 	return b.ReadCloser.Close()
 }

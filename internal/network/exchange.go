@@ -9,11 +9,14 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/textproto"
+	"net/url"
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 )
 
 // Exchange is one request and its response. Its context lives until the body is closed; a timeout
@@ -26,8 +29,8 @@ type Exchange struct {
 	// Response is nil until there is one.
 	Response *http.Response
 	isHEAD   atomic.Bool
-	// unload ends the request in the load of its route. Cancel calls it.
-	unload atomic.Pointer[func()]
+	// pass is nil unless the request has passed a gate.
+	pass atomic.Pointer[hostgate.Pass]
 	// The transport's goroutines set the following fields. handshakeFailed is set if a TLS
 	// handshake failed. conn is the connection in use. before is the number of bytes written to
 	// conn before this request.
@@ -53,9 +56,7 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 	ctx, cancel := context.WithCancelCause(ctx)
 	x.Cancel = func(cause error) {
 		cancel(cause)
-		if unload := x.unload.Load(); unload != nil {
-			(*unload)()
-		}
+		x.pass.Load().Leave()
 	}
 	x.Context = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
@@ -80,6 +81,23 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 		},
 	})
 	return x
+}
+
+// Enter waits at the gate of the host, if the context has one. The request leaves the gate with the end of its
+// response, or with Cancel.
+func (x *Exchange) Enter(u *url.URL) error {
+	pass, err := hostgate.Enter(x.Context, hostgate.Request{Host: hostlimit.Key(x.host), Subject: u.RequestURI()})
+	if err != nil {
+		return x.Explain(err)
+	}
+	x.pass.Store(pass)
+	if pass.Waited() == 0 {
+		return nil
+	}
+	if e := refusedMeanwhile(x.Context); e != nil {
+		return e
+	}
+	return nil
 }
 
 // Expect sets a response timeout. The exchange is canceled if the server, after receiving the whole

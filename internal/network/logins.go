@@ -64,10 +64,17 @@ func Retried(ctx context.Context, failed time.Time) context.Context {
 	return context.WithValue(ctx, retriedKey{}, failed)
 }
 
+type optionalKey struct{}
+
+// Optional returns the context for a connection that may be one too many. If its login is refused, the caller
+// repeats the work without this context.
+func Optional(ctx context.Context) context.Context {
+	return context.WithValue(ctx, optionalKey{}, true)
+}
+
 // Connect calls login, which connects to a server and logs in, unless the account was just refused.
 // account identifies the server, the credentials and the network settings. A refusal is an error
-// with the code errcode.Login. It is not remembered if ctx comes from [Load.Reserve], because the
-// connection may be one too many, and the caller then repeats its work without a reservation.
+// with the code errcode.Login. It is not remembered if ctx comes from [Optional].
 func (l *Logins) Connect(ctx context.Context, account any, login func() error) error {
 	a, e := l.begin(ctx, account, "", loginWait)
 	if e != nil {
@@ -75,7 +82,7 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	}
 	defer a.End()
 	err := login()
-	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login && !isReserved(ctx) { //nolint:errorlint // a wrapped refusal is not the result
+	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login && ctx.Value(optionalKey{}) == nil { //nolint:errorlint // a wrapped refusal is not the result
 		// Some servers reject an additional connection with the same reply that they use for a
 		// wrong password.
 		a.refused(e)
@@ -124,6 +131,23 @@ type LoginAttempt struct {
 	began        time.Time
 	// trial is not nil if others wait for the attempt.
 	trial chan struct{}
+}
+
+type attemptKey struct{}
+
+// Context returns the context for the requests of an attempt. If the password is refused while one of them waits
+// at its gate, that request is not sent.
+func (a *LoginAttempt) Context(ctx context.Context) context.Context {
+	return context.WithValue(ctx, attemptKey{}, a)
+}
+
+// refusedMeanwhile returns the refusal that now applies to the attempt of a context, or nil.
+func refusedMeanwhile(ctx context.Context) (e *errcode.Error) {
+	if a, _ := ctx.Value(attemptKey{}).(*LoginAttempt); a != nil {
+		failed, _ := ctx.Value(retriedKey{}).(time.Time)
+		a.update(func(s *loginState) { e = s.refusalFor(a.folder, failed) })
+	}
+	return e
 }
 
 func (l *Logins) begin(ctx context.Context, account any, folder string, wait time.Duration) (*LoginAttempt, *errcode.Error) {

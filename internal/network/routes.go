@@ -20,8 +20,6 @@ const maxRoutes = 64
 type Routes struct {
 	// Logins tracks the logins at HTTP servers.
 	Logins Logins
-	// Load counts the requests in progress, by the Host of their URLs.
-	Load Load
 
 	config Config
 	mu     sync.Mutex
@@ -68,7 +66,6 @@ type Route struct {
 	forwards bool
 	proxy    *proxyDialer
 	nonces   digestCache
-	load     *Load
 	// digestOnly keeps the login for a server from being sent as Basic.
 	digestOnly bool
 }
@@ -186,7 +183,6 @@ func (c *Routes) through(r routeKey) (*Route, *errcode.Error) {
 	}
 	t, e := c.config.route(r, &c.turns)
 	if e == nil {
-		t.load = &c.Load
 		c.routes[r] = t
 	}
 	return t, e

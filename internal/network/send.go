@@ -48,10 +48,9 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		// URL unchanged, so put the real URL there.
 		r.URL = &url.URL{Scheme: "http", Host: r.URL.Host, Opaque: r.URL.String()}
 	}
-	x.unload.Store(new(t.load.Use(x.Context, x.host)))
 	x.isHEAD.Store(r.Method == http.MethodHead)
 	auth.Repeat = false
-	response, err := transport.RoundTrip(r)
+	response, err := RoundTrip(x.pass.Load(), transport, r)
 	if err != nil {
 		return nil, err
 	}

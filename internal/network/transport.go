@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -21,8 +22,6 @@ import (
 type Transport struct {
 	// Logins tracks the logins at the transport's servers.
 	Logins Logins
-	// Load counts the connections in use, if the client of the transport reports them.
-	Load Load
 
 	scheme string
 	config Config
@@ -144,7 +143,7 @@ type Stream interface {
 // an HTTP body.
 func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stream) io.ReadCloser {
 	x := NewExchange(ctx, host, "")
-	x.Response = &http.Response{Body: s}
+	x.Response = &http.Response{Body: hostgate.Latest(ctx).Watch(s)}
 	context.AfterFunc(x.Context, panics.Guard(ctx, s.Abort))
 	return x.Body(length, t.config)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/retry"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
@@ -25,12 +26,14 @@ type Location struct {
 	// Admitted reports that the URL has already passed the access rules, as the URLs of a transfer
 	// have. The Resolver then does not check it again.
 	Admitted bool
+	// Side is set for the ends of a copy within one host.
+	Side hostgate.Side
 }
 
 // LocationOf returns the location of an end of a transfer, or of a sync with this template. The access rules
 // were checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
-	return Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true}
+	return Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end)}
 }
 
 // At returns the location of a URL that needs no headers or network settings, such as the URL of a

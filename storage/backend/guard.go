@@ -11,7 +11,8 @@ import (
 
 // Guard decides whether a backend may make a call, and with which login. It checks the lease of the
 // node, and it looks up the location's remote for each call, so that a change of the remote reaches
-// running transfers. The zero value permits everything.
+// running transfers. The requests of a permitted call pass the gates of their hosts. The zero value permits
+// everything.
 //
 // Each method of a [PartWriter] begins with [Guard.Permit]. The backend of a server passes each call
 // to the Guard's method of the same name. Package backendtest checks that no method forgets this.
@@ -22,6 +23,7 @@ type Guard struct {
 	account place.Account
 	// personal is Resolver.Personal.
 	personal bool
+	gateAccess
 }
 
 // A Lease returns a temporary *storage.Error while other nodes may have taken over the work of this
@@ -79,13 +81,13 @@ func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context
 		})
 	}
 	if g.account.Remote == "" {
-		return ctx, nil, nil
+		return g.gated(ctx, use, url), nil, nil
 	}
 	r, e := Allowed(ctx, g.remotes, g.account.Remote, func(r *remote.Remote) *errcode.Error {
 		return r.Allow(g.account, url, use&Stage != 0)
 	})
 	if e == nil {
-		return ctx, r, nil
+		return g.gated(ctx, use, url), r, nil
 	}
 	cause := &storage.Error{Op: "use remote", Name: shownName(url), Kind: storage.ErrDenied, Err: e}
 	if e.Code.Class() == errcode.Transient {

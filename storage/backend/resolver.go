@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/internal/hostgate"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
@@ -33,6 +34,9 @@ type Resolver struct {
 	Personal bool
 	// Endpoints has the server that the current settings name for each scheme with a provider.
 	Endpoints map[string]string
+	// Gates, if not nil, has the gates that all requests pass, as those of Namespace.
+	Gates     *hostgate.Gates
+	Namespace string
 
 	lease   Lease
 	drivers map[string]Driver
@@ -86,7 +90,7 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	if at.Account.Remote != "" && r.Remotes == nil {
 		return nil, remote.NotFound(at.Account.Remote)
 	}
-	return driver(at, Guard{lease: r.lease, remotes: r.Remotes, account: at.Account, personal: r.Personal})
+	return driver(at, Guard{lease: r.lease, remotes: r.Remotes, account: at.Account, personal: r.Personal, gateAccess: r.gateAccess(at)})
 }
 
 // SiteLines returns the part of the site of new work that names the servers of providers.

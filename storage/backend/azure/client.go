@@ -10,8 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/service"
 
+	"godwit/internal/hostgate"
+	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/objstore"
@@ -53,6 +56,7 @@ func newClient(login account.Login) (*client, error) {
 	var opts service.ClientOptions
 	opts.Retry.MaxRetries = -1
 	opts.Telemetry.ApplicationID = "godwit"
+	opts.PerCallPolicies = []policy.Policy{gatePolicy{}}
 	opts.Transport = sender(c.send)
 	address := login.Endpoint + "/"
 	switch {
@@ -78,8 +82,26 @@ type sender func(*http.Request) (*http.Response, error)
 
 func (s sender) Do(req *http.Request) (*http.Response, error) { return s(req) }
 
+// gatePolicy makes a request wait at its gate before it is signed, because a signature expires.
+type gatePolicy struct{}
+
+func (gatePolicy) Do(req *policy.Request) (*http.Response, error) {
+	ctx := req.Raw().Context()
+	pass, err := hostgate.Enter(ctx, hostgate.Request{Subject: req.Raw().URL.RequestURI()})
+	if err != nil {
+		return nil, err
+	}
+	exchangeOf(ctx).pass = pass
+	resp, err := req.Next()
+	if err != nil {
+		pass.Leave()
+	}
+	return resp, err
+}
+
 // exchange has the details of one request that the library does not pass on. It travels in the context.
 type exchange struct {
+	pass *hostgate.Pass
 	// payload, if not nil, replaces the body, which has the same bytes.
 	payload *objstore.Payload
 	// wrote is set when a request that changes something may have reached the server.
@@ -113,7 +135,7 @@ func attempt(ctx context.Context, op, name string, payload *objstore.Payload, do
 
 // once is like attempt, for a request without content.
 func once(ctx context.Context, op, name string, timeout time.Duration, do request) (http.Header, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := hostgate.WithTimeout(ctx, timeout)
 	defer cancel()
 	return attempt(ctx, op, name, nil, do)
 }
@@ -142,7 +164,7 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 		req.Body = x.payload.Reader()
 		req.GetBody = func() (io.ReadCloser, error) { return x.payload.Reader(), nil }
 	}
-	resp, err := c.transport.RoundTrip(req)
+	resp, err := network.RoundTrip(x.pass, c.transport, req)
 	if err != nil {
 		return nil, err
 	}

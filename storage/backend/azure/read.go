@@ -9,6 +9,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -43,7 +44,7 @@ func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 		return nil, readError(err, req.Offset)
 	}
 	if req.Offset == 0 {
-		if err := o.addCRC(ctx, &info); err != nil {
+		if err := o.addCRC(hostgate.Nested(ctx), &info); err != nil {
 			_ = body.Close() // it was not read
 			return nil, readError(err, 0)
 		}

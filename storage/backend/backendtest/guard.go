@@ -10,6 +10,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
@@ -23,6 +24,7 @@ import (
 // backend is in use.
 type guarded struct {
 	Place
+	gates *hostgate.Gates
 
 	mu sync.Mutex
 	// current is nil if the remote was removed. cached, if not nil, is an outdated copy, which is
@@ -47,10 +49,10 @@ func (p Place) guarded(t *testing.T) *guarded {
 	if driver == nil {
 		t.Fatal("the backend has no method Bind, and the place has no Driver")
 	}
-	g := &guarded{Place: p}
+	g := &guarded{Place: p, gates: hostgate.New()}
 	g.set(&remote.Remote{Name: "r", Root: p.Root.URL()}, -1)
 	g.Root.Account.Remote = "r"
-	backends := backend.Resolver{Remotes: g, Personal: true}
+	backends := backend.Resolver{Remotes: g, Personal: true, Gates: g.gates}
 	backends.Register(driver, p.Root.Scheme().Name)
 	var err error
 	g.Backend, err = backends.WithLease(g.lease).Resolve(g.Root)
@@ -215,7 +217,9 @@ func (p Place) calls(ctx context.Context, name string) []call {
 			u.Session.Protocol = outgoing.ProtocolTus
 			return failure(s.FindSession(ctx, &u))
 		})
-		add("Send", backend.Change, func() error { return failure(s.Send(ctx, &s.Upload, 0, upload.Progress{})) })
+		add("Send", backend.Change, func() error {
+			return failure(s.Send(ctx, &s.Upload, 0, upload.Progress{Confirmed: func(int64, time.Time) {}}))
+		})
 		add("Discard", backend.CleanUp, func() error {
 			if e := s.Discard(ctx, &s.Upload, s.Session.URL); e != nil {
 				return e

@@ -69,6 +69,10 @@ func Run(t *testing.T, p Place) {
 	}
 	t.Run("Guard", p.testGuard)
 	t.Run("RenewedLogin", p.testRenewedLogin)
+	hasGate := !p.Root.Scheme().IsLocal()
+	if hasGate {
+		t.Run("Gate", p.testGate)
+	}
 	if p.ReadOnly {
 		return
 	}
@@ -85,6 +89,9 @@ func Run(t *testing.T, p Place) {
 	}
 	if _, ok := p.Backend.(backend.Remover); ok {
 		t.Run("Remover", p.testRemover)
+		if hasGate {
+			t.Run("LeaseLostAtGate", p.testLeaseLostAtGate)
+		}
 		if _, ok := p.Backend.(backend.Lister); ok && !p.NoListing {
 			t.Run("Move", p.testMove)
 		}

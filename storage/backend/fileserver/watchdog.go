@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"godwit/internal/panics"
+	"godwit/internal/hostgate"
 	"godwit/transfer/errcode"
 )
 
@@ -14,15 +14,15 @@ type Watchdog struct {
 	Context context.Context
 
 	cancel context.CancelCauseFunc
-	timer  *time.Timer
+	timer  *hostgate.Timer
 }
 
 // NewWatchdog returns a running Watchdog. The caller stops it.
 func NewWatchdog(parent context.Context, timeout time.Duration) *Watchdog {
 	ctx, cancel := context.WithCancelCause(parent)
-	timer := time.AfterFunc(timeout, panics.Guard(ctx, func() {
+	ctx, timer := hostgate.AfterFunc(ctx, timeout, func() {
 		cancel(errcode.Errorf(errcode.Stall, "the server has stopped responding"))
-	}))
+	})
 	return &Watchdog{Context: ctx, cancel: cancel, timer: timer}
 }
 

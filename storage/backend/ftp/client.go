@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
@@ -110,7 +111,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	if err != nil {
 		return nil, nil, err
 	}
-	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
+	soon, cancel := hostgate.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
 	defer cancel()
 	b, r, err := c.find(soon, req, u, true)
 	if errors.As(err, new(restartError)) {

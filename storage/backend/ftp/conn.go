@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/storage/backend/fileserver"
@@ -41,8 +42,10 @@ type conn struct {
 	lost bool
 	// idle is the timer that closes the connection if it stays in the pool for too long.
 	idle *time.Timer
-	// unload ends the use of the connection in the load of its transport.
-	unload func()
+	// pass is that of the current user.
+	pass *hostgate.Pass
+	// closing is set once the server has replied with 421.
+	closing bool
 }
 
 // within applies ctx to the commands that are sent until the returned function is called.
@@ -90,7 +93,8 @@ func (c *conn) receive() (*reply, error) {
 		c.lost = true
 		return nil, fileserver.ConnectionLost(err)
 	case r.class() >= transientFailure:
-		c.lost = c.lost || r.code == codeClosing
+		c.closing = c.closing || r.code == codeClosing
+		c.lost = c.lost || c.closing
 		return nil, r
 	}
 	return r, nil
@@ -144,7 +148,8 @@ func (c *conn) optional(command, argument string) (*reply, error) {
 		return nil, err
 	}
 	r, err := c.final()
-	if !errors.Is(c.ctx.Err(), context.Canceled) && codeOf(err) != codeClosing {
+	canceled := c.ctx.Err() != nil && !errors.Is(context.Cause(c.ctx), context.DeadlineExceeded)
+	if !canceled && codeOf(err) != codeClosing {
 		c.quirks.record(command, c.lost)
 	}
 	return r, err

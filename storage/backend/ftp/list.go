@@ -26,7 +26,6 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		return walk.Fail(err)
 	}
 	l := &lister{client: c, account: c.accountFor(at.Request(), u), top: pathOf(u)}
-	limit := at.Scheme().Connections
 	return walk.Tree{
 		ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 			if err := l.readDir(ctx, dir, add); err != nil {
@@ -34,10 +33,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 			}
 			return nil
 		},
-		Concurrency: limit,
-		Reserve: func(ctx context.Context) (context.Context, func()) {
-			return c.transports[u.Scheme].Load.Reserve(ctx, l.account.address, limit)
-		},
+		Concurrency: at.Scheme().Connections,
 	}.List(ctx, opts)
 }
 

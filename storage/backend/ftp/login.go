@@ -11,8 +11,10 @@ import (
 	"strconv"
 	"strings"
 
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 )
 
@@ -34,6 +36,7 @@ type account struct {
 	scheme string
 	// host is the server without a port, and address is the server with its port.
 	host, address  string
+	gate           hostlimit.Key
 	user, password string
 	network        place.Network
 }
@@ -44,6 +47,7 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 		scheme:   u.Scheme,
 		host:     u.Hostname(),
 		address:  net.JoinHostPort(u.Hostname(), port),
+		gate:     hostlimit.Key(u.Host),
 		user:     anonymousUser,
 		password: anonymousPassword,
 		network:  req.Network,
@@ -57,20 +61,20 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 
 // connect connects to a server and logs in. An ftps URL does not specify when TLS begins, so TLS
 // begins immediately unless the port is the standard FTP port or the server sends a greeting first.
-func (c *Client) connect(ctx context.Context, to account) (on *conn, err error) {
+func (c *Client) connect(ctx context.Context, to account, pass *hostgate.Pass) (on *conn, err error) {
 	err = c.transports[to.scheme].Logins.Connect(ctx, to, func() (err error) {
 		explicit := strings.HasSuffix(to.address, ":"+explicitPort)
-		on, err = c.connectBy(ctx, to, explicit)
+		on, err = c.connectBy(ctx, to, pass, explicit)
 		var greeting tls.RecordHeaderError
 		if !explicit && errors.As(err, &greeting) {
-			on, err = c.connectBy(ctx, to, true)
+			on, err = c.connectBy(ctx, to, pass, true)
 		}
 		return err
 	})
 	return on, err
 }
 
-func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*conn, error) {
+func (c *Client) connectBy(ctx context.Context, to account, pass *hostgate.Pass, explicit bool) (*conn, error) {
 	transport := c.transports[to.scheme]
 	wire, err := transport.Dial(ctx, to.network, to.address)
 	if err != nil {
@@ -88,7 +92,10 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 	err = on.logIn(explicit)
 	done()
 	if err == nil && on.lost {
-		err = ctx.Err()
+		err = context.Cause(ctx)
+	}
+	if on.closing {
+		pass.Report(hostlimit.TooManyConnections)
 	}
 	if err != nil {
 		_ = wire.Close()

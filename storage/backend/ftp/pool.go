@@ -5,7 +5,12 @@ import (
 	"context"
 	"time"
 
+	"godwit/internal/hostgate"
+	"godwit/internal/network"
 	"godwit/internal/panics"
+	"godwit/storage/backend/walk"
+	"godwit/transfer/hostlimit"
+	"godwit/transfer/place"
 )
 
 // maxIdle is how many connections are kept for an account.
@@ -14,7 +19,7 @@ const maxIdle = 16
 // command calls run with an idle or a new connection. The commands that run sends must be
 // idempotent. On success, the caller must return the connection to the pool.
 func (c *Client) command(ctx context.Context, to account, run func(*conn) error) (*conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
+	ctx, cancel := hostgate.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
 	defer cancel()
 	for {
 		on, kept, err := c.borrow(ctx, to)
@@ -58,16 +63,25 @@ func (c *Client) working(ctx context.Context, to account) (*conn, error) {
 
 // borrow returns a connection that was kept idle, or else a new one.
 func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, err error) {
-	unload := c.transports[to.scheme].Load.Use(ctx, to.address)
+	request := hostgate.Request{Host: to.gate}
+	if walk.IsAhead(ctx) {
+		request.Spare = place.SchemeNamed(to.scheme).Connections
+		ctx = network.Optional(ctx)
+	}
+	pass, err := hostgate.Enter(ctx, request)
+	if err != nil {
+		return nil, false, err
+	}
 	on = c.take(to)
 	kept = on != nil
 	if !kept {
-		if on, err = c.connect(ctx, to); err != nil {
-			unload()
+		if on, err = c.connect(ctx, to, pass); err != nil {
+			pass.Leave()
 			return nil, false, err
 		}
 	}
-	on.unload = unload
+	pass.Report(hostlimit.Served)
+	on.pass = pass
 	return on, kept, nil
 }
 
@@ -88,7 +102,7 @@ func (c *Client) take(to account) *conn {
 
 // give returns a connection to the pool, if it is still usable.
 func (c *Client) give(on *conn) {
-	defer on.unload()
+	defer on.pass.Leave()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if on.lost || on.away || len(c.idle[on.account]) >= maxIdle {

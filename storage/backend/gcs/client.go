@@ -15,6 +15,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"godwit/internal/hostgate"
+	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/objstore"
@@ -117,7 +119,17 @@ func (c *client) identity(ctx context.Context) (token, project string, err error
 var errNoProject = errors.New("a project is needed; set GOOGLE_CLOUD_PROJECT, or --user of the remote")
 
 // send sends a request once. Of the responses it returns only successes and the status 308 of an upload.
-func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
+func (c *client) send(ctx context.Context, r *request) (_ *http.Response, err error) {
+	query := r.query.Encode()
+	pass, err := hostgate.Enter(ctx, hostgate.Request{Subject: r.name + query})
+	if err != nil {
+		return nil, r.fail(storage.ErrUnavailable, err)
+	}
+	defer func() {
+		if err != nil {
+			pass.Leave()
+		}
+	}()
 	token, project, err := c.identity(ctx)
 	if err != nil {
 		return nil, err
@@ -126,7 +138,7 @@ func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
 	if err != nil {
 		return nil, r.fail(storage.ErrInvalid, err)
 	}
-	req.URL.RawQuery = r.query.Encode()
+	req.URL.RawQuery = query
 	maps.Copy(req.Header, r.header)
 	req.Header.Set("User-Agent", "godwit")
 	if token != "" {
@@ -146,7 +158,7 @@ func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
 		req.Body = r.body()
 		req.ContentLength = int64(r.size)
 	}
-	resp, err := objstore.Fenced{Next: c.Transport}.RoundTrip(req)
+	resp, err := network.RoundTrip(pass, objstore.Fenced{Next: c.Transport}, req)
 	if err != nil {
 		return nil, r.interrupted(err)
 	}
@@ -187,7 +199,7 @@ func (c *client) exchange(ctx context.Context, r *request, out result) (*http.Re
 // call is like exchange, with a timeout and retries.
 func (c *client) call(ctx context.Context, r *request, timeout time.Duration, out result) (resp *http.Response, err error) {
 	err = retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
+		ctx, cancel := hostgate.WithTimeout(ctx, timeout)
 		defer cancel()
 		resp, err = c.exchange(ctx, r, out)
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 )
@@ -20,13 +21,16 @@ const maxEmptyReads = 100
 type StorePart func(ctx context.Context, part backend.Part, data []byte) (etag string, err error)
 
 // NewSink waits for memory, and returns a writer that collects a part of the named object. The Size of part is its
-// maximum length.
+// maximum length. The requests of store pass the gate of ctx.
 func NewSink(ctx context.Context, pool *backend.BufferPool, name string, part backend.Part, store StorePart) (backend.PartSink, error) {
 	buf, err := pool.Get(ctx, int(part.Size))
 	if err != nil {
 		return nil, err
 	}
-	return &partWriter{pool: pool, store: store, name: name, number: part.Number, offset: part.Offset, buf: buf, crc: crc64nvme.New()}, nil
+	gated := func(commit context.Context, part backend.Part, data []byte) (string, error) {
+		return store(hostgate.Continue(commit, ctx), part, data)
+	}
+	return &partWriter{pool: pool, store: gated, name: name, number: part.Number, offset: part.Offset, buf: buf, crc: crc64nvme.New()}, nil
 }
 
 // partWriter buffers one part in memory of the pool.

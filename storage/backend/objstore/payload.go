@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 )
 
@@ -32,7 +33,7 @@ type Payload struct {
 func NewUpload(ctx context.Context, data []byte, beforeEnd func() error) (_ context.Context, p *Payload, end func()) {
 	timeout := partTimeout + time.Duration(len(data)/slowestRate)*time.Second
 	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(timeout, func() { cancel(context.DeadlineExceeded) })
+	ctx, timer := hostgate.AfterFunc(ctx, timeout, func() { cancel(context.DeadlineExceeded) })
 	p = &Payload{Data: data, progressed: func() { timer.Reset(timeout) }}
 	if beforeEnd != nil {
 		p.beforeEnd = func() error {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 )
@@ -23,7 +24,7 @@ var errStalled = errors.New("no bytes for a minute")
 // as a stall. The caller calls [Stream.Position] before it reads.
 func Get(ctx context.Context, name string, send func(context.Context) (io.ReadCloser, error)) (*Stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	stallTimer := time.AfterFunc(readStall, func() { cancel(errStalled) })
+	ctx, stallTimer := hostgate.AfterFunc(ctx, readStall, func() { cancel(errStalled) })
 	body, err := send(ctx)
 	stallTimer.Stop()
 	if err != nil {
@@ -66,7 +67,7 @@ func (s *Stream) Position(info backend.Info, contentRange string, offset, length
 		return size, nil
 	}
 	if size = info.Size; size < 0 { // a chunked response
-		now, err := stat(s.ctx, s.name)
+		now, err := stat(hostgate.Nested(s.ctx), s.name)
 		if err != nil {
 			return 0, err
 		}
@@ -103,7 +104,7 @@ type Stream struct {
 	body       io.ReadCloser
 	ctx        context.Context
 	cancel     context.CancelCauseFunc
-	stallTimer *time.Timer
+	stallTimer *hostgate.Timer
 	name       string
 	// left is the number of bytes up to the end of the response.
 	left int64

@@ -15,6 +15,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -196,7 +197,7 @@ func (s *Backend) RemoveVersion(ctx context.Context, at backend.Location, etag s
 		return err
 	}
 	remove := func(opts backend.CompleteOptions) (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+		ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
 		defer cancel()
 		ctx, t := newExchange(ctx, bucket)
 		kind := kindWrite

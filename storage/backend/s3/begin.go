@@ -12,6 +12,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -106,7 +107,7 @@ func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string)
 	}
 	var put minio.PutObjectOptions
 	put.SetMatchETagExcept("*")
-	ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+	ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
 	parts := []minio.CompletePart{{PartNumber: 1, ETag: "none"}}
@@ -162,7 +163,7 @@ func (s *Backend) createUpload(ctx context.Context, name, bucket, key string, pu
 		put.UserMetadata[headerAlgorithm] = algorithmCRC
 		put.UserMetadata[headerType] = typeFullObject
 	}
-	ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+	ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
 	t.header = header
@@ -271,7 +272,7 @@ func (s *Backend) retryRead(ctx context.Context, op, name string, send func(cont
 func readWithin(
 	ctx context.Context, timeout time.Duration, op, name string, send func(context.Context, *exchange) error,
 ) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := hostgate.WithTimeout(ctx, timeout)
 	defer cancel()
 	ctx, t := newExchange(ctx, name)
 	if err := send(ctx, t); err != nil {
@@ -295,7 +296,7 @@ func (s *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	id, _ := uploadID(up)
 	s.layouts.forget(up.ID)
 	return objstore.Retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+		ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
 		defer cancel()
 		ctx, t := newExchange(ctx, bucket)
 		err := s.core.AbortMultipartUpload(ctx, bucket, key, id)

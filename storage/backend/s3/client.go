@@ -45,6 +45,7 @@ func newCore(cfg Config) (*minio.Core, error) {
 			awaitRenewal:  cfg.AwaitRenewal,
 			next: &aws.Transport{
 				Base:        transport,
+				Ungated:     cfg.holdsState,
 				Credentials: creds,
 				Renewable:   cfg.Keys.ID == "",
 				Refresh:     cfg.refresh,

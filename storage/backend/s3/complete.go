@@ -11,6 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -146,7 +147,7 @@ func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key s
 		put.UserMetadata = map[string]string{headerCRC: encodeCRC(opts.CRC64), headerType: typeFullObject}
 	}
 	kind := setCondition(&put, opts)
-	ctx, cancel := context.WithTimeout(ctx, completeTimeout+time.Duration(opts.Size/assemblyRate)*time.Second)
+	ctx, cancel := hostgate.WithTimeout(ctx, completeTimeout+time.Duration(opts.Size/assemblyRate)*time.Second)
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
 	t.answer = new(bytes.Buffer)

@@ -50,6 +50,8 @@ type Config struct {
 	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Such objects
 	// are refused with ErrDenied, regardless of which version of godwit recorded the transfer.
 	Reserved func(name string) bool
+	// holdsState marks the client of the state store, whose requests pass no gate.
+	holdsState bool
 	// Dial, when not nil, replaces TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.

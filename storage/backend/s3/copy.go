@@ -7,6 +7,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -98,7 +99,7 @@ func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name 
 	if opts.Header.Get(headerTags) != "" {
 		headers["X-Amz-Tagging-Directive"] = "REPLACE"
 	}
-	ctx, cancel := context.WithTimeout(ctx, copyTimeout(opts.Size))
+	ctx, cancel := hostgate.WithTimeout(ctx, copyTimeout(opts.Size))
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
 	t.header = opts.Header
@@ -144,7 +145,7 @@ func (s *Backend) CopyPart(ctx context.Context, from backend.CopySource, up back
 	id, _ := uploadID(up)
 	s.layouts.add(up.ID, part.Number, part.Offset, part.Size)
 	err = objstore.Retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, copyTimeout(part.Size))
+		ctx, cancel := hostgate.WithTimeout(ctx, copyTimeout(part.Size))
 		defer cancel()
 		ctx, t := newExchange(ctx, bucket)
 		copied, err := s.core.CopyObjectPart(ctx, fromBucket, fromKey, bucket, key, id, part.Number, part.Offset, part.Size, copyHeaders(from))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/transfer/content"
@@ -20,7 +21,7 @@ func (s *Backend) ListBuckets(ctx context.Context, at backend.Location) (buckets
 		return nil, err
 	}
 	err = objstore.Retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+		ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
 		defer cancel()
 		ctx, t := newExchange(ctx, "")
 		listed, err := s.core.ListBuckets(ctx)
@@ -67,7 +68,7 @@ func (s *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err er
 		return nil
 	}
 	return objstore.Retry(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, objectTimeout)
+		ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
 		defer cancel()
 		ctx, t := newExchange(ctx, bucket)
 		err := s.core.RemoveObject(ctx, bucket, marker, minio.RemoveObjectOptions{})

@@ -51,6 +51,7 @@ func OpenRecords(cfg Config) (*Records, error) {
 	if err := validatePrefix(cfg.Prefix); err != nil {
 		return nil, err
 	}
+	cfg.holdsState = true
 	core, err := newCore(cfg)
 	if err != nil {
 		return nil, err

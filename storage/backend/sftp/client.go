@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
@@ -187,6 +188,12 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 // file can be guessed, the reader of the body has requested all of it.
 func (c *Client) openBody(ctx context.Context, req backend.Request, file download) (*body, error) {
 	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
+		pass, err := hostgate.Enter(ctx, hostgate.Request{})
+		if err != nil {
+			c.retain(ctx, h)
+			return nil, err
+		}
+		h.lease.pass = pass
 		if b, err := h.newBody(ctx, content.UnknownSize); err == nil {
 			b.retain = req.DescribesOnly()
 			return b, nil

@@ -11,9 +11,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 )
 
 const (
@@ -91,6 +95,7 @@ type group struct {
 type sessionLease struct {
 	*session
 	client *Client
+	pass   *hostgate.Pass
 	// alone means that the lease makes the session exclusive.
 	alone bool
 	// kept means that the session has not responded since it was idle, and may have ended meanwhile.
@@ -191,10 +196,23 @@ func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Du
 
 // acquireFor is like acquire. With a suspected limit, it returns a lease for the sole user of the account.
 func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (*sessionLease, error) {
+	pass, err := hostgate.Enter(ctx, hostgate.Request{Multiplexed: u != useAlone})
+	if err != nil {
+		return nil, err
+	}
 	c.sweep(to)
 	s, err := c.enter(ctx, to, u, timeout, suspected)
-	if err != nil || (u != useAlone && u != useRepeat) {
-		return s, err
+	if err != nil {
+		if errors.As(err, new(*ssh.OpenChannelError)) { // even on a new connection
+			pass.Report(hostlimit.TooManyConnections)
+		}
+		pass.Leave()
+		return nil, err
+	}
+	pass.Report(hostlimit.Served)
+	s.pass = pass
+	if u != useAlone && u != useRepeat {
+		return s, nil
 	}
 	s.awaitOthers(ctx, timeout)
 	if suspected != nil {
@@ -330,6 +348,7 @@ func (c *Client) join(s *session, u use) *sessionLease {
 // release gives up a lease. broken means that the user may have left a request without a response or a
 // file open. The session then gets no further users, and ends when the others have finished.
 func (s *sessionLease) release(broken bool) {
+	defer s.pass.Leave()
 	c := s.client
 	to := s.conn.account
 	c.mu.Lock()

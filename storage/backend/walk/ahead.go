@@ -9,7 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 )
 
@@ -27,6 +29,8 @@ const (
 	maxAheadRuns = 64
 	// maxLead bounds how long a listing waits for a server because it has read ahead.
 	maxLead = time.Minute
+	// repeatedWithin is how close two failures must be to suggest a limit on connections.
+	repeatedWithin = 5 * time.Second
 )
 
 // errTooLarge ends the read of a folder that has to wait for its turn.
@@ -46,9 +50,11 @@ type ahead struct {
 	cancel context.CancelFunc
 	// read reads a folder once.
 	read func(ctx context.Context, f *folder, before func() error) error
-	// reserve is Tree.Reserve.
-	reserve func(context.Context) (context.Context, func())
-	window  window
+	// concurrency is the most reads at a time, and limit is Tree.Limit.
+	concurrency int
+	limit       func() int
+	// excused is when the walker could last read a folder whose fetch had failed.
+	excused time.Time
 	// queue has the known folders whose turn has not come, in the order of the listing. Of the
 	// subfolders of a folder that were never started, it has only the first.
 	queue []*fetch
@@ -68,9 +74,8 @@ type fetch struct {
 	parent *folder
 	state  fetchState
 	// last is set if the next subfolder of the parent is not in the queue yet.
-	last   bool
-	ticket ticket
-	began  time.Time
+	last  bool
+	began time.Time
 	// room is the memory that the folder may use once it is due, and 0 before.
 	room atomic.Int64
 
@@ -91,10 +96,15 @@ const (
 	dropped
 )
 
+type aheadKey struct{}
+
+// IsAhead reports whether a call of [Tree.ReadDir] reads a folder before its turn. If it fails, it is repeated.
+func IsAhead(ctx context.Context) bool { return ctx.Value(aheadKey{}) != nil }
+
 func newAhead(ctx context.Context, w *walker) *ahead {
 	concurrency := w.concurrency()
-	a := &ahead{reserve: w.Reserve, window: newWindow(concurrency), ended: make(chan *fetch, concurrency)}
-	a.ctx, a.cancel = context.WithCancel(ctx)
+	a := &ahead{concurrency: concurrency, limit: w.Limit, ended: make(chan *fetch, concurrency)}
+	a.ctx, a.cancel = context.WithCancel(context.WithValue(ctx, aheadKey{}, true))
 	a.read = func(ctx context.Context, f *folder, before func() error) error {
 		err := w.readOnce(ctx, f, w.wanted, before)
 		f.noLoop = err == nil && w.rulesOutLoop(ctx, f)
@@ -118,7 +128,7 @@ func (a *ahead) close() {
 // expand makes the subfolders of a folder known. It may be called repeatedly. Folders below
 // deepLevel, where a tree probably has no end, are not read ahead.
 func (a *ahead) expand(f *folder) {
-	if a.window.most == 1 || f.subfolders == 0 || f.next != nil || strings.Count(f.path, "/") >= deepLevel {
+	if a.concurrency == 1 || f.subfolders == 0 || f.next != nil || strings.Count(f.path, "/") >= deepLevel {
 		return
 	}
 	f.next, f.stop = iter.Pull(f.subfolderPaths)
@@ -153,7 +163,7 @@ func (a *ahead) take(dir string, room int) (*folder, *fetch) {
 	}
 	a.queue = slices.Delete(a.queue, 0, 1)
 	if r.state == failed {
-		sleep(a.ctx, time.Until(r.notBefore)) // the next read notices a cancellation
+		_ = retry.Sleep(a.ctx, time.Until(r.notBefore)) // the next read notices a cancellation
 		return nil, r
 	}
 	a.held -= r.folder.memory()
@@ -171,33 +181,27 @@ func (a *ahead) wait() {
 // the cause may concern all folders.
 func (a *ahead) fill() {
 	before := 0
-	for i := 0; i < len(a.queue) && a.running < a.window.size && before < nearMemory; i++ {
+	allowed := a.allowed()
+	for i := 0; i < len(a.queue) && a.running < allowed && before < nearMemory; i++ {
 		switch r := a.queue[i]; r.state {
 		case failed:
 			return
 		case finished:
 			before += r.folder.memory()
 		case waiting:
-			ctx, release := a.connection()
-			if release == nil {
-				return
-			}
 			a.makeRoom()
-			a.start(ctx, r, release)
+			a.start(a.ctx, r)
 		case running, dropped:
 		}
 	}
 }
 
-// connection reserves a connection for a read. It returns a nil release if none is to spare, but a
-// listing always has one.
-func (a *ahead) connection() (ctx context.Context, release func()) {
-	if a.reserve != nil {
-		if ctx, release = a.reserve(a.ctx); release != nil || a.running > 0 {
-			return ctx, release
-		}
+// allowed returns how many reads may run at present.
+func (a *ahead) allowed() int {
+	if a.limit == nil {
+		return a.concurrency
 	}
-	return a.ctx, func() {}
+	return min(max(a.limit(), 1), a.concurrency)
 }
 
 // makeRoom drops the farthest results while there are too many. They are read again later.
@@ -224,16 +228,14 @@ func (a *ahead) drop(r *fetch) {
 	r.state = dropped
 }
 
-func (a *ahead) start(ctx context.Context, r *fetch, release func()) {
+func (a *ahead) start(ctx context.Context, r *fetch) {
 	r.state = running
-	r.ticket = a.window.ticket()
 	r.began = time.Now()
 	r.folder = newFolder(r.parent, r.path, minSortMemory)
 	a.running++
 	panics.Go(ctx, func() {
 		r.err = panics.Call(ctx, func() error { return a.read(ctx, r.folder, r.checkRoom) })
 		r.took = time.Since(r.began)
-		release()
 		a.ended <- r
 	})
 	if r.last {
@@ -264,12 +266,12 @@ func (a *ahead) receive() {
 		r.state = failed
 		if e := backend.AsError(r.err); e.Code.Retryable() && !r.isTooLarge() {
 			r.notBefore = time.Now().Add(min(e.RetryAfter, maxRetryAfter))
-			a.window.shrink(r.ticket)
+		} else if isForbidden(e) {
+			r.notBefore = time.Now().Add(min(time.Until(a.caughtUp), quietTime))
 		}
 	default:
 		r.state = finished
 		a.held += r.folder.memory()
-		a.window.succeeded()
 		a.addLead(r)
 		if r.folder.noLoop { // else the walker first checks for a loop
 			a.expand(r.folder)
@@ -289,8 +291,13 @@ func (r *fetch) isTooLarge() bool { return len(r.folder.entries.runs) >= maxAhea
 
 // excuse is called when the walker could read a folder after its fetch had failed. Some servers refuse
 // one request too many as they refuse a forbidden folder or a wrong password.
+// The gate cannot see that, and is told if it happens repeatedly.
 func (a *ahead) excuse(r *fetch) {
-	if !r.isTooLarge() {
-		a.window.shrink(r.ticket)
+	if r.isTooLarge() || errors.Is(r.err, ErrChanged) || mayBeThrottling(backend.AsError(r.err)) {
+		return
 	}
+	if time.Since(a.excused) < repeatedWithin {
+		hostgate.Latest(a.ctx).HalveConnections(r.began)
+	}
+	a.excused = time.Now()
 }

@@ -13,9 +13,12 @@ import (
 
 	"pgregory.net/rapid"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 )
 
 const roundTrip = 40 * time.Millisecond
@@ -40,15 +43,22 @@ func (s *distant) tree(concurrency int) Tree {
 }
 
 func (s *distant) readDir(ctx context.Context, dir string, add func(backend.Info) error) error {
-	if err := s.begin(dir); err != nil {
+	pass, err := hostgate.Enter(ctx, hostgate.Request{Subject: dir})
+	if err != nil {
 		return err
 	}
+	defer pass.Leave()
+	if err := s.begin(dir); err != nil {
+		time.Sleep(time.Millisecond)
+		return err
+	}
+	defer pass.Report(hostlimit.Served)
 	defer s.end()
 	delay := roundTrip
 	if s.delay != nil {
 		delay = s.delay(dir)
 	}
-	if !sleep(ctx, delay) {
+	if retry.Sleep(ctx, delay) != nil {
 		return interrupted(ctx)
 	}
 	names, err := s.entries(dir)
@@ -85,6 +95,11 @@ func (s *distant) load() (begun, busy int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.reads), s.busy
+}
+
+// gated returns a context whose requests pass a new gate.
+func gated(t *testing.T) context.Context {
+	return hostgate.New().Context(t.Context(), hostgate.Call{Host: "files.example"})
 }
 
 func numbered(format string, n int) []string {
@@ -321,7 +336,7 @@ func TestServerThatRefusesManyRequestsIsListedCompletely(t *testing.T) {
 				s := regular(1, 20, 10)
 				s.refusal = refusal
 				s.accepted = accepted
-				expect(t, s.tree(32).List(t.Context(), recursive), lines(regular(1, 20, 10).tree(0).List(t.Context(), recursive))...)
+				expect(t, s.tree(32).List(gated(t), recursive), lines(regular(1, 20, 10).tree(0).List(t.Context(), recursive))...)
 				if s.refused > 100 {
 					t.Errorf("%s beyond %d requests: %d were refused", refusal.Code, accepted, s.refused)
 				}
@@ -409,7 +424,7 @@ func TestServerWithAFixedLimitIsTriedRarely(t *testing.T) {
 		s := regular(0, 3000)
 		s.refusal = errcode.Errorf(errcode.StatusRetry, "too many connections")
 		s.accepted = 1
-		expect(t, s.tree(3).List(t.Context(), recursive))
+		expect(t, s.tree(3).List(gated(t), recursive))
 		if s.refused > 10 {
 			t.Errorf("%d requests were refused", s.refused)
 		}

@@ -11,7 +11,6 @@ import (
 	"iter"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -26,10 +25,6 @@ const (
 	// tree fails somewhere down there, at maxDepth or at the limit for the length of a path.
 	maxDeepFailures = 100
 	deepLevel       = 30
-	// attempts is how many times a folder is read if the errors are transient.
-	attempts      = 3
-	retryDelay    = 200 * time.Millisecond
-	maxRetryAfter = 30 * time.Second
 )
 
 // ErrChanged is the cause of an error that may be due to a change of the folder while it was read.
@@ -46,12 +41,11 @@ type Tree struct {
 	// ReportsLinks is set if a link is never reported as a folder, so that there are no loops.
 	ReportsLinks bool
 	// Concurrency is how many calls of ReadDir may run at a time; 0 means 1. With more, folders are
-	// read before their turn, in other goroutines, and some are read twice. Fewer calls run if the
-	// server refuses some. No call waits for the consumer of the listing, or outlasts the listing.
+	// read before their turn, in other goroutines, and some are read twice. The gate of the host
+	// may delay calls. No call waits for the consumer of the listing, or outlasts the listing.
 	Concurrency int
-	// Reserve, if not nil, is asked before a folder is read ahead. It returns the context for ReadDir and a
-	// function that is called afterwards. That function is nil if other work leaves no connection to spare.
-	Reserve func(context.Context) (_ context.Context, release func())
+	// Limit, if not nil, returns how many calls are useful at present. One call may always run.
+	Limit func() int
 }
 
 // List implements [backend.Lister] for a tree. It reads no folder that sorts before opts.After.
@@ -199,49 +193,6 @@ func (w *walker) room() int {
 		room -= above.entries.held
 	}
 	return max(room, minSortMemory)
-}
-
-// read reads a folder while no other read runs, retrying after transient errors, and keeps the entries
-// that keep selects. It does not give up on a busy server while reading ahead may be the cause.
-func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
-	w.ahead.wait()
-	var current *folder
-	if len(w.open) > 0 {
-		current = w.open[len(w.open)-1]
-	}
-	for attempt := 1; ; attempt++ {
-		early := time.Now().Before(w.ahead.caughtUp)
-		f := newFolder(current, dir, w.room())
-		err := w.readOnce(ctx, f, keep, proceed)
-		if err == nil {
-			return f, nil
-		}
-		f.close()
-		e, _ := errors.AsType[*errcode.Error](err)
-		if e == nil {
-			return nil, err
-		}
-		throttled := early && e.Code == errcode.StatusRetry
-		if attempt >= attempts && !throttled {
-			return nil, err
-		}
-		if !e.Code.Retryable() && !errors.Is(e, ErrChanged) {
-			return nil, err
-		}
-		if !sleep(ctx, max(retryDelay*time.Duration(attempt-1), min(e.RetryAfter, maxRetryAfter))) {
-			return nil, err
-		}
-	}
-}
-
-// sleep reports whether a duration has passed before ctx has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // readOnce fills a folder with the entries that keep selects. It calls before for each entry, and stops

@@ -106,7 +106,7 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, first hop
 		return nil, e
 	}
 	defer attempt.End()
-	r, e := c.follow(ctx, req, first)
+	r, e := c.follow(attempt.Context(ctx), req, first)
 	if e == nil {
 		attempt.Responded(http.StatusOK, nil)
 	} else if e.Subject == first.url.Host {
@@ -219,6 +219,10 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 	if err != nil {
 		x.Cancel(nil)
 		return nil, errcode.Errorf(errcode.URLInvalid, "the request cannot be made")
+	}
+	if err := x.Enter(h.url); err != nil {
+		x.Cancel(nil)
+		return nil, err
 	}
 	if h.body != nil {
 		if r.Body, err = h.body(); err != nil {

@@ -26,7 +26,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	if !slices.ContainsFunc(at.Headers, func(h place.Header) bool { return strings.EqualFold(h.Name, acceptIndex.Name) }) {
 		at.Headers = append(slices.Clip(at.Headers), acceptIndex)
 	}
-	return c.Tree(top.URL(), func(ctx context.Context, dir string, add func(backend.Info) error) error {
+	return Tree(func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		req := at.Request()
 		req.URL = place.BelowURL(top.URL(), dir)
 		req.Whole = true

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
 	"godwit/transfer/place"
@@ -19,14 +18,9 @@ const (
 	timePerConnection = time.Millisecond
 )
 
-// Tree returns the tree below an HTTP URL, for one listing. It reads folders ahead on the connections to
-// the host that other requests leave to spare.
-func (c *Client) Tree(top string, readDir func(context.Context, string, func(backend.Info) error) error) walk.Tree {
-	u, e := network.ParseURL(top)
-	if e != nil { // readDir reports it
-		return walk.Tree{ReadDir: readDir}
-	}
-	p := &pace{load: &c.routes.Load, host: u.Host}
+// Tree returns the tree of an HTTP server, for one listing.
+func Tree(readDir func(context.Context, string, func(backend.Info) error) error) walk.Tree {
+	p := &pace{}
 	return walk.Tree{
 		ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 			began := time.Now()
@@ -37,19 +31,15 @@ func (c *Client) Tree(top string, readDir func(context.Context, string, func(bac
 			return err
 		},
 		Concurrency: place.HostConnections,
-		Reserve:     p.reserve,
+		Limit:       p.limit,
 	}
 }
 
 // pace decides how many connections a listing uses. It is safe for concurrent use.
 type pace struct {
-	load *network.Load
-	host string
-
 	mu sync.Mutex
 	// fastest is the duration of the fastest read, or 0 before the first.
-	fastest  time.Duration
-	reserved int
+	fastest time.Duration
 }
 
 func (p *pace) observe(took time.Duration) {
@@ -60,22 +50,9 @@ func (p *pace) observe(took time.Duration) {
 	}
 }
 
-// reserve implements [walk.Tree.Reserve].
-func (p *pace) reserve(ctx context.Context) (context.Context, func()) {
+// limit implements [walk.Tree.Limit].
+func (p *pace) limit() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.reserved >= max(fewConnections, int(p.fastest/timePerConnection)) {
-		return ctx, nil
-	}
-	ctx, release := p.load.Reserve(ctx, p.host, place.HostConnections)
-	if release == nil {
-		return ctx, nil
-	}
-	p.reserved++
-	return ctx, func() {
-		release()
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.reserved--
-	}
+	return max(fewConnections, int(p.fastest/timePerConnection))
 }

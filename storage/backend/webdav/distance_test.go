@@ -1,6 +1,7 @@
 package webdav_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -18,6 +19,7 @@ import (
 
 	dav "golang.org/x/net/webdav"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
@@ -32,11 +34,14 @@ import (
 type farServer struct {
 	files  dav.FileSystem
 	client *webdav.Client
+	gates  *hostgate.Gates
 	root   backend.Location
 	// accepted, if not 0, is the number of requests at a time beyond which the status is 429.
 	accepted int32
 	// refuses, if not nil, reports whether the status of a request is 429.
 	refuses func(*http.Request) bool
+	// refusal replaces the status 429 unless it is 0.
+	refusal int
 	// hides, if not nil, reports whether the status of a request is 404.
 	hides func(*http.Request) bool
 
@@ -57,7 +62,7 @@ func newFarServer(t *testing.T, roundTrip time.Duration) *farServer {
 		response := httptest.NewRecorder()
 		switch {
 		case s.accepted > 0 && busy > s.accepted, s.refuses != nil && s.refuses(r):
-			response.WriteHeader(http.StatusTooManyRequests)
+			response.WriteHeader(cmp.Or(s.refusal, http.StatusTooManyRequests))
 		case s.hides != nil && s.hides(r):
 			response.WriteHeader(http.StatusNotFound)
 		default:
@@ -81,7 +86,12 @@ func newFarServer(t *testing.T, roundTrip time.Duration) *farServer {
 		},
 	})
 	must(t, err)
-	s.client = webdav.New(routes)
+	s.gates = hostgate.New()
+	backends := backend.Resolver{Gates: s.gates}
+	backends.RegisterClient(webdav.New(routes), "webdav")
+	gated, err := backends.Resolve(s.root)
+	must(t, err)
+	s.client = gated.(*webdav.Client)
 	t.Cleanup(func() {
 		time.Sleep(time.Minute) // for dials that no request has waited for
 		s.client.Close()

@@ -111,7 +111,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	if e != nil {
 		return walk.Fail(e)
 	}
-	return c.web.Tree(httpURL(top.URL()), func(ctx context.Context, dir string, add func(backend.Info) error) error {
+	return web.Tree(func(ctx context.Context, dir string, add func(backend.Info) error) error {
 		folder := at
 		folder.Place = top.Below(dir)
 		resources := 0

@@ -15,6 +15,9 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/signer"
+
+	"godwit/internal/hostgate"
+	"godwit/internal/network"
 )
 
 // CodeExpired is the error code for credentials that have expired.
@@ -22,6 +25,10 @@ const CodeExpired = "ExpiredToken"
 
 // searchInterval is the minimum time between two searches for credentials while none are found.
 const searchInterval = time.Minute
+
+// signatureAge is how long a request may wait before it is signed again. Servers accept 15 minutes, less the
+// difference of the clocks.
+const signatureAge = 10 * time.Second
 
 // maxRefusal is how many bytes of an error response are read.
 const maxRefusal = 64 << 10
@@ -32,6 +39,8 @@ const maxRefusal = 64 << 10
 type Transport struct {
 	Base        http.RoundTripper
 	Credentials *credentials.Credentials
+	// Ungated means that requests never wait at the gate of their bucket.
+	Ungated bool
 	// Renewable reports whether Credentials may change.
 	Renewable bool
 	// Refresh, if not nil, is called when the server has refused the credentials, before they are looked
@@ -93,8 +102,28 @@ func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, cod
 	return first != nil && now.Sub(*first) >= searchInterval && t.firstRefused.CompareAndSwap(first, nil)
 }
 
-func (t *Transport) sendTo(original *http.Request, region string, changed bool) (_ *http.Response, err error) {
-	req := original
+func (t *Transport) sendTo(req *http.Request, region string, changed bool) (*http.Response, error) {
+	resp, err := t.sendOnce(req, region, changed)
+	if err != nil {
+		return nil, err
+	}
+	return t.withErrorBody(req, region, resp), nil
+}
+
+// sendOnce sends a request once it has passed its gate.
+func (t *Transport) sendOnce(req *http.Request, region string, changed bool) (_ *http.Response, err error) {
+	var pass *hostgate.Pass
+	if !t.Ungated {
+		if pass, err = hostgate.Enter(req.Context(), hostgate.Request{Subject: req.URL.RequestURI()}); err != nil {
+			return nil, err
+		}
+	}
+	defer func() {
+		if err != nil {
+			pass.Leave()
+		}
+	}()
+	changed = changed || pass.Waited() > signatureAge
 	if region != t.Region || t.Path != "" || changed || hostIn(region, req.URL.Host) != req.URL.Host {
 		if req, err = t.sign(req, region); err != nil {
 			return nil, err
@@ -105,11 +134,7 @@ func (t *Transport) sendTo(original *http.Request, region string, changed bool) 
 			return nil, err
 		}
 	}
-	resp, err := t.Base.RoundTrip(req)
-	if err != nil {
-		return nil, err
-	}
-	return t.withErrorBody(original, region, resp), nil
+	return network.RoundTrip(pass, t.Base, req)
 }
 
 // regionalHost matches the hosts of S3 at AWS that name a region.
@@ -151,11 +176,7 @@ func (t *Transport) withErrorBody(req *http.Request, region string, resp *http.R
 	}
 	ask := req.Clone(req.Context())
 	ask.Method = http.MethodGet
-	ask, err := t.sign(ask, region)
-	if err != nil {
-		return resp
-	}
-	reason, err := t.Base.RoundTrip(ask)
+	reason, err := t.sendOnce(ask, region, true)
 	if err != nil {
 		return resp
 	}

@@ -74,7 +74,7 @@ func (c *Sender) Deliver(ctx context.Context, d *upload.Upload, m Message) (*Rep
 		return nil, &upload.Failure{Err: upload.SendError(e, first)}
 	}
 	defer attempt.End()
-	r, f := c.follow(ctx, d, m, home, first)
+	r, f := c.follow(attempt.Context(ctx), d, m, home, first)
 	if f == nil && network.SameOrigin(home, r.URL) {
 		attempt.Responded(r.Status, func() *errcode.Error { return r.Refused().Err })
 	}
@@ -159,6 +159,9 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 	x.Informed = m.Informed
 	x.Expect(c.AnswerTime(d, m.Method))
 	defer x.Cancel(nil)
+	if err := x.Enter(target); err != nil {
+		return nil, &upload.Failure{Err: upload.SendError(network.OpenError(err, target), target)}
+	}
 	request, s, e := m.request(x.Context, d, home, target, c.config.UserAgent)
 	if e != nil {
 		return nil, &upload.Failure{Err: e}

@@ -1,0 +1,58 @@
+package backend
+
+import (
+	"context"
+	"strings"
+
+	"godwit/internal/hostgate"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/hostlimit"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// gateAccess is how the requests for one location pass the gates. With the zero value they pass none.
+type gateAccess struct {
+	gates *hostgate.Gates
+	user  hostgate.Login
+	side  hostgate.Side
+}
+
+func (r *Resolver) gateAccess(at Location) gateAccess {
+	if r.Gates == nil || at.Scheme().IsLocal() {
+		return gateAccess{}
+	}
+	account := strings.Join([]string{at.Account.Remote, at.Account.S3.Profile, at.UserKey()}, "/")
+	return gateAccess{gates: r.Gates, user: hostgate.Login{Namespace: r.Namespace, Account: account}, side: at.Side}
+}
+
+// sideOf tells the ends of a copy within one host apart.
+func sideOf(spec *request.Spec, end place.End) hostgate.Side {
+	switch {
+	case end.Host() == "", hostlimit.KeyOf(spec.Source.Place) != hostlimit.KeyOf(spec.Destination.Place):
+		return hostgate.Single
+	case end.URL() == spec.Destination.URL():
+		return hostgate.Destination
+	}
+	return hostgate.Source
+}
+
+// gated returns the context in which the requests of a call pass the gates of their hosts.
+func (g Guard) gated(ctx context.Context, use Use, url string) context.Context {
+	if g.gates == nil {
+		return ctx
+	}
+	host := hostlimit.KeyOf(place.Of(url))
+	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read}
+	if c.Writes && !host.IsBucket() { // the transport of a bucket checks each request behind the gate
+		c.Recheck = mayChange
+	}
+	return g.gates.Context(ctx, c)
+}
+
+func mayChange(ctx context.Context) error {
+	if e := upload.MayChange(ctx); e != nil {
+		return e
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// attempts is how many times a folder is read if the errors are transient. If a server throttles in the middle
+	// of a listing, throttledAttempts applies. Longer waits are up to the caller.
+	attempts          = 3
+	throttledAttempts = 8
+	retryDelay        = 200 * time.Millisecond
+	maxRetryAfter     = 30 * time.Second
+	// quietTime is how long a listing sends nothing before it believes a 403. Servers count requests per second.
+	quietTime = time.Second
+)
+
+// read reads a folder while no other read runs, retrying after transient errors, and keeps the entries
+// that keep selects. It does not give up on a busy server while reading ahead may be the cause.
+func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
+	w.ahead.wait()
+	var (
+		attempt int
+		early   bool
+		last    *errcode.Error
+	)
+	policy := retry.Policy{
+		Retries:          retry.Forever,
+		IgnoreRetryAfter: true,
+		Retryable: func(err error) bool {
+			switch {
+			case !errors.As(err, &last):
+				return false
+			case last.Code == errcode.StatusRetry && early:
+				return true
+			case last.Code == errcode.StatusRetry && dir != "" && mayBeThrottling(last):
+				return attempt < throttledAttempts
+			}
+			return attempt < attempts && (last.Code.Retryable() || errors.Is(last, ErrChanged))
+		},
+		Backoff: func(failures int) time.Duration {
+			return max(retryDelay*time.Duration(failures-1), min(last.RetryAfter, maxRetryAfter))
+		},
+	}
+	return retry.Get(ctx, policy, func() (*folder, error) {
+		attempt++
+		early = time.Now().Before(w.ahead.caughtUp)
+		return w.readInTurn(ctx, dir, keep)
+	})
+}
+
+// readInTurn reads a folder once. A 403 is a temporary error if the server now also refuses the listed folder.
+func (w *walker) readInTurn(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
+	var current *folder
+	if len(w.open) > 0 {
+		current = w.open[len(w.open)-1]
+	}
+	f := newFolder(current, dir, w.room())
+	err := w.readOnce(ctx, f, keep, proceed)
+	if err == nil {
+		return f, nil
+	}
+	f.close()
+	if dir == "" || !isForbidden(err) || !w.isLockedOut(ctx) {
+		return nil, err
+	}
+	return nil, &errcode.Error{
+		Code:       errcode.StatusRetry,
+		Status:     http.StatusForbidden,
+		RetryAfter: quietTime,
+		Message:    "the server now responds with 403 Forbidden to a request that it has served before; it may limit the rate of requests",
+	}
+}
+
+var errReadable = errors.New("the folder can be read")
+
+// isLockedOut reports whether the server forbids the listed folder, which was readable at first.
+func (w *walker) isLockedOut(ctx context.Context) bool {
+	return isForbidden(w.ReadDir(ctx, "", func(backend.Info) error { return errReadable }))
+}
+
+func isForbidden(err error) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	return ok && e.Status == http.StatusForbidden
+}
+
+// mayBeThrottling reports whether an error has a status from which the gate of the host learns by itself.
+func mayBeThrottling(e *errcode.Error) bool {
+	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || e.Status == http.StatusForbidden
+}
