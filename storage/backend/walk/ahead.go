@@ -266,8 +266,6 @@ func (a *ahead) receive() {
 		r.state = failed
 		if e := backend.AsError(r.err); e.Code.Retryable() && !r.isTooLarge() {
 			r.notBefore = time.Now().Add(min(e.RetryAfter, maxRetryAfter))
-		} else if isForbidden(e) {
-			r.notBefore = time.Now().Add(min(time.Until(a.caughtUp), quietTime))
 		}
 	default:
 		r.state = finished

@@ -56,27 +56,50 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 	})
 }
 
-// readInTurn reads a folder once. A 403 is a temporary error if the server now also refuses the listed folder.
+// readInTurn reads a folder, and again after a pause if the rate may have caused a 403. That status is a
+// temporary error if the server now also refuses the listed folder.
 func (w *walker) readInTurn(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
-	var current *folder
-	if len(w.open) > 0 {
-		current = w.open[len(w.open)-1]
+	f, err := w.readNew(ctx, dir, keep)
+	if dir == "" || !isForbidden(err) {
+		return f, err
 	}
-	f := newFolder(current, dir, w.room())
-	err := w.readOnce(ctx, f, keep, proceed)
-	if err == nil {
-		return f, nil
+	if quiet := w.quietTime(); quiet > 0 && retry.Sleep(ctx, quiet) == nil {
+		if f, err = w.readNew(ctx, dir, keep); !isForbidden(err) {
+			w.forbidsBursts = true
+			return f, err
+		}
 	}
-	f.close()
-	if dir == "" || !isForbidden(err) || !w.isLockedOut(ctx) {
+	if !w.isLockedOut(ctx) {
 		return nil, err
 	}
+	w.forbidsBursts = true
 	return nil, &errcode.Error{
 		Code:       errcode.StatusRetry,
 		Status:     http.StatusForbidden,
 		RetryAfter: quietTime,
 		Message:    "the server now responds with 403 Forbidden to a request that it has served before; it may limit the rate of requests",
 	}
+}
+
+// quietTime returns the pause after a 403. Forbidden folders cost at most the time that reading ahead has saved.
+func (w *walker) quietTime() time.Duration {
+	if w.forbidsBursts {
+		return quietTime
+	}
+	return min(time.Until(w.ahead.caughtUp), quietTime)
+}
+
+func (w *walker) readNew(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
+	var current *folder
+	if len(w.open) > 0 {
+		current = w.open[len(w.open)-1]
+	}
+	f := newFolder(current, dir, w.room())
+	if err := w.readOnce(ctx, f, keep, proceed); err != nil {
+		f.close()
+		return nil, err
+	}
+	return f, nil
 }
 
 var errReadable = errors.New("the folder can be read")

@@ -71,7 +71,9 @@ type walker struct {
 	open []*folder
 	// deepFailures counts the unreadable folders below deepLevel.
 	deepFailures int
-	ahead        *ahead
+	// forbidsBursts is set once a 403 has turned out to be temporary.
+	forbidsBursts bool
+	ahead         *ahead
 	// skipping is held during calls of opts.Skip.
 	skipping sync.Mutex
 }
@@ -170,6 +172,7 @@ func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 	}
 	if failed != nil {
 		w.ahead.excuse(failed)
+		w.forbidsBursts = w.forbidsBursts || isForbidden(failed.err)
 	}
 	if err := w.checkLoop(ctx, f); err != nil {
 		f.close()

@@ -9,15 +9,17 @@ import (
 	"time"
 
 	"godwit/internal/hostgate"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/transfer/hostlimit"
 )
 
 func TestListingIsCompleteUnderARateLimit(t *testing.T) {
+	speedtest.Slow(t)
 	const folders, perSecond = 80, 15
 	for _, status := range []int{http.StatusForbidden, http.StatusTooManyRequests, http.StatusServiceUnavailable} {
-		for _, roundTrip := range []time.Duration{time.Millisecond, 100 * time.Millisecond} {
+		for _, roundTrip := range []time.Duration{time.Millisecond, 37 * time.Millisecond, 110 * time.Millisecond} {
 			synctest.Test(t, func(t *testing.T) {
 				s := newFarServer(t, roundTrip)
 				s.addFolders(t, folders)
