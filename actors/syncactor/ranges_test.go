@@ -162,3 +162,15 @@ func TestThrottledListingKeepsItsPosition(t *testing.T) {
 		}
 	})
 }
+
+func TestListingGetsItsRetriesOnce(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		b := &equalBuckets{size: pageKeys + 1, name: flatName, busyUntil: time.Now().Add(time.Hour)}
+		f.useBuckets(b)
+		f.start()
+		f.runSync(syncs.StatusFailed)
+		if got := b.pages.Load(); got > 2 {
+			f.Errorf("got %d pages, want at most the first of each bucket", got)
+		}
+	})
+}

@@ -9,15 +9,21 @@ import (
 )
 
 // Resume runs a listing, and continues it after its last path when it ends with an error that the policy retries.
-// A listing that has advanced is also continued after any other temporary error.
+// A listing that has advanced is also continued after any other temporary error. A bucket repeats its later pages
+// itself, with the same policy.
 func Resume(
 	ctx context.Context, policy retry.Policy, opts backend.ListOptions, list func(backend.ListOptions) iter.Seq2[backend.Info, error],
 ) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) {
 		r := &resumption{opts: opts, list: list, yield: yield}
+		r.opts.Retry = policy
+		r.opts.Retry.Retryable = r.mayRepeatPage
 		resuming := policy
 		resuming.Progressed = r.hasAdvanced
 		resuming.Retryable = func(err error) bool {
+			if r.pageFailed { // the bucket has used up the retries
+				return false
+			}
 			return backend.IsTemporary(err) && (r.hasAdvanced() || policy.Retryable == nil || policy.Retryable(err))
 		}
 		if err := retry.Do(ctx, resuming, r.attempt); err != nil {
@@ -33,9 +39,16 @@ type resumption struct {
 	yield func(backend.Info, error) bool
 	// last is the greatest path that was yielded, and lastFailed the latest one that had an error.
 	last, lastFailed string
+	// pageFailed means that a later page of a bucket has failed since the last entry.
+	pageFailed bool
 }
 
 func (r *resumption) hasAdvanced() bool { return r.last > r.opts.After }
+
+func (r *resumption) mayRepeatPage(err error) bool {
+	r.pageFailed = true
+	return backend.IsTemporary(err)
+}
 
 // attempt lists the remaining entries, and returns the error that ends the listing.
 func (r *resumption) attempt() error {
@@ -50,6 +63,7 @@ func (r *resumption) attempt() error {
 		default:
 			r.lastFailed = info.Path
 		}
+		r.pageFailed = false
 		r.last = max(r.last, info.Path)
 		if !r.yield(info, err) {
 			break

@@ -9,6 +9,7 @@ import (
 
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
 	"godwit/transfer/errcode"
 )
 
@@ -55,5 +56,24 @@ func TestResume(t *testing.T) {
 		if got := strings.Join(got, " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestResumeLeavesLaterPagesToABucket(t *testing.T) {
+	var listings, requests int
+	list := func(opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+		listings++
+		return walk.Fail(retry.Do(t.Context(), opts.Retry, func() error {
+			requests++
+			return &errcode.Error{Code: errcode.StatusRetry, Status: http.StatusServiceUnavailable}
+		}))
+	}
+	policy := retry.Policy{Retries: 2, Retryable: backend.IsBusy, Backoff: func(int) time.Duration { return 0 }}
+	var last error
+	for _, err := range Resume(t.Context(), policy, backend.ListOptions{}, list) {
+		last = err
+	}
+	if last == nil || listings != 1 || requests != 3 {
+		t.Errorf("got %v after %d requests of %d listings, want an error after 3 of 1", last, requests, listings)
 	}
 }

@@ -221,9 +221,11 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	m.hurry()
 }
 
-// onPlanDelayed shows the reason for a wait until the next page is planned.
+// onPlanDelayed shows the reason for a wait until the next page is planned. The failure counts, so that a plan
+// whose listing has used up the retries does not begin again.
 func (m *machine) onPlanDelayed(ev PlanDelayed) {
 	if m.isPlanning(ev.Plan) {
+		m.activity.planning.failures++
 		m.activity.planning.reason = RetryReason("the listing", ev.Err)
 		m.hurry()
 	}
