@@ -15,7 +15,8 @@ import (
 // Shards migrate between nodes, and their actors with them. Gossip delivers each new topology to the
 // registry. From it the [ownership.Keeper] decides, in the record of owners, which shards this node
 // acquires and releases. The registry executes these orders: a released shard persists and stops its
-// actors, and an acquired shard starts them from their records.
+// actors, and an acquired shard starts them from their records. A busy node also asks its Keeper to give
+// shards away; package placement chooses them.
 
 type (
 	// ordersReceived are orders of the keeper.

@@ -262,7 +262,7 @@ func endsWithRun(e any) bool {
 	return false
 }
 
-// apply applies an event. It is the only place where the state changes.
+// apply applies an event. Every change of phase passes through it.
 func (t *logic) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	stored := t.state.Gen.Ledger.Bytes()
