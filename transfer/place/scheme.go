@@ -5,9 +5,6 @@ import (
 	"strings"
 )
 
-// HostConnections is how many connections all nodes together open to one host.
-const HostConnections = 32
-
 // schemes is the table of all schemes. Other code never compares schemes; it asks a [Scheme] for a
 // capability instead.
 var schemes = []*Scheme{

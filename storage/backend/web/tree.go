@@ -7,7 +7,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
-	"godwit/transfer/place"
+	"godwit/transfer/hostlimit"
 )
 
 // A listing uses a connection for each timePerConnection that its fastest subfolder has taken, but at
@@ -30,7 +30,7 @@ func Tree(readDir func(context.Context, string, func(backend.Info) error) error)
 			}
 			return err
 		},
-		Concurrency: place.HostConnections,
+		Concurrency: hostlimit.ServerConnections,
 		Limit:       p.limit,
 	}
 }

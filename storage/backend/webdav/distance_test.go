@@ -26,7 +26,7 @@ import (
 	"godwit/storage/backend/webdav"
 	"godwit/storage/filecopy"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
+	"godwit/transfer/hostlimit"
 )
 
 // farServer is a server in memory, for virtual time. A connection takes three round trips, as with
@@ -165,7 +165,7 @@ func TestRoundTripsOfListing(t *testing.T) {
 		s.expectListing(t, folders)
 		trips := time.Since(began) / roundTrip
 		methods, peak := s.seen()
-		if trips > 18 || methods["PROPFIND"] != folders+1 || peak != place.HostConnections {
+		if trips > 18 || methods["PROPFIND"] != folders+1 || peak != hostlimit.ServerConnections {
 			t.Errorf("%d round trips for %v, %d at a time", trips, methods, peak)
 		}
 	})
@@ -194,7 +194,7 @@ func TestServerWithALimitIsListedCompletely(t *testing.T) {
 }
 
 func TestListingUsesOnlySpareConnections(t *testing.T) {
-	for downloads, want := range map[int]int{place.HostConnections - 4: 4, place.HostConnections: 1} {
+	for downloads, want := range map[int]int{hostlimit.ServerConnections - 4: 4, hostlimit.ServerConnections: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newFarServer(t, 40*time.Millisecond)
 			s.addFolders(t, 30)
@@ -220,7 +220,7 @@ func TestDownloadsTakeOverTheConnectionsOfAListing(t *testing.T) {
 		s := newFarServer(t, roundTrip)
 		s.addFolders(t, folders)
 		var all sync.WaitGroup
-		for range place.HostConnections {
+		for range hostlimit.ServerConnections {
 			all.Go(func() {
 				time.Sleep(10 * roundTrip)
 				req := s.root.Request()
@@ -238,7 +238,7 @@ func TestDownloadsTakeOverTheConnectionsOfAListing(t *testing.T) {
 		}
 		s.expectListing(t, folders)
 		all.Wait()
-		if _, peak := s.seen(); peak > place.HostConnections+1 {
+		if _, peak := s.seen(); peak > hostlimit.ServerConnections+1 {
 			t.Errorf("%d requests at a time", peak)
 		}
 	})
