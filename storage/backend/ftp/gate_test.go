@@ -1,0 +1,33 @@
+package ftp_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/internal/hostgate"
+	"godwit/storage/backend/backendtest"
+	"godwit/storage/backend/ftp/ftptest"
+)
+
+func TestGateLearnsFrom421(t *testing.T) {
+	dir := t.TempDir()
+	backendtest.Folder(dir).Put(t, "large", make([]byte, 1<<20), time.Unix(1e9, 0))
+	server := ftptest.New(t, dir)
+	server.Rewrite(func(reply string) string {
+		if strings.HasPrefix(reply, "230") && server.Accepted.Load() > 2 {
+			return "421 Too many connections"
+		}
+		return reply
+	})
+	client, at := clientOf(t, server, "large")
+	gates := hostgate.New()
+	for range 3 {
+		if r, err := client.Open(gates.Context(t.Context(), hostgate.Call{}), at.Request()); err == nil {
+			t.Cleanup(func() { _ = r.Body.Close() })
+		}
+	}
+	if u := gates.Usage()[0]; u.Refusals != 1 || u.InUse != 2 || u.Logins[0].Learned.Connections != 2 {
+		t.Errorf("got %+v, want one refusal, and two of two connections", u)
+	}
+}
