@@ -10,6 +10,10 @@ const (
 	readOverdraftAfter  = 5 * time.Second
 )
 
+// stalledAfter is when idle holders may be in a deadlock with other nodes. It is longer than the usual wait for
+// a share of another host.
+const stalledAfter = time.Minute
+
 // loanAfter is how long all default connections of a host may be held before one more is lent, so that a listing
 // does not wait for hours behind large files.
 const loanAfter = 2 * time.Second
@@ -23,13 +27,17 @@ func (g *gate) mayOverdraw(l *limiter, p *Pass, now time.Time) bool {
 	if isDefault && len(l.holders) <= l.Connections && now.Sub(l.heldSince()) >= loanAfter {
 		return true
 	}
-	since := now.Add(-p.overdraftAfter())
+	return l.isIdleSince(now.Add(-p.overdraftAfter()))
+}
+
+// isIdleSince reports whether a limiter has holders, and all of them have been idle since t.
+func (l *limiter) isIdleSince(t time.Time) bool {
 	for _, holder := range l.holders {
-		if !holder.isIdleSince(since) {
+		if !holder.isIdleSince(t) {
 			return false
 		}
 	}
-	return true
+	return len(l.holders) > 0
 }
 
 // heldSince returns when the last of the holders began.

@@ -17,6 +17,8 @@ type Usage struct {
 	Share Share
 	// InUse counts the connections in use, and Waiting the requests at the gate.
 	InUse, Waiting int
+	// Stalled means that all connections in use have long been waiting for other requests of this node.
+	Stalled bool
 	// RequestRate is how many requests have lately begun per second.
 	RequestRate float64
 	// Refusals counts those of the last minute.
@@ -66,6 +68,7 @@ func (g *gate) usage(now time.Time) Usage {
 		Share:         g.shared.Share,
 		InUse:         len(g.shared.holders),
 		Waiting:       g.shared.waiting,
+		Stalled:       g.shared.isIdleSince(now.Add(-stalledAfter)),
 		RequestRate:   g.shared.sent.Rate(now),
 		Refusals:      g.refusals.lastMinute(now),
 		TotalRequests: g.shared.requests,

@@ -71,7 +71,11 @@ func (s *scheduler) addGate(d *demand, now time.Time) {
 	if d.stated.Connections > 0 && gate.Host != "" {
 		// The jobs cannot open more than the gate allows. A job that waits there must not keep a connection
 		// from the other nodes, which may hold the one that it needs for its other end.
-		d.connections = max(gate.InUse, s.enforced[d.host].connections)
+		// The same goes for stalled requests.
+		d.connections = s.enforced[d.host].connections
+		if !gate.Stalled {
+			d.connections = max(d.connections, gate.InUse)
+		}
 	}
 	d.rate = s.enforced[d.host].rate
 	d.wantedRate = 2*gate.RequestRate + float64(gate.Waiting) // a node that uses all of its rate gets more

@@ -1,0 +1,43 @@
+package admission
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"godwit/internal/hostgate"
+	"godwit/transfer/hostlimit"
+	"godwit/transfer/namespace"
+)
+
+// copyBetween holds a connection to the destination while it opens the source, as an upload does.
+func (c *gatedCluster) copyBetween(node int, from, to hostlimit.Key) error {
+	ctx, cancel := context.WithTimeout(c.Context(), 3*time.Minute)
+	defer cancel()
+	login := hostgate.Login{Namespace: namespace.Default}
+	ctx = c.gates[node].Context(ctx, hostgate.Call{Host: to, Login: login, Writes: true})
+	upload, err := hostgate.Enter(ctx, hostgate.Request{})
+	if err != nil {
+		return err
+	}
+	defer upload.Leave()
+	time.Sleep(time.Second)
+	ctx = c.gates[node].Context(ctx, hostgate.Call{Host: from, Login: login})
+	source, err := hostgate.Enter(ctx, hostgate.Request{})
+	source.Leave()
+	return err
+}
+
+func TestOppositeCopiesOnTwoNodesEnd(t *testing.T) {
+	inGatedCluster(t, hostlimit.Limits{Connections: 1}, func(c *gatedCluster) {
+		hosts := []hostlimit.Key{"a.example", "b.example"}
+		for node := range hosts {
+			c.senders.Go(func() {
+				if err := c.copyBetween(node, hosts[node], hosts[1-node]); err != nil {
+					c.Errorf("the copy on node %d has ended with %v, want success", node, err)
+				}
+			})
+		}
+		c.senders.Wait()
+	})
+}
