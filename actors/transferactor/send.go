@@ -13,6 +13,7 @@ import (
 
 	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/internal/copying/send"
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
@@ -169,7 +170,7 @@ func (t *logic) discard(e transfer.Remove) func(context.Context) *errcode.Error 
 		if unable != nil {
 			return unable
 		}
-		c, cancel := context.WithTimeout(c, discardTimeout)
+		c, cancel := context.WithTimeout(hostgate.Urgent(c), discardTimeout)
 		defer cancel()
 		return uploads.Discard(c, &u, e.Upload.ID)
 	}

@@ -116,6 +116,9 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 		p.rank = g.rank // the outer request keeps its server waiting
 		outer.innerSince = now
 	}
+	if p.urgent {
+		p.rank = 0
+	}
 	i := sort.Search(len(g.queue), func(i int) bool { return g.queue[i].rank > p.rank })
 	g.queue = slices.Insert(g.queue, i, p)
 	p.countWaiting(1)

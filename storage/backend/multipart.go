@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
 )
@@ -121,7 +122,7 @@ func (m Multipart) complete(ctx context.Context, up Upload, stored []Part) (Info
 }
 
 func (m Multipart) abort(ctx context.Context, up Upload) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
+	ctx, cancel := hostgate.ForCleanup(ctx, abortTimeout)
 	defer cancel()
 	if m.Abort != nil {
 		m.Abort(ctx, up)

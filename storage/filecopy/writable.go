@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
@@ -45,7 +46,7 @@ func checkStore(ctx context.Context, store backend.PartWriter, to Target) error 
 	case err != nil:
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
+	ctx, cancel := hostgate.ForCleanup(ctx, cleanUpTimeout)
 	defer cancel()
 	_ = store.Abort(ctx, up) // a writer need not be allowed to abort
 	return nil
@@ -73,7 +74,7 @@ func checkServer(ctx context.Context, server backend.StreamWriter, to Target) er
 	if errcode.Has(err, errcode.Login) {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
+	ctx, cancel := hostgate.ForCleanup(ctx, cleanUpTimeout)
 	defer cancel()
 	_ = Discard(ctx, to) // listings ignore a file that stays
 	if errcode.Has(err, errcode.MaybeDuplicate) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
@@ -212,7 +213,7 @@ func writeMarker(ctx context.Context, f File, options backend.CompleteOptions) e
 
 // removeMarker also works when ctx has ended, because nothing else removes a marker.
 func removeMarker(ctx context.Context, f File) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), markerTimeout)
+	ctx, cancel := hostgate.ForCleanup(ctx, markerTimeout)
 	defer cancel()
 	_ = remove(ctx, f, &content.Version{}) // a marker that stays costs no data
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
@@ -388,6 +389,7 @@ func (f File) checkUnchanged(ctx context.Context, before *content.Version) error
 
 // remove is the disposal of [Remove].
 func remove(ctx context.Context, f File, now *content.Version) error {
+	ctx = hostgate.Urgent(ctx) // a server without conditions also removes what is written during the wait
 	switch b := f.Backend.(type) {
 	case backend.FileSystem:
 		return b.Unlink(ctx, f.At)
