@@ -41,3 +41,16 @@ func TestOppositeCopiesOnTwoNodesEnd(t *testing.T) {
 		c.senders.Wait()
 	})
 }
+
+func TestDefaultConnectionsOfOthersWithholdNoRate(t *testing.T) {
+	now := time.Unix(1000, 0)
+	limit := newHostLimit(now.Add(-time.Minute))
+	stated := hostlimit.Limits{RequestRate: 10}
+	const all = hostlimit.ServerConnections
+	twoNodes := terms{limit: all, nodes: 2, members: 2}
+	limit.lease("downloads", demand{host: gatedHost, stated: stated, jobs: all, connections: all}, twoNodes, now)
+	got := limit.lease("lists", demand{host: gatedHost, stated: stated, jobs: 1, wantedRate: 1}, twoNodes, now)
+	if got.rate < 1 {
+		t.Errorf("a node with a waiting request has got the rate %v, want at least 1", got.rate)
+	}
+}

@@ -32,7 +32,8 @@ func (l *hostLimit) leaseRate(node string, d demand, terms terms, now time.Time)
 	unit := d.stated.RequestRate / float64(units)
 	l.window = rateWindow(d.stated.RequestRate)
 	use.wantedUnits = 0
-	if use.connections > 0 || isPerNode(d.host, d.stated) {
+	borrows := d.stated.Connections == 0 && d.wantedRate > 0 // a gate always has one of the default connections
+	if use.connections > 0 || borrows || isPerNode(d.host, d.stated) {
 		use.wantedUnits = max(1, int(math.Ceil(d.wantedRate/unit)))
 	}
 
