@@ -79,7 +79,7 @@ var layers = map[string][]string{
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},
-	"storage":  {"internal/network/...", "internal/openssh", "internal/retry", "transfer/*", "protos/godwit/record/v1"},
+	"storage":  {"internal/hostgate", "internal/network/...", "internal/openssh", "internal/retry", "transfer/*", "protos/godwit/record/v1"},
 	"internal": {"transfer/..."},
 	"docs":     {"transfer/*"},
 	"transfer": {}, "protos": {},
