@@ -61,8 +61,9 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 	"ApproveSyncRequest": {"only_deletions"},
 	"Checksums":          {"sha384"},
 	"CreateSyncRequest":  {"preview"},
-	"Endpoint":           {"remote", "s3"},
+	"Endpoint":           {"host_limits", "remote", "s3"},
 	"Network":            {"digest_only", "proxy_insecure", "ssh_config"},
+	"Remote":             {"host_limits"},
 	"RemoteSecret":       {"credentials"},
 	"RunSyncRequest":     {"files", "preview"},
 	"Sync": {
@@ -138,6 +139,30 @@ func (s *server) checkOptions(ctx context.Context, req proto.Message, options ou
 		return s.outdated(field)
 	}
 	return nil
+}
+
+// checkHostLimits is checkOptions for the limits in the request of a stream, which is never sent as JSON. It
+// asks with a method that needs the same right as a listing.
+func (s *server) checkHostLimits(ctx context.Context, req proto.Message) error {
+	if s.knowsHostLimits.Load() || !hasHostLimits(req) {
+		return nil
+	}
+	source := &pb.Endpoint{HostLimits: &pb.HostLimits{}}
+	probe := &pb.InspectSourceRequest{Transfer: &pb.Transfer{Source: source}}
+	err := s.checkOptions(ctx, probe, outlineOf(probe))
+	s.knowsHostLimits.Store(err == nil)
+	return err
+}
+
+// hasHostLimits reports whether a place in the request of a stream has limits.
+func hasHostLimits(req proto.Message) bool {
+	switch req := req.(type) {
+	case interface{ GetPlace() *pb.Endpoint }:
+		return req.GetPlace().GetHostLimits() != nil
+	case *pb.ComparePlacesRequest:
+		return req.GetSource().GetHostLimits() != nil || req.GetDestination().GetHostLimits() != nil
+	}
+	return false
 }
 
 // unknownField returns the field for which a server has refused a request in JSON.

@@ -15,7 +15,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// earlierServer starts a server that knows neither namespaces nor total rates, and counts the
+// earlierServer starts a server that knows no namespaces, total rates or limits of hosts, and counts the
 // requests that it executes.
 func earlierServer(t *testing.T) (url string, executed *atomic.Int64) {
 	t.Helper()
@@ -27,6 +27,8 @@ func earlierServer(t *testing.T) (url string, executed *atomic.Int64) {
 			_ = connect.NewErrorWriter().Write(w, r, refusal(connect.CodeNotFound, "request.path", "no such method", false))
 		case bytes.Contains(body, []byte(`"totalRate"`)):
 			_ = connect.NewErrorWriter().Write(w, r, refusal(connect.CodeInvalidArgument, "request.json", "unknown field totalRate", false))
+		case bytes.Contains(body, []byte(`"hostLimits"`)):
+			_ = connect.NewErrorWriter().Write(w, r, refusal(connect.CodeInvalidArgument, "request.json", "unknown field hostLimits", false))
 		default:
 			executed.Add(1)
 			w.Header().Set("Content-Type", "application/proto")
@@ -105,5 +107,27 @@ func TestEarlierServerRefusesOnlyUnknownOptions(t *testing.T) {
 
 	if _, err := c.Create(t.Context(), &pb.Transfer{}, true); err != nil || executed.Load() != 1 {
 		t.Errorf("an ordinary transfer: %v; %d requests were executed, want 1", err, executed.Load())
+	}
+}
+
+func TestEarlierServerDoesNotIgnoreHostLimits(t *testing.T) {
+	earlier, executed := earlierServer(t)
+	c := connectIn(t, "default", earlier)
+	limited := &pb.Endpoint{HostLimits: &pb.HostLimits{RequestRate: 1}}
+	_, err := c.Create(t.Context(), &pb.Transfer{Source: limited}, true)
+	wantOutdated(t, err)
+	_, err = c.CreateRemote(t.Context(), &pb.Remote{HostLimits: limited.GetHostLimits()})
+	wantOutdated(t, err)
+	for _, err := range c.Entries(t.Context(), &pb.ListEntriesRequest{Place: limited}) {
+		wantOutdated(t, err)
+	}
+	for _, err := range c.ComparePlaces(t.Context(), &pb.ComparePlacesRequest{Destination: limited}) {
+		wantOutdated(t, err)
+	}
+	for _, err := range c.PlanRemoval(t.Context(), &pb.PlanRemovalRequest{Place: limited}) {
+		wantOutdated(t, err)
+	}
+	if got := executed.Load(); got != 0 {
+		t.Errorf("the earlier server executed %d requests, want 0", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -20,6 +21,8 @@ type server struct {
 	// methods caches the methods called so far, keyed by the name of the request type. A command
 	// calls only a few.
 	methods sync.Map
+	// knowsHostLimits is set once checkHostLimits has succeeded.
+	knowsHostLimits atomic.Bool
 }
 
 func newServer(base string, cfg Config) *server {
@@ -101,6 +104,9 @@ func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Respons
 
 // stream calls a server-streaming method.
 func (s *server) stream(ctx context.Context, req proto.Message) (*connect.ServerStreamForClient[message], error) {
+	if err := s.checkHostLimits(ctx, req); err != nil {
+		return nil, err
+	}
 	return s.method(req).CallServerStream(ctx, connect.NewRequest(&message{req}))
 }
 

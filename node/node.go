@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"godwit/transfer/hostlimit"
 	"io"
 	"log/slog"
 	"math/rand/v2"
@@ -11,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -77,6 +79,7 @@ type Node struct {
 	scopes      *scopes
 	taskActions taskActions
 	links       *actors.Links
+	hostRules   atomic.Pointer[hostlimit.Rules]
 	// callers are the commands that share the node; nil for a service.
 	callers   *attach.Registry
 	remotes   *remoteRegistry
@@ -160,11 +163,9 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		namespaces: namespace.Fixed{},
 	}
 	n.living, n.kill = context.WithCancel(context.Background())
-	limits, err := cfg.Limits()
-	if err != nil {
+	if err := n.setLimits(&cfg); err != nil {
 		return nil, err
 	}
-	n.links.Set(limits)
 	n.shortages = shortage.New(cfg, n.links.Recheck)
 	n.traces = telemetry.OpenTraces(cfg.Name, cfg.Version, cfg.Logger)
 	for _, open := range []func() error{n.openSecrets, n.openTeams, n.openStores, n.openSource, n.openCallers, n.openTaskActions, n.openAudit, n.openAPI} {
@@ -418,6 +419,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Tracer:        n.traces.Tracer(),
 		Slots:         n.cfg.Slots,
 		Links:         n.links,
+		HostRules:     n.hostRules.Load,
 		Shortage:      n.whyWait,
 		Retention:     n.cfg.Retention,
 		OpenFiles:     disk.OpenFileLimit(),

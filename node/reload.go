@@ -53,7 +53,7 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 			continue
 		}
 		seen = now
-		n.cfg.Logger.InfoContext(ctx, "keys, tokens, certificate and links were read again")
+		n.cfg.Logger.InfoContext(ctx, "keys, tokens, certificate and limits were read again")
 	}
 }
 
@@ -80,8 +80,8 @@ func unchanged(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size()
 }
 
-// Reload rereads the secrets keys, the token file, the certificate and the limits of links, and reopens
-// the audit log. A setting that cannot be read keeps its old value.
+// Reload rereads the secrets keys, the token file, the certificate and the limits of links and hosts, and
+// reopens the audit log. A setting that cannot be read keeps its old value.
 func (n *Node) Reload() error {
 	failures := []error{n.audit.Reopen()}
 	if n.tokens != nil {
@@ -97,19 +97,28 @@ func (n *Node) Reload() error {
 		failures = append(failures, n.cert.Reload())
 	}
 	if n.cfg.Reload != nil {
-		failures = append(failures, n.reloadLinks())
+		failures = append(failures, n.reloadLimits())
 	}
 	return errors.Join(append(failures, n.reloadKeys())...)
 }
 
-func (n *Node) reloadLinks() error {
+func (n *Node) reloadLimits() error {
 	cfg, err := n.cfg.Reload()
 	if err != nil {
 		return err
 	}
-	limits, err := cfg.Limits()
-	if err == nil {
-		n.links.Set(limits)
+	return n.setLimits(&cfg)
+}
+
+// setLimits applies the limits of links and those of hosts. A mistake in one does not hold back the other.
+func (n *Node) setLimits(cfg *config.Config) error {
+	links, linksErr := cfg.Limits()
+	if linksErr == nil {
+		n.links.Set(links)
 	}
-	return err
+	rules, hostsErr := cfg.HostRules()
+	if hostsErr == nil {
+		n.hostRules.Store(rules)
+	}
+	return errors.Join(linksErr, hostsErr)
 }

@@ -125,6 +125,7 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 		Root:        m.GetRoot(),
 		S3:          account.S3,
 		ReadOnly:    m.GetReadOnly(),
+		HostLimits:  decodeHostLimits(m.GetHostLimits()),
 		User:        m.GetUser(),
 		HostKey:     m.GetHostKey(),
 		Authorities: m.GetAuthorities(),
@@ -165,6 +166,7 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 	m.Root = r.Root
 	m.Account = encodeAccount(account)
 	m.ReadOnly = r.ReadOnly
+	m.HostLimits = encodeHostLimits(r.HostLimits)
 	m.User = r.User
 	m.HostKey = r.HostKey
 	m.Authorities = r.Authorities

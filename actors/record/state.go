@@ -130,6 +130,8 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.Previous = encodeURL(s.Previous.URL())
 	b.ReplaceEtag = s.ReplaceETag
 	b.OfMove = s.OfMove
+	b.SourceLimits = encodeHostLimits(s.Source.HostLimits)
+	b.DestinationLimits = encodeHostLimits(s.Destination.HostLimits)
 	b.SourceAccount = encodeAccount(s.Source.Account)
 	b.DestinationAccount = encodeAccount(s.Destination.Account)
 	b.LocalSettings = s.Settings.Local
@@ -362,6 +364,8 @@ func decodeEnds(b *recordpb.Spec, secret *recordpb.Secret) (source, destination 
 	server.Network = decodeNetwork(secret.GetNetwork())
 	source.Account = decodeAccount(b.GetSourceAccount())
 	destination.Account = decodeAccount(b.GetDestinationAccount())
+	source.HostLimits = decodeHostLimits(b.GetSourceLimits())
+	destination.HostLimits = decodeHostLimits(b.GetDestinationLimits())
 	return source, destination
 }
 

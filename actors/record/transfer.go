@@ -50,8 +50,10 @@ const (
 	formatSafeMoves = 8
 	// FormatBound is the format of runs that are bound to a preview.
 	FormatBound = formatSafeMoves
+	// formatHostLimits is the format of records with limits for a host, which readers of format 8 would exceed.
+	formatHostLimits = 9
 	// NewestFormat is the newest format that this version knows.
-	NewestFormat = formatSafeMoves
+	NewestFormat = formatHostLimits
 )
 
 // formatOf returns the format in which a body is written.
@@ -87,6 +89,9 @@ func specFormat(s *request.Spec) uint32 {
 	var schemes uint32
 	for _, p := range s.Places() {
 		schemes = max(schemes, p.Scheme().Format)
+	}
+	if s.HasHostLimits() {
+		return max(schemes, formatHostLimits)
 	}
 	if schemes > FormatMoves {
 		return schemes

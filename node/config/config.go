@@ -46,6 +46,10 @@ type Config struct {
 	// LimitRate limits the total rate of all transfers of this node. It is one rate for both
 	// directions, UP:DOWN, or a schedule of rates; see [link.ParseTimetable].
 	LimitRate string `yaml:"limit-rate"`
+	// HostConnections and RequestRate (per second) limit the requests of all nodes to each server and bucket,
+	// unless Hosts has another value. 0 selects the default.
+	HostConnections int     `yaml:"host-connections"`
+	RequestRate     float64 `yaml:"request-rate"`
 	// Transfers wait while the disk of their destination has less than MinFreeDisk free, or the
 	// machine has less than MinFreeMemory free. 0 means no limit.
 	MinFreeDisk   ByteSize `yaml:"min-free-disk"`
@@ -103,6 +107,8 @@ type Config struct {
 	Channels map[string]Channel           `yaml:"channels"`
 	// Links are network links whose limits transfers share, by name.
 	Links map[string]Link `yaml:"links"`
+	// Hosts has the limits of servers and buckets, by pattern; see [hostlimit.NewRules].
+	Hosts map[string]HostLimits `yaml:"hosts"`
 	// Issuers are the OpenID Connect providers whose tokens are accepted, by name.
 	Issuers map[string]Issuer `yaml:"issuers"`
 
@@ -207,7 +213,7 @@ func (c Config) Validate() (Config, error) {
 	for _, step := range []func(*Config) error{
 		(*Config).fillNames, (*Config).fillLimits, (*Config).checkAddresses,
 		(*Config).checkRoots, (*Config).checkEgress, (*Config).checkCommands, (*Config).checkChannels, (*Config).checkLinks,
-		(*Config).checkIssuers, (*Config).checkSecrets, (*Config).checkExposure,
+		(*Config).checkHosts, (*Config).checkIssuers, (*Config).checkSecrets, (*Config).checkExposure,
 	} {
 		if err := step(&c); err != nil {
 			return Config{}, err

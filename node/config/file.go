@@ -147,6 +147,8 @@ func readText(key string, value *yaml.Node, field reflect.Value) bool {
 		*to, err = ParseDuration(value.Value)
 	case *int:
 		*to, err = strconv.Atoi(value.Value)
+	case *float64:
+		*to, err = strconv.ParseFloat(value.Value, 64)
 	case *bool:
 		err = (&yaml.Node{Kind: yaml.ScalarNode, Value: value.Value}).Decode(to) // yes and on are true
 	default:
@@ -184,6 +186,8 @@ func expected(field reflect.Value) string {
 		return "a duration such as 500ms, 72h or 7d"
 	case int:
 		return "a whole number"
+	case float64:
+		return "a number"
 	case bool:
 		return "true or false"
 	}

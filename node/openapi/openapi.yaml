@@ -3516,6 +3516,9 @@ components:
             $ref: '#/components/schemas/Header'
           type: array
           writeOnly: true
+        hostLimits:
+          $ref: '#/components/schemas/HostLimits'
+          description: Limits for the requests of this work to the server or the bucket, and for a source also to each of its mirrors. Work of one namespace with equal limits shares them. The limits of the service still apply.
         network:
           $ref: '#/components/schemas/Network'
           description: 'Input only: how the server of this source or destination is reached.'
@@ -3940,6 +3943,18 @@ components:
           type: string
       required:
         - name
+      type: object
+    HostLimits:
+      description: HostLimits limit the requests of all nodes to one server or bucket. A field that is 0 sets no limit.
+      properties:
+        connections:
+          description: How many requests may be in progress at a time.
+          format: int32
+          type: integer
+        requestRate:
+          description: How many requests may begin per second.
+          format: double
+          type: number
       type: object
     InspectSourceRequest:
       additionalProperties: false
@@ -4933,6 +4948,9 @@ components:
         hostKey:
           description: SHA-256 fingerprints of an SFTP server's host key, separated by commas.
           type: string
+        hostLimits:
+          $ref: '#/components/schemas/HostLimits'
+          description: Limits for all work that uses the remote, together. The limits of the service still apply.
         name:
           description: Required. 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
           type: string
@@ -6255,7 +6273,7 @@ components:
           $ref: '#/components/schemas/Remote'
           description: Required.
         updateMask:
-          description: Required. Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned and s3.requester_pays. Names of fields, separated by commas.
+          description: Required. Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned, s3.requester_pays, host_limits.connections and host_limits.request_rate. Names of fields, separated by commas.
           type: string
       required:
         - remote

@@ -3,6 +3,7 @@ package translate
 import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -29,6 +30,12 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	}
 	spec.Source.Account = ToAccount(m.GetSource())
 	spec.Destination.Account = ToAccount(m.GetDestination())
+	if spec.Source.HostLimits, e = toHostLimits(m.GetSource().GetHostLimits(), "transfer.source"); e != nil {
+		return e
+	}
+	if spec.Destination.HostLimits, e = toHostLimits(m.GetDestination().GetHostLimits(), "transfer.destination"); e != nil {
+		return e
+	}
 	server := m.GetSource()
 	serverField := "source"
 	other := m.GetDestination()
@@ -61,10 +68,12 @@ func toConnection(c connection, parent string) ([]place.Header, place.Network, *
 	return toHeaders(c.GetHeaders()), network, WithField(e, parent)
 }
 
-// refuseConnections refuses headers, network settings and accounts in endpoints that cannot have their own.
+// refuseConnections refuses headers, network settings, limits and accounts in endpoints that cannot have their own.
 func refuseConnections(m *pb.Transfer) *errcode.Error {
-	const why = "only source and destination have their own headers, network, remote and S3 settings"
-	hasOwn := func(m *pb.Endpoint) bool { return hasConnection(m) || !ToAccount(m).IsZero() }
+	const why = "only source and destination have their own headers, network, host limits, remote and S3 settings"
+	hasOwn := func(m *pb.Endpoint) bool {
+		return hasConnection(m) || !ToAccount(m).IsZero() || m.GetHostLimits() != nil
+	}
 	for _, mirror := range m.GetMirrors() {
 		if hasOwn(mirror) {
 			return unsupported("mirrors", why)
@@ -82,4 +91,12 @@ func refuseConnections(m *pb.Transfer) *errcode.Error {
 		return unsupported("continueFrom", why)
 	}
 	return nil
+}
+
+// withSettings gives an endpoint, which may be nil, the settings of an end that are no secret. It returns the endpoint.
+func withSettings(m *pb.Endpoint, end place.End) *pb.Endpoint {
+	if m != nil {
+		m.HostLimits = fromHostLimits(hostlimit.Limits(end.HostLimits))
+	}
+	return WithAccount(m, end.Account)
 }

@@ -28,6 +28,9 @@ func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error)
 	if at.Account, e = ToAccount(m).Normalize(at.URL(), field); e != nil {
 		return at, e
 	}
+	if at.HostLimits, e = toHostLimits(m.GetHostLimits(), field); e != nil {
+		return at, e
+	}
 	if at.Headers, at.Network, e = toConnection(m, field+"."); e != nil {
 		return at, e
 	}

@@ -273,6 +273,11 @@ func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
 		return integer(token, 32)
 	case protoreflect.Int64Kind:
 		return integer(token, 64)
+	case protoreflect.DoubleKind:
+		number, _ := token.(json.Number)
+		if _, err := number.Float64(); err != nil {
+			return "a number"
+		}
 	}
 	return ""
 }

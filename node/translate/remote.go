@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"godwit/transfer/hostlimit"
 	"strings"
 
 	pb "godwit/protos/godwit/v1"
@@ -53,12 +54,17 @@ func ToRemote(m *pb.Remote) (remote.Remote, *errcode.Error) {
 	if m == nil {
 		return remote.Remote{}, Missing("remote")
 	}
+	limits, e := toHostLimits(m.GetHostLimits(), "remote")
+	if e != nil {
+		return remote.Remote{}, e
+	}
 	s := m.GetSecret()
 	return remote.Remote{
 		Name:        m.GetName(),
 		Root:        m.GetUrl(),
 		S3:          toS3(m.GetS3()),
 		ReadOnly:    m.GetReadOnly(),
+		HostLimits:  limits,
 		User:        m.GetUser(),
 		HostKey:     m.GetHostKey(),
 		Authorities: m.GetCaCertificates(),
@@ -81,6 +87,7 @@ func FromRemote(r remote.Remote) *pb.Remote {
 		Url:            r.Root,
 		S3:             fromS3(r.S3),
 		ReadOnly:       r.ReadOnly,
+		HostLimits:     fromHostLimits(hostlimit.Limits(r.HostLimits)),
 		User:           r.User,
 		HostKey:        r.HostKey,
 		CaCertificates: r.Authorities,
@@ -108,6 +115,9 @@ var remoteFields = map[string]func(to, from *remote.Remote){
 	"s3.profile":        func(to, from *remote.Remote) { to.S3.Profile = from.S3.Profile },
 	"s3.unsigned":       func(to, from *remote.Remote) { to.S3.Unsigned = from.S3.Unsigned },
 	"s3.requester_pays": func(to, from *remote.Remote) { to.S3.RequesterPays = from.S3.RequesterPays },
+
+	"host_limits.connections":  func(to, from *remote.Remote) { to.HostLimits.Connections = from.HostLimits.Connections },
+	"host_limits.request_rate": func(to, from *remote.Remote) { to.HostLimits.RequestRate = from.HostLimits.RequestRate },
 }
 
 // ToRemoteChange returns a function that applies an update to a remote.
@@ -146,5 +156,6 @@ func InRemote(m *pb.Endpoint, r *remote.Remote, write bool) (*pb.Endpoint, *errc
 	if place, e := place.Parse(url, ""); e == nil {
 		checked = place.URL()
 	}
-	return WithAccount(&pb.Endpoint{Url: url, Headers: m.GetHeaders(), Network: m.GetNetwork()}, r.Account()), r.Allow(r.Account(), checked, write)
+	resolved := &pb.Endpoint{Url: url, Headers: m.GetHeaders(), Network: m.GetNetwork(), HostLimits: m.GetHostLimits()}
+	return WithAccount(resolved, r.Account()), r.Allow(r.Account(), checked, write)
 }

@@ -59,9 +59,9 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	}
 	m := ToMessage(&record.Snapshot{State: transfer.State{Spec: *spec}})
 	if spec.Source.URL() != "" {
-		m.Source = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Source.URL())}, spec.Source.Account)
+		m.Source = withSettings(&pb.Endpoint{Url: shownTemplate(spec.Source.URL())}, spec.Source)
 	}
-	m.Destination = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Destination.URL())}, spec.Destination.Account)
+	m.Destination = withSettings(&pb.Endpoint{Url: shownTemplate(spec.Destination.URL())}, spec.Destination)
 	// A template is not a transfer yet, so it has no output-only fields.
 	m.Progress = nil
 	m.Kind = nil

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"godwit/transfer/remote"
 	"strings"
 
 	"godwit/internal/hostgate"
@@ -16,6 +17,8 @@ type gateAccess struct {
 	gates *hostgate.Gates
 	user  hostgate.Login
 	side  hostgate.Side
+	// limits are those of the work itself.
+	limits hostlimit.Limits
 }
 
 func (r *Resolver) gateAccess(at Location) gateAccess {
@@ -23,7 +26,12 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 		return gateAccess{}
 	}
 	account := strings.Join([]string{at.Account.Remote, at.Account.S3.Profile, at.UserKey()}, "/")
-	return gateAccess{gates: r.Gates, user: hostgate.Login{Namespace: r.Namespace, Account: account}, side: at.Side}
+	return gateAccess{
+		gates:  r.Gates,
+		user:   hostgate.Login{Namespace: r.Namespace, Account: account},
+		side:   at.Side,
+		limits: hostlimit.Limits(at.HostLimits),
+	}
 }
 
 // sideOf tells the ends of a copy within one host apart.
@@ -37,8 +45,8 @@ func sideOf(spec *request.Spec, end place.End) hostgate.Side {
 	return hostgate.Source
 }
 
-// gated returns the context in which the requests of a call pass the gates of their hosts.
-func (g Guard) gated(ctx context.Context, use Use, url string) context.Context {
+// gated returns the context in which the requests of a call pass the gates of their hosts. The remote may be nil.
+func (g Guard) gated(ctx context.Context, use Use, url string, r *remote.Remote) context.Context {
 	if g.gates == nil {
 		return ctx
 	}
@@ -47,7 +55,11 @@ func (g Guard) gated(ctx context.Context, use Use, url string) context.Context {
 	if c.Writes && !host.IsBucket() { // the transport of a bucket checks each request behind the gate
 		c.Recheck = mayChange
 	}
-	return g.gates.Context(ctx, c)
+	ctx = g.gates.Context(ctx, c)
+	if r != nil && r.HostLimits != (place.HostLimits{}) {
+		ctx = hostgate.WithLimits(ctx, "remote "+r.Name, hostlimit.Limits(r.HostLimits))
+	}
+	return hostgate.WithLimits(ctx, "work", g.limits)
 }
 
 func mayChange(ctx context.Context) error {

@@ -81,13 +81,13 @@ func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context
 		})
 	}
 	if g.account.Remote == "" {
-		return g.gated(ctx, use, url), nil, nil
+		return g.gated(ctx, use, url, nil), nil, nil
 	}
 	r, e := Allowed(ctx, g.remotes, g.account.Remote, func(r *remote.Remote) *errcode.Error {
 		return r.Allow(g.account, url, use&Stage != 0)
 	})
 	if e == nil {
-		return g.gated(ctx, use, url), r, nil
+		return g.gated(ctx, use, url, r), r, nil
 	}
 	cause := &storage.Error{Op: "use remote", Name: shownName(url), Kind: storage.ErrDenied, Err: e}
 	if e.Code.Class() == errcode.Transient {

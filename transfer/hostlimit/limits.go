@@ -7,6 +7,7 @@ package hostlimit
 import (
 	"cmp"
 	"fmt"
+	"godwit/transfer/place"
 )
 
 const (
@@ -25,12 +26,7 @@ const (
 )
 
 // Limits are the limits of one host. A field that is 0 is not stated.
-type Limits struct {
-	// Connections is how many requests may be in progress at a time.
-	Connections int
-	// RequestRate is how many requests may begin per second.
-	RequestRate float64
-}
+type Limits place.HostLimits
 
 // Validate returns an error if a limit is out of range.
 func (l Limits) Validate() error {

@@ -15,6 +15,16 @@ type End struct {
 	Network Network
 	// Account names a remote, or selects the server and the credentials of an object store.
 	Account Account
+	// HostLimits are the user's limits for the requests to this end. Those of the service apply too.
+	HostLimits HostLimits
+}
+
+// HostLimits limit the requests to a server or a bucket; see package hostlimit. A field that is 0 is not stated.
+type HostLimits struct {
+	// Connections is how many requests may be in progress at a time.
+	Connections int
+	// RequestRate is how many requests may begin per second.
+	RequestRate float64
 }
 
 // EndAt returns an end without settings. Like [Of], it does not check the URL.

@@ -22,6 +22,8 @@ type Remote struct {
 	Root     string
 	S3       place.S3
 	ReadOnly bool
+	// HostLimits apply to all work that uses the remote, together.
+	HostLimits place.HostLimits
 	// User, HostKey and Authorities are as in the login and the [place.Network] of a transfer. In a store
 	// with a provider, User is the account or the project.
 	User, HostKey, Authorities string

@@ -29,6 +29,8 @@ func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out.Notifications = o.Notifications
 	out.Source.Network = o.Source.Network
 	out.Destination.Network = o.Destination.Network
+	out.Source.HostLimits = o.Source.HostLimits
+	out.Destination.HostLimits = o.Destination.HostLimits
 	out.IfExists = o.IfExists
 	out.Outgoing.RepeatUnsafe = o.Outgoing.RepeatUnsafe
 	if differInCredentialsOnly(s.Destination.Headers, o.Destination.Headers) {

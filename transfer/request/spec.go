@@ -195,6 +195,11 @@ func (s *Spec) HasAccount() bool {
 	return !s.Source.Account.IsZero() || !s.Destination.Account.IsZero()
 }
 
+// HasHostLimits reports whether the user has limited the requests to an end.
+func (s *Spec) HasHostLimits() bool {
+	return s.Source.HostLimits != place.HostLimits{} || s.Destination.HostLimits != place.HostLimits{}
+}
+
 // HasRateLimit reports whether the user has limited the rate, so that the bytes must pass through the
 // transfer's own connections.
 func (s *Spec) HasRateLimit() bool { return s.HasOwnRate() || s.TotalRate != "" }

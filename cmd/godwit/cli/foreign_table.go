@@ -102,8 +102,10 @@ var flagHints = []flagHint{
 	{"max-download-limit", "", "use --limit-rate 10M, in bytes per second"},
 	{"l", likeCp, "use --limit-rate, in bytes per second: 8000 in scp is 1000K"},
 	{"max-overall-download-limit", "", "use --total-rate 10M"},
-	{"transfers checkers", "sync", "use --connections 4 for a limit; the default is automatic"},
-	{"transfers checkers j max-concurrent-downloads Z parallel", copying, "omit it: several files are copied at a time"},
+	{"tpslimit", "", "use --request-rate 10, in requests per second to each server or bucket"},
+	{"tpslimit-burst", anyPlaces, "omit it: under a limit, requests are evenly spaced"},
+	{"transfers checkers max-connections", "", "use --host-connections 4 for a limit; the default is automatic"},
+	{"j max-concurrent-downloads Z parallel", copying, "omit it: several files are copied at a time"},
 	{"split max-connection-per-server multi-thread-streams", "get put cp mv", connectionsAdvice},
 
 	// S3.

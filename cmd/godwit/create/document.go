@@ -36,6 +36,7 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 	bare, userinfo := place.CutLogin(from.GetUrl())
 	template.Source = from
 	from.Url = bare
+	d.connector.limit(from)
 	d.connector.dropCredentials(template, original)
 	template.Headers = login.Add(template.GetHeaders(), userinfo)
 	template.Method = ""

@@ -147,6 +147,10 @@ var (
 		holds:     func(u use) bool { return u.uses(place.Scheme.HasHost) },
 		otherwise: "on local files and buckets; a bucket is reached with the settings of its account",
 	}
+	withHost = condition{
+		holds:     func(u use) bool { return u.uses(place.Scheme.IsRemote) || toBucket.holds(u) },
+		otherwise: "between local files",
+	}
 	waitsForServer = condition{
 		holds: func(u use) bool {
 			inBucket := place.Where(place.Scheme.HasBuckets)

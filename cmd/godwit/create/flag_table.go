@@ -780,6 +780,20 @@ func (c *invocation) flagTable() []flagGroup {
 				usage: "maximum number of files to copy, and of folders to read, at a time (default automatic)",
 			},
 			{
+				name:  "host-connections",
+				value: &c.hostLimits.Connections,
+				in:    allCmds,
+				needs: []condition{withHost},
+				usage: "maximum number of connections to each server or bucket, for all files together",
+			},
+			{
+				name:  "request-rate",
+				value: &c.hostLimits.RequestRate,
+				in:    allCmds,
+				needs: []condition{withHost},
+				usage: "maximum number of requests per second to each server or bucket, such as 10 or 0.5",
+			},
+			{
 				name:  "retries",
 				value: &c.retries,
 				in:    allCmds,

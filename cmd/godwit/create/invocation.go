@@ -83,6 +83,7 @@ type options struct {
 	firstByte                time.Duration
 	cookieFile, savedCookies string
 	ssh                      login.SSHSettings
+	hostLimits               cli.HostLimits
 
 	// All routes.
 	ifExists, priority, cost string

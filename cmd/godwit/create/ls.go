@@ -76,6 +76,7 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 	}
 	c.listStyle.Buckets = folder.IsAllBuckets()
 	at := folder.endpoint()
+	c.connector.limit(at)
 	if err := c.checkS3Server(at); err != nil {
 		return err
 	}

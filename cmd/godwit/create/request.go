@@ -25,6 +25,8 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	t = proto.CloneOf(&b.transfer)
 	t.Source = f.from.endpoint()
 	t.Destination = f.to.endpoint()
+	b.connector.limit(t.GetSource(), f.entry.Mirrors...)
+	b.connector.limit(t.GetDestination())
 	t.Priority = cli.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, b.priority)
 	t.CostPolicy = cli.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, b.cost)
 	t.LimitRate = b.limitRate.Bytes

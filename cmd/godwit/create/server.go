@@ -209,6 +209,14 @@ func (s *server) connect(
 	return headers, network, err
 }
 
+// limit gives an endpoint the limits of the command, unless it and its mirrors are local.
+func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
+	isRemote := place.Where(place.Scheme.IsRemote)
+	if isRemote(at.GetUrl()) || slices.ContainsFunc(mirrors, isRemote) {
+		at.HostLimits = c.hostLimits.Message()
+	}
+}
+
 // listingNetwork returns the network settings that apply to the listing of a bucket.
 func (c *connector) listingNetwork() *pb.Network {
 	return &pb.Network{FirstByteTimeout: durationpb.New(c.firstByte)}

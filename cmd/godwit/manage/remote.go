@@ -79,7 +79,7 @@ func newRemoteSet(a *cli.App) *cobra.Command {
 		Short: "Change a remote",
 		Long: `Change a remote. Running transfers use a new secret within seconds, on all nodes.
 A change of the server, its host key or its CA certificates needs the secret again.
-An empty value removes a setting.
+An empty value removes a setting, and 0 removes a limit.
 
 ` + secretHelp,
 		Example: "  godwit remote set lake --secret-file new.key\n  godwit remote set lake --read-only=false",
@@ -163,6 +163,7 @@ func printRemote(a *cli.App, r *pb.Remote) error {
 			{"name", r.GetName()},
 			{"url", r.GetUrl()},
 			{"access", remoteAccess(r)},
+			{"limits", cli.HostLimitsText(r.GetHostLimits())},
 			{"endpoint", r.GetS3().GetEndpoint()},
 			{"region", r.GetS3().GetRegion()},
 			{"addressing", r.GetS3().GetAddressing()},

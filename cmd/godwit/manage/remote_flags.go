@@ -23,6 +23,7 @@ type remoteFlags struct {
 	url, user, secretFile, hostKey, caFile       string
 	endpoint, region, addressing, profile, payer string
 	readOnly, unsigned                           bool
+	limits                                       cli.HostLimits
 }
 
 // remoteFlagFields has the field of a remote that each flag sets.
@@ -39,6 +40,9 @@ var remoteFlagFields = map[string]string{
 	"profile":         "s3.profile",
 	"no-sign-request": "s3.unsigned",
 	"request-payer":   "s3.requester_pays",
+
+	"host-connections": "host_limits.connections",
+	"request-rate":     "host_limits.request_rate",
 }
 
 func (f *remoteFlags) add(cmd *cobra.Command) {
@@ -46,6 +50,8 @@ func (f *remoteFlags) add(cmd *cobra.Command) {
 	f.set = fs
 	fs.StringVar(&f.secretFile, "secret-file", "", "`file` with the credentials; - for standard input")
 	fs.BoolVar(&f.readOnly, "read-only", false, "never write to the remote")
+	fs.Var(&f.limits.Connections, "host-connections", "maximum number of connections of all work with the remote; 0 for no limit of its own")
+	fs.Var(&f.limits.RequestRate, "request-rate", "maximum number of requests per second of all work with the remote; 0 for no limit of its own")
 	fs.StringVar(&f.endpoint, "endpoint", "", "`URL` of the object store (default: from the AWS settings, or the provider's)")
 	fs.StringVar(&f.region, "region", "", "`region` of the S3 server (default: automatic)")
 	fs.StringVar(&f.profile, "profile", "", "use this AWS `profile` instead of a secret; not with --server")
@@ -61,10 +67,11 @@ func (f *remoteFlags) add(cmd *cobra.Command) {
 // URL and the user if the command line has none.
 func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
 	r = &pb.Remote{
-		Name:     current.GetName(),
-		ReadOnly: f.readOnly,
-		User:     f.user,
-		HostKey:  f.hostKey,
+		Name:       current.GetName(),
+		ReadOnly:   f.readOnly,
+		User:       f.user,
+		HostKey:    f.hostKey,
+		HostLimits: f.limits.Message(),
 		S3: &pb.S3Settings{
 			Endpoint:      f.endpoint,
 			Region:        f.region,

@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -130,5 +131,8 @@ func syncOptions(m *pb.Sync) string {
 	add(m.GetTemplate().GetLimitRate() > 0, "limit-rate", fmt.Sprint(m.GetTemplate().GetLimitRate()))
 	add(m.GetTemplate().GetLimitRateSchedule() != "", "limit-rate", m.GetTemplate().GetLimitRateSchedule())
 	add(m.GetTemplate().GetTotalRate() != "", "total-rate", m.GetTemplate().GetTotalRate())
+	limits := cmp.Or(m.GetTemplate().GetSource().GetHostLimits(), m.GetTemplate().GetDestination().GetHostLimits())
+	add(limits.GetConnections() > 0, "host-connections", fmt.Sprint(limits.GetConnections()))
+	add(limits.GetRequestRate() > 0, "request-rate", fmt.Sprint(limits.GetRequestRate()))
 	return strings.Join(words, " ")
 }

@@ -33,6 +33,8 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.IntVar(&c.GossipSuspicion, "gossip-suspicion", config.DefaultGossipSuspicion, "number of probe intervals after which a suspected node counts as dead")
 	fs.IntVar(&c.Slots, "slots", config.DefaultSlots, "maximum number of concurrent transfers")
 	fs.StringVar(&c.LimitRate, "limit-rate", "", "maximum total `rate` in bytes per second, such as 10M, 1M:10M (up:down) or the schedule \"08:00,1M 19:00,off\"")
+	fs.Var((*cli.HostConnections)(&c.HostConnections), "host-connections", "maximum number of connections of all nodes to each server or bucket (default automatic)")
+	fs.Var((*cli.RequestRate)(&c.RequestRate), "request-rate", "maximum number of requests per second of all nodes to each server or bucket")
 	fs.Var((*cli.Bytes)(&c.MinFreeDisk), "min-free-disk", "pause downloads to a disk that has less free space than this, such as 10G")
 	fs.Var((*cli.Bytes)(&c.MinFreeMemory), "min-free-memory", "pause all transfers while the machine has less free memory than this, such as 512M")
 	c.Retention = config.DefaultRetention

@@ -19,7 +19,7 @@ func nodeLayout(common string) cli.HelpLayout {
 					"api-* tls-* oidc* audit* *token*",
 			},
 			{Title: "Cluster", Names: "name join advertise remote-addr gossip-addr gossip-*"},
-			{Title: "Limits", Names: "slots limit-rate egress-allow memory-budget min-* max-*"},
+			{Title: "Limits", Names: "slots limit-rate host-connections request-rate egress-allow memory-budget min-* max-*"},
 			{Title: "Outgoing connections", Names: "proxy no-proxy known-hosts *proxy* *ssh*"},
 			{Title: "Output", Names: "output log-*"},
 			{Title: "Other flags"},

@@ -47,6 +47,8 @@ type Remote struct {
 	CaCertificates string `protobuf:"bytes,7,opt,name=ca_certificates,json=caCertificates,proto3" json:"ca_certificates,omitempty"`
 	// Input only.
 	Secret *RemoteSecret `protobuf:"bytes,8,opt,name=secret,proto3" json:"secret,omitempty"`
+	// Limits for all work that uses the remote, together. The limits of the service still apply.
+	HostLimits *HostLimits `protobuf:"bytes,120,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
 	// Output only: the kind of the secret: "access key", "password", "token", "private key",
 	// "credentials", or empty.
 	SecretKind string `protobuf:"bytes,9,opt,name=secret_kind,json=secretKind,proto3" json:"secret_kind,omitempty"`
@@ -143,6 +145,13 @@ func (x *Remote) GetCaCertificates() string {
 func (x *Remote) GetSecret() *RemoteSecret {
 	if x != nil {
 		return x.Secret
+	}
+	return nil
+}
+
+func (x *Remote) GetHostLimits() *HostLimits {
+	if x != nil {
+		return x.HostLimits
 	}
 	return nil
 }
@@ -475,7 +484,8 @@ type UpdateRemoteRequest struct {
 	// Required.
 	Remote *Remote `protobuf:"bytes,1,opt,name=remote,proto3" json:"remote,omitempty"`
 	// Required. Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region,
-	// s3.addressing, s3.profile, s3.unsigned and s3.requester_pays.
+	// s3.addressing, s3.profile, s3.unsigned, s3.requester_pays, host_limits.connections and
+	// host_limits.request_rate.
 	UpdateMask    *fieldmaskpb.FieldMask `protobuf:"bytes,2,opt,name=update_mask,json=updateMask,proto3" json:"update_mask,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -619,7 +629,7 @@ var File_godwit_v1_remote_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_remote_proto_rawDesc = "" +
 	"\n" +
-	"\x16godwit/v1/remote.proto\x12\tgodwit.v1\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xbe\x03\n" +
+	"\x16godwit/v1/remote.proto\x12\tgodwit.v1\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xf6\x03\n" +
 	"\x06Remote\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12%\n" +
@@ -628,7 +638,9 @@ const file_godwit_v1_remote_proto_rawDesc = "" +
 	"\x04user\x18\x05 \x01(\tR\x04user\x12\x19\n" +
 	"\bhost_key\x18\x06 \x01(\tR\ahostKey\x12'\n" +
 	"\x0fca_certificates\x18\a \x01(\tR\x0ecaCertificates\x12/\n" +
-	"\x06secret\x18\b \x01(\v2\x17.godwit.v1.RemoteSecretR\x06secret\x12\x1f\n" +
+	"\x06secret\x18\b \x01(\v2\x17.godwit.v1.RemoteSecretR\x06secret\x126\n" +
+	"\vhost_limits\x18x \x01(\v2\x15.godwit.v1.HostLimitsR\n" +
+	"hostLimits\x12\x1f\n" +
 	"\vsecret_kind\x18\t \x01(\tR\n" +
 	"secretKind\x12&\n" +
 	"\x05error\x18\n" +
@@ -696,35 +708,37 @@ var file_godwit_v1_remote_proto_goTypes = []any{
 	(*DeleteRemoteRequest)(nil),   // 7: godwit.v1.DeleteRemoteRequest
 	(*DeleteRemoteResponse)(nil),  // 8: godwit.v1.DeleteRemoteResponse
 	(*S3Settings)(nil),            // 9: godwit.v1.S3Settings
-	(*Error)(nil),                 // 10: godwit.v1.Error
-	(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
-	(*fieldmaskpb.FieldMask)(nil), // 12: google.protobuf.FieldMask
+	(*HostLimits)(nil),            // 10: godwit.v1.HostLimits
+	(*Error)(nil),                 // 11: godwit.v1.Error
+	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
+	(*fieldmaskpb.FieldMask)(nil), // 13: google.protobuf.FieldMask
 }
 var file_godwit_v1_remote_proto_depIdxs = []int32{
 	9,  // 0: godwit.v1.Remote.s3:type_name -> godwit.v1.S3Settings
 	1,  // 1: godwit.v1.Remote.secret:type_name -> godwit.v1.RemoteSecret
-	10, // 2: godwit.v1.Remote.error:type_name -> godwit.v1.Error
-	11, // 3: godwit.v1.Remote.create_time:type_name -> google.protobuf.Timestamp
-	11, // 4: godwit.v1.Remote.update_time:type_name -> google.protobuf.Timestamp
-	0,  // 5: godwit.v1.CreateRemoteRequest.remote:type_name -> godwit.v1.Remote
-	0,  // 6: godwit.v1.ListRemotesResponse.remotes:type_name -> godwit.v1.Remote
-	0,  // 7: godwit.v1.UpdateRemoteRequest.remote:type_name -> godwit.v1.Remote
-	12, // 8: godwit.v1.UpdateRemoteRequest.update_mask:type_name -> google.protobuf.FieldMask
-	2,  // 9: godwit.v1.RemoteService.CreateRemote:input_type -> godwit.v1.CreateRemoteRequest
-	3,  // 10: godwit.v1.RemoteService.GetRemote:input_type -> godwit.v1.GetRemoteRequest
-	4,  // 11: godwit.v1.RemoteService.ListRemotes:input_type -> godwit.v1.ListRemotesRequest
-	6,  // 12: godwit.v1.RemoteService.UpdateRemote:input_type -> godwit.v1.UpdateRemoteRequest
-	7,  // 13: godwit.v1.RemoteService.DeleteRemote:input_type -> godwit.v1.DeleteRemoteRequest
-	0,  // 14: godwit.v1.RemoteService.CreateRemote:output_type -> godwit.v1.Remote
-	0,  // 15: godwit.v1.RemoteService.GetRemote:output_type -> godwit.v1.Remote
-	5,  // 16: godwit.v1.RemoteService.ListRemotes:output_type -> godwit.v1.ListRemotesResponse
-	0,  // 17: godwit.v1.RemoteService.UpdateRemote:output_type -> godwit.v1.Remote
-	8,  // 18: godwit.v1.RemoteService.DeleteRemote:output_type -> godwit.v1.DeleteRemoteResponse
-	14, // [14:19] is the sub-list for method output_type
-	9,  // [9:14] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	10, // 2: godwit.v1.Remote.host_limits:type_name -> godwit.v1.HostLimits
+	11, // 3: godwit.v1.Remote.error:type_name -> godwit.v1.Error
+	12, // 4: godwit.v1.Remote.create_time:type_name -> google.protobuf.Timestamp
+	12, // 5: godwit.v1.Remote.update_time:type_name -> google.protobuf.Timestamp
+	0,  // 6: godwit.v1.CreateRemoteRequest.remote:type_name -> godwit.v1.Remote
+	0,  // 7: godwit.v1.ListRemotesResponse.remotes:type_name -> godwit.v1.Remote
+	0,  // 8: godwit.v1.UpdateRemoteRequest.remote:type_name -> godwit.v1.Remote
+	13, // 9: godwit.v1.UpdateRemoteRequest.update_mask:type_name -> google.protobuf.FieldMask
+	2,  // 10: godwit.v1.RemoteService.CreateRemote:input_type -> godwit.v1.CreateRemoteRequest
+	3,  // 11: godwit.v1.RemoteService.GetRemote:input_type -> godwit.v1.GetRemoteRequest
+	4,  // 12: godwit.v1.RemoteService.ListRemotes:input_type -> godwit.v1.ListRemotesRequest
+	6,  // 13: godwit.v1.RemoteService.UpdateRemote:input_type -> godwit.v1.UpdateRemoteRequest
+	7,  // 14: godwit.v1.RemoteService.DeleteRemote:input_type -> godwit.v1.DeleteRemoteRequest
+	0,  // 15: godwit.v1.RemoteService.CreateRemote:output_type -> godwit.v1.Remote
+	0,  // 16: godwit.v1.RemoteService.GetRemote:output_type -> godwit.v1.Remote
+	5,  // 17: godwit.v1.RemoteService.ListRemotes:output_type -> godwit.v1.ListRemotesResponse
+	0,  // 18: godwit.v1.RemoteService.UpdateRemote:output_type -> godwit.v1.Remote
+	8,  // 19: godwit.v1.RemoteService.DeleteRemote:output_type -> godwit.v1.DeleteRemoteResponse
+	15, // [15:20] is the sub-list for method output_type
+	10, // [10:15] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_remote_proto_init() }

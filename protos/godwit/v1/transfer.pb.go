@@ -473,7 +473,7 @@ func (x BulkTransfersRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BulkTransfersRequest_Action.Descriptor instead.
 func (BulkTransfersRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39, 0}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40, 0}
 }
 
 // Transfer moves one object from a source to a destination.
@@ -2136,7 +2136,10 @@ type Endpoint struct {
 	Remote string `protobuf:"bytes,10,opt,name=remote,proto3" json:"remote,omitempty"`
 	// The S3 settings of an s3:// source or destination. If the endpoint has a remote, this field is
 	// output only.
-	S3            *S3Settings `protobuf:"bytes,11,opt,name=s3,proto3" json:"s3,omitempty"`
+	S3 *S3Settings `protobuf:"bytes,11,opt,name=s3,proto3" json:"s3,omitempty"`
+	// Limits for the requests of this work to the server or the bucket, and for a source also to each of its
+	// mirrors. Work of one namespace with equal limits shares them. The limits of the service still apply.
+	HostLimits    *HostLimits `protobuf:"bytes,120,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2206,6 +2209,68 @@ func (x *Endpoint) GetS3() *S3Settings {
 	return nil
 }
 
+func (x *Endpoint) GetHostLimits() *HostLimits {
+	if x != nil {
+		return x.HostLimits
+	}
+	return nil
+}
+
+// HostLimits limit the requests of all nodes to one server or bucket. A field that is 0 sets no limit.
+type HostLimits struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many requests may be in progress at a time.
+	Connections int32 `protobuf:"varint,1,opt,name=connections,proto3" json:"connections,omitempty"`
+	// How many requests may begin per second.
+	RequestRate   float64 `protobuf:"fixed64,2,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostLimits) Reset() {
+	*x = HostLimits{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostLimits) ProtoMessage() {}
+
+func (x *HostLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostLimits.ProtoReflect.Descriptor instead.
+func (*HostLimits) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *HostLimits) GetConnections() int32 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *HostLimits) GetRequestRate() float64 {
+	if x != nil {
+		return x.RequestRate
+	}
+	return 0
+}
+
 // S3Settings are the settings for an S3 server that differ from those of the node.
 // Other object stores take them too, except for region, addressing and profile.
 type S3Settings struct {
@@ -2229,7 +2294,7 @@ type S3Settings struct {
 
 func (x *S3Settings) Reset() {
 	*x = S3Settings{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2306,7 @@ func (x *S3Settings) String() string {
 func (*S3Settings) ProtoMessage() {}
 
 func (x *S3Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2319,7 @@ func (x *S3Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use S3Settings.ProtoReflect.Descriptor instead.
 func (*S3Settings) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{13}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *S3Settings) GetEndpoint() string {
@@ -2310,7 +2375,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2322,7 +2387,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2335,7 +2400,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{14}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Header) GetName() string {
@@ -2376,7 +2441,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2453,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2466,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{15}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Progress) GetBytesDone() int64 {
@@ -2470,7 +2535,7 @@ type Range struct {
 
 func (x *Range) Reset() {
 	*x = Range{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2547,7 @@ func (x *Range) String() string {
 func (*Range) ProtoMessage() {}
 
 func (x *Range) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2560,7 @@ func (x *Range) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Range.ProtoReflect.Descriptor instead.
 func (*Range) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{16}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Range) GetOffset() int64 {
@@ -2522,7 +2587,7 @@ type Owner struct {
 
 func (x *Owner) Reset() {
 	*x = Owner{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2534,7 +2599,7 @@ func (x *Owner) String() string {
 func (*Owner) ProtoMessage() {}
 
 func (x *Owner) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2547,7 +2612,7 @@ func (x *Owner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Owner.ProtoReflect.Descriptor instead.
 func (*Owner) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{17}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Owner) GetNode() string {
@@ -2584,7 +2649,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2596,7 +2661,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2609,7 +2674,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{18}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Response) GetActualUrl() string {
@@ -2673,7 +2738,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2750,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2763,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{19}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Error) GetCode() string {
@@ -2763,7 +2828,7 @@ type Checksums struct {
 
 func (x *Checksums) Reset() {
 	*x = Checksums{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +2840,7 @@ func (x *Checksums) String() string {
 func (*Checksums) ProtoMessage() {}
 
 func (x *Checksums) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +2853,7 @@ func (x *Checksums) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checksums.ProtoReflect.Descriptor instead.
 func (*Checksums) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{20}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Checksums) GetSha256() string {
@@ -2849,7 +2914,7 @@ type CreateTransferRequest struct {
 
 func (x *CreateTransferRequest) Reset() {
 	*x = CreateTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2861,7 +2926,7 @@ func (x *CreateTransferRequest) String() string {
 func (*CreateTransferRequest) ProtoMessage() {}
 
 func (x *CreateTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2874,7 +2939,7 @@ func (x *CreateTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransferRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{21}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CreateTransferRequest) GetTransfer() *Transfer {
@@ -2913,7 +2978,7 @@ type CreateTransfersRequest struct {
 
 func (x *CreateTransfersRequest) Reset() {
 	*x = CreateTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +2990,7 @@ func (x *CreateTransfersRequest) String() string {
 func (*CreateTransfersRequest) ProtoMessage() {}
 
 func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3003,7 @@ func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{22}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CreateTransfersRequest) GetTransfers() []*Transfer {
@@ -2972,7 +3037,7 @@ type CreateTransfersResponse struct {
 
 func (x *CreateTransfersResponse) Reset() {
 	*x = CreateTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2984,7 +3049,7 @@ func (x *CreateTransfersResponse) String() string {
 func (*CreateTransfersResponse) ProtoMessage() {}
 
 func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2997,7 +3062,7 @@ func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersResponse.ProtoReflect.Descriptor instead.
 func (*CreateTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{23}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateTransfersResponse) GetResults() []*CreateTransferResult {
@@ -3018,7 +3083,7 @@ type CreateTransferResult struct {
 
 func (x *CreateTransferResult) Reset() {
 	*x = CreateTransferResult{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3095,7 @@ func (x *CreateTransferResult) String() string {
 func (*CreateTransferResult) ProtoMessage() {}
 
 func (x *CreateTransferResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3108,7 @@ func (x *CreateTransferResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransferResult.ProtoReflect.Descriptor instead.
 func (*CreateTransferResult) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{24}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CreateTransferResult) GetTransfer() *Transfer {
@@ -3070,7 +3135,7 @@ type GetTransferRequest struct {
 
 func (x *GetTransferRequest) Reset() {
 	*x = GetTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3147,7 @@ func (x *GetTransferRequest) String() string {
 func (*GetTransferRequest) ProtoMessage() {}
 
 func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3160,7 @@ func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferRequest.ProtoReflect.Descriptor instead.
 func (*GetTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{25}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetTransferRequest) GetId() string {
@@ -3143,7 +3208,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3155,7 +3220,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3168,7 +3233,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{26}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListTransfersRequest) GetPageSize() int32 {
@@ -3296,7 +3361,7 @@ type ListTransfersResponse struct {
 
 func (x *ListTransfersResponse) Reset() {
 	*x = ListTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3308,7 +3373,7 @@ func (x *ListTransfersResponse) String() string {
 func (*ListTransfersResponse) ProtoMessage() {}
 
 func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3321,7 +3386,7 @@ func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersResponse.ProtoReflect.Descriptor instead.
 func (*ListTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{27}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTransfersResponse) GetTransfers() []*Transfer {
@@ -3353,7 +3418,7 @@ type GetSummaryRequest struct {
 
 func (x *GetSummaryRequest) Reset() {
 	*x = GetSummaryRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3365,7 +3430,7 @@ func (x *GetSummaryRequest) String() string {
 func (*GetSummaryRequest) ProtoMessage() {}
 
 func (x *GetSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3443,7 @@ func (x *GetSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSummaryRequest.ProtoReflect.Descriptor instead.
 func (*GetSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{28}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{29}
 }
 
 // Summary has the counts and rates of the cluster.
@@ -3406,7 +3471,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3483,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3496,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{29}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Summary) GetTransfers() map[string]int32 {
@@ -3519,7 +3584,7 @@ type UpdateTransferRequest struct {
 
 func (x *UpdateTransferRequest) Reset() {
 	*x = UpdateTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3531,7 +3596,7 @@ func (x *UpdateTransferRequest) String() string {
 func (*UpdateTransferRequest) ProtoMessage() {}
 
 func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3544,7 +3609,7 @@ func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTransferRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{30}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UpdateTransferRequest) GetId() string {
@@ -3669,7 +3734,7 @@ type StartTransferRequest struct {
 
 func (x *StartTransferRequest) Reset() {
 	*x = StartTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3681,7 +3746,7 @@ func (x *StartTransferRequest) String() string {
 func (*StartTransferRequest) ProtoMessage() {}
 
 func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3694,7 +3759,7 @@ func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTransferRequest.ProtoReflect.Descriptor instead.
 func (*StartTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StartTransferRequest) GetId() string {
@@ -3718,7 +3783,7 @@ type PauseTransferRequest struct {
 
 func (x *PauseTransferRequest) Reset() {
 	*x = PauseTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +3795,7 @@ func (x *PauseTransferRequest) String() string {
 func (*PauseTransferRequest) ProtoMessage() {}
 
 func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +3808,7 @@ func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseTransferRequest.ProtoReflect.Descriptor instead.
 func (*PauseTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PauseTransferRequest) GetId() string {
@@ -3770,7 +3835,7 @@ type ResumeTransferRequest struct {
 
 func (x *ResumeTransferRequest) Reset() {
 	*x = ResumeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +3847,7 @@ func (x *ResumeTransferRequest) String() string {
 func (*ResumeTransferRequest) ProtoMessage() {}
 
 func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +3860,7 @@ func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeTransferRequest.ProtoReflect.Descriptor instead.
 func (*ResumeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ResumeTransferRequest) GetId() string {
@@ -3816,7 +3881,7 @@ type CancelTransferRequest struct {
 
 func (x *CancelTransferRequest) Reset() {
 	*x = CancelTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3828,7 +3893,7 @@ func (x *CancelTransferRequest) String() string {
 func (*CancelTransferRequest) ProtoMessage() {}
 
 func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3841,7 +3906,7 @@ func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTransferRequest.ProtoReflect.Descriptor instead.
 func (*CancelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CancelTransferRequest) GetId() string {
@@ -3868,7 +3933,7 @@ type RetryTransferRequest struct {
 
 func (x *RetryTransferRequest) Reset() {
 	*x = RetryTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3880,7 +3945,7 @@ func (x *RetryTransferRequest) String() string {
 func (*RetryTransferRequest) ProtoMessage() {}
 
 func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3893,7 +3958,7 @@ func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTransferRequest.ProtoReflect.Descriptor instead.
 func (*RetryTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RetryTransferRequest) GetId() string {
@@ -3913,7 +3978,7 @@ type AcknowledgeTransferRequest struct {
 
 func (x *AcknowledgeTransferRequest) Reset() {
 	*x = AcknowledgeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +3990,7 @@ func (x *AcknowledgeTransferRequest) String() string {
 func (*AcknowledgeTransferRequest) ProtoMessage() {}
 
 func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +4003,7 @@ func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeTransferRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AcknowledgeTransferRequest) GetId() string {
@@ -3958,7 +4023,7 @@ type DeleteTransferRequest struct {
 
 func (x *DeleteTransferRequest) Reset() {
 	*x = DeleteTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3970,7 +4035,7 @@ func (x *DeleteTransferRequest) String() string {
 func (*DeleteTransferRequest) ProtoMessage() {}
 
 func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3983,7 +4048,7 @@ func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DeleteTransferRequest) GetId() string {
@@ -4001,7 +4066,7 @@ type DeleteTransferResponse struct {
 
 func (x *DeleteTransferResponse) Reset() {
 	*x = DeleteTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4078,7 @@ func (x *DeleteTransferResponse) String() string {
 func (*DeleteTransferResponse) ProtoMessage() {}
 
 func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4091,7 @@ func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
 }
 
 type BulkTransfersRequest struct {
@@ -4048,7 +4113,7 @@ type BulkTransfersRequest struct {
 
 func (x *BulkTransfersRequest) Reset() {
 	*x = BulkTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4060,7 +4125,7 @@ func (x *BulkTransfersRequest) String() string {
 func (*BulkTransfersRequest) ProtoMessage() {}
 
 func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4073,7 +4138,7 @@ func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersRequest.ProtoReflect.Descriptor instead.
 func (*BulkTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BulkTransfersRequest) GetAction() BulkTransfersRequest_Action {
@@ -4127,7 +4192,7 @@ type BulkTransfersResponse struct {
 
 func (x *BulkTransfersResponse) Reset() {
 	*x = BulkTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4139,7 +4204,7 @@ func (x *BulkTransfersResponse) String() string {
 func (*BulkTransfersResponse) ProtoMessage() {}
 
 func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4152,7 +4217,7 @@ func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersResponse.ProtoReflect.Descriptor instead.
 func (*BulkTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BulkTransfersResponse) GetMatched() int32 {
@@ -4196,7 +4261,7 @@ type WatchTransfersRequest struct {
 
 func (x *WatchTransfersRequest) Reset() {
 	*x = WatchTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4208,7 +4273,7 @@ func (x *WatchTransfersRequest) String() string {
 func (*WatchTransfersRequest) ProtoMessage() {}
 
 func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4221,7 +4286,7 @@ func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersRequest.ProtoReflect.Descriptor instead.
 func (*WatchTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WatchTransfersRequest) GetIds() []string {
@@ -4252,7 +4317,7 @@ type WatchTransfersResponse struct {
 
 func (x *WatchTransfersResponse) Reset() {
 	*x = WatchTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4329,7 @@ func (x *WatchTransfersResponse) String() string {
 func (*WatchTransfersResponse) ProtoMessage() {}
 
 func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4342,7 @@ func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersResponse.ProtoReflect.Descriptor instead.
 func (*WatchTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WatchTransfersResponse) GetTransfer() *Transfer {
@@ -4310,7 +4375,7 @@ type SpoolSourceRequest struct {
 
 func (x *SpoolSourceRequest) Reset() {
 	*x = SpoolSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4322,7 +4387,7 @@ func (x *SpoolSourceRequest) String() string {
 func (*SpoolSourceRequest) ProtoMessage() {}
 
 func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4335,7 +4400,7 @@ func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceRequest.ProtoReflect.Descriptor instead.
 func (*SpoolSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SpoolSourceRequest) GetData() []byte {
@@ -4356,7 +4421,7 @@ type SpoolSourceResponse struct {
 
 func (x *SpoolSourceResponse) Reset() {
 	*x = SpoolSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4368,7 +4433,7 @@ func (x *SpoolSourceResponse) String() string {
 func (*SpoolSourceResponse) ProtoMessage() {}
 
 func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4381,7 +4446,7 @@ func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceResponse.ProtoReflect.Descriptor instead.
 func (*SpoolSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SpoolSourceResponse) GetUrl() string {
@@ -4409,7 +4474,7 @@ type ReadTransferRequest struct {
 
 func (x *ReadTransferRequest) Reset() {
 	*x = ReadTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4421,7 +4486,7 @@ func (x *ReadTransferRequest) String() string {
 func (*ReadTransferRequest) ProtoMessage() {}
 
 func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4434,7 +4499,7 @@ func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferRequest.ProtoReflect.Descriptor instead.
 func (*ReadTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReadTransferRequest) GetId() string {
@@ -4460,7 +4525,7 @@ type ReadTransferResponse struct {
 
 func (x *ReadTransferResponse) Reset() {
 	*x = ReadTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4472,7 +4537,7 @@ func (x *ReadTransferResponse) String() string {
 func (*ReadTransferResponse) ProtoMessage() {}
 
 func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4485,7 +4550,7 @@ func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferResponse.ProtoReflect.Descriptor instead.
 func (*ReadTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReadTransferResponse) GetData() []byte {
@@ -4507,7 +4572,7 @@ type LinkContentRequest struct {
 
 func (x *LinkContentRequest) Reset() {
 	*x = LinkContentRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4519,7 +4584,7 @@ func (x *LinkContentRequest) String() string {
 func (*LinkContentRequest) ProtoMessage() {}
 
 func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4532,7 +4597,7 @@ func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentRequest.ProtoReflect.Descriptor instead.
 func (*LinkContentRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LinkContentRequest) GetId() string {
@@ -4560,7 +4625,7 @@ type LinkContentResponse struct {
 
 func (x *LinkContentResponse) Reset() {
 	*x = LinkContentResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4572,7 +4637,7 @@ func (x *LinkContentResponse) String() string {
 func (*LinkContentResponse) ProtoMessage() {}
 
 func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4585,7 +4650,7 @@ func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentResponse.ProtoReflect.Descriptor instead.
 func (*LinkContentResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LinkContentResponse) GetPath() string {
@@ -4618,7 +4683,7 @@ type InspectSourceRequest struct {
 
 func (x *InspectSourceRequest) Reset() {
 	*x = InspectSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4630,7 +4695,7 @@ func (x *InspectSourceRequest) String() string {
 func (*InspectSourceRequest) ProtoMessage() {}
 
 func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4643,7 +4708,7 @@ func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceRequest.ProtoReflect.Descriptor instead.
 func (*InspectSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *InspectSourceRequest) GetTransfer() *Transfer {
@@ -4692,7 +4757,7 @@ type InspectSourceResponse struct {
 
 func (x *InspectSourceResponse) Reset() {
 	*x = InspectSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4704,7 +4769,7 @@ func (x *InspectSourceResponse) String() string {
 func (*InspectSourceResponse) ProtoMessage() {}
 
 func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4717,7 +4782,7 @@ func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceResponse.ProtoReflect.Descriptor instead.
 func (*InspectSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *InspectSourceResponse) GetResponse() *Response {
@@ -4783,7 +4848,7 @@ type FindResultRequest struct {
 
 func (x *FindResultRequest) Reset() {
 	*x = FindResultRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4795,7 +4860,7 @@ func (x *FindResultRequest) String() string {
 func (*FindResultRequest) ProtoMessage() {}
 
 func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4808,7 +4873,7 @@ func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultRequest.ProtoReflect.Descriptor instead.
 func (*FindResultRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FindResultRequest) GetTransfer() *Transfer {
@@ -4839,7 +4904,7 @@ type FindResultResponse struct {
 
 func (x *FindResultResponse) Reset() {
 	*x = FindResultResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +4916,7 @@ func (x *FindResultResponse) String() string {
 func (*FindResultResponse) ProtoMessage() {}
 
 func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +4929,7 @@ func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultResponse.ProtoReflect.Descriptor instead.
 func (*FindResultResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FindResultResponse) GetTransfer() *Transfer {
@@ -4891,7 +4956,7 @@ type ExplainTransferRequest struct {
 
 func (x *ExplainTransferRequest) Reset() {
 	*x = ExplainTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4903,7 +4968,7 @@ func (x *ExplainTransferRequest) String() string {
 func (*ExplainTransferRequest) ProtoMessage() {}
 
 func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4916,7 +4981,7 @@ func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExplainTransferRequest) GetId() string {
@@ -4937,7 +5002,7 @@ type ExplainTransferResponse struct {
 
 func (x *ExplainTransferResponse) Reset() {
 	*x = ExplainTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4949,7 +5014,7 @@ func (x *ExplainTransferResponse) String() string {
 func (*ExplainTransferResponse) ProtoMessage() {}
 
 func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4962,7 +5027,7 @@ func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferResponse.ProtoReflect.Descriptor instead.
 func (*ExplainTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{54}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ExplainTransferResponse) GetTransfer() *Transfer {
@@ -5217,14 +5282,20 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x15IF_EXISTS_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04FAIL\x10\x01\x12\r\n" +
 	"\tOVERWRITE\x10\x02\x12\b\n" +
-	"\x04SKIP\x10\x03\"\xb6\x01\n" +
+	"\x04SKIP\x10\x03\"\xee\x01\n" +
 	"\bEndpoint\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12+\n" +
 	"\aheaders\x18\x02 \x03(\v2\x11.godwit.v1.HeaderR\aheaders\x12,\n" +
 	"\anetwork\x18\x03 \x01(\v2\x12.godwit.v1.NetworkR\anetwork\x12\x16\n" +
 	"\x06remote\x18\n" +
 	" \x01(\tR\x06remote\x12%\n" +
-	"\x02s3\x18\v \x01(\v2\x15.godwit.v1.S3SettingsR\x02s3\"\xbd\x01\n" +
+	"\x02s3\x18\v \x01(\v2\x15.godwit.v1.S3SettingsR\x02s3\x126\n" +
+	"\vhost_limits\x18x \x01(\v2\x15.godwit.v1.HostLimitsR\n" +
+	"hostLimits\"Q\n" +
+	"\n" +
+	"HostLimits\x12 \n" +
+	"\vconnections\x18\x01 \x01(\x05R\vconnections\x12!\n" +
+	"\frequest_rate\x18\x02 \x01(\x01R\vrequestRate\"\xbd\x01\n" +
 	"\n" +
 	"S3Settings\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x16\n" +
@@ -5516,7 +5587,7 @@ func file_godwit_v1_transfer_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_transfer_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_godwit_v1_transfer_proto_goTypes = []any{
 	(Transfer_Direction)(0),            // 0: godwit.v1.Transfer.Direction
 	(Transfer_Status)(0),               // 1: godwit.v1.Transfer.Status
@@ -5539,56 +5610,57 @@ var file_godwit_v1_transfer_proto_goTypes = []any{
 	(*CostClass)(nil),                  // 18: godwit.v1.CostClass
 	(*ExistsPolicy)(nil),               // 19: godwit.v1.ExistsPolicy
 	(*Endpoint)(nil),                   // 20: godwit.v1.Endpoint
-	(*S3Settings)(nil),                 // 21: godwit.v1.S3Settings
-	(*Header)(nil),                     // 22: godwit.v1.Header
-	(*Progress)(nil),                   // 23: godwit.v1.Progress
-	(*Range)(nil),                      // 24: godwit.v1.Range
-	(*Owner)(nil),                      // 25: godwit.v1.Owner
-	(*Response)(nil),                   // 26: godwit.v1.Response
-	(*Error)(nil),                      // 27: godwit.v1.Error
-	(*Checksums)(nil),                  // 28: godwit.v1.Checksums
-	(*CreateTransferRequest)(nil),      // 29: godwit.v1.CreateTransferRequest
-	(*CreateTransfersRequest)(nil),     // 30: godwit.v1.CreateTransfersRequest
-	(*CreateTransfersResponse)(nil),    // 31: godwit.v1.CreateTransfersResponse
-	(*CreateTransferResult)(nil),       // 32: godwit.v1.CreateTransferResult
-	(*GetTransferRequest)(nil),         // 33: godwit.v1.GetTransferRequest
-	(*ListTransfersRequest)(nil),       // 34: godwit.v1.ListTransfersRequest
-	(*ListTransfersResponse)(nil),      // 35: godwit.v1.ListTransfersResponse
-	(*GetSummaryRequest)(nil),          // 36: godwit.v1.GetSummaryRequest
-	(*Summary)(nil),                    // 37: godwit.v1.Summary
-	(*UpdateTransferRequest)(nil),      // 38: godwit.v1.UpdateTransferRequest
-	(*StartTransferRequest)(nil),       // 39: godwit.v1.StartTransferRequest
-	(*PauseTransferRequest)(nil),       // 40: godwit.v1.PauseTransferRequest
-	(*ResumeTransferRequest)(nil),      // 41: godwit.v1.ResumeTransferRequest
-	(*CancelTransferRequest)(nil),      // 42: godwit.v1.CancelTransferRequest
-	(*RetryTransferRequest)(nil),       // 43: godwit.v1.RetryTransferRequest
-	(*AcknowledgeTransferRequest)(nil), // 44: godwit.v1.AcknowledgeTransferRequest
-	(*DeleteTransferRequest)(nil),      // 45: godwit.v1.DeleteTransferRequest
-	(*DeleteTransferResponse)(nil),     // 46: godwit.v1.DeleteTransferResponse
-	(*BulkTransfersRequest)(nil),       // 47: godwit.v1.BulkTransfersRequest
-	(*BulkTransfersResponse)(nil),      // 48: godwit.v1.BulkTransfersResponse
-	(*WatchTransfersRequest)(nil),      // 49: godwit.v1.WatchTransfersRequest
-	(*WatchTransfersResponse)(nil),     // 50: godwit.v1.WatchTransfersResponse
-	(*SpoolSourceRequest)(nil),         // 51: godwit.v1.SpoolSourceRequest
-	(*SpoolSourceResponse)(nil),        // 52: godwit.v1.SpoolSourceResponse
-	(*ReadTransferRequest)(nil),        // 53: godwit.v1.ReadTransferRequest
-	(*ReadTransferResponse)(nil),       // 54: godwit.v1.ReadTransferResponse
-	(*LinkContentRequest)(nil),         // 55: godwit.v1.LinkContentRequest
-	(*LinkContentResponse)(nil),        // 56: godwit.v1.LinkContentResponse
-	(*InspectSourceRequest)(nil),       // 57: godwit.v1.InspectSourceRequest
-	(*InspectSourceResponse)(nil),      // 58: godwit.v1.InspectSourceResponse
-	(*FindResultRequest)(nil),          // 59: godwit.v1.FindResultRequest
-	(*FindResultResponse)(nil),         // 60: godwit.v1.FindResultResponse
-	(*ExplainTransferRequest)(nil),     // 61: godwit.v1.ExplainTransferRequest
-	(*ExplainTransferResponse)(nil),    // 62: godwit.v1.ExplainTransferResponse
-	nil,                                // 63: godwit.v1.Transfer.LabelsEntry
-	nil,                                // 64: godwit.v1.ListTransfersRequest.LabelsEntry
-	nil,                                // 65: godwit.v1.Summary.TransfersEntry
-	nil,                                // 66: godwit.v1.Summary.RatesEntry
-	nil,                                // 67: godwit.v1.Summary.AttentionCodesEntry
-	nil,                                // 68: godwit.v1.BulkTransfersResponse.RefusedEntry
-	(*timestamppb.Timestamp)(nil),      // 69: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 70: google.protobuf.Duration
+	(*HostLimits)(nil),                 // 21: godwit.v1.HostLimits
+	(*S3Settings)(nil),                 // 22: godwit.v1.S3Settings
+	(*Header)(nil),                     // 23: godwit.v1.Header
+	(*Progress)(nil),                   // 24: godwit.v1.Progress
+	(*Range)(nil),                      // 25: godwit.v1.Range
+	(*Owner)(nil),                      // 26: godwit.v1.Owner
+	(*Response)(nil),                   // 27: godwit.v1.Response
+	(*Error)(nil),                      // 28: godwit.v1.Error
+	(*Checksums)(nil),                  // 29: godwit.v1.Checksums
+	(*CreateTransferRequest)(nil),      // 30: godwit.v1.CreateTransferRequest
+	(*CreateTransfersRequest)(nil),     // 31: godwit.v1.CreateTransfersRequest
+	(*CreateTransfersResponse)(nil),    // 32: godwit.v1.CreateTransfersResponse
+	(*CreateTransferResult)(nil),       // 33: godwit.v1.CreateTransferResult
+	(*GetTransferRequest)(nil),         // 34: godwit.v1.GetTransferRequest
+	(*ListTransfersRequest)(nil),       // 35: godwit.v1.ListTransfersRequest
+	(*ListTransfersResponse)(nil),      // 36: godwit.v1.ListTransfersResponse
+	(*GetSummaryRequest)(nil),          // 37: godwit.v1.GetSummaryRequest
+	(*Summary)(nil),                    // 38: godwit.v1.Summary
+	(*UpdateTransferRequest)(nil),      // 39: godwit.v1.UpdateTransferRequest
+	(*StartTransferRequest)(nil),       // 40: godwit.v1.StartTransferRequest
+	(*PauseTransferRequest)(nil),       // 41: godwit.v1.PauseTransferRequest
+	(*ResumeTransferRequest)(nil),      // 42: godwit.v1.ResumeTransferRequest
+	(*CancelTransferRequest)(nil),      // 43: godwit.v1.CancelTransferRequest
+	(*RetryTransferRequest)(nil),       // 44: godwit.v1.RetryTransferRequest
+	(*AcknowledgeTransferRequest)(nil), // 45: godwit.v1.AcknowledgeTransferRequest
+	(*DeleteTransferRequest)(nil),      // 46: godwit.v1.DeleteTransferRequest
+	(*DeleteTransferResponse)(nil),     // 47: godwit.v1.DeleteTransferResponse
+	(*BulkTransfersRequest)(nil),       // 48: godwit.v1.BulkTransfersRequest
+	(*BulkTransfersResponse)(nil),      // 49: godwit.v1.BulkTransfersResponse
+	(*WatchTransfersRequest)(nil),      // 50: godwit.v1.WatchTransfersRequest
+	(*WatchTransfersResponse)(nil),     // 51: godwit.v1.WatchTransfersResponse
+	(*SpoolSourceRequest)(nil),         // 52: godwit.v1.SpoolSourceRequest
+	(*SpoolSourceResponse)(nil),        // 53: godwit.v1.SpoolSourceResponse
+	(*ReadTransferRequest)(nil),        // 54: godwit.v1.ReadTransferRequest
+	(*ReadTransferResponse)(nil),       // 55: godwit.v1.ReadTransferResponse
+	(*LinkContentRequest)(nil),         // 56: godwit.v1.LinkContentRequest
+	(*LinkContentResponse)(nil),        // 57: godwit.v1.LinkContentResponse
+	(*InspectSourceRequest)(nil),       // 58: godwit.v1.InspectSourceRequest
+	(*InspectSourceResponse)(nil),      // 59: godwit.v1.InspectSourceResponse
+	(*FindResultRequest)(nil),          // 60: godwit.v1.FindResultRequest
+	(*FindResultResponse)(nil),         // 61: godwit.v1.FindResultResponse
+	(*ExplainTransferRequest)(nil),     // 62: godwit.v1.ExplainTransferRequest
+	(*ExplainTransferResponse)(nil),    // 63: godwit.v1.ExplainTransferResponse
+	nil,                                // 64: godwit.v1.Transfer.LabelsEntry
+	nil,                                // 65: godwit.v1.ListTransfersRequest.LabelsEntry
+	nil,                                // 66: godwit.v1.Summary.TransfersEntry
+	nil,                                // 67: godwit.v1.Summary.RatesEntry
+	nil,                                // 68: godwit.v1.Summary.AttentionCodesEntry
+	nil,                                // 69: godwit.v1.BulkTransfersResponse.RefusedEntry
+	(*timestamppb.Timestamp)(nil),      // 70: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 71: google.protobuf.Duration
 }
 var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	0,   // 0: godwit.v1.Transfer.direction:type_name -> godwit.v1.Transfer.Direction
@@ -5597,133 +5669,134 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	20,  // 3: godwit.v1.Transfer.source:type_name -> godwit.v1.Endpoint
 	20,  // 4: godwit.v1.Transfer.destination:type_name -> godwit.v1.Endpoint
 	20,  // 5: godwit.v1.Transfer.mirrors:type_name -> godwit.v1.Endpoint
-	22,  // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
-	23,  // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
-	25,  // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
+	23,  // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
+	24,  // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
+	26,  // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
 	4,   // 9: godwit.v1.Transfer.priority:type_name -> godwit.v1.PriorityClass.Priority
 	5,   // 10: godwit.v1.Transfer.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	26,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
-	27,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
-	28,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
-	63,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
-	69,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
-	69,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
+	27,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
+	28,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
+	29,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
+	64,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
+	70,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
+	70,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
 	6,   // 17: godwit.v1.Transfer.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
-	69,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
-	69,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
+	70,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
+	70,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
 	14,  // 20: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
-	69,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
+	70,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
 	15,  // 22: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
-	70,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
-	69,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	71,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
+	70,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
 	20,  // 25: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
 	16,  // 26: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
 	10,  // 27: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
 	9,   // 28: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
 	20,  // 29: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
-	22,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
-	69,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
-	27,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
-	70,  // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	23,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
+	70,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
+	28,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
+	71,  // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
 	11,  // 34: godwit.v1.Upload.form:type_name -> godwit.v1.Form
 	13,  // 35: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	69,  // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	69,  // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	70,  // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	70,  // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
 	12,  // 38: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	22,  // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	23,  // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
 	20,  // 40: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	69,  // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	69,  // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	27,  // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	22,  // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	70,  // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	70,  // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	28,  // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	23,  // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
 	3,   // 45: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	70,  // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	70,  // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	22,  // 48: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	71,  // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	71,  // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23,  // 48: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
 	9,   // 49: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	21,  // 50: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	24,  // 51: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	22,  // 52: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	70,  // 53: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	8,   // 54: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 55: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	32,  // 56: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 57: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	27,  // 58: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 59: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	64,  // 60: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 61: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	21,  // 62: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 63: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	65,  // 64: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	66,  // 65: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	67,  // 66: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	22,  // 67: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 68: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 69: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	22,  // 70: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 71: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	69,  // 72: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 73: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	34,  // 74: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	68,  // 75: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 76: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	24,  // 77: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	70,  // 78: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	69,  // 79: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 80: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	26,  // 81: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 82: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 83: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 84: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	27,  // 85: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	29,  // 86: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	30,  // 87: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	33,  // 88: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	34,  // 89: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	36,  // 90: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	38,  // 91: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	39,  // 92: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	40,  // 93: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	41,  // 94: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	42,  // 95: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	43,  // 96: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	44,  // 97: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	47,  // 98: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	45,  // 99: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	49,  // 100: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	51,  // 101: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	53,  // 102: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	55,  // 103: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	57,  // 104: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	59,  // 105: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	61,  // 106: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 107: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	31,  // 108: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 109: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	35,  // 110: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	37,  // 111: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 112: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 113: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 114: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 115: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 116: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 117: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 118: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	48,  // 119: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	46,  // 120: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	50,  // 121: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	52,  // 122: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	54,  // 123: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	56,  // 124: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	58,  // 125: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	60,  // 126: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	62,  // 127: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	107, // [107:128] is the sub-list for method output_type
-	86,  // [86:107] is the sub-list for method input_type
-	86,  // [86:86] is the sub-list for extension type_name
-	86,  // [86:86] is the sub-list for extension extendee
-	0,   // [0:86] is the sub-list for field type_name
+	22,  // 50: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	21,  // 51: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	25,  // 52: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	23,  // 53: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	71,  // 54: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	8,   // 55: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 56: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	33,  // 57: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 58: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	28,  // 59: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 60: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	65,  // 61: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 62: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	22,  // 63: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 64: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	66,  // 65: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	67,  // 66: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	68,  // 67: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	23,  // 68: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 69: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 70: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	23,  // 71: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 72: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	70,  // 73: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 74: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	35,  // 75: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	69,  // 76: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 77: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	25,  // 78: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	71,  // 79: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	70,  // 80: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 81: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	27,  // 82: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 83: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 84: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 85: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	28,  // 86: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	30,  // 87: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	31,  // 88: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	34,  // 89: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	35,  // 90: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	37,  // 91: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	39,  // 92: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	40,  // 93: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	41,  // 94: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	42,  // 95: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	43,  // 96: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	44,  // 97: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	45,  // 98: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	48,  // 99: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	46,  // 100: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	50,  // 101: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	52,  // 102: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	54,  // 103: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	56,  // 104: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	58,  // 105: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	60,  // 106: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	62,  // 107: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 108: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	32,  // 109: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 110: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	36,  // 111: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	38,  // 112: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 113: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 114: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 115: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 116: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 117: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 118: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 119: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	49,  // 120: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	47,  // 121: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	51,  // 122: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	53,  // 123: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	55,  // 124: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	57,  // 125: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	59,  // 126: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	61,  // 127: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	63,  // 128: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	108, // [108:129] is the sub-list for method output_type
+	87,  // [87:108] is the sub-list for method input_type
+	87,  // [87:87] is the sub-list for extension type_name
+	87,  // [87:87] is the sub-list for extension extendee
+	0,   // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
@@ -5733,22 +5806,22 @@ func file_godwit_v1_transfer_proto_init() {
 	}
 	file_godwit_v1_transfer_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[7].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[15].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[19].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[16].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[20].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[21].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[22].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[27].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[30].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[50].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[52].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[23].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[28].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[31].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[51].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[53].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_transfer_proto_rawDesc), len(file_godwit_v1_transfer_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   61,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

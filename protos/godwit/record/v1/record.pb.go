@@ -1571,9 +1571,11 @@ type Spec struct {
 	LocalSettings    string `protobuf:"bytes,36,opt,name=local_settings,json=localSettings,proto3" json:"local_settings,omitempty"`
 	IdentitySettings string `protobuf:"bytes,37,opt,name=identity_settings,json=identitySettings,proto3" json:"identity_settings,omitempty"`
 	// The location of the previous version, if that is not the destination.
-	Previous           string   `protobuf:"bytes,40,opt,name=previous,proto3" json:"previous,omitempty"`
-	SourceAccount      *Account `protobuf:"bytes,60,opt,name=source_account,json=sourceAccount,proto3" json:"source_account,omitempty"`
-	DestinationAccount *Account `protobuf:"bytes,61,opt,name=destination_account,json=destinationAccount,proto3" json:"destination_account,omitempty"`
+	Previous           string      `protobuf:"bytes,40,opt,name=previous,proto3" json:"previous,omitempty"`
+	SourceAccount      *Account    `protobuf:"bytes,60,opt,name=source_account,json=sourceAccount,proto3" json:"source_account,omitempty"`
+	DestinationAccount *Account    `protobuf:"bytes,61,opt,name=destination_account,json=destinationAccount,proto3" json:"destination_account,omitempty"`
+	SourceLimits       *HostLimits `protobuf:"bytes,120,opt,name=source_limits,json=sourceLimits,proto3" json:"source_limits,omitempty"`
+	DestinationLimits  *HostLimits `protobuf:"bytes,121,opt,name=destination_limits,json=destinationLimits,proto3" json:"destination_limits,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1937,6 +1939,73 @@ func (x *Spec) GetDestinationAccount() *Account {
 	return nil
 }
 
+func (x *Spec) GetSourceLimits() *HostLimits {
+	if x != nil {
+		return x.SourceLimits
+	}
+	return nil
+}
+
+func (x *Spec) GetDestinationLimits() *HostLimits {
+	if x != nil {
+		return x.DestinationLimits
+	}
+	return nil
+}
+
+// HostLimits are the limits that a user has set for the requests to a server or a bucket.
+type HostLimits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Connections   int32                  `protobuf:"varint,1,opt,name=connections,proto3" json:"connections,omitempty"`
+	RequestRate   float64                `protobuf:"fixed64,2,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostLimits) Reset() {
+	*x = HostLimits{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostLimits) ProtoMessage() {}
+
+func (x *HostLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostLimits.ProtoReflect.Descriptor instead.
+func (*HostLimits) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *HostLimits) GetConnections() int32 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *HostLimits) GetRequestRate() float64 {
+	if x != nil {
+		return x.RequestRate
+	}
+	return 0
+}
+
 // Account selects the server and the credentials for one end of a transfer.
 type Account struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1953,7 +2022,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2034,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2047,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Account) GetRemote() string {
@@ -2046,13 +2115,14 @@ type Remote struct {
 	Authorities   string                 `protobuf:"bytes,8,opt,name=authorities,proto3" json:"authorities,omitempty"`
 	Created       *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=created,proto3" json:"created,omitempty"`
 	Updated       *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=updated,proto3" json:"updated,omitempty"`
+	HostLimits    *HostLimits            `protobuf:"bytes,120,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Remote) Reset() {
 	*x = Remote{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2134,7 @@ func (x *Remote) String() string {
 func (*Remote) ProtoMessage() {}
 
 func (x *Remote) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2147,7 @@ func (x *Remote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Remote.ProtoReflect.Descriptor instead.
 func (*Remote) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Remote) GetWriteId() []byte {
@@ -2150,6 +2220,13 @@ func (x *Remote) GetUpdated() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Remote) GetHostLimits() *HostLimits {
+	if x != nil {
+		return x.HostLimits
+	}
+	return nil
+}
+
 type RemoteSecret struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The server that the secret was given for. The secret is never used with a different server.
@@ -2167,7 +2244,7 @@ type RemoteSecret struct {
 
 func (x *RemoteSecret) Reset() {
 	*x = RemoteSecret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2179,7 +2256,7 @@ func (x *RemoteSecret) String() string {
 func (*RemoteSecret) ProtoMessage() {}
 
 func (x *RemoteSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2269,7 @@ func (x *RemoteSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteSecret.ProtoReflect.Descriptor instead.
 func (*RemoteSecret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoteSecret) GetRecipient() string {
@@ -2265,7 +2342,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2354,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2367,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Pin) GetEtag() string {
@@ -2334,7 +2411,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2423,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2436,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Notification) GetChannel() string {
@@ -2427,7 +2504,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2439,7 +2516,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2452,7 +2529,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Secret) GetSource() string {
@@ -2585,7 +2662,7 @@ type Metadata struct {
 
 func (x *Metadata) Reset() {
 	*x = Metadata{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2674,7 @@ func (x *Metadata) String() string {
 func (*Metadata) ProtoMessage() {}
 
 func (x *Metadata) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2687,7 @@ func (x *Metadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metadata.ProtoReflect.Descriptor instead.
 func (*Metadata) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Metadata) GetModified() *timestamppb.Timestamp {
@@ -2700,7 +2777,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2789,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2802,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Network) GetProxy() string {
@@ -2859,7 +2936,7 @@ type Outgoing struct {
 
 func (x *Outgoing) Reset() {
 	*x = Outgoing{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2871,7 +2948,7 @@ func (x *Outgoing) String() string {
 func (*Outgoing) ProtoMessage() {}
 
 func (x *Outgoing) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2884,7 +2961,7 @@ func (x *Outgoing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outgoing.ProtoReflect.Descriptor instead.
 func (*Outgoing) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Outgoing) GetProtocol() string {
@@ -3020,7 +3097,7 @@ type FormPart struct {
 
 func (x *FormPart) Reset() {
 	*x = FormPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3032,7 +3109,7 @@ func (x *FormPart) String() string {
 func (*FormPart) ProtoMessage() {}
 
 func (x *FormPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3045,7 +3122,7 @@ func (x *FormPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormPart.ProtoReflect.Descriptor instead.
 func (*FormPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FormPart) GetName() string {
@@ -3114,7 +3191,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3203,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3216,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Session) GetProtocol() string {
@@ -3260,7 +3337,7 @@ type SessionPart struct {
 
 func (x *SessionPart) Reset() {
 	*x = SessionPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3349,7 @@ func (x *SessionPart) String() string {
 func (*SessionPart) ProtoMessage() {}
 
 func (x *SessionPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3362,7 @@ func (x *SessionPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionPart.ProtoReflect.Descriptor instead.
 func (*SessionPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SessionPart) GetNumber() int32 {
@@ -3333,7 +3410,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3345,7 +3422,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3358,7 +3435,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Header) GetName() string {
@@ -3420,7 +3497,7 @@ type Generation struct {
 
 func (x *Generation) Reset() {
 	*x = Generation{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3432,7 +3509,7 @@ func (x *Generation) String() string {
 func (*Generation) ProtoMessage() {}
 
 func (x *Generation) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3445,7 +3522,7 @@ func (x *Generation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generation.ProtoReflect.Descriptor instead.
 func (*Generation) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Generation) GetNumber() int32 {
@@ -3633,7 +3710,7 @@ type Upload struct {
 
 func (x *Upload) Reset() {
 	*x = Upload{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3722,7 @@ func (x *Upload) String() string {
 func (*Upload) ProtoMessage() {}
 
 func (x *Upload) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3735,7 @@ func (x *Upload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upload.ProtoReflect.Descriptor instead.
 func (*Upload) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Upload) GetName() string {
@@ -3687,7 +3764,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3699,7 +3776,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3712,7 +3789,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Part) GetNumber() int32 {
@@ -3754,7 +3831,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3766,7 +3843,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3779,7 +3856,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Response) GetActualUrl() string {
@@ -3818,7 +3895,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3830,7 +3907,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3843,7 +3920,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Error) GetCode() string {
@@ -3945,7 +4022,7 @@ type CompletionGroup struct {
 
 func (x *CompletionGroup) Reset() {
 	*x = CompletionGroup{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3957,7 +4034,7 @@ func (x *CompletionGroup) String() string {
 func (*CompletionGroup) ProtoMessage() {}
 
 func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3970,7 +4047,7 @@ func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionGroup.ProtoReflect.Descriptor instead.
 func (*CompletionGroup) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CompletionGroup) GetId() string {
@@ -4205,7 +4282,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4294,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4307,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TaskSpec) GetKind() string {
@@ -4377,7 +4454,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4389,7 +4466,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4402,7 +4479,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Task) GetId() string {
@@ -4546,7 +4623,7 @@ type TaskAttempt struct {
 
 func (x *TaskAttempt) Reset() {
 	*x = TaskAttempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4558,7 +4635,7 @@ func (x *TaskAttempt) String() string {
 func (*TaskAttempt) ProtoMessage() {}
 
 func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4571,7 +4648,7 @@ func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskAttempt.ProtoReflect.Descriptor instead.
 func (*TaskAttempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TaskAttempt) GetStart() *timestamppb.Timestamp {
@@ -4644,7 +4721,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4656,7 +4733,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4669,7 +4746,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Group) GetName() string {
@@ -4757,7 +4834,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4769,7 +4846,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4782,7 +4859,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Link) GetWriteId() []byte {
@@ -4817,7 +4894,7 @@ type LinkUsage struct {
 
 func (x *LinkUsage) Reset() {
 	*x = LinkUsage{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4829,7 +4906,7 @@ func (x *LinkUsage) String() string {
 func (*LinkUsage) ProtoMessage() {}
 
 func (x *LinkUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4842,7 +4919,7 @@ func (x *LinkUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkUsage.ProtoReflect.Descriptor instead.
 func (*LinkUsage) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{37}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LinkUsage) GetStart() *timestamppb.Timestamp {
@@ -4871,7 +4948,7 @@ type LinkOpening struct {
 
 func (x *LinkOpening) Reset() {
 	*x = LinkOpening{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +4960,7 @@ func (x *LinkOpening) String() string {
 func (*LinkOpening) ProtoMessage() {}
 
 func (x *LinkOpening) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +4973,7 @@ func (x *LinkOpening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOpening.ProtoReflect.Descriptor instead.
 func (*LinkOpening) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LinkOpening) GetTime() *timestamppb.Timestamp {
@@ -4935,7 +5012,7 @@ type WarmSet struct {
 
 func (x *WarmSet) Reset() {
 	*x = WarmSet{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4947,7 +5024,7 @@ func (x *WarmSet) String() string {
 func (*WarmSet) ProtoMessage() {}
 
 func (x *WarmSet) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4960,7 +5037,7 @@ func (x *WarmSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSet.ProtoReflect.Descriptor instead.
 func (*WarmSet) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WarmSet) GetWriteId() []byte {
@@ -5019,7 +5096,7 @@ type WarmState struct {
 
 func (x *WarmState) Reset() {
 	*x = WarmState{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5031,7 +5108,7 @@ func (x *WarmState) String() string {
 func (*WarmState) ProtoMessage() {}
 
 func (x *WarmState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5044,7 +5121,7 @@ func (x *WarmState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmState.ProtoReflect.Descriptor instead.
 func (*WarmState) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WarmState) GetDownload() *Spec {
@@ -5221,7 +5298,7 @@ type WarmSetChange struct {
 
 func (x *WarmSetChange) Reset() {
 	*x = WarmSetChange{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5233,7 +5310,7 @@ func (x *WarmSetChange) String() string {
 func (*WarmSetChange) ProtoMessage() {}
 
 func (x *WarmSetChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5246,7 +5323,7 @@ func (x *WarmSetChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSetChange.ProtoReflect.Descriptor instead.
 func (*WarmSetChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WarmSetChange) GetSettings() *WarmSet {
@@ -5279,7 +5356,7 @@ type WarmItem struct {
 
 func (x *WarmItem) Reset() {
 	*x = WarmItem{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5291,7 +5368,7 @@ func (x *WarmItem) String() string {
 func (*WarmItem) ProtoMessage() {}
 
 func (x *WarmItem) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5304,7 +5381,7 @@ func (x *WarmItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmItem.ProtoReflect.Descriptor instead.
 func (*WarmItem) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{42}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WarmItem) GetUrl() string {
@@ -5380,7 +5457,7 @@ type WarmVersion struct {
 
 func (x *WarmVersion) Reset() {
 	*x = WarmVersion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5392,7 +5469,7 @@ func (x *WarmVersion) String() string {
 func (*WarmVersion) ProtoMessage() {}
 
 func (x *WarmVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5405,7 +5482,7 @@ func (x *WarmVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmVersion.ProtoReflect.Descriptor instead.
 func (*WarmVersion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{43}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WarmVersion) GetDestination() string {
@@ -5655,7 +5732,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\x8c\x0e\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\x9c\x0f\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5714,11 +5791,17 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x11identity_settings\x18% \x01(\tR\x10identitySettings\x12\x1a\n" +
 	"\bprevious\x18( \x01(\tR\bprevious\x12@\n" +
 	"\x0esource_account\x18< \x01(\v2\x19.godwit.record.v1.AccountR\rsourceAccount\x12J\n" +
-	"\x13destination_account\x18= \x01(\v2\x19.godwit.record.v1.AccountR\x12destinationAccount\x1a9\n" +
+	"\x13destination_account\x18= \x01(\v2\x19.godwit.record.v1.AccountR\x12destinationAccount\x12A\n" +
+	"\rsource_limits\x18x \x01(\v2\x1c.godwit.record.v1.HostLimitsR\fsourceLimits\x12K\n" +
+	"\x12destination_limits\x18y \x01(\v2\x1c.godwit.record.v1.HostLimitsR\x11destinationLimits\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_size\"\xd2\x01\n" +
+	"\x05_size\"Q\n" +
+	"\n" +
+	"HostLimits\x12 \n" +
+	"\vconnections\x18\x01 \x01(\x05R\vconnections\x12!\n" +
+	"\frequest_rate\x18\x02 \x01(\x01R\vrequestRate\"\xd2\x01\n" +
 	"\aAccount\x12\x16\n" +
 	"\x06remote\x18\x01 \x01(\tR\x06remote\x12\x1a\n" +
 	"\bendpoint\x18\x02 \x01(\tR\bendpoint\x12\x16\n" +
@@ -5728,7 +5811,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"addressing\x12\x18\n" +
 	"\aprofile\x18\x05 \x01(\tR\aprofile\x12\x1a\n" +
 	"\bunsigned\x18\x06 \x01(\bR\bunsigned\x12%\n" +
-	"\x0erequester_pays\x18\a \x01(\bR\rrequesterPays\"\xde\x02\n" +
+	"\x0erequester_pays\x18\a \x01(\bR\rrequesterPays\"\x9d\x03\n" +
 	"\x06Remote\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x12\n" +
@@ -5740,7 +5823,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\vauthorities\x18\b \x01(\tR\vauthorities\x124\n" +
 	"\acreated\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\acreated\x124\n" +
 	"\aupdated\x18\n" +
-	" \x01(\v2\x1a.google.protobuf.TimestampR\aupdated\"\x96\x02\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampR\aupdated\x12=\n" +
+	"\vhost_limits\x18x \x01(\v2\x1c.godwit.record.v1.HostLimitsR\n" +
+	"hostLimits\"\x96\x02\n" +
 	"\fRemoteSecret\x12\x1c\n" +
 	"\trecipient\x18\x01 \x01(\tR\trecipient\x12\"\n" +
 	"\raccess_key_id\x18\x02 \x01(\tR\vaccessKeyId\x12*\n" +
@@ -6113,7 +6198,7 @@ func file_godwit_record_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_record_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_godwit_record_v1_record_proto_goTypes = []any{
 	(Owner_Role)(0),               // 0: godwit.record.v1.Owner.Role
 	(*Envelope)(nil),              // 1: godwit.record.v1.Envelope
@@ -6129,162 +6214,166 @@ var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*Fallback)(nil),              // 11: godwit.record.v1.Fallback
 	(*Attempt)(nil),               // 12: godwit.record.v1.Attempt
 	(*Spec)(nil),                  // 13: godwit.record.v1.Spec
-	(*Account)(nil),               // 14: godwit.record.v1.Account
-	(*Remote)(nil),                // 15: godwit.record.v1.Remote
-	(*RemoteSecret)(nil),          // 16: godwit.record.v1.RemoteSecret
-	(*Pin)(nil),                   // 17: godwit.record.v1.Pin
-	(*Notification)(nil),          // 18: godwit.record.v1.Notification
-	(*Secret)(nil),                // 19: godwit.record.v1.Secret
-	(*Metadata)(nil),              // 20: godwit.record.v1.Metadata
-	(*Network)(nil),               // 21: godwit.record.v1.Network
-	(*Outgoing)(nil),              // 22: godwit.record.v1.Outgoing
-	(*FormPart)(nil),              // 23: godwit.record.v1.FormPart
-	(*Session)(nil),               // 24: godwit.record.v1.Session
-	(*SessionPart)(nil),           // 25: godwit.record.v1.SessionPart
-	(*Header)(nil),                // 26: godwit.record.v1.Header
-	(*Generation)(nil),            // 27: godwit.record.v1.Generation
-	(*Upload)(nil),                // 28: godwit.record.v1.Upload
-	(*Part)(nil),                  // 29: godwit.record.v1.Part
-	(*Response)(nil),              // 30: godwit.record.v1.Response
-	(*Error)(nil),                 // 31: godwit.record.v1.Error
-	(*CompletionGroup)(nil),       // 32: godwit.record.v1.CompletionGroup
-	(*TaskSpec)(nil),              // 33: godwit.record.v1.TaskSpec
-	(*Task)(nil),                  // 34: godwit.record.v1.Task
-	(*TaskAttempt)(nil),           // 35: godwit.record.v1.TaskAttempt
-	(*Group)(nil),                 // 36: godwit.record.v1.Group
-	(*Link)(nil),                  // 37: godwit.record.v1.Link
-	(*LinkUsage)(nil),             // 38: godwit.record.v1.LinkUsage
-	(*LinkOpening)(nil),           // 39: godwit.record.v1.LinkOpening
-	(*WarmSet)(nil),               // 40: godwit.record.v1.WarmSet
-	(*WarmState)(nil),             // 41: godwit.record.v1.WarmState
-	(*WarmSetChange)(nil),         // 42: godwit.record.v1.WarmSetChange
-	(*WarmItem)(nil),              // 43: godwit.record.v1.WarmItem
-	(*WarmVersion)(nil),           // 44: godwit.record.v1.WarmVersion
-	nil,                           // 45: godwit.record.v1.Spec.LabelsEntry
-	nil,                           // 46: godwit.record.v1.Metadata.UserEntry
-	nil,                           // 47: godwit.record.v1.CompletionGroup.LabelsEntry
-	nil,                           // 48: godwit.record.v1.Group.LabelsEntry
-	nil,                           // 49: godwit.record.v1.Group.PlacesEntry
-	(*timestamppb.Timestamp)(nil), // 50: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 51: google.protobuf.Duration
+	(*HostLimits)(nil),            // 14: godwit.record.v1.HostLimits
+	(*Account)(nil),               // 15: godwit.record.v1.Account
+	(*Remote)(nil),                // 16: godwit.record.v1.Remote
+	(*RemoteSecret)(nil),          // 17: godwit.record.v1.RemoteSecret
+	(*Pin)(nil),                   // 18: godwit.record.v1.Pin
+	(*Notification)(nil),          // 19: godwit.record.v1.Notification
+	(*Secret)(nil),                // 20: godwit.record.v1.Secret
+	(*Metadata)(nil),              // 21: godwit.record.v1.Metadata
+	(*Network)(nil),               // 22: godwit.record.v1.Network
+	(*Outgoing)(nil),              // 23: godwit.record.v1.Outgoing
+	(*FormPart)(nil),              // 24: godwit.record.v1.FormPart
+	(*Session)(nil),               // 25: godwit.record.v1.Session
+	(*SessionPart)(nil),           // 26: godwit.record.v1.SessionPart
+	(*Header)(nil),                // 27: godwit.record.v1.Header
+	(*Generation)(nil),            // 28: godwit.record.v1.Generation
+	(*Upload)(nil),                // 29: godwit.record.v1.Upload
+	(*Part)(nil),                  // 30: godwit.record.v1.Part
+	(*Response)(nil),              // 31: godwit.record.v1.Response
+	(*Error)(nil),                 // 32: godwit.record.v1.Error
+	(*CompletionGroup)(nil),       // 33: godwit.record.v1.CompletionGroup
+	(*TaskSpec)(nil),              // 34: godwit.record.v1.TaskSpec
+	(*Task)(nil),                  // 35: godwit.record.v1.Task
+	(*TaskAttempt)(nil),           // 36: godwit.record.v1.TaskAttempt
+	(*Group)(nil),                 // 37: godwit.record.v1.Group
+	(*Link)(nil),                  // 38: godwit.record.v1.Link
+	(*LinkUsage)(nil),             // 39: godwit.record.v1.LinkUsage
+	(*LinkOpening)(nil),           // 40: godwit.record.v1.LinkOpening
+	(*WarmSet)(nil),               // 41: godwit.record.v1.WarmSet
+	(*WarmState)(nil),             // 42: godwit.record.v1.WarmState
+	(*WarmSetChange)(nil),         // 43: godwit.record.v1.WarmSetChange
+	(*WarmItem)(nil),              // 44: godwit.record.v1.WarmItem
+	(*WarmVersion)(nil),           // 45: godwit.record.v1.WarmVersion
+	nil,                           // 46: godwit.record.v1.Spec.LabelsEntry
+	nil,                           // 47: godwit.record.v1.Metadata.UserEntry
+	nil,                           // 48: godwit.record.v1.CompletionGroup.LabelsEntry
+	nil,                           // 49: godwit.record.v1.Group.LabelsEntry
+	nil,                           // 50: godwit.record.v1.Group.PlacesEntry
+	(*timestamppb.Timestamp)(nil), // 51: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 52: google.protobuf.Duration
 }
 var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	2,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
 	0,   // 1: godwit.record.v1.Owner.role:type_name -> godwit.record.v1.Owner.Role
-	50,  // 2: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	51,  // 2: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
 	5,   // 3: godwit.record.v1.KeyHistory.keys:type_name -> godwit.record.v1.DerivedKeys
-	51,  // 4: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
-	51,  // 5: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
+	52,  // 4: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
+	52,  // 5: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
 	2,   // 6: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
-	27,  // 7: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	50,  // 8: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
-	30,  // 9: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
-	31,  // 10: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
-	28,  // 11: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	50,  // 12: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	50,  // 13: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	50,  // 14: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	28,  // 7: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
+	51,  // 8: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	31,  // 9: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
+	32,  // 10: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
+	29,  // 11: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
+	51,  // 12: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	51,  // 13: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	51,  // 14: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
 	13,  // 15: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
 	12,  // 16: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	50,  // 17: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	50,  // 18: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	51,  // 17: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	51,  // 18: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
 	11,  // 19: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	50,  // 20: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	50,  // 21: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	50,  // 22: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	51,  // 20: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	51,  // 21: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	51,  // 22: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
 	10,  // 23: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
 	9,   // 24: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	50,  // 25: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	50,  // 26: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	31,  // 27: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	45,  // 28: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	17,  // 29: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	18,  // 30: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	50,  // 31: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	14,  // 32: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	14,  // 33: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	14,  // 34: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	50,  // 35: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	50,  // 36: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	50,  // 37: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	50,  // 38: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
-	26,  // 39: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	22,  // 40: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	24,  // 41: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	28,  // 42: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	21,  // 43: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	26,  // 44: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	26,  // 45: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	21,  // 46: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	20,  // 47: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	50,  // 48: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	46,  // 49: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	17,  // 50: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	23,  // 51: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	26,  // 52: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	17,  // 53: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	25,  // 54: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	50,  // 55: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	50,  // 56: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	28,  // 57: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	29,  // 58: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	29,  // 59: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	31,  // 60: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	17,  // 61: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	26,  // 62: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	50,  // 63: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	50,  // 64: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	47,  // 65: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	18,  // 66: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	50,  // 67: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	50,  // 68: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	50,  // 69: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	31,  // 70: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	13,  // 71: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	19,  // 72: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	50,  // 73: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	26,  // 74: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	35,  // 75: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	50,  // 76: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	50,  // 77: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	50,  // 78: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	31,  // 79: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	50,  // 80: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	50,  // 81: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	50,  // 82: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	50,  // 83: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	31,  // 84: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	48,  // 85: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	49,  // 86: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	50,  // 87: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	50,  // 88: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	38,  // 89: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	39,  // 90: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	50,  // 91: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	50,  // 92: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	50,  // 93: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	13,  // 94: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	19,  // 95: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	32,  // 96: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	33,  // 97: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	50,  // 98: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	50,  // 99: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	50,  // 100: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	50,  // 101: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	50,  // 102: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	43,  // 103: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	31,  // 104: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	40,  // 105: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	31,  // 106: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	44,  // 107: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	50,  // 108: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	50,  // 109: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	31,  // 110: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	111, // [111:111] is the sub-list for method output_type
-	111, // [111:111] is the sub-list for method input_type
-	111, // [111:111] is the sub-list for extension type_name
-	111, // [111:111] is the sub-list for extension extendee
-	0,   // [0:111] is the sub-list for field type_name
+	51,  // 25: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	51,  // 26: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	32,  // 27: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	46,  // 28: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	18,  // 29: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	19,  // 30: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	51,  // 31: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	15,  // 32: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	15,  // 33: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	14,  // 34: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
+	14,  // 35: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
+	15,  // 36: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	51,  // 37: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	51,  // 38: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	14,  // 39: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
+	51,  // 40: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	51,  // 41: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
+	27,  // 42: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	23,  // 43: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	25,  // 44: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	29,  // 45: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	22,  // 46: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	27,  // 47: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	27,  // 48: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	22,  // 49: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	21,  // 50: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
+	51,  // 51: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	47,  // 52: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	18,  // 53: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	24,  // 54: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	27,  // 55: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	18,  // 56: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	26,  // 57: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	51,  // 58: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	51,  // 59: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	29,  // 60: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	30,  // 61: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	30,  // 62: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	32,  // 63: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	18,  // 64: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	27,  // 65: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	51,  // 66: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	51,  // 67: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	48,  // 68: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	19,  // 69: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	51,  // 70: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	51,  // 71: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	51,  // 72: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	32,  // 73: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	13,  // 74: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	20,  // 75: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	51,  // 76: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	27,  // 77: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	36,  // 78: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	51,  // 79: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	51,  // 80: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	51,  // 81: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	32,  // 82: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	51,  // 83: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	51,  // 84: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	51,  // 85: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	51,  // 86: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	32,  // 87: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	49,  // 88: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	50,  // 89: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	51,  // 90: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	51,  // 91: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	39,  // 92: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	40,  // 93: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	51,  // 94: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	51,  // 95: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	51,  // 96: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	13,  // 97: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	20,  // 98: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	33,  // 99: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	34,  // 100: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	51,  // 101: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	51,  // 102: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	51,  // 103: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	51,  // 104: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	51,  // 105: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	44,  // 106: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	32,  // 107: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	41,  // 108: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	32,  // 109: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	45,  // 110: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	51,  // 111: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	51,  // 112: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	32,  // 113: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	114, // [114:114] is the sub-list for method output_type
+	114, // [114:114] is the sub-list for method input_type
+	114, // [114:114] is the sub-list for extension type_name
+	114, // [114:114] is the sub-list for extension extendee
+	0,   // [0:114] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -6294,17 +6383,17 @@ func file_godwit_record_v1_record_proto_init() {
 	}
 	file_godwit_record_v1_record_proto_msgTypes[7].OneofWrappers = []any{}
 	file_godwit_record_v1_record_proto_msgTypes[12].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[19].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[26].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[34].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[43].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[20].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[27].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[35].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[44].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_record_proto_rawDesc), len(file_godwit_record_v1_record_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

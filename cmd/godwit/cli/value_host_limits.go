@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"errors"
+	"strconv"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/hostlimit"
+)
+
+// HostConnections is the value of --host-connections; 0 sets no limit.
+type HostConnections int
+
+// String implements pflag.Value.
+func (c *HostConnections) String() string { return strconv.Itoa(int(*c)) }
+
+// Type implements pflag.Value.
+func (c *HostConnections) Type() string { return "N" }
+
+// Set implements pflag.Value.
+func (c *HostConnections) Set(text string) error {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		return err
+	}
+	*c = HostConnections(n)
+	return hostlimit.Limits{Connections: n}.Validate()
+}
+
+// RequestRate is the value of --request-rate, in requests per second; 0 sets no limit.
+type RequestRate float64
+
+// String implements pflag.Value.
+func (r *RequestRate) String() string { return strconv.FormatFloat(float64(*r), 'f', -1, 64) }
+
+// Type implements pflag.Value.
+func (r *RequestRate) Type() string { return "N" }
+
+// Set implements pflag.Value.
+func (r *RequestRate) Set(text string) error {
+	rate, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return errors.New("must be a number of requests per second, such as 10 or 0.5")
+	}
+	*r = RequestRate(rate)
+	return hostlimit.Limits{RequestRate: rate}.Validate()
+}
+
+// HostLimits has the values of both flags.
+type HostLimits struct {
+	Connections HostConnections
+	RequestRate RequestRate
+}
+
+// Message returns a new message with the limits, or nil if there are none.
+func (l HostLimits) Message() *pb.HostLimits {
+	if l == (HostLimits{}) {
+		return nil
+	}
+	return &pb.HostLimits{Connections: int32(l.Connections), RequestRate: float64(l.RequestRate)}
+}
+
+// HostLimitsText describes limits, which may be nil. It returns "" if there are none.
+func HostLimitsText(m *pb.HostLimits) string {
+	var parts []string
+	if n := m.GetConnections(); n > 0 {
+		parts = append(parts, Counted(int(n), "connection", "connections"))
+	}
+	if rate := RequestRate(m.GetRequestRate()); rate > 0 {
+		parts = append(parts, rate.String()+" requests/s")
+	}
+	return JoinParts(parts...)
+}
