@@ -35,3 +35,9 @@ func (c *Client) Cordon(ctx context.Context, name string) (*pb.Node, error) {
 func (c *Client) Uncordon(ctx context.Context, name string) (*pb.Node, error) {
 	return call[*pb.Node](ctx, c, operation{name: "uncordon node", id: name}, &pb.UncordonNodeRequest{Name: name})
 }
+
+// Hosts returns the servers and buckets that the cluster uses, with their limits, ordered by name.
+func (c *Client) Hosts(ctx context.Context) ([]*pb.Host, error) {
+	res, err := call[*pb.ListHostsResponse](ctx, c, operation{name: "list hosts"}, &pb.ListHostsRequest{})
+	return res.GetHosts(), err
+}

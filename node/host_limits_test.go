@@ -3,6 +3,9 @@ package node
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -94,7 +97,7 @@ func TestRequestRateOfTransfersHoldsAcrossNodes(t *testing.T) {
 	})
 }
 
-func TestRequestRateOfARemoteReachesRunningWork(t *testing.T) {
+func TestRequestRateOfARemoteReachesQueuedWork(t *testing.T) {
 	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
@@ -105,11 +108,51 @@ func TestRequestRateOfARemoteReachesRunningWork(t *testing.T) {
 		}
 		server.download(c, "box:", nil)
 		server.wantRate(4)
+		hosts, err := c.Hosts(s.Context())
+		isRemote := func(h *pb.Host) bool {
+			return h.GetName() == server.addr && h.GetScope() == "default/remote box" && h.GetLimitedBy() == "request-rate"
+		}
+		if !slices.ContainsFunc(hosts, isRemote) || hosts[0].GetLimitedBy() != "" {
+			s.Errorf("got %v, %v, want only the remote limited, by its request-rate", hosts, err)
+		}
 
 		box.HostLimits.RequestRate = 1
 		if _, err := c.UpdateRemote(s.Context(), box, "host_limits.request_rate"); err != nil {
 			s.Fatal(err)
 		}
+		time.Sleep(10 * time.Second) // the requests that wait already keep the former rate
 		server.wantRate(1)
+	})
+}
+
+func TestHostsAndMetricsNameTheLimit(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		server := s.countingServer()
+		c := s.client(s.start("10.0.0.1", func(cfg *config.Config) {
+			cfg.RequestRate = 2
+			cfg.Hosts = map[string]config.HostLimits{"s3://results": {RequestRate: 1000}}
+		}))
+		server.download(c, "http://"+server.addr+"/", nil)
+		server.wantRate(2)
+
+		hosts, err := c.Hosts(s.Context())
+		if err != nil || len(hosts) != 2 {
+			s.Fatalf("got %v, %v, want the server and the bucket", hosts, err)
+		}
+		if h := hosts[0]; h.GetName() != server.addr || h.GetAllowed().GetRequestRate() != 2 || h.GetLimitedBy() != "request-rate" {
+			s.Errorf("got %v, want %s limited by a request-rate of 2", h, server.addr)
+		}
+		response := httptest.NewRecorder()
+		s.nodes["10.0.0.1"].metrics.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		for _, series := range []string{
+			`godwit_host_request_rate{host=%q,state="allowed"} 2\n`,
+			`godwit_host_waiting{host=%q,limit="request-rate"} [1-9]`,
+			`godwit_host_waiting{host=%q,limit="host-connections"} 0`,
+		} {
+			if want := regexp.MustCompile(fmt.Sprintf(series, server.addr)); !want.Match(response.Body.Bytes()) {
+				s.Errorf("the metrics lack %s", want)
+			}
+		}
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"godwit/transfer/hostlimit"
 	"io"
 	"log/slog"
 	"math/rand/v2"
@@ -40,6 +39,7 @@ import (
 	"godwit/storage/backend/s3"
 	"godwit/storage/disk"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
@@ -360,6 +360,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	}
 	n.engine.System = system
 	n.engine.syncs = *system.Syncs()
+	n.metrics.WatchHosts(system.HostsHere)
 	n.readiness.ready()
 	n.notify(daemon.SdNotifyReady)
 	n.cfg.Logger.InfoContext(ctx, "node is ready", slog.String("node", n.cfg.Name), slog.String("api", n.Addr()),

@@ -78,7 +78,7 @@ var routesOfRows = map[string]string{
 	"read content":      "ReadTransfer LinkContent InspectSource ListEntries ComparePlaces PlanRemoval VerifySync /v1/transfers/x/content",
 	"manage tokens":     "CreateToken ListTokens RevokeToken CreateRemote UpdateRemote DeleteRemote ListBindings",
 	"see links":         "ListLinks",
-	"read metrics":      "ListNodes GetNode /metrics",
+	"read metrics":      "ListNodes GetNode ListHosts /metrics",
 	"drain and cordon":  "DrainNode CordonNode UncordonNode OpenLink",
 	"manage namespaces": "CreateNamespace UpdateNamespace DeleteNamespace CreateBinding DeleteBinding",
 }

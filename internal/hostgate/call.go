@@ -2,7 +2,6 @@ package hostgate
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -57,7 +56,7 @@ func (w work) keyAt(host hostlimit.Key) hostlimit.Key {
 	if w == (work{}) {
 		return host
 	}
-	return hostlimit.Key(fmt.Sprintf("%s %s/%s %d %g", host, w.namespace, w.name, w.limits.Connections, w.limits.RequestRate))
+	return host.ForWork(w.namespace+"/"+w.name, w.limits)
 }
 
 type callKey struct{}

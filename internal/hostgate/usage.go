@@ -3,6 +3,7 @@ package hostgate
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/transfer/hostlimit"
@@ -26,6 +27,11 @@ type Usage struct {
 	// The totals count from when the host came into use.
 	TotalRequests, TotalRefusals int64
 	Logins                       []LoginUsage
+}
+
+// IsWorkOf reports whether the gate is that of some work that a namespace has at a host.
+func (u Usage) IsWorkOf(namespace string, host hostlimit.Key) bool {
+	return strings.HasPrefix(string(u.Host), string(host)+" "+namespace+"/")
 }
 
 // LoginUsage is the part of one login in a [Usage].

@@ -11,6 +11,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/request"
 )
 
@@ -25,6 +26,8 @@ type Cluster interface {
 	// Cordon stops new work from being assigned to a node. If cordoned is false, it lifts the
 	// cordon and ends any drain.
 	Cordon(ctx context.Context, name string, cordoned bool) (actors.NodeStatus, error)
+	// Hosts returns the servers and buckets that the cluster uses, ordered by name.
+	Hosts(ctx context.Context) ([]hostlimit.Status, error)
 	// Links returns the network links of this node. OpenLink opens a link for all users on behalf
 	// of the user by, and fails with link.not_found if this node does not have the link.
 	Links() []actors.LinkStatus
@@ -65,6 +68,18 @@ func (s *service) CordonNode(ctx context.Context, req *connect.Request[pb.Cordon
 
 func (s *service) UncordonNode(ctx context.Context, req *connect.Request[pb.UncordonNodeRequest]) (*connect.Response[pb.Node], error) {
 	return nodes.call(ctx, req.Msg.GetName(), s.cordon(false))
+}
+
+func (s *service) ListHosts(ctx context.Context, _ *connect.Request[pb.ListHostsRequest]) (*connect.Response[pb.ListHostsResponse], error) {
+	hosts, err := s.cluster.Hosts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out := &pb.ListHostsResponse{}
+	for _, host := range hosts {
+		out.Hosts = append(out.Hosts, translate.ToHost(host))
+	}
+	return connect.NewResponse(out), nil
 }
 
 // checkNodeName is request.CheckID with a different message. Node names have the same alphabet as

@@ -15,6 +15,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 )
 
 // fakeCluster keeps members in memory. A drain waits until drained is closed.
@@ -45,6 +46,19 @@ func newFakeCluster() *fakeCluster {
 		},
 	}
 }
+
+func (f *fakeCluster) Hosts(context.Context) ([]hostlimit.Status, error) {
+	return []hostlimit.Status{{
+		Host:        "s3://lake",
+		Allowed:     hostlimit.Limits{Connections: 4},
+		Connections: 4,
+		RequestRate: 2.5,
+		Waiting:     []hostlimit.Waiting{{Node: "n1", Namespace: "ml", Jobs: 7, Requests: 1}},
+	}}, nil
+}
+
+const lakeJSON = `{"name":"s3://lake","scope":"","allowed":{"connections":4,"requestRate":0},"connections":4,"requestRate":2.5,"refusals":0,` +
+	`"waiting":[{"node":"n1","namespace":"ml","transfers":7,"requests":1}],"limitedBy":"host-connections"}`
 
 func (f *fakeCluster) Nodes(context.Context) ([]actors.NodeStatus, error) {
 	f.mu.Lock()
@@ -105,6 +119,7 @@ const (
 func TestNodesAsJSON(t *testing.T) {
 	a := startAPI(t, nil)
 	for _, row := range []struct{ method, body, want string }{
+		{"ListHosts", `{}`, `{"hosts":[` + lakeJSON + `]}`},
 		{"ListNodes", `{}`, `{"nodes":[` + n1JSON + `,` + n2JSON + `]}`},
 		{"GetNode", `{"name":"n2"}`, n2JSON},
 		{"CordonNode", `{"name":"n1"}`, strings.TrimSuffix(n1JSON, "}") + `,"cordoned":true}`},

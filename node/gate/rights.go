@@ -148,6 +148,7 @@ var routeRules = map[string]rule{
 
 	"ClusterService/ListNodes":    {monitor, ""},
 	"ClusterService/GetNode":      {monitor, ""},
+	"ClusterService/ListHosts":    {monitor, ""},
 	"ClusterService/ListLinks":    {view | monitor, ""},
 	"ClusterService/DrainNode":    {operate, audit.Change},
 	"ClusterService/CordonNode":   {operate, audit.Change},

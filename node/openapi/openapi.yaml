@@ -26,9 +26,9 @@ security:
 tags:
   - description: The same calls by GET, for curl and browsers.
     name: Reading
+  - name: TransferService
   - description: ClusterService shows and operates nodes and network links. Any node handles requests about any other node. An unknown node name fails with node.not_found.
     name: ClusterService
-  - name: TransferService
   - name: TaskService
   - name: CompletionService
   - name: GroupService
@@ -98,6 +98,27 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/Node'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - ClusterService
+  /godwit.v1.ClusterService/ListHosts:
+    post:
+      description: Lists the servers and buckets that the cluster has used in about the last minute, ordered by name.
+      operationId: ListHosts
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListHostsRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListHostsResponse'
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
@@ -2063,6 +2084,21 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - Reading
+  /v1/hosts:
+    get:
+      description: Calls ListHosts.
+      operationId: fetchHosts
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListHostsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
   /v1/namespaces:
     get:
       description: Calls ListNamespaces.
@@ -3944,6 +3980,42 @@ components:
       required:
         - name
       type: object
+    Host:
+      description: Host is a server or a bucket, with the limits and the requests of all nodes together.
+      properties:
+        allowed:
+          $ref: '#/components/schemas/HostLimits'
+          description: The limits that apply now, which include the defaults and the effect of refusals.
+        connections:
+          description: The number of requests in progress.
+          format: int32
+          type: integer
+        limitedBy:
+          description: 'Why work waits: the setting "host-connections" or "request-rate", or "refusals". Empty if nothing waits.'
+          type: string
+        name:
+          description: Such as "example.org", "example.org:8080" or "s3://lake".
+          type: string
+        refusals:
+          description: The number of requests that the host has refused in the last minute.
+          format: int32
+          type: integer
+        requestRate:
+          description: How many requests have recently begun per second.
+          format: double
+          type: number
+        scope:
+          description: Empty for the host as a whole. Otherwise it names the work or the remote that has limits of its own, and the other fields are about those.
+          type: string
+        stated:
+          $ref: '#/components/schemas/HostLimits'
+          description: The limits of the settings; absent if there are none.
+        waiting:
+          description: Ordered by node and namespace.
+          items:
+            $ref: '#/components/schemas/HostQueue'
+          type: array
+      type: object
     HostLimits:
       description: HostLimits limit the requests of all nodes to one server or bucket. A field that is 0 sets no limit.
       properties:
@@ -3955,6 +4027,22 @@ components:
           description: How many requests may begin per second.
           format: double
           type: number
+      type: object
+    HostQueue:
+      description: HostQueue counts the work of one namespace on one node that waits for a host.
+      properties:
+        namespace:
+          type: string
+        node:
+          type: string
+        requests:
+          description: Requests of running work.
+          format: int32
+          type: integer
+        transfers:
+          description: Transfers and batches of syncs that have not started.
+          format: int32
+          type: integer
       type: object
     InspectSourceRequest:
       additionalProperties: false
@@ -4204,6 +4292,19 @@ components:
           type: string
       type: object
       x-go-name: ListGroupsAnswer
+    ListHostsRequest:
+      additionalProperties: false
+      examples:
+        - {}
+      type: object
+    ListHostsResponse:
+      properties:
+        hosts:
+          items:
+            $ref: '#/components/schemas/Host'
+          type: array
+      type: object
+      x-go-name: ListHostsAnswer
     ListLinksRequest:
       additionalProperties: false
       examples:

@@ -61,6 +61,7 @@ var routes = []route{
 	{"/v1/warm/{name}", godwitv1connect.WarmServiceGetWarmSetProcedure, "name"},
 	{"/v1/remotes", godwitv1connect.RemoteServiceListRemotesProcedure, ""},
 	{"/v1/remotes/{name}", godwitv1connect.RemoteServiceGetRemoteProcedure, "name"},
+	{"/v1/hosts", godwitv1connect.ClusterServiceListHostsProcedure, ""},
 	{"/v1/nodes", godwitv1connect.ClusterServiceListNodesProcedure, ""},
 	{"/v1/nodes/{name}", godwitv1connect.ClusterServiceGetNodeProcedure, "name"},
 	{"/v1/whoami", godwitv1connect.TeamServiceGetCallerProcedure, ""},

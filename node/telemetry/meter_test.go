@@ -16,6 +16,7 @@ func TestMetricsAreTheDocumentedOnes(t *testing.T) {
 	descriptions := make(chan *prometheus.Desc, 256)
 	m := NewMeter("v")
 	m.Use(1, backend.NewBufferPool(1), nil)
+	m.WatchHosts(nil)
 	m.registry.Describe(descriptions)
 	close(descriptions)
 	var got, want []string

@@ -23,3 +23,23 @@ func fromHostLimits(l hostlimit.Limits) *pb.HostLimits {
 	}
 	return &pb.HostLimits{Connections: int32(l.Connections), RequestRate: l.RequestRate}
 }
+
+// ToHost returns the message for a host that is in use.
+func ToHost(s hostlimit.Status) *pb.Host {
+	name, scope := s.Host.Split()
+	m := &pb.Host{
+		Name:        name,
+		Scope:       scope,
+		Stated:      fromHostLimits(s.Stated),
+		Allowed:     fromHostLimits(s.Allowed),
+		Connections: int32(s.Connections),
+		RequestRate: s.RequestRate,
+		Refusals:    int32(s.Refusals),
+		LimitedBy:   string(s.Cause()),
+	}
+	for _, w := range s.Waiting {
+		queue := &pb.HostQueue{Node: w.Node, Namespace: w.Namespace, Transfers: int32(w.Jobs), Requests: int32(w.Requests)}
+		m.Waiting = append(m.Waiting, queue)
+	}
+	return m
+}

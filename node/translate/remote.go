@@ -1,11 +1,11 @@
 package translate
 
 import (
-	"godwit/transfer/hostlimit"
 	"strings"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )

@@ -2,13 +2,13 @@ package backend
 
 import (
 	"context"
-	"godwit/transfer/remote"
 	"strings"
 
 	"godwit/internal/hostgate"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 

@@ -1,6 +1,7 @@
 package hostlimit
 
 import (
+	"fmt"
 	"strings"
 
 	"godwit/transfer/place"
@@ -24,6 +25,18 @@ func (k Key) IsBucket() bool { return strings.Contains(string(k), "://") }
 // IsWork reports whether k names the limits that some work or a remote has at a host. Such a key is that of the
 // host, a space and a name.
 func (k Key) IsWork() bool { return strings.Contains(string(k), " ") }
+
+// ForWork returns the key for the limits that the named work or remote has at the host k.
+func (k Key) ForWork(name string, l Limits) Key {
+	return Key(fmt.Sprintf("%s %s (%d %g)", k, name, l.Connections, l.RequestRate))
+}
+
+// Split returns the host, and the name that was given to [Key.ForWork] or "".
+func (k Key) Split() (host, work string) {
+	host, work, _ = strings.Cut(string(k), " ")
+	work, _, _ = strings.Cut(work, " (")
+	return host, work
+}
 
 // splitPort returns the name of a server, and its port with the colon or "".
 func (k Key) splitPort() (name, port string) {

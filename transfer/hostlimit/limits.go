@@ -7,6 +7,7 @@ package hostlimit
 import (
 	"cmp"
 	"fmt"
+
 	"godwit/transfer/place"
 )
 

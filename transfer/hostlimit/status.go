@@ -33,14 +33,12 @@ type Waiting struct {
 
 // Bottleneck names the limit for which work waits, and its setting. It returns "" if nothing waits.
 func (s Status) Bottleneck() string {
-	requestsWait := slices.ContainsFunc(s.Waiting, func(w Waiting) bool { return w.Requests > 0 })
-	allInUse := s.Connections > 0 && s.Connections >= s.Allowed.Connections
-	switch {
-	case len(s.Waiting) == 0:
+	switch cause := s.Cause(); {
+	case cause == "":
 		return ""
-	case s.Throttled:
+	case cause == ByRefusals:
 		return fmt.Sprintf("%s, which has refused requests; a lower --request-rate or --host-connections avoids that", s.Host)
-	case s.Stated.RequestRate > 0 && requestsWait && !allInUse:
+	case cause == ByRequestRate:
 		return fmt.Sprintf("the request rate for %s (--request-rate %v)", s.Host, s.Stated.RequestRate)
 	case s.Stated.Connections > 0:
 		return fmt.Sprintf("the number of connections to %s (--host-connections %d)", s.Host, s.Stated.Connections)
@@ -79,6 +77,8 @@ func (s *Status) add(part Status) {
 func (s *Status) addUnleased() {
 	switch {
 	case s.Throttled:
+	case s.Host.IsWork():
+		s.Allowed = s.Stated
 	case s.Host.IsBucket():
 		s.Allowed = s.Stated.or(s.Allowed)
 	default:

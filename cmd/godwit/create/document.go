@@ -2,12 +2,14 @@ package create
 
 import (
 	"context"
+
+	"google.golang.org/protobuf/proto"
+
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
-	"google.golang.org/protobuf/proto"
 )
 
 // maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.

@@ -19,7 +19,7 @@ func NewNode(a *cli.App) *cobra.Command {
 		`  godwit node ls --server http://127.0.0.1:7480
   godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480
   godwit node uncordon n1`,
-		newNodeLs(a), newNodeDrain(a),
+		newNodeLs(a), newNodeHosts(a), newNodeDrain(a),
 		newNodeCommand(a, nodeVerb{"show", "Show the details of a node", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
 			return a.Print(n, func(w io.Writer) { nodeDetails(w, n) })
 		}}),

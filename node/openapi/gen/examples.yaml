@@ -119,6 +119,7 @@ DeleteBinding: {id: "317b13bad968"}
 ListLinks: {}
 OpenLink: {name: satellite, duration: 1800s, by: alice}
 ListNodes: {}
+ListHosts: {}
 GetNode: {name: n1}
 CordonNode: {name: n1}
 UncordonNode: {name: n1}

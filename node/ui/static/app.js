@@ -18,6 +18,7 @@ const sections = {
   warm: { label: 'Warm sets', list: './warm/list.js', detail: './warm/detail.js', method: 'WarmService/ListWarmSets' },
   sets: { label: 'Groups', list: './groups/list.js', method: 'GroupService/ListGroups' },
   links: { label: 'Links', list: './cluster/links.js', method: 'ClusterService/ListLinks' },
+  hosts: { label: 'Hosts', list: './cluster/hosts.js', method: 'ClusterService/ListHosts' },
   nodes: { label: 'Nodes', list: './cluster/nodes.js', method: 'ClusterService/ListNodes' },
   add: { label: 'Add', list: './transfers/add.js', method: 'TransferService/CreateTransfer' },
 };

@@ -128,7 +128,7 @@ func TestRoleDecidesWhatIsOffered(t *testing.T) {
 	p.pressAndLoad("Sign out")
 	p.signIn(s.token(t, "monitor"))
 	p.shows("h1", "Links")
-	p.wantControls("header nav", "Links", "Nodes")
+	p.wantControls("header nav", "Links", "Hosts", "Nodes")
 	p.press("Nodes")
 	p.shows("tbody", "slots in use")
 	p.wantControls("tbody")

@@ -988,11 +988,281 @@ func (x *UncordonNodeRequest) GetName() string {
 	return ""
 }
 
+type ListHostsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHostsRequest) Reset() {
+	*x = ListHostsRequest{}
+	mi := &file_godwit_v1_cluster_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHostsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHostsRequest) ProtoMessage() {}
+
+func (x *ListHostsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_cluster_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHostsRequest.ProtoReflect.Descriptor instead.
+func (*ListHostsRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{15}
+}
+
+type ListHostsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hosts         []*Host                `protobuf:"bytes,1,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHostsResponse) Reset() {
+	*x = ListHostsResponse{}
+	mi := &file_godwit_v1_cluster_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHostsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHostsResponse) ProtoMessage() {}
+
+func (x *ListHostsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_cluster_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHostsResponse.ProtoReflect.Descriptor instead.
+func (*ListHostsResponse) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ListHostsResponse) GetHosts() []*Host {
+	if x != nil {
+		return x.Hosts
+	}
+	return nil
+}
+
+// Host is a server or a bucket, with the limits and the requests of all nodes together.
+type Host struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "example.org", "example.org:8080" or "s3://lake".
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Empty for the host as a whole. Otherwise it names the work or the remote that has limits of its own,
+	// and the other fields are about those.
+	Scope string `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
+	// The limits of the settings; absent if there are none.
+	Stated *HostLimits `protobuf:"bytes,3,opt,name=stated,proto3" json:"stated,omitempty"`
+	// The limits that apply now, which include the defaults and the effect of refusals.
+	Allowed *HostLimits `protobuf:"bytes,4,opt,name=allowed,proto3" json:"allowed,omitempty"`
+	// The number of requests in progress.
+	Connections int32 `protobuf:"varint,5,opt,name=connections,proto3" json:"connections,omitempty"`
+	// How many requests have recently begun per second.
+	RequestRate float64 `protobuf:"fixed64,6,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
+	// The number of requests that the host has refused in the last minute.
+	Refusals int32 `protobuf:"varint,7,opt,name=refusals,proto3" json:"refusals,omitempty"`
+	// Ordered by node and namespace.
+	Waiting []*HostQueue `protobuf:"bytes,8,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	// Why work waits: the setting "host-connections" or "request-rate", or "refusals". Empty if nothing waits.
+	LimitedBy     string `protobuf:"bytes,9,opt,name=limited_by,json=limitedBy,proto3" json:"limited_by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Host) Reset() {
+	*x = Host{}
+	mi := &file_godwit_v1_cluster_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Host) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Host) ProtoMessage() {}
+
+func (x *Host) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_cluster_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Host.ProtoReflect.Descriptor instead.
+func (*Host) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Host) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Host) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
+func (x *Host) GetStated() *HostLimits {
+	if x != nil {
+		return x.Stated
+	}
+	return nil
+}
+
+func (x *Host) GetAllowed() *HostLimits {
+	if x != nil {
+		return x.Allowed
+	}
+	return nil
+}
+
+func (x *Host) GetConnections() int32 {
+	if x != nil {
+		return x.Connections
+	}
+	return 0
+}
+
+func (x *Host) GetRequestRate() float64 {
+	if x != nil {
+		return x.RequestRate
+	}
+	return 0
+}
+
+func (x *Host) GetRefusals() int32 {
+	if x != nil {
+		return x.Refusals
+	}
+	return 0
+}
+
+func (x *Host) GetWaiting() []*HostQueue {
+	if x != nil {
+		return x.Waiting
+	}
+	return nil
+}
+
+func (x *Host) GetLimitedBy() string {
+	if x != nil {
+		return x.LimitedBy
+	}
+	return ""
+}
+
+// HostQueue counts the work of one namespace on one node that waits for a host.
+type HostQueue struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Node      string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Namespace string                 `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	// Transfers and batches of syncs that have not started.
+	Transfers int32 `protobuf:"varint,3,opt,name=transfers,proto3" json:"transfers,omitempty"`
+	// Requests of running work.
+	Requests      int32 `protobuf:"varint,4,opt,name=requests,proto3" json:"requests,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostQueue) Reset() {
+	*x = HostQueue{}
+	mi := &file_godwit_v1_cluster_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostQueue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostQueue) ProtoMessage() {}
+
+func (x *HostQueue) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_cluster_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostQueue.ProtoReflect.Descriptor instead.
+func (*HostQueue) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *HostQueue) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *HostQueue) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *HostQueue) GetTransfers() int32 {
+	if x != nil {
+		return x.Transfers
+	}
+	return 0
+}
+
+func (x *HostQueue) GetRequests() int32 {
+	if x != nil {
+		return x.Requests
+	}
+	return 0
+}
+
 var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xff\x03\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xff\x03\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -1070,7 +1340,26 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\x11CordonNodeRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\")\n" +
 	"\x13UncordonNodeRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name2\xe0\x03\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x12\n" +
+	"\x10ListHostsRequest\":\n" +
+	"\x11ListHostsResponse\x12%\n" +
+	"\x05hosts\x18\x01 \x03(\v2\x0f.godwit.v1.HostR\x05hosts\"\xc0\x02\n" +
+	"\x04Host\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05scope\x18\x02 \x01(\tR\x05scope\x12-\n" +
+	"\x06stated\x18\x03 \x01(\v2\x15.godwit.v1.HostLimitsR\x06stated\x12/\n" +
+	"\aallowed\x18\x04 \x01(\v2\x15.godwit.v1.HostLimitsR\aallowed\x12 \n" +
+	"\vconnections\x18\x05 \x01(\x05R\vconnections\x12!\n" +
+	"\frequest_rate\x18\x06 \x01(\x01R\vrequestRate\x12\x1a\n" +
+	"\brefusals\x18\a \x01(\x05R\brefusals\x12.\n" +
+	"\awaiting\x18\b \x03(\v2\x14.godwit.v1.HostQueueR\awaiting\x12\x1d\n" +
+	"\n" +
+	"limited_by\x18\t \x01(\tR\tlimitedBy\"w\n" +
+	"\tHostQueue\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
+	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x1c\n" +
+	"\ttransfers\x18\x03 \x01(\x05R\ttransfers\x12\x1a\n" +
+	"\brequests\x18\x04 \x01(\x05R\brequests2\xad\x04\n" +
 	"\x0eClusterService\x12K\n" +
 	"\tListNodes\x12\x1b.godwit.v1.ListNodesRequest\x1a\x1c.godwit.v1.ListNodesResponse\"\x03\x90\x02\x01\x12:\n" +
 	"\aGetNode\x12\x19.godwit.v1.GetNodeRequest\x1a\x0f.godwit.v1.Node\"\x03\x90\x02\x01\x12;\n" +
@@ -1078,6 +1367,7 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"CordonNode\x12\x1c.godwit.v1.CordonNodeRequest\x1a\x0f.godwit.v1.Node\"\x00\x12A\n" +
 	"\fUncordonNode\x12\x1e.godwit.v1.UncordonNodeRequest\x1a\x0f.godwit.v1.Node\"\x00\x12K\n" +
+	"\tListHosts\x12\x1b.godwit.v1.ListHostsRequest\x1a\x1c.godwit.v1.ListHostsResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\tListLinks\x12\x1b.godwit.v1.ListLinksRequest\x1a\x1c.godwit.v1.ListLinksResponse\"\x03\x90\x02\x01\x129\n" +
 	"\bOpenLink\x12\x1a.godwit.v1.OpenLinkRequest\x1a\x0f.godwit.v1.Link\"\x00B\"Z godwit/protos/godwit/v1;godwitv1b\x06proto3"
 
@@ -1094,7 +1384,7 @@ func file_godwit_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_godwit_v1_cluster_proto_goTypes = []any{
 	(Node_State)(0),               // 0: godwit.v1.Node.State
 	(*Node)(nil),                  // 1: godwit.v1.Node
@@ -1112,8 +1402,13 @@ var file_godwit_v1_cluster_proto_goTypes = []any{
 	(*DrainNodeRequest)(nil),      // 13: godwit.v1.DrainNodeRequest
 	(*CordonNodeRequest)(nil),     // 14: godwit.v1.CordonNodeRequest
 	(*UncordonNodeRequest)(nil),   // 15: godwit.v1.UncordonNodeRequest
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 17: google.protobuf.Duration
+	(*ListHostsRequest)(nil),      // 16: godwit.v1.ListHostsRequest
+	(*ListHostsResponse)(nil),     // 17: godwit.v1.ListHostsResponse
+	(*Host)(nil),                  // 18: godwit.v1.Host
+	(*HostQueue)(nil),             // 19: godwit.v1.HostQueue
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 21: google.protobuf.Duration
+	(*HostLimits)(nil),            // 22: godwit.v1.HostLimits
 }
 var file_godwit_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: godwit.v1.Node.state:type_name -> godwit.v1.Node.State
@@ -1121,32 +1416,38 @@ var file_godwit_v1_cluster_proto_depIdxs = []int32{
 	2,  // 2: godwit.v1.Node.load:type_name -> godwit.v1.NodeLoad
 	5,  // 3: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
 	6,  // 4: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
-	16, // 5: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
-	16, // 6: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
-	16, // 7: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	16, // 8: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
+	20, // 5: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
+	20, // 6: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
+	20, // 7: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	20, // 8: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
 	4,  // 9: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
-	17, // 10: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
+	21, // 10: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
 	1,  // 11: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
-	10, // 12: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
-	12, // 13: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
-	13, // 14: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
-	14, // 15: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
-	15, // 16: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
-	7,  // 17: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
-	9,  // 18: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
-	11, // 19: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
-	1,  // 20: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
-	1,  // 21: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
-	1,  // 22: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
-	1,  // 23: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
-	8,  // 24: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
-	4,  // 25: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
-	19, // [19:26] is the sub-list for method output_type
-	12, // [12:19] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	18, // 12: godwit.v1.ListHostsResponse.hosts:type_name -> godwit.v1.Host
+	22, // 13: godwit.v1.Host.stated:type_name -> godwit.v1.HostLimits
+	22, // 14: godwit.v1.Host.allowed:type_name -> godwit.v1.HostLimits
+	19, // 15: godwit.v1.Host.waiting:type_name -> godwit.v1.HostQueue
+	10, // 16: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
+	12, // 17: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
+	13, // 18: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
+	14, // 19: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
+	15, // 20: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
+	16, // 21: godwit.v1.ClusterService.ListHosts:input_type -> godwit.v1.ListHostsRequest
+	7,  // 22: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
+	9,  // 23: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
+	11, // 24: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
+	1,  // 25: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
+	1,  // 26: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
+	1,  // 27: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
+	1,  // 28: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
+	17, // 29: godwit.v1.ClusterService.ListHosts:output_type -> godwit.v1.ListHostsResponse
+	8,  // 30: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
+	4,  // 31: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
+	24, // [24:32] is the sub-list for method output_type
+	16, // [16:24] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_cluster_proto_init() }
@@ -1154,6 +1455,7 @@ func file_godwit_v1_cluster_proto_init() {
 	if File_godwit_v1_cluster_proto != nil {
 		return
 	}
+	file_godwit_v1_transfer_proto_init()
 	file_godwit_v1_cluster_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_cluster_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
@@ -1162,7 +1464,7 @@ func file_godwit_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_cluster_proto_rawDesc), len(file_godwit_v1_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -14,12 +14,17 @@ import (
 func (s *scheduler) hosts(node string, now time.Time) (all []hostlimit.Status) {
 	names := slices.Collect(maps.Keys(s.perHost))
 	names = slices.AppendSeq(names, maps.Keys(s.queued))
+	works := map[string][]hostgate.Usage{}
 	for _, gate := range s.gates.Usage() {
-		names = append(names, string(gate.Host))
+		host, work := gate.Host.Split()
+		names = append(names, host)
+		if work != "" {
+			works[host] = append(works[host], gate)
+		}
 	}
 	slices.Sort(names)
 	for _, host := range slices.Compact(names) {
-		if host == localDisks || hostlimit.Key(host).IsWork() {
+		if host == localDisks {
 			continue
 		}
 		gate := s.gate(host)
@@ -28,9 +33,32 @@ func (s *scheduler) hosts(node string, now time.Time) (all []hostlimit.Status) {
 		status := statusOf(gate, s.stated(host), share)
 		status.Host = hostlimit.Key(host)
 		status.Waiting = s.waitingFor(node, host, gate, now)
-		all = append(all, status)
+		all = append(all, withWorks(status, works[host])...)
 	}
 	return all
+}
+
+// withWorks returns a host, followed by the work that has limits of its own there. A request waits at the gates of
+// both, but is counted only for the one that holds it back.
+func withWorks(host hostlimit.Status, gates []hostgate.Usage) []hostlimit.Status {
+	var works []hostlimit.Status
+	for _, gate := range gates {
+		share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
+		work := statusOf(gate, gate.Own, share)
+		i := slices.IndexFunc(host.Waiting, func(w hostlimit.Waiting) bool { return gate.IsWorkOf(w.Namespace, host.Host) })
+		switch {
+		case i < 0 || gate.Waiting == 0 || !work.IsStricterThan(host):
+		case gate.Waiting >= host.Waiting[i].Requests: // the jobs wait behind these requests
+			work.Waiting = []hostlimit.Waiting{host.Waiting[i]}
+			host.Waiting = slices.Delete(host.Waiting, i, i+1)
+		default:
+			all := &host.Waiting[i]
+			all.Requests -= gate.Waiting
+			work.Waiting = []hostlimit.Waiting{{Node: all.Node, Namespace: all.Namespace, Requests: gate.Waiting}}
+		}
+		works = append(works, work)
+	}
+	return slices.Insert(works, 0, host)
 }
 
 // statusOf describes a gate that has a share of its host, except for who waits there.

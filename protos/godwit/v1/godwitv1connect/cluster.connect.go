@@ -48,6 +48,9 @@ const (
 	// ClusterServiceUncordonNodeProcedure is the fully-qualified name of the ClusterService's
 	// UncordonNode RPC.
 	ClusterServiceUncordonNodeProcedure = "/godwit.v1.ClusterService/UncordonNode"
+	// ClusterServiceListHostsProcedure is the fully-qualified name of the ClusterService's ListHosts
+	// RPC.
+	ClusterServiceListHostsProcedure = "/godwit.v1.ClusterService/ListHosts"
 	// ClusterServiceListLinksProcedure is the fully-qualified name of the ClusterService's ListLinks
 	// RPC.
 	ClusterServiceListLinksProcedure = "/godwit.v1.ClusterService/ListLinks"
@@ -69,6 +72,8 @@ type ClusterServiceClient interface {
 	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
 	// Undoes CordonNode and DrainNode.
 	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
+	// Lists the servers and buckets that the cluster has used in about the last minute, ordered by name.
+	ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error)
 	// Lists the network links in the configuration of the responding node, ordered by name.
 	ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error)
 	// Lets all transfers use a link for some time, regardless of the link's schedule and their cost
@@ -120,6 +125,13 @@ func NewClusterServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithSchema(clusterServiceMethods.ByName("UncordonNode")),
 			connect.WithClientOptions(opts...),
 		),
+		listHosts: connect.NewClient[v1.ListHostsRequest, v1.ListHostsResponse](
+			httpClient,
+			baseURL+ClusterServiceListHostsProcedure,
+			connect.WithSchema(clusterServiceMethods.ByName("ListHosts")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 		listLinks: connect.NewClient[v1.ListLinksRequest, v1.ListLinksResponse](
 			httpClient,
 			baseURL+ClusterServiceListLinksProcedure,
@@ -143,6 +155,7 @@ type clusterServiceClient struct {
 	drainNode    *connect.Client[v1.DrainNodeRequest, v1.Node]
 	cordonNode   *connect.Client[v1.CordonNodeRequest, v1.Node]
 	uncordonNode *connect.Client[v1.UncordonNodeRequest, v1.Node]
+	listHosts    *connect.Client[v1.ListHostsRequest, v1.ListHostsResponse]
 	listLinks    *connect.Client[v1.ListLinksRequest, v1.ListLinksResponse]
 	openLink     *connect.Client[v1.OpenLinkRequest, v1.Link]
 }
@@ -172,6 +185,11 @@ func (c *clusterServiceClient) UncordonNode(ctx context.Context, req *connect.Re
 	return c.uncordonNode.CallUnary(ctx, req)
 }
 
+// ListHosts calls godwit.v1.ClusterService.ListHosts.
+func (c *clusterServiceClient) ListHosts(ctx context.Context, req *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error) {
+	return c.listHosts.CallUnary(ctx, req)
+}
+
 // ListLinks calls godwit.v1.ClusterService.ListLinks.
 func (c *clusterServiceClient) ListLinks(ctx context.Context, req *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error) {
 	return c.listLinks.CallUnary(ctx, req)
@@ -196,6 +214,8 @@ type ClusterServiceHandler interface {
 	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
 	// Undoes CordonNode and DrainNode.
 	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
+	// Lists the servers and buckets that the cluster has used in about the last minute, ordered by name.
+	ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error)
 	// Lists the network links in the configuration of the responding node, ordered by name.
 	ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error)
 	// Lets all transfers use a link for some time, regardless of the link's schedule and their cost
@@ -243,6 +263,13 @@ func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.Handler
 		connect.WithSchema(clusterServiceMethods.ByName("UncordonNode")),
 		connect.WithHandlerOptions(opts...),
 	)
+	clusterServiceListHostsHandler := connect.NewUnaryHandler(
+		ClusterServiceListHostsProcedure,
+		svc.ListHosts,
+		connect.WithSchema(clusterServiceMethods.ByName("ListHosts")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	clusterServiceListLinksHandler := connect.NewUnaryHandler(
 		ClusterServiceListLinksProcedure,
 		svc.ListLinks,
@@ -268,6 +295,8 @@ func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.Handler
 			clusterServiceCordonNodeHandler.ServeHTTP(w, r)
 		case ClusterServiceUncordonNodeProcedure:
 			clusterServiceUncordonNodeHandler.ServeHTTP(w, r)
+		case ClusterServiceListHostsProcedure:
+			clusterServiceListHostsHandler.ServeHTTP(w, r)
 		case ClusterServiceListLinksProcedure:
 			clusterServiceListLinksHandler.ServeHTTP(w, r)
 		case ClusterServiceOpenLinkProcedure:
@@ -299,6 +328,10 @@ func (UnimplementedClusterServiceHandler) CordonNode(context.Context, *connect.R
 
 func (UnimplementedClusterServiceHandler) UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.UncordonNode is not implemented"))
+}
+
+func (UnimplementedClusterServiceHandler) ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.ListHosts is not implemented"))
 }
 
 func (UnimplementedClusterServiceHandler) ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error) {

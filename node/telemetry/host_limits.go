@@ -1,0 +1,112 @@
+package telemetry
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"godwit/transfer/hostlimit"
+)
+
+// hostsTimeout is how long a busy node may take to describe its hosts, so that it still reports the other metrics.
+const hostsTimeout = time.Second
+
+// hostLimits reports this node's share of the limits of each host, and its use of that share.
+type hostLimits struct {
+	list func(context.Context) ([]hostlimit.Status, error)
+
+	connections, rate, refusals, waiting *prometheus.Desc
+}
+
+// WatchHosts adds the metrics about the limits of hosts. It calls list for each scrape.
+func (m *Meter) WatchHosts(list func(context.Context) ([]hostlimit.Status, error)) {
+	desc := func(name, help string, labels ...string) *prometheus.Desc {
+		return prometheus.NewDesc(name, help, labels, nil)
+	}
+	m.registry.MustRegister(&hostLimits{
+		list:        list,
+		connections: desc("godwit_host_connections", "Connections to a host that this node uses, and is allowed.", "host", "state"),
+		rate:        desc("godwit_host_request_rate", "Requests per second that this node sends to a host, and is allowed.", "host", "state"),
+		refusals:    desc("godwit_host_recent_refusals", "Requests that a host has refused in the last minute.", "host"),
+		waiting:     desc("godwit_host_waiting", "Transfers and requests that wait for a host, by the cause.", "host", "limit"),
+	})
+}
+
+// Describe implements [prometheus.Collector].
+func (h *hostLimits) Describe(out chan<- *prometheus.Desc) {
+	for _, desc := range []*prometheus.Desc{h.connections, h.rate, h.refusals, h.waiting} {
+		out <- desc
+	}
+}
+
+// Collect implements [prometheus.Collector]. It reports nothing if the hosts are not available in time.
+func (h *hostLimits) Collect(out chan<- prometheus.Metric) {
+	ctx, cancel := context.WithTimeout(context.Background(), hostsTimeout)
+	defer cancel()
+	hosts, err := h.list(ctx)
+	if err != nil {
+		return
+	}
+	gauge := func(desc *prometheus.Desc, value float64, labels ...string) {
+		out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
+	}
+	for label, load := range loadsByLabel(hosts) {
+		gauge(h.connections, float64(load.connections), label, "used")
+		gauge(h.rate, load.rate, label, "used")
+		if load.allowed.Connections > 0 {
+			gauge(h.connections, float64(load.allowed.Connections), label, "allowed")
+		}
+		if load.allowed.RequestRate > 0 {
+			gauge(h.rate, load.allowed.RequestRate, label, "allowed")
+		}
+		gauge(h.refusals, float64(load.refusals), label)
+		for _, cause := range []hostlimit.Cause{hostlimit.ByConnections, hostlimit.ByRequestRate, hostlimit.ByRefusals} {
+			gauge(h.waiting, float64(load.waiting[cause]), label, string(cause))
+		}
+	}
+}
+
+// hostLoad has the sums for one value of the label host.
+type hostLoad struct {
+	allowed               hostlimit.Limits
+	connections, refusals int
+	rate                  float64
+	waiting               map[hostlimit.Cause]int
+}
+
+func newHostLoad() *hostLoad { return &hostLoad{waiting: map[hostlimit.Cause]int{}} }
+
+// loadsByLabel gives the busiest hosts labels of their own, and adds the others up.
+func loadsByLabel(hosts []hostlimit.Status) map[string]*hostLoad {
+	slices.SortStableFunc(hosts, func(a, b hostlimit.Status) int {
+		return cmp.Compare(b.Connections+countWaiting(b), a.Connections+countWaiting(a))
+	})
+	loads := map[string]*hostLoad{otherHosts: newHostLoad()}
+	for _, host := range hosts {
+		name, scope := host.Host.Split()
+		if loads[name] == nil && len(loads) <= shownHosts {
+			loads[name] = newHostLoad()
+		}
+		load := cmp.Or(loads[name], loads[otherHosts])
+		load.waiting[host.Cause()] += countWaiting(host)
+		if scope != "" { // the host as a whole counts these requests too
+			continue
+		}
+		load.connections += host.Connections
+		load.rate += host.RequestRate
+		load.refusals += host.Refusals
+		load.allowed = host.Allowed
+	}
+	loads[otherHosts].allowed = hostlimit.Limits{}
+	return loads
+}
+
+func countWaiting(host hostlimit.Status) (n int) {
+	for _, w := range host.Waiting {
+		n += w.Jobs + w.Requests
+	}
+	return n
+}
