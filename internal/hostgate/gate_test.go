@@ -59,6 +59,18 @@ func respond(p *Pass, body io.Reader) io.ReadCloser {
 	return resp.Body
 }
 
+func TestRemovalAfterACheckBorrowsOneConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gates := withShare(oneConnection)
+		enterAfter(gates.Context(t.Context(), read), t, 0)
+		removal := gates.Context(t.Context(), write)
+		borrowed := enterAfter(AfterCheck(removal), t, loanAfter)
+		enterAfter(AfterCheck(removal), t, never)
+		borrowed.Leave()
+		enterAfter(Urgent(removal), t, never)
+	})
+}
+
 func TestConnectionIsHeldUntilTheBodyEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := withShare(oneConnection).Context(t.Context(), read)

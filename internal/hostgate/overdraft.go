@@ -24,7 +24,8 @@ func (g *gate) mayOverdraw(l *limiter, p *Pass, now time.Time) bool {
 		return false
 	}
 	isDefault := l == &g.shared && !l.Stated
-	if isDefault && len(l.holders) <= l.Connections && now.Sub(l.heldSince()) >= loanAfter {
+	mayBorrow := isDefault || p.afterCheck
+	if mayBorrow && len(l.holders) <= l.Connections && now.Sub(l.heldSince()) >= loanAfter {
 		return true
 	}
 	return l.isIdleSince(now.Add(-p.overdraftAfter()))

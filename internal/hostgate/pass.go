@@ -34,9 +34,9 @@ type Pass struct {
 	// limiters includes that of the login.
 	limiters []*limiter
 
-	state  state
-	urgent bool
-	rank   float64
+	state              state
+	urgent, afterCheck bool
+	rank               float64
 	// ready is nil unless the request has had to wait.
 	ready          chan struct{}
 	arrived, began time.Time
@@ -64,7 +64,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		return nil, nil
 	}
 	g := c.gates.gateFor(cmp.Or(r.Host, c.Host), work{})
-	p := &Pass{request: r, call: c, gate: g, urgent: isUrgent(ctx)}
+	p := &Pass{request: r, call: c, gate: g, urgent: isUrgent(ctx), afterCheck: followsCheck(ctx)}
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)

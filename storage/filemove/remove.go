@@ -295,7 +295,8 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 			return c.explainRace(ctx, err)
 		}
 	}
-	return c.explainRace(ctx, dispose(ctx, c.File, now))
+	// A server without conditions also removes what is written while the request waits.
+	return c.explainRace(ctx, dispose(hostgate.AfterCheck(ctx), c.File, now))
 }
 
 // checkNoAlias fails if the copy of a source that cannot be set aside may be a link to that source. A web server
@@ -389,7 +390,7 @@ func (f File) checkUnchanged(ctx context.Context, before *content.Version) error
 
 // remove is the disposal of [Remove].
 func remove(ctx context.Context, f File, now *content.Version) error {
-	ctx = hostgate.Urgent(ctx) // a server without conditions also removes what is written during the wait
+	ctx = hostgate.Urgent(ctx) // the copy may disappear during a wait
 	switch b := f.Backend.(type) {
 	case backend.FileSystem:
 		return b.Unlink(ctx, f.At)
