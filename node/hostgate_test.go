@@ -1,6 +1,8 @@
 package node
 
 import (
+	"bytes"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -12,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"godwit/internal/speedtest"
+	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -52,7 +55,7 @@ func (s *simulation) syncWithin(limit time.Duration, api, name, from, to string)
 }
 
 func TestSyncAdaptsToARateLimit(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for name, tc := range map[string]struct {
 		status, perSecond, burst, files, percent int
 		limit                                    time.Duration
@@ -83,4 +86,25 @@ func TestSyncAdaptsToARateLimit(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCopiesWithinAHostWithOneConnection(t *testing.T) {
+	speedtest.Full(t)
+	simulate(t, func(s *simulation) {
+		folder := s.folderWith(5)
+		large := bytes.Repeat([]byte("0123456789"), 2<<20)
+		if err := os.WriteFile(filepath.Join(folder, "large"), large, 0o600); err != nil {
+			s.Fatal(err)
+		}
+		server := s.serveFolder(s.shared.root, func() int { return 0 })
+		api := s.start("10.0.0.1", func(c *config.Config) { c.HostConnections = 1 })
+		last := filepath.Join(s.shared.root, "last")
+		way := []string{server + filepath.Base(folder), server + "second", "s3://lake/a", "s3://lake/b", "file://" + last}
+		for i, to := range way[1:] {
+			s.syncWithin(4*time.Second, api, fmt.Sprint("step", i), way[i]+"/", to+"/")
+		}
+		if got, err := os.ReadFile(filepath.Join(last, "large")); !bytes.Equal(got, large) {
+			s.Errorf("got %d bytes, %v; want the %d of the source", len(got), err, len(large))
+		}
+	})
 }

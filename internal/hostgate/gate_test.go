@@ -253,3 +253,20 @@ func TestRequestWaitsBrieflyForASpareConnection(t *testing.T) {
 		})
 	}
 }
+
+func TestExtraRequestDoesNotWaitForAConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := withShare(Share{Connections: 2, RequestRate: 1, Stated: true}).Context(t.Context(), read)
+		enterAfter(ctx, t, 0)
+		var kept context.Context
+		second := TryExtra(ctx, func(ctx context.Context) { enterAfter(ctx, t, time.Second) })
+		third := TryExtra(ctx, func(ctx context.Context) {
+			kept = ctx
+			enterAfter(ctx, t, 0)
+		})
+		if second || !third {
+			t.Errorf("declined: %v and %v, want only the third request", second, third)
+		}
+		enterAfter(kept, t, never)
+	})
+}

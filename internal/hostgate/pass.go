@@ -57,7 +57,7 @@ const (
 )
 
 // Enter waits until a request may be sent. The caller must call [Pass.Leave] when the request has ended. The pass
-// is nil if ctx has no gate. The error is the cause of the end of ctx, or that of [Call.Recheck].
+// is nil if ctx has no gate. The error is the cause of the end of ctx, or that of [Call.Recheck] or [TryExtra].
 func Enter(ctx context.Context, r Request) (*Pass, error) {
 	c := callOf(ctx)
 	if c == nil {
@@ -72,6 +72,10 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	ready := g.join(p, c.gates.weightOf(c.Login.Namespace))
 	if ready == nil {
 		return p, nil
+	}
+	if p.declines(ctx) {
+		p.Leave()
+		return nil, errNoRoom
 	}
 	err := await(ctx, ready)
 	if err == nil && c.Recheck != nil {

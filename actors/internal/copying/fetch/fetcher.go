@@ -356,6 +356,8 @@ func (s *fetcher) onFinished(m finished) {
 	case s.run.ctx.Err() != nil || s.ended:
 	case m.storeErr != nil:
 		s.fail(s.StoreFailed(m.storeErr))
+	case m.worker.declined:
+		s.coolUntil = time.Now().Add(retryDelay)
 	case m.err != nil && !concernsContent(m.err) && len(s.workers) > 0:
 		// An origin that refuses an additional connection still serves the existing ones, and
 		// stopping them would waste their parts.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/panics"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -43,6 +44,9 @@ type worker struct {
 	// unstored is how many bytes have arrived since stepBegan and are not stored.
 	unstored  int64
 	stepBegan time.Time
+	// extra means that the worker was added to others and has sent no request yet. declined means that it has
+	// ended because the host had no connection for it.
+	extra, declined bool
 	// These fields belong to the loop. answered means that the server has responded to a request of
 	// this worker, and begun means that the worker has finished a part. partBegan is when the
 	// worker began the current part.
@@ -66,6 +70,7 @@ func newWorker(s *fetcher, id int, work assignment, resp *backend.Response) *wor
 		next:       make(chan assignment, 1),
 		urgent:     make(chan struct{}, 1),
 		answered:   resp != nil,
+		extra:      len(s.workers) > 0 && len(s.readers) == 0 && work.tail == 0,
 		partBegan:  time.Now(),
 	}
 	w.use(resp)
@@ -252,7 +257,7 @@ func (w *worker) open(offset int64) *errcode.Error {
 	if !w.Gen.Resumable {
 		return errcode.Errorf(errcode.Reset, "the connection was lost and this source cannot be resumed")
 	}
-	resp, err := w.openAt(w.run.ctx, offset, w.Gen.Plan.End(w.last)-offset)
+	resp, err := w.openRun(offset)
 	if err != nil {
 		return err
 	}
@@ -262,6 +267,19 @@ func (w *worker) open(offset int64) *errcode.Error {
 	}
 	w.messages <- answered{worker: w}
 	return nil
+}
+
+// openRun sends the request of open. An extra worker does not wait for its first connection, which the worker
+// before it would hold meanwhile; see fetcher.held.
+func (w *worker) openRun(offset int64) (resp *backend.Response, err *errcode.Error) {
+	length := w.Gen.Plan.End(w.last) - offset
+	if !w.extra {
+		return w.openAt(w.run.ctx, offset, length)
+	}
+	w.extra = false
+	declined := hostgate.TryExtra(w.run.ctx, func(ctx context.Context) { resp, err = w.openAt(ctx, offset, length) })
+	w.declined = declined && err != nil
+	return resp, err
 }
 
 // openAt requests length bytes from offset on, of the content that the fetcher fetches.
