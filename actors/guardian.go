@@ -14,17 +14,17 @@ import (
 type guardian struct{ *System }
 
 // HandleFailure implements [actor.SupervisorStrategy].
-func (s *guardian) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
+func (g *guardian) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
 	crashes.Fail()
-	essential := child.Equal(s.actors.Registry.PID) || child.Equal(s.actors.Lease.PID)
+	essential := child.Equal(g.actors.Registry.PID) || child.Equal(g.actors.Lease.PID)
 	if essential || crashes.NumberOfFailures(owner.CrashWindow) > owner.CrashLimit {
 		sup.StopChildren(child)
-		s.fail(errcode.Errorf(errcode.Internal, "actor %s failed: %v", child.Id, reason))
+		g.fail(errcode.Errorf(errcode.Internal, "actor %s failed: %v", child.Id, reason))
 		return
 	}
 	sup.RestartChildren(child)
-	if t := s.router.Topology(); t != nil {
-		s.announce(t)
+	if t := g.router.Topology(); t != nil {
+		g.announce(t)
 	}
-	s.actors.Lease.Send(&ownership.RestartWork{})
+	g.actors.Lease.Send(&ownership.RestartWork{})
 }

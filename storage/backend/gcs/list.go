@@ -26,8 +26,8 @@ type listResponse struct {
 }
 
 // valid keeps the response of another service from passing for an empty bucket.
-func (p *listResponse) valid() bool {
-	return p.Kind == "storage#objects" || p.Kind == "storage#buckets"
+func (r *listResponse) valid() bool {
+	return r.Kind == "storage#objects" || r.Kind == "storage#buckets"
 }
 
 // pages yields the pages of a listing, any of which may be empty. Of q it uses the timeout and the retries.
@@ -52,15 +52,15 @@ func (c *client) pages(ctx context.Context, r *request, q objstore.KeyQuery) ite
 }
 
 // keys returns the objects and the prefixes of a page in one order.
-func (p *listResponse) keys() []objstore.Key {
-	keys := make([]objstore.Key, 0, len(p.Items)+len(p.Prefixes))
-	for _, o := range p.Items {
+func (r *listResponse) keys() []objstore.Key {
+	keys := make([]objstore.Key, 0, len(r.Items)+len(r.Prefixes))
+	for _, o := range r.Items {
 		keys = append(keys, objstore.Key{Name: o.Name, Size: o.Size, ModTime: o.uploaded(), ETag: o.Generation})
 	}
-	if len(p.Prefixes) == 0 {
+	if len(r.Prefixes) == 0 {
 		return keys // in the order of the server, so that callers can check it
 	}
-	for _, prefix := range p.Prefixes {
+	for _, prefix := range r.Prefixes {
 		keys = append(keys, objstore.Key{Name: prefix, Prefix: true, Size: content.UnknownSize})
 	}
 	slices.SortFunc(keys, func(a, b objstore.Key) int { return strings.Compare(a.Name, b.Name) })

@@ -54,15 +54,15 @@ func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(L
 }
 
 // consume passes the page to read, closes it, and returns the link to the next page.
-func (p *ListResponse) consume(read func(ListResponse) (string, error)) (next string, err error) {
-	defer p.Body.Close()
-	if p.URL, err = url.Parse(p.Shown.ActualURL); err != nil {
+func (r *ListResponse) consume(read func(ListResponse) (string, error)) (next string, err error) {
+	defer r.Body.Close()
+	if r.URL, err = url.Parse(r.Shown.ActualURL); err != nil {
 		return "", errcode.Errorf(errcode.ListFailed, "the server redirects to a URL that cannot be parsed")
 	}
-	p.URL.RawQuery = ""
-	p.Folder = cmp.Or(p.Folder, p.URL)
-	next, err = read(*p)
-	return cmp.Or(p.NextLink, next), err
+	r.URL.RawQuery = ""
+	r.Folder = cmp.Or(r.Folder, r.URL)
+	next, err = read(*r)
+	return cmp.Or(r.NextLink, next), err
 }
 
 // PageError returns the error for a failed request for a page of a listing. The refusal of a later

@@ -12,26 +12,26 @@ import (
 
 // startFirst starts the first worker. The worker uses the run's open response if that response
 // starts where a part's missing bytes start.
-func (s *fetcher) startFirst() {
-	if resp := s.run.Take(); resp != nil {
-		s.page = content.IsPage(resp.ContentType)
-		if n, ok := s.partAt(resp.Offset); ok && s.dispatcher.Take(1, n) {
-			s.start(1, n, s.dispatcher.Last(1), resp)
+func (f *fetcher) startFirst() {
+	if resp := f.run.Take(); resp != nil {
+		f.page = content.IsPage(resp.ContentType)
+		if n, ok := f.partAt(resp.Offset); ok && f.dispatcher.Take(1, n) {
+			f.start(1, n, f.dispatcher.Last(1), resp)
 			return
 		}
 		_ = resp.Body.Close()
 	}
-	s.startNext()
+	f.startNext()
 }
 
 // partAt returns the part whose missing bytes start at offset.
-func (s *fetcher) partAt(offset int64) (n int, ok bool) {
+func (f *fetcher) partAt(offset int64) (n int, ok bool) {
 	for n = 1; ; n++ {
-		at, size := s.Gen.Plan.Part(n)
+		at, size := f.Gen.Plan.Part(n)
 		if at > offset || size == 0 {
 			return 0, false
 		}
-		if at+s.Gen.Ledger.Beginning(n).Size == offset {
+		if at+f.Gen.Ledger.Beginning(n).Size == offset {
 			return n, true
 		}
 	}
@@ -40,56 +40,56 @@ func (s *fetcher) partAt(offset int64) (n int, ok bool) {
 // start starts a worker on a run of parts. If connections added later may take over some of the
 // parts, the first request omits those parts, so that no response is cut short. A source that is
 // slow to respond gets one request for the whole run.
-func (s *fetcher) start(id, first, last int, resp *backend.Response) {
-	if s.share > 0 && last-first+1 >= 2*s.share && s.run.latency.Load() < int64(longLatency) {
-		last = first + s.share - 1
+func (f *fetcher) start(id, first, last int, resp *backend.Response) {
+	if f.share > 0 && last-first+1 >= 2*f.share && f.run.latency.Load() < int64(longLatency) {
+		last = first + f.share - 1
 	}
-	s.startWorker(id, s.assign(first, last), resp)
+	f.startWorker(id, f.assign(first, last), resp)
 }
 
-func (s *fetcher) startWorker(id int, work assignment, resp *backend.Response) {
-	w := newWorker(s, id, work, resp)
-	s.workers[id] = w
-	s.lastWorker = max(s.lastWorker, id)
-	panics.Go(s.run.ctx, w.work)
+func (f *fetcher) startWorker(id int, work assignment, resp *backend.Response) {
+	w := newWorker(f, id, work, resp)
+	f.workers[id] = w
+	f.lastWorker = max(f.lastWorker, id)
+	panics.Go(f.run.ctx, w.work)
 }
 
 // assign returns the assignment for a run of parts. It ends before the next part with stored
 // bytes.
-func (s *fetcher) assign(first, last int) assignment {
-	for _, begun := range s.Gen.Ledger.Beginnings() {
+func (f *fetcher) assign(first, last int) assignment {
+	for _, begun := range f.Gen.Ledger.Beginnings() {
 		if first < begun.Number && begun.Number <= last {
 			last = begun.Number - 1
 		}
 	}
-	return assignment{part: first, last: last, beginning: backend.Part(s.Gen.Ledger.Beginning(first)), ok: true}
+	return assignment{part: first, last: last, beginning: backend.Part(f.Gen.Ledger.Beginning(first)), ok: true}
 }
 
-func (s *fetcher) startNext() bool {
-	id := s.lastWorker + 1
-	if part, ok := s.nextReadAhead(); ok && s.dispatcher.TakeFrom(id, part) {
-		s.start(id, part, s.dispatcher.Last(id), nil)
+func (f *fetcher) startNext() bool {
+	id := f.lastWorker + 1
+	if part, ok := f.nextReadAhead(); ok && f.dispatcher.TakeFrom(id, part) {
+		f.start(id, part, f.dispatcher.Last(id), nil)
 		return true
 	}
-	if part, ok := s.takeOffered(id); ok {
-		s.start(id, part, s.dispatcher.Last(id), nil)
+	if part, ok := f.takeOffered(id); ok {
+		f.start(id, part, f.dispatcher.Last(id), nil)
 		return true
 	}
-	first, last, ok := s.dispatcher.Next(id, func(other int) int {
-		return s.pace.LeastShare(time.Since(s.workers[other].partBegan))
+	first, last, ok := f.dispatcher.Next(id, func(other int) int {
+		return f.pace.LeastShare(time.Since(f.workers[other].partBegan))
 	})
 	if ok {
-		s.start(id, first, last, nil)
+		f.start(id, first, last, nil)
 	}
 	return ok
 }
 
 // maxWorkers returns how many connections the transfer may have.
-func (s *fetcher) maxWorkers() int { return s.withinShare(min(s.connectionLimit, s.tuner.Max())) }
+func (f *fetcher) maxWorkers() int { return f.withinShare(min(f.connectionLimit, f.tuner.Max())) }
 
 // spareWorkers returns how many extra workers may exist temporarily.
-func (s *fetcher) spareWorkers() int {
-	if share := int(s.run.share.Load()); s.Connections > 0 || s.tuner.Max() < s.connectionLimit || (share > 0 && share < s.connectionLimit+spareConnections) {
+func (f *fetcher) spareWorkers() int {
+	if share := int(f.run.share.Load()); f.Connections > 0 || f.tuner.Max() < f.connectionLimit || (share > 0 && share < f.connectionLimit+spareConnections) {
 		return 0
 	}
 	return spareConnections
@@ -97,9 +97,9 @@ func (s *fetcher) spareWorkers() int {
 
 // stopNewest stops the newest connection that no reader waits for, once it has stored its bytes. It
 // does nothing if a connection is already stopping.
-func (s *fetcher) stopNewest() {
+func (f *fetcher) stopNewest() {
 	var newest *worker
-	for _, w := range s.workers {
+	for _, w := range f.workers {
 		switch {
 		case w.retired.Load():
 			return
@@ -114,35 +114,35 @@ func (s *fetcher) stopNewest() {
 }
 
 // target returns how many connections there should be.
-func (s *fetcher) target() int { return s.withinShare(s.tuner.Target()) }
+func (f *fetcher) target() int { return f.withinShare(f.tuner.Target()) }
 
 // withinShare limits n to the transfer's share of connections, minus the connections that direct
 // readers use.
-func (s *fetcher) withinShare(n int) int {
-	s.run.Connected(len(s.workers) + 1)
-	if s.follows() != nil {
+func (f *fetcher) withinShare(n int) int {
+	f.run.Connected(len(f.workers) + 1)
+	if f.follows() != nil {
 		return min(n, 1)
 	}
-	if share := s.run.Connections(); share > 0 {
-		n = min(n, max(share-s.direct.count(), 1))
+	if share := f.run.Connections(); share > 0 {
+		n = min(n, max(share-f.direct.count(), 1))
 	}
 	return n
 }
 
 // adjust adds connections. Excess connections stop after their current part, or immediately if
 // other transfers wait for them.
-func (s *fetcher) adjust() {
-	if len(s.workers) > s.withinShare(len(s.workers)) {
-		s.stopNewest()
+func (f *fetcher) adjust() {
+	if len(f.workers) > f.withinShare(len(f.workers)) {
+		f.stopNewest()
 	}
-	if len(s.tokens) == cap(s.tokens) && len(s.workers) > 0 {
+	if len(f.tokens) == cap(f.tokens) && len(f.workers) > 0 {
 		// All parts in flight wait for the store: another connection would only fill its socket
 		// buffers.
 		return
 	}
-	if s.ended || s.total >= 0 || s.run.ctx.Err() != nil || s.run.finishing.Load() || (time.Now().Before(s.coolUntil) && len(s.workers) > 0) {
+	if f.ended || f.total >= 0 || f.run.ctx.Err() != nil || f.run.finishing.Load() || (time.Now().Before(f.coolUntil) && len(f.workers) > 0) {
 		return
 	}
-	for len(s.workers) < s.target() && s.startNext() {
+	for len(f.workers) < f.target() && f.startNext() {
 	}
 }

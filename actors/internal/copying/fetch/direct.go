@@ -141,11 +141,11 @@ func (d *directReaders) begin(ctx context.Context, work func()) bool {
 
 // read waits for the next chunk; nil if none arrives before the context ends, or after an error of
 // the origin.
-func (r *directReader) read(ctx context.Context, s *fetcher, w ReadRequest) []byte {
+func (r *directReader) read(ctx context.Context, f *fetcher, w ReadRequest) []byte {
 	r.reading <- struct{}{}
 	defer func() { <-r.reading }()
 	for {
-		if (r.chunks == nil || r.next != w.Offset) && !r.ask(s, w) {
+		if (r.chunks == nil || r.next != w.Offset) && !r.ask(f, w) {
 			return nil
 		}
 		select {
@@ -168,7 +168,7 @@ func (r *directReader) read(ctx context.Context, s *fetcher, w ReadRequest) []by
 }
 
 // ask starts a request for the bytes. It returns false if no request is allowed now.
-func (r *directReader) ask(s *fetcher, w ReadRequest) bool {
+func (r *directReader) ask(f *fetcher, w ReadRequest) bool {
 	if r.stop != nil {
 		r.stop()
 	}
@@ -180,16 +180,16 @@ func (r *directReader) ask(s *fetcher, w ReadRequest) bool {
 	r.chunks = chunks
 	r.next = w.Offset
 	r.stop = stop
-	length := min(max(w.Ahead, minRequest), s.Gen.Plan.Size-w.Offset)
-	return s.direct.begin(ctx, func() {
+	length := min(max(w.Ahead, minRequest), f.Gen.Plan.Size-w.Offset)
+	return f.direct.begin(ctx, func() {
 		defer stop()
 		defer close(chunks)
-		s.streamDirect(ctx, w.Offset, length, chunks)
+		f.streamDirect(ctx, w.Offset, length, chunks)
 	})
 }
 
 // streamDirect sends the origin's response in chunks.
-func (s *fetcher) streamDirect(ctx context.Context, offset, length int64, chunks chan<- chunk) {
+func (f *fetcher) streamDirect(ctx context.Context, offset, length int64, chunks chan<- chunk) {
 	deliver := func(c chunk) bool {
 		select {
 		case chunks <- c:
@@ -200,7 +200,7 @@ func (s *fetcher) streamDirect(ctx context.Context, offset, length int64, chunks
 	}
 	send := func(m message) {
 		select {
-		case s.messages <- m:
+		case f.messages <- m:
 		case <-ctx.Done():
 		}
 	}
@@ -209,7 +209,7 @@ func (s *fetcher) streamDirect(ctx context.Context, offset, length int64, chunks
 			send(panicked{cause})
 		}
 	}()
-	resp, err := s.openAt(ctx, offset, length)
+	resp, err := f.openAt(ctx, offset, length)
 	if err != nil && err.Code == errcode.SourceChanged {
 		send(changed{err})
 	}
@@ -218,17 +218,17 @@ func (s *fetcher) streamDirect(ctx context.Context, offset, length int64, chunks
 		return
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if err := s.checkStart(resp); err != nil {
+	if err := f.checkStart(resp); err != nil {
 		deliver(chunk{err: err})
 		return
 	}
 	for {
-		data := make([]byte, s.run.step(chunkSize, true))
+		data := make([]byte, f.run.step(chunkSize, true))
 		n, err := resp.Body.Read(data)
-		s.run.wire.Add(int64(n))
-		s.Received(int64(n))
+		f.run.wire.Add(int64(n))
+		f.Received(int64(n))
 		switch {
-		case n > 0 && (s.run.wait(n, true, nil) != nil || !deliver(chunk{data: data[:n]})):
+		case n > 0 && (f.run.wait(n, true, nil) != nil || !deliver(chunk{data: data[:n]})):
 			return
 		case errors.Is(err, io.EOF):
 			return

@@ -1,23 +1,23 @@
 package fetch
 
 // drain stops a fetcher that has panicked, so that no worker waits for its loop.
-func (s *fetcher) drain() {
-	s.run.Stop()
-	for _, m := range s.held {
+func (f *fetcher) drain() {
+	f.run.Stop()
+	for _, m := range f.held {
 		m.worker.next <- assignment{}
 	}
-	for len(s.workers) > 0 || s.commits > 0 {
-		switch m := (<-s.messages).(type) {
+	for len(f.workers) > 0 || f.commits > 0 {
+		switch m := (<-f.messages).(type) {
 		case advance:
 			m.worker.next <- assignment{}
 		case committing:
-			s.commits++
+			f.commits++
 		case committed:
 			if m.background {
-				s.commits--
+				f.commits--
 			}
 		case finished:
-			delete(s.workers, m.worker.id)
+			delete(f.workers, m.worker.id)
 		}
 	}
 }

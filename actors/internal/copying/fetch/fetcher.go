@@ -187,7 +187,7 @@ func Fetch(run *Run, cfg Config) {
 	if run.opensOnce() {
 		cfg.Connections = 1
 	}
-	s := &fetcher{
+	f := &fetcher{
 		Config:      cfg,
 		run:         run,
 		messages:    make(chan message),
@@ -200,175 +200,175 @@ func Fetch(run *Run, cfg Config) {
 		totalBefore: run.total(),
 		done:        make(chan struct{}),
 	}
-	s.Gen.Ledger = cfg.Gen.Ledger.Clone()
+	f.Gen.Ledger = cfg.Gen.Ledger.Clone()
 	held := inFlight / max(cfg.Gen.Plan.PartSize, 1)
 	held = max(held, minPartsInFlight, int64(cfg.Connections))
-	s.tokens = make(chan struct{}, held)
+	f.tokens = make(chan struct{}, held)
 	most := maxConnections
 	if cfg.Connections > 0 {
 		most = cfg.Connections
 	}
 	if cfg.Store.Limits().InOrder {
-		s.appends = newAppendQueue()
+		f.appends = newAppendQueue()
 	}
-	if s.needsOrder() || !cfg.Gen.Resumable {
+	if f.needsOrder() || !cfg.Gen.Resumable {
 		most = 1
 	}
 	if cfg.Hash {
-		s.hash = newHasher(cfg.Digests, cfg.Gen.Hashed, cfg.Gen.HashedBytes)
+		f.hash = newHasher(cfg.Digests, cfg.Gen.Hashed, cfg.Gen.HashedBytes)
 	}
-	s.inOrder = !s.Gen.Ledger.Has(s.Gen.Plan.Count())
-	s.connectionLimit = min(most, int(held))
-	s.tuner = parts.NewTuner(s.connectionLimit)
-	s.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &s.Gen.Ledger, false)
-	s.share = s.dispatcher.Outstanding() / s.connectionLimit
-	s.readStart(run.ctx)
-	defer s.direct.end()
-	if s.Readers != nil {
-		defer s.Readers.serve(s.ID, s)()
-		s.Serving()
+	f.inOrder = !f.Gen.Ledger.Has(f.Gen.Plan.Count())
+	f.connectionLimit = min(most, int(held))
+	f.tuner = parts.NewTuner(f.connectionLimit)
+	f.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &f.Gen.Ledger, false)
+	f.share = f.dispatcher.Outstanding() / f.connectionLimit
+	f.readStart(run.ctx)
+	defer f.direct.end()
+	if f.Readers != nil {
+		defer f.Readers.serve(f.ID, f)()
+		f.Serving()
 	}
-	s.loop()
+	f.loop()
 }
 
-func (s *fetcher) loop() {
+func (f *fetcher) loop() {
 	defer func() {
 		if cause := recover(); cause != nil {
-			s.drain()
+			f.drain()
 			panic(cause)
 		}
 	}()
 	ticker := time.NewTicker(sampleInterval)
 	defer ticker.Stop()
 	switch {
-	case (s.connectionLimit == 1 || s.dispatcher.Outstanding() <= 1) && s.Readers == nil:
+	case (f.connectionLimit == 1 || f.dispatcher.Outstanding() <= 1) && f.Readers == nil:
 		ticker.Stop()
-	case s.run.latency.Load() > int64(sampleInterval):
+	case f.run.latency.Load() > int64(sampleInterval):
 		ticker.Reset(firstSample)
 	}
-	s.startFirst()
-	s.run.Connected(len(s.workers))
-	s.run.Sample()
+	f.startFirst()
+	f.run.Connected(len(f.workers))
+	f.run.Sample()
 	last := time.Now()
-	seen := s.run.total()
-	for len(s.workers) > 0 || s.commits > 0 {
+	seen := f.run.total()
+	for len(f.workers) > 0 || f.commits > 0 {
 		select {
-		case m := <-s.messages:
-			s.handle(m)
+		case m := <-f.messages:
+			f.handle(m)
 		case now := <-ticker.C:
 			ticker.Reset(sampleInterval)
-			total := s.run.total()
-			if recent := s.run.Sample(); !recent.isLimited() { // else the rate says nothing of the source
-				s.tuner.Sample(now.Sub(last), total-seen)
+			total := f.run.total()
+			if recent := f.run.Sample(); !recent.isLimited() { // else the rate says nothing of the source
+				f.tuner.Sample(now.Sub(last), total-seen)
 			}
 			last = now
 			seen = total
-			if len(s.held) > 0 && !s.MayOpenOnce && now.Sub(s.heldSince) > maxHold {
-				s.release(true)
+			if len(f.held) > 0 && !f.MayOpenOnce && now.Sub(f.heldSince) > maxHold {
+				f.release(true)
 			}
-			s.serveReaders()
+			f.serveReaders()
 		}
-		s.adjust()
-		s.run.Connected(len(s.workers))
+		f.adjust()
+		f.run.Connected(len(f.workers))
 	}
-	if s.total >= 0 && !s.ended {
-		s.Report(transfer.Ended{Size: s.total, ReportedSize: s.reported, Warning: s.warning})
+	if f.total >= 0 && !f.ended {
+		f.Report(transfer.Ended{Size: f.total, ReportedSize: f.reported, Warning: f.warning})
 	}
 }
 
-func (s *fetcher) handle(m message) {
+func (f *fetcher) handle(m message) {
 	switch m := m.(type) {
 	case advance:
-		s.onAdvance(m)
+		f.onAdvance(m)
 	case answered:
 		m.worker.answered = true
-		s.inOrder = s.inOrder && m.worker.id == 1
-		s.release(false)
+		f.inOrder = f.inOrder && m.worker.id == 1
+		f.release(false)
 	case committing:
-		s.commits++
+		f.commits++
 	case committed:
-		s.onCommitted(m)
+		f.onCommitted(m)
 	case finished:
-		s.onFinished(m)
+		f.onFinished(m)
 	case streamEnded:
-		s.total = m.size
-		s.reported = m.reported
-		s.warning = m.warning
+		f.total = m.size
+		f.reported = m.reported
+		f.warning = m.warning
 	case readRequested:
-		s.onReadRequest(m)
+		f.onReadRequest(m)
 	case readerLeft:
-		delete(s.readers, m.reader)
-		s.updateWanted()
+		delete(f.readers, m.reader)
+		f.updateWanted()
 	case bytesFlushed:
-		s.onFlushed(m)
+		f.onFlushed(m)
 	case changed:
-		s.fail(transfer.FetchFailed{Err: m.err})
+		f.fail(transfer.FetchFailed{Err: m.err})
 	case panicked:
 		panic(m.cause)
 	case tailFetched:
-		delete(s.tails, m.worker.id)
+		delete(f.tails, m.worker.id)
 	}
 }
 
-func (s *fetcher) onCommitted(m committed) {
+func (f *fetcher) onCommitted(m committed) {
 	if m.background {
-		s.commits--
+		f.commits--
 	}
 	if m.cause != nil {
 		panic(m.cause)
 	}
 	switch {
-	case s.run.ctx.Err() != nil:
+	case f.run.ctx.Err() != nil:
 	case m.err != nil:
-		s.fail(s.StoreFailed(m.err))
+		f.fail(f.StoreFailed(m.err))
 	case m.beginning:
-		s.Gen.Ledger.AddBeginning(parts.Part(m.part))
-		s.Report(transfer.PartGrown{Part: parts.Part(m.part)})
+		f.Gen.Ledger.AddBeginning(parts.Part(m.part))
+		f.Report(transfer.PartGrown{Part: parts.Part(m.part)})
 	default:
-		s.Gen.Ledger.Add(parts.Part(m.part))
-		s.Report(transfer.PartStored{
+		f.Gen.Ledger.Add(parts.Part(m.part))
+		f.Report(transfer.PartStored{
 			Part:        parts.Part(m.part),
 			Hashed:      m.hashed,
 			HashedBytes: m.hashedSize,
-			InOrder:     s.inOrder,
+			InOrder:     f.inOrder,
 		})
 	}
 }
 
 // fail reports the event that ends the fetcher, once.
-func (s *fetcher) fail(ev transfer.Event) {
-	if !s.ended {
-		s.ended = true
-		s.Report(ev)
+func (f *fetcher) fail(ev transfer.Event) {
+	if !f.ended {
+		f.ended = true
+		f.Report(ev)
 	}
 }
 
-func (s *fetcher) onFinished(m finished) {
-	delete(s.workers, m.worker.id)
-	delete(s.tails, m.worker.id)
-	s.dispatcher.Release(m.worker.id)
+func (f *fetcher) onFinished(m finished) {
+	delete(f.workers, m.worker.id)
+	delete(f.tails, m.worker.id)
+	f.dispatcher.Release(m.worker.id)
 	if m.cause != nil {
 		panic(m.cause)
 	}
-	defer s.serveReaders()
-	defer s.release(false)
+	defer f.serveReaders()
+	defer f.release(false)
 	switch {
-	case s.run.ctx.Err() != nil || s.ended:
+	case f.run.ctx.Err() != nil || f.ended:
 	case m.storeErr != nil:
-		s.fail(s.StoreFailed(m.storeErr))
+		f.fail(f.StoreFailed(m.storeErr))
 	case m.worker.declined:
-		s.coolUntil = time.Now().Add(retryDelay)
-	case m.err != nil && !concernsContent(m.err) && len(s.workers) > 0:
+		f.coolUntil = time.Now().Add(retryDelay)
+	case m.err != nil && !concernsContent(m.err) && len(f.workers) > 0:
 		// An origin that refuses an additional connection still serves the existing ones, and
 		// stopping them would waste their parts.
-		s.tuner.Complain(len(s.workers))
+		f.tuner.Complain(len(f.workers))
 		if m.err.Code.Class() != errcode.Transient {
-			s.tuner.Limit(len(s.workers))
+			f.tuner.Limit(len(f.workers))
 		}
-		s.coolUntil = time.Now().Add(max(retryDelay, m.err.RetryAfter))
-		s.Report(transfer.FetchFailed{Err: m.err, Active: len(s.workers)})
+		f.coolUntil = time.Now().Add(max(retryDelay, m.err.RetryAfter))
+		f.Report(transfer.FetchFailed{Err: m.err, Active: len(f.workers)})
 	case m.err != nil:
-		s.fail(transfer.FetchFailed{Err: m.err})
+		f.fail(transfer.FetchFailed{Err: m.err})
 	}
 }
 

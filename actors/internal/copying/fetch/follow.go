@@ -25,21 +25,21 @@ type Follower interface {
 var ErrNotAvailable = errors.New("there are no more bytes yet")
 
 // follows returns the source if it copies from another transfer, or nil.
-func (s *fetcher) follows() Follower {
-	if f, ok := s.Source.(Follower); ok && f.Leader() != "" {
-		return f
+func (f *fetcher) follows() Follower {
+	if follower, ok := f.Source.(Follower); ok && follower.Leader() != "" {
+		return follower
 	}
 	return nil
 }
 
 // takeOffered assigns the first missing parts that can be copied now to a worker.
-func (s *fetcher) takeOffered(worker int) (part int, ok bool) {
-	f := s.follows()
-	if f == nil || s.needsOrder() {
+func (f *fetcher) takeOffered(worker int) (part int, ok bool) {
+	follower := f.follows()
+	if follower == nil || f.needsOrder() {
 		return 0, false
 	}
-	for n := 1; n <= s.Gen.Plan.Count(); n++ {
-		if s.offers(f, n) && s.dispatcher.TakeFrom(worker, n) {
+	for n := 1; n <= f.Gen.Plan.Count(); n++ {
+		if f.offers(follower, n) && f.dispatcher.TakeFrom(worker, n) {
 			return n, true
 		}
 	}
@@ -48,22 +48,22 @@ func (s *fetcher) takeOffered(worker int) (part int, ok bool) {
 
 // isOffered reports whether the part numbered instead cannot be copied from the leader yet, but
 // some other part can.
-func (s *fetcher) isOffered(instead int) bool {
-	f := s.follows()
-	if f == nil || s.needsOrder() || s.offers(f, instead) {
+func (f *fetcher) isOffered(instead int) bool {
+	follower := f.follows()
+	if follower == nil || f.needsOrder() || f.offers(follower, instead) {
 		return false
 	}
-	for n := 1; n <= s.Gen.Plan.Count(); n++ {
-		if n != instead && s.offers(f, n) {
+	for n := 1; n <= f.Gen.Plan.Count(); n++ {
+		if n != instead && f.offers(follower, n) {
 			return true
 		}
 	}
 	return false
 }
 
-func (s *fetcher) offers(f Follower, part int) bool {
-	offset, _ := s.Gen.Plan.Part(part)
-	return !s.Gen.Ledger.Has(part) && f.Has(offset+s.Gen.Ledger.Beginning(part).Size)
+func (f *fetcher) offers(follower Follower, part int) bool {
+	offset, _ := f.Gen.Plan.Part(part)
+	return !f.Gen.Ledger.Has(part) && follower.Has(offset+f.Gen.Ledger.Beginning(part).Size)
 }
 
 // awaitLeader waits for the next bytes if they are to be copied and are not available yet.

@@ -8,7 +8,7 @@ import (
 )
 
 // needsOrder reports whether the parts must be fetched from first to last.
-func (s *fetcher) needsOrder() bool { return s.Hash || s.appends != nil }
+func (f *fetcher) needsOrder() bool { return f.Hash || f.appends != nil }
 
 // appendQueue lets the next part arrive while a part is sent to a store that accepts parts only in order. It
 // belongs to the only worker of its fetcher.

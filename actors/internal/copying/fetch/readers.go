@@ -68,18 +68,18 @@ func (r *Readers) fetcher(id string) *fetcher {
 }
 
 // serve makes a fetcher available to readers until the returned function is called.
-func (r *Readers) serve(id string, s *fetcher) (end func()) {
+func (r *Readers) serve(id string, f *fetcher) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.fetchers == nil {
 		r.fetchers = map[string]*fetcher{}
 	}
-	r.fetchers[id] = s
+	r.fetchers[id] = f
 	return func() {
-		close(s.done)
+		close(f.done)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.fetchers[id] == s {
+		if r.fetchers[id] == f {
 			delete(r.fetchers, id)
 		}
 	}
@@ -126,54 +126,54 @@ type reader struct {
 	asked time.Time
 }
 
-func (s *fetcher) onReadRequest(m readRequested) {
-	if s.readers[m.Reader] == nil && len(s.readers) >= maxReaders {
+func (f *fetcher) onReadRequest(m readRequested) {
+	if f.readers[m.Reader] == nil && len(f.readers) >= maxReaders {
 		m.Ahead = 0
 	}
-	s.readers[m.Reader] = &reader{ReadRequest: m.ReadRequest, found: m.found, asked: time.Now()}
-	s.serveReaders()
+	f.readers[m.Reader] = &reader{ReadRequest: m.ReadRequest, found: m.found, asked: time.Now()}
+	f.serveReaders()
 }
 
 // serveReaders responds to readers whose bytes are available, and fetches the bytes for the other
 // readers.
-func (s *fetcher) serveReaders() {
-	s.updateWanted() // workers of earlier requests are free
-	for name, r := range s.readers {
+func (f *fetcher) serveReaders() {
+	f.updateWanted() // workers of earlier requests are free
+	for name, r := range f.readers {
 		if r.found == nil {
 			if time.Since(r.asked) > readerTimeout {
-				delete(s.readers, name)
+				delete(f.readers, name)
 			}
 			continue
 		}
-		if end := s.readable(r.Offset); end > r.Offset {
+		if end := f.readable(r.Offset); end > r.Offset {
 			r.found <- end
 			r.found = nil
 			r.asked = time.Now()
-		} else if !s.isComing(r.Offset) {
-			s.fetchFrom(r.Offset)
+		} else if !f.isComing(r.Offset) {
+			f.fetchFrom(r.Offset)
 		}
 	}
-	s.updateWanted()
+	f.updateWanted()
 }
 
 // readable returns the end of the bytes that can be read from offset on.
-func (s *fetcher) readable(offset int64) int64 {
+func (f *fetcher) readable(offset int64) int64 {
 	end := offset
-	for next := s.readableInPart(end); next > end && end-offset < maxReadable; next = s.readableInPart(end) {
+	for next := f.readableInPart(end); next > end && end-offset < maxReadable; next = f.readableInPart(end) {
 		end = next
 	}
 	return end
 }
 
 // readableInPart is like readable, but stays within one part.
-func (s *fetcher) readableInPart(at int64) int64 {
-	n := s.partOf(at)
-	from, size := s.Gen.Plan.Part(n)
-	if s.Gen.Ledger.Has(n) {
+func (f *fetcher) readableInPart(at int64) int64 {
+	n := f.partOf(at)
+	from, size := f.Gen.Plan.Part(n)
+	if f.Gen.Ledger.Has(n) {
 		return from + size
 	}
-	end := from + s.Gen.Ledger.Beginning(n).Size
-	for _, seen := range s.flushed {
+	end := from + f.Gen.Ledger.Beginning(n).Size
+	for _, seen := range f.flushed {
 		if seen.from <= at {
 			end = max(end, seen.to)
 		}
@@ -183,36 +183,36 @@ func (s *fetcher) readableInPart(at int64) int64 {
 
 // partOf returns the part that contains offset. The size of the content is known, so all parts but
 // the last have the same size.
-func (s *fetcher) partOf(offset int64) int { return int(offset/s.Gen.Plan.PartSize) + 1 }
+func (f *fetcher) partOf(offset int64) int { return int(offset/f.Gen.Plan.PartSize) + 1 }
 
 // workerSpan returns the range that a worker fetches.
-func (s *fetcher) workerSpan(w *worker) span {
-	first, last := s.dispatcher.Run(w.id)
-	from, _ := s.Gen.Plan.Part(first)
-	if tail, ok := s.tails[w.id]; ok {
-		return span{tail, max(s.Gen.Plan.End(last), s.Gen.Plan.End(s.partOf(tail)))}
+func (f *fetcher) workerSpan(w *worker) span {
+	first, last := f.dispatcher.Run(w.id)
+	from, _ := f.Gen.Plan.Part(first)
+	if tail, ok := f.tails[w.id]; ok {
+		return span{tail, max(f.Gen.Plan.End(last), f.Gen.Plan.End(f.partOf(tail)))}
 	}
-	return span{from, s.Gen.Plan.End(last)}
+	return span{from, f.Gen.Plan.End(last)}
 }
 
 // deliversSoon reports whether a worker will deliver a byte before a new connection could.
-func (s *fetcher) deliversSoon(w *worker, offset int64) bool {
-	passed := time.Since(s.began).Seconds()
+func (f *fetcher) deliversSoon(w *worker, offset int64) bool {
+	passed := time.Since(f.began).Seconds()
 	if passed == 0 {
 		passed = 1
 	}
-	rate := float64(s.run.total()-s.totalBefore) / passed / float64(max(len(s.workers), 1))
-	near := int64(rate * time.Duration(s.run.latency.Load()).Seconds())
+	rate := float64(f.run.total()-f.totalBefore) / passed / float64(max(len(f.workers), 1))
+	near := int64(rate * time.Duration(f.run.latency.Load()).Seconds())
 	if !w.answered {
 		near /= 4 // it waits for its answer itself
 	}
-	r := s.workerSpan(w)
+	r := f.workerSpan(w)
 	return r.from <= offset && offset < r.to && offset-w.at.Load() <= near && !w.retired.Load()
 }
 
-func (s *fetcher) isComing(offset int64) bool {
-	for _, w := range s.workers {
-		if s.deliversSoon(w, offset) {
+func (f *fetcher) isComing(offset int64) bool {
+	for _, w := range f.workers {
+		if f.deliversSoon(w, offset) {
 			return true
 		}
 	}
@@ -221,40 +221,40 @@ func (s *fetcher) isComing(offset int64) bool {
 
 // fetchFrom starts a connection at a byte. If there are too many connections, another one is
 // stopped.
-func (s *fetcher) fetchFrom(offset int64) {
-	if len(s.workers) >= s.maxWorkers() {
-		s.stopNewest()
+func (f *fetcher) fetchFrom(offset int64) {
+	if len(f.workers) >= f.maxWorkers() {
+		f.stopNewest()
 	}
 	switch {
-	case s.ended || !s.Gen.Resumable || offset >= s.Gen.Plan.Size || s.run.ctx.Err() != nil || s.run.finishing.Load() || (time.Now().Before(s.coolUntil) && len(s.workers) > 0):
+	case f.ended || !f.Gen.Resumable || offset >= f.Gen.Plan.Size || f.run.ctx.Err() != nil || f.run.finishing.Load() || (time.Now().Before(f.coolUntil) && len(f.workers) > 0):
 		return
-	case len(s.workers) >= s.maxWorkers()+s.spareWorkers():
+	case len(f.workers) >= f.maxWorkers()+f.spareWorkers():
 		return
 	}
-	id := s.lastWorker + 1
-	n := s.partOf(offset)
-	from, _ := s.Gen.Plan.Part(n)
-	if from+s.Gen.Ledger.Beginning(n).Size == offset && s.dispatcher.TakeFrom(id, n) {
-		s.start(id, n, s.dispatcher.Last(id), nil)
+	id := f.lastWorker + 1
+	n := f.partOf(offset)
+	from, _ := f.Gen.Plan.Part(n)
+	if from+f.Gen.Ledger.Beginning(n).Size == offset && f.dispatcher.TakeFrom(id, n) {
+		f.start(id, n, f.dispatcher.Last(id), nil)
 		return
 	}
 	work := assignment{part: n, last: n, ok: true}
-	if s.Gen.Ledger.Beginning(n+1).Size == 0 && s.dispatcher.TakeFrom(id, n+1) {
-		work = s.assign(n+1, s.dispatcher.Last(id))
+	if f.Gen.Ledger.Beginning(n+1).Size == 0 && f.dispatcher.TakeFrom(id, n+1) {
+		work = f.assign(n+1, f.dispatcher.Last(id))
 		work.part = n
 	}
 	work.tail = offset
-	s.tails[id] = offset
-	s.startWorker(id, work, nil)
+	f.tails[id] = offset
+	f.startWorker(id, work, nil)
 }
 
 // updateWanted tells workers which of their bytes readers are waiting for, so that those bytes are
 // flushed immediately.
-func (s *fetcher) updateWanted() {
-	for _, w := range s.workers {
+func (f *fetcher) updateWanted() {
+	for _, w := range f.workers {
 		wanted := int64(-1)
-		for _, r := range s.readers {
-			if s.deliversSoon(w, r.Offset) && (wanted < 0 || r.Offset < wanted) {
+		for _, r := range f.readers {
+			if f.deliversSoon(w, r.Offset) && (wanted < 0 || r.Offset < wanted) {
 				wanted = r.Offset
 			}
 		}
@@ -264,34 +264,34 @@ func (s *fetcher) updateWanted() {
 	}
 }
 
-func (s *fetcher) onFlushed(m bytesFlushed) {
-	for i, seen := range s.flushed {
+func (f *fetcher) onFlushed(m bytesFlushed) {
+	for i, seen := range f.flushed {
 		if seen.from == m.from {
-			s.flushed[i].to = max(seen.to, m.to)
-			s.serveReaders()
+			f.flushed[i].to = max(seen.to, m.to)
+			f.serveReaders()
 			return
 		}
 	}
 	// Stored parts are in the ledger.
-	s.flushed = append(slices.DeleteFunc(s.flushed, func(seen span) bool { return s.Gen.Ledger.Has(s.partOf(seen.from)) }), m.span)
-	s.serveReaders()
+	f.flushed = append(slices.DeleteFunc(f.flushed, func(seen span) bool { return f.Gen.Ledger.Has(f.partOf(seen.from)) }), m.span)
+	f.serveReaders()
 }
 
 // nextReadAhead returns a part that a reader will need soon and that another connection could
 // fetch. The reader with the fewest connections comes first.
-func (s *fetcher) nextReadAhead() (part int, ok bool) {
+func (f *fetcher) nextReadAhead() (part int, ok bool) {
 	fewest := 0
-	for _, r := range s.readers {
+	for _, r := range f.readers {
 		if r.Ahead == 0 {
 			continue
 		}
-		first := s.partOf(r.Offset)
-		last := min(s.partOf(r.Offset+r.Ahead), s.Gen.Plan.Count())
-		busy := s.dispatcher.Busy(first, last)
+		first := f.partOf(r.Offset)
+		last := min(f.partOf(r.Offset+r.Ahead), f.Gen.Plan.Count())
+		busy := f.dispatcher.Busy(first, last)
 		if 2*busy > last-first || (ok && busy >= fewest) {
 			continue // it is served well, or better than another one
 		}
-		if n, missing := s.dispatcher.Missing(first, last); missing {
+		if n, missing := f.dispatcher.Missing(first, last); missing {
 			part = n
 			fewest = busy
 			ok = true
@@ -301,9 +301,9 @@ func (s *fetcher) nextReadAhead() (part int, ok bool) {
 }
 
 // isReadAhead reports whether a reader will need a part soon.
-func (s *fetcher) isReadAhead(part int) bool {
-	for _, r := range s.readers {
-		if s.partOf(r.Offset) <= part && part <= s.partOf(r.Offset+r.Ahead) {
+func (f *fetcher) isReadAhead(part int) bool {
+	for _, r := range f.readers {
+		if f.partOf(r.Offset) <= part && part <= f.partOf(r.Offset+r.Ahead) {
 			return true
 		}
 	}

@@ -16,46 +16,46 @@ const startSize = 512
 // headers claim the requested range. The start of the content is kept to detect this.
 
 // readStart reads the start of the content if it is stored already.
-func (s *fetcher) readStart(ctx context.Context) {
-	if !s.Gen.Resumable || s.buffered || (!s.Gen.Ledger.Has(1) && s.Gen.Ledger.Beginning(1).Size < startSize) {
+func (f *fetcher) readStart(ctx context.Context) {
+	if !f.Gen.Resumable || f.buffered || (!f.Gen.Ledger.Has(1) && f.Gen.Ledger.Beginning(1).Size < startSize) {
 		return
 	}
-	body, err := s.Store.ReadBack(ctx, backend.Upload(s.Gen.Upload), startSize)
+	body, err := f.Store.ReadBack(ctx, backend.Upload(f.Gen.Upload), startSize)
 	if err != nil {
 		return // the next use of the store reports the error
 	}
 	defer func() { _ = body.Close() }()
 	start := make([]byte, startSize)
 	if _, err := io.ReadFull(body, start); err == nil {
-		s.setFirstBytes(start)
+		f.setFirstBytes(start)
 	}
 }
 
 // setFirstBytes keeps the start of the content, unless those bytes are repetitive, in which case
 // later parts may legitimately start the same way.
-func (s *fetcher) setFirstBytes(start []byte) {
+func (f *fetcher) setFirstBytes(start []byte) {
 	if !bytes.Contains(start[1:], start[:startSize/8]) {
-		s.firstBytes.Store(&start)
+		f.firstBytes.Store(&start)
 	}
 }
 
 // checkStart rejects a response that begins with the start of the content although a later range
 // was requested.
-func (s *fetcher) checkStart(resp *backend.Response) *errcode.Error {
-	if resp == nil || resp.Exact || !s.Gen.Resumable {
+func (f *fetcher) checkStart(resp *backend.Response) *errcode.Error {
+	if resp == nil || resp.Exact || !f.Gen.Resumable {
 		return nil
 	}
 	body := resp.Body
 	head := make([]byte, startSize)
-	s.run.AwaitSource(1)
+	f.run.AwaitSource(1)
 	n, err := io.ReadFull(body, head)
-	s.run.AwaitSource(-1)
+	f.run.AwaitSource(-1)
 	resp.Body = peeked{Reader: io.MultiReader(bytes.NewReader(head[:n]), body), Closer: body}
-	start := s.firstBytes.Load()
+	start := f.firstBytes.Load()
 	switch {
 	case err != nil: // the next read says it again
 	case resp.Offset == 0:
-		s.setFirstBytes(head)
+		f.setFirstBytes(head)
 	case start != nil && bytes.Equal(*start, head):
 		return errcode.Errorf(errcode.Range, "the server sends the start of the file instead of the requested range from byte %d", resp.Offset)
 	}

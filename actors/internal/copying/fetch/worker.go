@@ -62,19 +62,19 @@ type worker struct {
 	urgent chan struct{}
 }
 
-func newWorker(s *fetcher, id int, work assignment, resp *backend.Response) *worker {
+func newWorker(f *fetcher, id int, work assignment, resp *backend.Response) *worker {
 	w := &worker{
-		fetcher:    s,
+		fetcher:    f,
 		id:         id,
 		assignment: work,
 		next:       make(chan assignment, 1),
 		urgent:     make(chan struct{}, 1),
 		answered:   resp != nil,
-		extra:      len(s.workers) > 0 && len(s.readers) == 0 && work.tail == 0,
+		extra:      len(f.workers) > 0 && len(f.readers) == 0 && work.tail == 0,
 		partBegan:  time.Now(),
 	}
 	w.use(resp)
-	from, _ := s.Gen.Plan.Part(work.part)
+	from, _ := f.Gen.Plan.Part(work.part)
 	w.at.Store(max(from+work.beginning.Size, work.tail))
 	w.wanted.Store(-1)
 	return w
@@ -283,17 +283,17 @@ func (w *worker) openRun(offset int64) (resp *backend.Response, err *errcode.Err
 }
 
 // openAt requests length bytes from offset on, of the content that the fetcher fetches.
-func (s *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Response, *errcode.Error) {
-	req := s.Request(offset, length)
-	req.Size = s.Gen.Plan.Size
-	req.Validator = s.Gen.Validator
-	resp, err := s.run.Open(ctx, s.Source, req)
+func (f *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Response, *errcode.Error) {
+	req := f.Request(offset, length)
+	req.Size = f.Gen.Plan.Size
+	req.Validator = f.Gen.Validator
+	resp, err := f.run.Open(ctx, f.Source, req)
 	if err != nil {
 		return nil, asError(err)
 	}
 	if resp.Offset != offset {
 		_ = resp.Body.Close()
-		return nil, s.fullAnswerError(resp)
+		return nil, f.fullAnswerError(resp)
 	}
 	if resp.Length == 0 {
 		_ = resp.Body.Close()
@@ -304,12 +304,12 @@ func (s *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Re
 
 // fullAnswerError returns the error for a response with the whole content where a range was
 // requested.
-func (s *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
-	change := s.Gen.Validator.Change(resp.Validator)
+func (f *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
+	change := f.Gen.Validator.Change(resp.Validator)
 	switch {
-	case content.IsPage(resp.ContentType) && !s.page:
+	case content.IsPage(resp.ContentType) && !f.page:
 		return content.PageError(resp.Shown.StatusCode)
-	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != s.Gen.Plan.Size:
+	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != f.Gen.Plan.Size:
 		return errcode.Errorf(errcode.SourceChanged, "the file has changed since the transfer started")
 	case change != "":
 		return errcode.Errorf(change, "the response has a different ETag or encoding than the first response")

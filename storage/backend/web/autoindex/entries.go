@@ -15,39 +15,39 @@ const (
 
 // classify decides what a complete link is. A link into the folder is an entry if it is in a list.
 // Whether another link stands for an entry depends on the rest of the page.
-func (p *htmlPage) classify(l *anchor) error {
+func (p *htmlPage) classify(link *anchor) error {
 	// A link such as "get.php?name=a.zip" does not lead to the file that it shows.
-	viaQuery := l.target != nil && l.target.RawQuery != "" && l.showsFileName() && !l.showsName()
+	viaQuery := link.target != nil && link.target.RawQuery != "" && link.showsFileName() && !link.showsName()
 	switch {
-	case l.isNextPage(p.Source):
-		p.linkNext(l.href)
+	case link.isNextPage(p.Source):
+		p.linkNext(link.href)
 		return nil
-	case l.list != nil && len(l.labels) == 1 && nexusTarget(p.Folder, l.target) != "":
-		l.entry.Path = l.labels[0] // the path of the file may end in another name
-		p.raise(l.list, rankEntries)
-		return p.emit(l)
+	case link.list != nil && len(link.labels) == 1 && nexusTarget(p.Folder, link.target) != "":
+		link.entry.Path = link.labels[0] // the path of the file may end in another name
+		p.raise(link.list, rankEntries)
+		return p.emit(link)
 	case viaQuery:
-		l.isChild = false
-		l.entry.Path = ""
-	case l.isChild && l.list != nil:
-		p.raise(l.list, rankEntries)
-		return p.emit(l)
-	case l.isChild:
-	case p.leadsUp(l):
-		if patterns().sort.MatchString(l.target.RawQuery) {
-			p.navigates(l, rankSortable)
-		} else if patterns().parent.MatchString(l.text()) {
-			p.navigates(l, rankParent)
+		link.isChild = false
+		link.entry.Path = ""
+	case link.isChild && link.list != nil:
+		p.raise(link.list, rankEntries)
+		return p.emit(link)
+	case link.isChild:
+	case p.leadsUp(link):
+		if patterns().sort.MatchString(link.target.RawQuery) {
+			p.navigates(link, rankSortable)
+		} else if patterns().parent.MatchString(link.text()) {
+			p.navigates(link, rankParent)
 		}
 		return nil
-	case !l.showsName() && !l.showsFileName() && !l.isUnescaped():
+	case !link.showsName() && !link.showsFileName() && !link.isUnescaped():
 		return nil
 	}
-	if l.inHeading || l.secondary {
+	if link.inHeading || link.secondary {
 		return nil
 	}
-	p.undecided = append(p.undecided, l)
-	p.undecidedSize += linkOverhead + len(l.href) + len(l.text())
+	p.undecided = append(p.undecided, link)
+	p.undecidedSize += linkOverhead + len(link.href) + len(link.text())
 	if p.undecidedSize > maxUndecided { // more than a header or README has
 		return p.decideLinks()
 	}
@@ -55,20 +55,20 @@ func (p *htmlPage) classify(l *anchor) error {
 }
 
 // leadsUp reports whether a link leads to the listed folder or to one above it.
-func (p *htmlPage) leadsUp(l *anchor) bool {
-	if l.target == nil || l.target.Opaque != "" {
+func (p *htmlPage) leadsUp(link *anchor) bool {
+	if link.target == nil || link.target.Opaque != "" {
 		return false
 	}
-	folder := strings.TrimSuffix(l.target.Path, "/") + "/"
+	folder := strings.TrimSuffix(link.target.Path, "/") + "/"
 	return strings.HasPrefix(p.Folder.Path, folder) || strings.HasPrefix(p.titlePath, folder)
 }
 
 // navigates records a link that sorts the index or leads to its parent.
-func (p *htmlPage) navigates(l *anchor, kind rank) {
-	p.raise(l.list, kind)
+func (p *htmlPage) navigates(link *anchor, kind rank) {
+	p.raise(link.list, kind)
 	p.navigable = true
-	if l.list != nil { // the entries follow
-		p.needed = max(p.needed, l.closings+1)
+	if link.list != nil { // the entries follow
+		p.needed = max(p.needed, link.closings+1)
 	}
 }
 
@@ -99,38 +99,38 @@ func (p *htmlPage) decideLinks() error {
 }
 
 // standsForEntry tells the rows of an index from the links of its header, footer and README.
-func (p *htmlPage) standsForEntry(l *anchor) bool {
+func (p *htmlPage) standsForEntry(link *anchor) bool {
 	switch {
 	case p.isApache && p.bestRank&rankEntries != 0: // Apache has all entries in one list
-		return l.list != nil && l.list.rank == p.bestRank
-	case l.isChild && p.bestRank == rankUnknown:
-		return l.showsName() || !l.inSentence
-	case l.isChild:
-		return l.showsName() && !l.inSentence
+		return link.list != nil && link.list.rank == p.bestRank
+	case link.isChild && p.bestRank == rankUnknown:
+		return link.showsName() || !link.inSentence
+	case link.isChild:
+		return link.showsName() && !link.inSentence
 	case p.bestRank == rankUnknown:
-		return !l.inSentence
-	case l.list != nil && l.list.rank == p.bestRank:
+		return !link.inSentence
+	case link.list != nil && link.list.rank == p.bestRank:
 		return true
 	}
-	return !l.inSentence && patterns().clock.MatchString(l.details)
+	return !link.inSentence && patterns().clock.MatchString(link.details)
 }
 
 // isBehindProxy reports whether a link leads into the listed folder as a server behind a reverse proxy
 // knows it: with another scheme or host, or with the path in the title of the page.
-func (p *htmlPage) isBehindProxy(l *anchor) bool {
-	if !l.showsName() {
+func (p *htmlPage) isBehindProxy(link *anchor) bool {
+	if !link.showsName() {
 		return false
 	}
-	folder, _, _ := splitPath(l.target)
+	folder, _, _ := splitPath(link.target)
 	return folder == p.Folder.Path || folder == p.titlePath
 }
 
-func elsewhere(l *anchor) error {
+func elsewhere(link *anchor) error {
 	target := "a malformed URL"
-	if l.target != nil && l.target.Opaque == "" {
-		target = place.RedactURL(l.target.String())
+	if link.target != nil && link.target.Opaque == "" {
+		target = place.RedactURL(link.target.String())
 	}
 	return errcode.Errorf(errcode.ListFailed,
 		"the index links the entry %.200q to %.300s, which is not that name in this folder; "+
-			"use the URL of the folder that has the files, or download their URLs with 'godwit get -i'", l.text(), target)
+			"use the URL of the folder that has the files, or download their URLs with 'godwit get -i'", link.text(), target)
 }

@@ -286,7 +286,7 @@ func (p *htmlPage) text(text string) {
 // startLink ends the previous link and begins a new one, unless both have the same target.
 func (p *htmlPage) startLink(href string) error {
 	p.inLink = true
-	l := &anchor{
+	link := &anchor{
 		href:       href,
 		entry:      backend.Info{Size: content.UnknownSize},
 		inSentence: p.afterWord,
@@ -295,7 +295,7 @@ func (p *htmlPage) startLink(href string) error {
 		closings:   p.closings,
 	}
 	if len(p.lists) > 0 {
-		l.list = p.lists[len(p.lists)-1]
+		link.list = p.lists[len(p.lists)-1]
 		if strings.HasPrefix(href, "?C=") && strings.Contains(href, "O=") { // Apache with another title
 			p.isIndex = true
 			p.foundApache()
@@ -303,36 +303,36 @@ func (p *htmlPage) startLink(href string) error {
 	}
 	if p.isIIS {
 		if size, ok := iisSize(p.lastText); ok {
-			l.entry.Size = size
+			link.entry.Size = size
 		}
 		p.lastText = ""
 	}
-	p.resolve(l)
-	if l.target == nil && l.list != nil && (p.isIndex || p.AnyTitle) {
+	p.resolve(link)
+	if link.target == nil && link.list != nil && (p.isIndex || p.AnyTitle) {
 		return errcode.Errorf(errcode.ListFailed, "the index has a malformed link: %.200q", href)
 	}
-	if p.link != nil && p.link.href == href && p.link.list == l.list {
+	if p.link != nil && p.link.href == href && p.link.list == link.list {
 		return nil
 	}
-	if l.isChild && l.list != nil {
+	if link.isChild && link.list != nil {
 		p.rowHasEntry = true
 	}
 	err := p.flush()
-	p.link = l
+	p.link = link
 	return err
 }
 
 // resolve sets the fields of a link that follow from its target.
-func (p *htmlPage) resolve(l *anchor) {
-	target, err := p.base.Parse(l.href)
+func (p *htmlPage) resolve(link *anchor) {
+	target, err := p.base.Parse(link.href)
 	if err != nil {
 		return
 	}
 	var folder string
-	folder, l.entry.Path, l.entry.Dir = splitPath(target)
-	l.target = target
+	folder, link.entry.Path, link.entry.Dir = splitPath(target)
+	link.target = target
 	sameServer := target.Scheme == p.Folder.Scheme && strings.EqualFold(target.Host, p.Folder.Host)
-	l.isChild = sameServer && folder == p.Folder.Path && l.entry.Path != ""
+	link.isChild = sameServer && folder == p.Folder.Path && link.entry.Path != ""
 }
 
 // linkNext records the first link to the next page.
@@ -362,20 +362,20 @@ var columns = sync.OnceValue(func() *regexp.Regexp {
 
 // flush ends the current link.
 func (p *htmlPage) flush() error {
-	l := p.link
+	link := p.link
 	p.link = nil
-	if l == nil {
+	if link == nil {
 		return nil
 	}
-	return p.classify(l)
+	return p.classify(link)
 }
 
 // emit adds the entry of a link.
-func (p *htmlPage) emit(l *anchor) error {
-	entry := l.entry
-	entry.Dir = entry.Dir || slices.Contains(l.labels, entry.Path+"/")
-	p.needed = max(p.needed, l.closings+1)
-	if m := columns().FindStringSubmatch(strings.ReplaceAll(l.details, "\u00a0", " ")); m != nil && entry.ModTime.IsZero() {
+func (p *htmlPage) emit(link *anchor) error {
+	entry := link.entry
+	entry.Dir = entry.Dir || slices.Contains(link.labels, entry.Path+"/")
+	p.needed = max(p.needed, link.closings+1)
+	if m := columns().FindStringSubmatch(strings.ReplaceAll(link.details, "\u00a0", " ")); m != nil && entry.ModTime.IsZero() {
 		for _, layout := range []string{"02-Jan-2006 15:04", "2006-01-02 15:04", "2006-Jan-02 15:04"} {
 			if modified, err := time.Parse(layout, m[1]); err == nil {
 				entry.ModTime = modified
@@ -388,9 +388,9 @@ func (p *htmlPage) emit(l *anchor) error {
 	}
 	p.count++
 	p.gap = 0
-	p.showsNames = p.showsNames || l.showsName() || (path.Ext(entry.Path) != "" && strings.Contains(l.text(), entry.Path))
+	p.showsNames = p.showsNames || link.showsName() || (path.Ext(entry.Path) != "" && strings.Contains(link.text(), entry.Path))
 	if entry.Dir {
 		entry.Size = content.UnknownSize
 	}
-	return p.add(entry, l.target)
+	return p.add(entry, link.target)
 }

@@ -77,45 +77,45 @@ func splitPath(target *url.URL) (folder, name string, isDir bool) {
 	return folder, name, isDir
 }
 
-func (l *anchor) text() string { return strings.Join(l.labels, " ") }
+func (a *anchor) text() string { return strings.Join(a.labels, " ") }
 
 // showsName reports whether the link's text is the name of its target, which may be shortened.
-func (l *anchor) showsName() bool {
-	return l.entry.Path != "" && slices.ContainsFunc(l.labels, func(label string) bool {
+func (a *anchor) showsName() bool {
+	return a.entry.Path != "" && slices.ContainsFunc(a.labels, func(label string) bool {
 		for _, ellipsis := range []string{"..>", "...", "…"} {
-			if start, cut := strings.CutSuffix(label, ellipsis); cut && start != "" && strings.HasPrefix(l.entry.Path, start) {
+			if start, cut := strings.CutSuffix(label, ellipsis); cut && start != "" && strings.HasPrefix(a.entry.Path, start) {
 				return true
 			}
 		}
-		return strings.Trim(label, "/") == l.entry.Path
+		return strings.Trim(label, "/") == a.entry.Path
 	})
 }
 
 // showsFileName reports whether the link's text looks like the name of a file or folder, and not like
 // that of a host.
-func (l *anchor) showsFileName() bool {
-	return slices.ContainsFunc(l.labels, func(label string) bool {
-		isHost := l.target != nil && strings.Contains(strings.ToLower(l.target.Host), strings.ToLower(strings.TrimSuffix(label, "/")))
+func (a *anchor) showsFileName() bool {
+	return slices.ContainsFunc(a.labels, func(label string) bool {
+		isHost := a.target != nil && strings.Contains(strings.ToLower(a.target.Host), strings.ToLower(strings.TrimSuffix(label, "/")))
 		return !isHost && patterns().fileName.MatchString(label)
 	})
 }
 
 // isUnescaped reports whether the link is a name that does not work as a URL, such as "100%" or "a:b".
-func (l *anchor) isUnescaped() bool {
-	return l.text() == l.href && (l.target == nil || l.target.Opaque != "")
+func (a *anchor) isUnescaped() bool {
+	return a.text() == a.href && (a.target == nil || a.target.Opaque != "")
 }
 
 // isNextPage reports whether the link's text says that it leads to the page after the given page.
-func (l *anchor) isNextPage(page Source) bool {
-	if l.target == nil || isDisabled(l.href) || l.showsName() {
+func (a *anchor) isNextPage(page Source) bool {
+	if a.target == nil || isDisabled(a.href) || a.showsName() {
 		return false
 	}
-	text := l.text()
-	if l.target.Path == page.URL.Path && l.target.RawQuery != "" {
+	text := a.text()
+	if a.target.Path == page.URL.Path && a.target.RawQuery != "" {
 		paged := patterns().next.MatchString(text) || patterns().arrow.MatchString(text) || text == strconv.Itoa(page.Number+1)
-		return paged && !l.inSentence
+		return paged && !a.inSentence
 	}
-	return patterns().next.MatchString(text) && strings.HasPrefix(l.target.Path, page.Folder.Path) && strings.ContainsAny(l.href, "0123456789")
+	return patterns().next.MatchString(text) && strings.HasPrefix(a.target.Path, page.Folder.Path) && strings.ContainsAny(a.href, "0123456789")
 }
 
 // isDisabled reports whether a link leads nowhere, as the link "Next" on the last page may.
