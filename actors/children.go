@@ -26,7 +26,7 @@ func (l childEngine) WithPrefix(ctx context.Context, prefix string) ([]string, e
 	return l.lists.WithPrefix(ctx, prefix)
 }
 
-// warmNode implements warmactor.WarmEngine.
+// warmNode implements warmactor.Node.
 type warmNode struct{ *System }
 
 // DeleteCompletion leaves an unreadable group alone, because no user has named it.

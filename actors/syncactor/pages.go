@@ -57,7 +57,6 @@ func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.R
 	return syncs.PagesAppended{Table: table}, err
 }
 
-// addPage stores entries of a run, and returns the table extended by their page.
 // addPages stores pages, and appends them to a table.
 func (w *worker) addPages(
 	ctx context.Context, run int64, table syncs.Table, entries ...[]syncs.Entry,

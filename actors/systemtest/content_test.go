@@ -99,10 +99,10 @@ func TestClusterContentOfPaused(t *testing.T) {
 	t.Parallel()
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.create(c.any(0), c.spec("a"), false)
-		for _, patience := range []time.Duration{0, 12 * time.Second} {
+		for _, timeout := range []time.Duration{0, 12 * time.Second} {
 			for _, sys := range c.systems {
 				began := time.Now()
-				body, err := sys.Read(c.Context(), "a", watch.ReadOptions{PausedTimeout: patience})
+				body, err := sys.Read(c.Context(), "a", watch.ReadOptions{PausedTimeout: timeout})
 				if err != nil {
 					c.Fatal(err)
 				}
@@ -111,8 +111,8 @@ func TestClusterContentOfPaused(t *testing.T) {
 				if err := body.Close(); err != nil {
 					c.Error(err)
 				}
-				if took := time.Since(began); took < patience || took > patience+time.Second {
-					c.Errorf("with a patience of %v it took %v", patience, took)
+				if took := time.Since(began); took < timeout || took > timeout+time.Second {
+					c.Errorf("with a timeout of %v it took %v", timeout, took)
 				}
 			}
 		}

@@ -83,7 +83,7 @@ type Outcome struct {
 	Err  *errcode.Error
 }
 
-// OutcomeOf returns the End for a terminal state; done is the number of bytes stored before.
+// OutcomeOf returns the Outcome of a terminal state; done is the number of bytes stored before.
 func OutcomeOf(s *transfer.State, done int64) Outcome {
 	end := Outcome{
 		ID:        s.Spec.ID,

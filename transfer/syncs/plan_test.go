@@ -34,8 +34,8 @@ type world struct {
 	index               [][]Entry
 	rules               Rules
 	limit               MaxDelete
-	// spoil may change the listing of the source.
-	spoil func([]File) []File
+	// damage may change the listing of the source.
+	damage func([]File) []File
 	// restartEvery is the number of pages after which the plan is interrupted; 0 means never.
 	restartEvery int
 }
@@ -63,8 +63,8 @@ func (w *world) plan(t *testing.T) (pages []*Page) {
 	for from, interrupted := (Cursor{}), true; interrupted; {
 		interrupted = false
 		source := list(w.source, from.After)
-		if w.spoil != nil {
-			source = w.spoil(source)
+		if w.damage != nil {
+			source = w.damage(source)
 		}
 		in := Input{Source: slices.Values(source), Destination: slices.Values(list(w.destination, from.After)), Index: pagesOf(w.index), From: from}
 		in.Due = func() bool { return w.restartEvery > 0 }
@@ -246,9 +246,9 @@ func TestDeletionLimits(t *testing.T) {
 	}
 }
 
-// spoiler returns a function that makes a listing fail in a folder, fail permanently, repeat itself
+// randomDamage returns a function that makes a listing fail in a folder, fail permanently, repeat itself
 // or lose its order.
-func spoiler(r *rand.Rand) func([]File) []File {
+func randomDamage(r *rand.Rand) func([]File) []File {
 	failure := errcode.Errorf(errcode.ListFailed, "refused")
 	kind := r.IntN(4)
 	return func(files []File) []File {
@@ -288,10 +288,10 @@ func TestRandomRuns(t *testing.T) {
 					delete(w.source, path)
 				}
 			}
-			w.spoil = nil
+			w.damage = nil
 			w.restartEvery = 0
 			if r.IntN(2) == 0 && run < 7 {
-				w.spoil = spoiler(r)
+				w.damage = randomDamage(r)
 			} else {
 				w.restartEvery = r.IntN(3)
 			}
@@ -351,7 +351,7 @@ func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
 	w := newWorld()
 	w.rules.Delete = DeleteAll
 	w.destination["a"] = file{"one", epoch}
-	w.spoil = func([]File) []File { return []File{{Path: "link", Version: content.Version{Kind: content.Link}}} }
+	w.damage = func([]File) []File { return []File{{Path: "link", Version: content.Version{Kind: content.Link}}} }
 	if _, verdict, _ := w.run(t); verdict != Held {
 		t.Errorf("verdict %d", verdict)
 	}

@@ -22,7 +22,7 @@ type Sync struct {
 	// of an earlier process wait until a user resumes them.
 	OnDemand bool
 
-	// activity is the activity in progress, or nil.
+	// activity is the work in progress, or nil.
 	activity *activity
 	// parked means that the run waits for a user, and its batches have been paused.
 	parked bool

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/completion"
 )
 
-// spoil replaces the record of a member with an empty envelope. The format 0 makes it a damaged record.
-func (f *fixture) spoil(id string, format uint32) {
+// blankRecord replaces the record of a member with an empty envelope. The format 0 makes it a damaged record.
+func (f *fixture) blankRecord(id string, format uint32) {
 	f.Helper()
 	old, _ := f.store.Records.Get(f.Context(), record.TransferKey(id))
 	body, _ := proto.Marshal(&recordpb.Envelope{Format: format})
@@ -29,7 +29,7 @@ func TestCompletionWaitsForAnIntactMemberThatItCannotRead(t *testing.T) {
 		for id, format := range map[string]uint32{"damaged": 0, "returns": record.NewestFormat + 1, "removed": record.NewestFormat + 1} {
 			f.completion(id, func(s *completion.Spec) { s.Policy = completion.AllSucceeded })
 			f.join(id, id, transfer.PhaseQueued)
-			f.spoil(id, format)
+			f.blankRecord(id, format)
 			f.enable(id)
 		}
 		entitytest.Settle(time.Minute)
@@ -50,7 +50,7 @@ func TestTaskWaitsForAnIntactMemberThatItCannotRead(t *testing.T) {
 		f.start()
 		f.completion("g")
 		f.join("g", "a", transfer.PhaseCompleted)
-		f.spoil("a", record.NewestFormat+1)
+		f.blankRecord("a", record.NewestFormat+1)
 		f.enable("g")
 		entitytest.Settle(time.Second)
 		f.wantCompletion("g", completion.PhaseTriggered)

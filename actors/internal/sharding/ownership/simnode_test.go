@@ -226,9 +226,9 @@ func (p *simNode) bars(o Owner) bool {
 	return !p.old && o.Node != p.self.Node && p.now.Before(p.node(o).barredTo)
 }
 
-// doubts reports whether the lease of an owner is examined. A pause or the loss of the store is noticed
+// suspects reports whether the lease of an owner is examined. A pause or the loss of the store is noticed
 // at once, which is the worst case for safety. With lastingFaults, the owner must announce the loss.
-func (p *simNode) doubts(o Owner) bool {
+func (p *simNode) suspects(o Owner) bool {
 	other := p.node(o)
 	lost := other.lacksStore() || (p.scenario != lastingFaults && p.now.Before(other.cutTo))
 	return o != p.self && (o != other.self || !p.reaches(other.number) || p.now.Before(other.pausedTo) || lost)
@@ -269,7 +269,7 @@ func (p *simNode) writeLeases() {
 		verdict := p.seen.judge(o, e)
 		current := seen.Version == storage.Version(strconv.Itoa(stored.version))
 		switch {
-		case i == p.number || !p.doubts(o):
+		case i == p.number || !p.suspects(o):
 		case verdict == wake && current:
 			*stored = storedLease{Woken(seen.Lease), stored.version + 1}
 		case verdict == revoke && p.broken != noRevocation && (current || p.broken == blindRevocation):
@@ -295,7 +295,7 @@ func (p *simNode) checkRevocation(victim *simNode, o Owner, onRefusal bool) {
 
 // ended reports whether the shards of an owner may be taken.
 func (p *simNode) ended(o Owner) bool {
-	if !p.doubts(o) {
+	if !p.suspects(o) {
 		return false
 	}
 	e := p.evidence(o)
