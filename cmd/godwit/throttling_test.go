@@ -109,3 +109,16 @@ func TestThrottlingIsNeitherSuccessNorAbsence(t *testing.T) {
 		})
 	}
 }
+
+func TestUnlistedWildcardDoesNotStopOtherSources(t *testing.T) {
+	speedtest.Slow(t)
+	w := newThrottledWorld(t)
+	w.throttle("List", 1, math.MaxInt32, "")
+	out := w.cp(t, 7, "--retries", "0", "s3://bucket/d/a*", "d/b", "out/")
+	if got, want := filesIn(t, "out"), map[string]string{"b": "2"}; !maps.Equal(got, want) {
+		t.Errorf("got the files %v, want %v", got, want)
+	}
+	if !strings.Contains(out, "s3://bucket/d/a*: ") || !strings.Contains(out, "SlowDown") {
+		t.Errorf("got %q, want the wildcard and SlowDown", out)
+	}
+}

@@ -126,6 +126,9 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 	for _, want := range all.folders {
 		steps = append(steps, func() error { return submit.RunSyncOnce(ctx, &c.Runner, s, want) })
 	}
+	for _, failure := range all.failures {
+		steps = append(steps, func() error { return failure })
+	}
 	if len(steps) == 0 {
 		return &cli.Error{Code: string(errcode.SourceMissing), Message: "no regular file outside DST matches"}
 	}

@@ -2,6 +2,7 @@ package create
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -31,6 +32,8 @@ type sources struct {
 	files   []*file
 	// folders has a sync for each folder, and with -r for each wildcard.
 	folders []*pb.Sync
+	// failures has an error for each wildcard that could not be listed.
+	failures []error
 }
 
 // sourceFinder finds the files and folders that the arguments of cp or mv stand for.
@@ -61,6 +64,9 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	}
 	if w != nil {
 		switch expands, err := sf.wildcards.expandsSource(ctx, s, w, all.to); {
+		case all.several && errors.As(err, new(undecidedError)):
+			all.failures = append(all.failures, cli.WithLocation(err, from.shown()))
+			return nil
 		case err != nil:
 			return err
 		case expands:

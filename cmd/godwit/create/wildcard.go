@@ -46,13 +46,18 @@ func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wi
 	return matched, ifUndecided(w, err)
 }
 
+// undecidedError wraps the failure of a listing that was to show what a wildcard stands for.
+type undecidedError struct{ error }
+
+func (e undecidedError) Unwrap() error { return e.error }
+
 // ifUndecided returns the error of a listing if using w as a name could wrongly report a missing file. Other
 // errors are left to that use. Without a star, w is a name wherever its folder cannot be listed at all.
 func ifUndecided(w *address.Wildcard, err error) error {
 	code := errcode.Code(client.CodeOf(err))
 	unlistable := strings.HasPrefix(string(code), "list.") && code != errcode.NotFolder
 	if code.Retryable() || (unlistable && w.HasStar) {
-		return err
+		return undecidedError{err}
 	}
 	return nil
 }
