@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -120,5 +121,26 @@ func TestUnlistedWildcardDoesNotStopOtherSources(t *testing.T) {
 	}
 	if !strings.Contains(out, "s3://bucket/d/a*: ") || !strings.Contains(out, "SlowDown") {
 		t.Errorf("got %q, want the wildcard and SlowDown", out)
+	}
+}
+
+func TestNameLikeAWildcardOutlastsAnOutage(t *testing.T) {
+	speedtest.Full(t)
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case requests.Add(1) <= 3: // a listing makes three attempts on its own
+			w.WriteHeader(http.StatusBadGateway)
+		case r.URL.Path == "/a*b.txt":
+			_, _ = w.Write([]byte("1"))
+		default:
+			http.NotFound(w, r)
+		}
+	}))
+	defer server.Close()
+	out := t.TempDir()
+	newCopyWorld(t).godwit(t, 0, "get", server.URL+"/a*b.txt", out+"/")
+	if got, want := filesIn(t, out), map[string]string{"a*b.txt": "1"}; !maps.Equal(got, want) {
+		t.Errorf("got the files %v, want %v", got, want)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
@@ -19,16 +18,13 @@ import (
 func (r *removal) removeEntries(ctx context.Context, req *pb.RemoveEntriesRequest) error {
 	pending := req.GetEntries()
 	attempted := 0
-	printWait := r.waitPrinter()
 	var refusal *client.Error
 	policy := retry.Policy{
 		Retries:    int(r.retries),
 		Retryable:  func(err error) bool { return errors.As(err, &refusal) && refusal.Busy },
 		Backoff:    func(failures int) time.Duration { return max(retry.LikeTransfer(failures), refusal.RetryAfter) },
 		Progressed: func() bool { return len(pending) < attempted },
-		Waiting: func(cause error, delay time.Duration) {
-			printWait(&pb.RetryWait{Cause: cli.Describe(cause), Delay: durationpb.New(delay)})
-		},
+		Waiting:    r.retryPrinter(),
 	}
 	err := retry.Do(ctx, policy, func() (err error) {
 		attempted = len(pending)

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
@@ -27,5 +29,13 @@ func (c *invocation) waitPrinter() func(*pb.RetryWait) {
 		silent = 0
 		cause := wait.GetCause()
 		c.App.Warn(fmt.Sprintf("%s [%s], next try in %s", cause.GetMessage(), cause.GetCode(), cli.ShortDuration(max(delay, time.Second))))
+	}
+}
+
+// retryPrinter is like waitPrinter, for the retries of the command itself.
+func (c *invocation) retryPrinter() func(cause error, delay time.Duration) {
+	printWait := c.waitPrinter()
+	return func(cause error, delay time.Duration) {
+		printWait(&pb.RetryWait{Cause: cli.Describe(cause), Delay: durationpb.New(delay)})
 	}
 }

@@ -2,6 +2,7 @@ package create
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
+	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -33,8 +35,25 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 }
 
 // expands reports whether w should be treated as a pattern. That is the case if no entry has that
-// literal name and at least one file matches.
+// literal name and at least one file matches. It waits out an outage, as the transfer of a file with that
+// name would.
 func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
+	policy := retry.Policy{Retries: int(m.retries), Retryable: isOutage, Waiting: m.retryPrinter()}
+	expands, err := retry.Get(ctx, policy, func() (bool, error) { return m.expandsNow(ctx, s, w, to) })
+	if err != nil && ctx.Err() != nil {
+		return false, context.Cause(ctx)
+	}
+	return expands, err
+}
+
+// isOutage reports whether a listing has failed with a temporary error for which the node has not waited.
+func isOutage(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && errcode.Code(e.Code).Retryable() && !e.Busy
+}
+
+// expandsNow is one attempt of expands.
+func (m *matcher) expandsNow(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
 	listing, err := m.listing(w, to)
 	if err != nil {
 		return false, nil //nolint:nilerr // the use of the name reports it

@@ -42,7 +42,7 @@ func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *addr
 		return false, err
 	}
 	if !isPattern {
-		if expands, _ := m.expands(ctx, s, w, to); expands { // only the warning depends on it
+		if expands, _ := m.expandsNow(ctx, s, w, to); expands { // only the warning depends on it
 			m.warnOfName(w)
 		}
 		return false, nil
