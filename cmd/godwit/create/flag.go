@@ -1,15 +1,15 @@
 package create
 
 import (
-	"godwit/cmd/godwit/address"
-	pb "godwit/protos/godwit/v1"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	pb "godwit/protos/godwit/v1"
 )
 
 // flagGroup is a group of flags in the help.
@@ -46,22 +46,22 @@ type flag struct {
 }
 
 // addFlags defines the flags of a kind of command, and their places in its help.
-func (c *invocation) addFlags(k kind, cmd *cobra.Command) {
-	c.flagSet = cmd.Flags()
-	c.rows = map[string]flag{}
+func (inv *invocation) addFlags(k kind, cmd *cobra.Command) {
+	inv.flagSet = cmd.Flags()
+	inv.rows = map[string]flag{}
 	var layout cli.HelpLayout
-	for _, group := range c.flagTable() {
+	for _, group := range inv.flagTable() {
 		var names []string
 		for _, f := range group.flags {
 			if f.in&k == 0 {
 				continue
 			}
 			f.define(cmd)
-			c.rows[f.name] = f
+			inv.rows[f.name] = f
 			if f.on == folders {
-				cli.SetScope(c.flagSet, f.name, cli.ForFolders)
+				cli.SetScope(inv.flagSet, f.name, cli.ForFolders)
 			} else if f.on != 0 && f.on&folders == 0 {
-				cli.SetScope(c.flagSet, f.name, cli.ForFiles)
+				cli.SetScope(inv.flagSet, f.name, cli.ForFiles)
 			}
 			names = append(names, f.name)
 			if f.common&k != 0 {
@@ -72,16 +72,16 @@ func (c *invocation) addFlags(k kind, cmd *cobra.Command) {
 			layout.Groups = append(layout.Groups, cli.HelpGroup{Title: group.title, Names: strings.Join(names, " ")})
 		}
 	}
-	c.App.SetHelpLayout(cmd, layout)
+	inv.App.SetHelpLayout(cmd, layout)
 
-	if c.has("start-at") {
-		c.start.Add(c.flagSet)
+	if inv.has("start-at") {
+		inv.start.Add(inv.flagSet)
 	}
-	if c.has("detach") {
-		c.AddFlags(cmd)
+	if inv.has("detach") {
+		inv.AddFlags(cmd)
 	} else {
-		c.Target.Add(cmd)
-		c.App.AddOutput(cmd)
+		inv.Target.Add(cmd)
+		inv.App.AddOutput(cmd)
 	}
 }
 
@@ -114,47 +114,47 @@ func (f flag) define(cmd *cobra.Command) {
 }
 
 // has reports whether the command has a flag.
-func (c *invocation) has(name string) bool {
-	_, found := c.rows[name]
+func (inv *invocation) has(name string) bool {
+	_, found := inv.rows[name]
 	return found
 }
 
 // typedFlags returns the rows of the flags on the command line, in the order of their names.
-func (c *invocation) typedFlags() (rows []flag) {
-	c.flagSet.Visit(func(f *pflag.Flag) { rows = append(rows, c.rows[f.Name]) })
+func (inv *invocation) typedFlags() (rows []flag) {
+	inv.flagSet.Visit(func(f *pflag.Flag) { rows = append(rows, inv.rows[f.Name]) })
 	return rows
 }
 
 // isTyped reports whether a flag is on the command line.
-func (c *invocation) isTyped(name string) bool {
-	return slices.ContainsFunc(c.typedFlags(), func(f flag) bool { return f.name == name })
+func (inv *invocation) isTyped(name string) bool {
+	return slices.ContainsFunc(inv.typedFlags(), func(f flag) bool { return f.name == name })
 }
 
 // givenFlags is like typedFlags, but includes the flags that environment variables have set.
-func (c *invocation) givenFlags() (rows []flag) {
-	c.flagSet.VisitAll(func(f *pflag.Flag) {
+func (inv *invocation) givenFlags() (rows []flag) {
+	inv.flagSet.VisitAll(func(f *pflag.Flag) {
 		if f.Changed {
-			rows = append(rows, c.rows[f.Name])
+			rows = append(rows, inv.rows[f.Name])
 		}
 	})
 	return rows
 }
 
 // checkRoute refuses a flag that does not apply to the route that the arguments have chosen.
-func (c *invocation) checkRoute(r route) error {
-	flags := c.givenFlags()
+func (inv *invocation) checkRoute(r route) error {
+	flags := inv.givenFlags()
 	if r == folders { // a variable for single files must not keep get from downloading folders
-		flags = c.typedFlags()
+		flags = inv.typedFlags()
 	}
 	for _, f := range flags {
-		if f.value == &c.digest && c.digest.algorithm != "" {
+		if f.value == &inv.digest && inv.digest.algorithm != "" {
 			f.on = singleFiles
 		}
 		switch {
 		case f.on == 0 || f.on&r != 0:
-		case f.on == folders && !c.isTyped(f.name):
+		case f.on == folders && !inv.isTyped(f.name):
 			// Nor must a variable for folders keep cp from copying a file.
-		case f.on == folders && c.recursive:
+		case f.on == folders && inv.recursive:
 			return cli.Usagef("--%s applies to folders and to wildcards in quotes, but a source is a single file", f.name)
 		case f.on == folders:
 			return cli.Usagef("--%s needs -r", f.name)
@@ -172,9 +172,9 @@ func (c *invocation) checkRoute(r route) error {
 }
 
 // checkStandardInput refuses a command in which several flags would read standard input.
-func (c *invocation) checkStandardInput() error {
+func (inv *invocation) checkStandardInput() error {
 	var readers []string
-	for _, f := range c.givenFlags() {
+	for _, f := range inv.givenFlags() {
 		var names []string
 		switch value := f.value.(type) {
 		case *string:
@@ -198,8 +198,8 @@ func (c *invocation) checkStandardInput() error {
 }
 
 // checkSide refuses a flag for one end that has no effect on that end.
-func (c *invocation) checkSide(s *side, at operand) error {
-	for _, f := range c.givenFlags() {
+func (inv *invocation) checkSide(s *side, at operand) error {
+	for _, f := range inv.givenFlags() {
 		switch {
 		case f.side != s:
 		case !at.Scheme().HasHost():
@@ -214,15 +214,15 @@ func (c *invocation) checkSide(s *side, at operand) error {
 // checkEffects warns about each flag that has no effect on any transfer of the command. If the flag's
 // effect is essential, it returns an error instead. Values from environment variables cause
 // neither, because a variable is a default for many commands.
-func (c *invocation) checkEffects(all []use) error {
+func (inv *invocation) checkEffects(all []use) error {
 	if len(all) == 0 {
 		return nil
 	}
 	for i := range all {
-		all[i].flags = c.flagSet
-		all[i].server = !c.local()
+		all[i].flags = inv.flagSet
+		all[i].server = !inv.local()
 	}
-	for _, f := range c.typedFlags() {
+	for _, f := range inv.typedFlags() {
 		if on, isSwitch := f.value.(*bool); isSwitch && !*on {
 			continue
 		}
@@ -233,8 +233,8 @@ func (c *invocation) checkEffects(all []use) error {
 			if need.essential {
 				return cli.Usagef("--%s has no effect %s", f.name, need.otherwise)
 			}
-			if !c.Quiet.Quiet {
-				c.App.Warn("--" + f.name + " has no effect " + need.otherwise)
+			if !inv.Quiet.Quiet {
+				inv.App.Warn("--" + f.name + " has no effect " + need.otherwise)
 			}
 			break
 		}
@@ -243,21 +243,21 @@ func (c *invocation) checkEffects(all []use) error {
 }
 
 // checkS3Server refuses the flags that choose an S3 server if they do not apply to a place.
-func (c *invocation) checkS3Server(at *pb.Endpoint) error {
+func (inv *invocation) checkS3Server(at *pb.Endpoint) error {
 	namesServer := func(f flag) bool { return f.name == "source-endpoint-url" || f.name == "source-profile" }
-	if !address.TakesFlags(at) && slices.ContainsFunc(c.typedFlags(), namesServer) {
+	if !address.TakesFlags(at) && slices.ContainsFunc(inv.typedFlags(), namesServer) {
 		return cli.Usagef("--source-endpoint-url and --source-profile need the URL of a bucket; a remote has its own settings")
 	}
 	return nil
 }
 
 // resolveIfExists applies --if-newer to --if-exists.
-func (c *invocation) resolveIfExists() error {
+func (inv *invocation) resolveIfExists() error {
 	switch {
-	case c.OnlyNewer && c.ifExists != "" && c.ifExists != "overwrite":
-		return cli.Usagef("--if-newer replaces an existing file; it cannot be combined with --if-exists %s", c.ifExists)
-	case c.OnlyNewer:
-		c.ifExists = "overwrite"
+	case inv.OnlyNewer && inv.ifExists != "" && inv.ifExists != "overwrite":
+		return cli.Usagef("--if-newer replaces an existing file; it cannot be combined with --if-exists %s", inv.ifExists)
+	case inv.OnlyNewer:
+		inv.ifExists = "overwrite"
 	}
 	return nil
 }

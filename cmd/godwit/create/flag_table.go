@@ -9,26 +9,26 @@ import (
 
 // flagTable lists the flags of get, put, cp, mv, sync, sync create and ls in the order of the help. A name
 // has several rows if it means something else in another command.
-func (c *invocation) flagTable() []flagGroup {
+func (inv *invocation) flagTable() []flagGroup {
 	return []flagGroup{
 		{"Runs", []flag{
 			{
 				name:   "every",
-				value:  &c.every,
+				value:  &inv.every,
 				in:     createCmd,
 				common: createCmd,
 				usage:  "time from the start of one run to the next, such as 6h or 7d; at least 1m",
 			},
 			{
 				name:   "cron",
-				value:  &c.cron,
+				value:  &inv.cron,
 				in:     createCmd,
 				common: createCmd,
 				usage:  "schedule as a cron `expression`: '0 3 * * *' is every day at 3:00",
 			},
 			{
 				name:   "replace",
-				value:  &c.replace,
+				value:  &inv.replace,
 				in:     createCmd,
 				common: createCmd,
 				usage:  "replace the settings or the source of an existing sync and keep its index",
@@ -37,7 +37,7 @@ func (c *invocation) flagTable() []flagGroup {
 		{"Selection", []flag{
 			{
 				name:   "include",
-				value:  &c.include,
+				value:  &inv.include,
 				in:     selectCmds,
 				common: syncCmds | checkCmd | rmCmd,
 				on:     folders,
@@ -45,7 +45,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:   "exclude",
-				value:  &c.exclude,
+				value:  &inv.exclude,
 				in:     selectCmds,
 				common: syncCmds | checkCmd | rmCmd,
 				on:     folders,
@@ -53,7 +53,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "include-from",
-				value: &c.includeFrom,
+				value: &inv.includeFrom,
 				stdin: true,
 				in:    selectCmds,
 				on:    folders,
@@ -61,7 +61,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "exclude-from",
-				value: &c.excludeFrom,
+				value: &inv.excludeFrom,
 				stdin: true,
 				in:    selectCmds,
 				on:    folders,
@@ -69,7 +69,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "files-from",
-				value: &c.filesFrom,
+				value: &inv.filesFrom,
 				stdin: true,
 				in:    selectCmds,
 				on:    folders,
@@ -77,7 +77,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "from0",
-				value: &c.from0,
+				value: &inv.from0,
 				in:    selectCmds,
 				on:    folders,
 				needs: []condition{withList},
@@ -85,42 +85,42 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "skip-archived",
-				value: &c.sync.SkipArchived,
+				value: &inv.sync.SkipArchived,
 				in:    folderCmds,
 				on:    folders,
 				usage: "skip archived objects, such as those in Glacier, instead of failing them",
 			},
 			{
 				name:  "min-size",
-				value: &c.minSize,
+				value: &inv.minSize,
 				in:    selectCmds,
 				on:    folders,
 				usage: "skip files smaller than this",
 			},
 			{
 				name:  "max-size",
-				value: &c.maxSize,
+				value: &inv.maxSize,
 				in:    selectCmds,
 				on:    folders,
 				usage: "skip files larger than this, such as 2G",
 			},
 			{
 				name:  "min-age",
-				value: &c.minAge,
+				value: &inv.minAge,
 				in:    selectCmds,
 				on:    folders,
 				usage: "skip files modified less than this long ago, such as 10m",
 			},
 			{
 				name:  "max-age",
-				value: &c.maxAge,
+				value: &inv.maxAge,
 				in:    selectCmds,
 				on:    folders,
 				usage: "skip files modified more than this long ago, such as 7d",
 			},
 			{
 				name:  "stable-for",
-				value: &c.stableFor,
+				value: &inv.stableFor,
 				in:    folderCmds,
 				on:    folders,
 				usage: "copy only files that are unchanged in two listings this far apart, such as 1m",
@@ -129,7 +129,7 @@ func (c *invocation) flagTable() []flagGroup {
 		{"Changes", []flag{
 			{
 				name:   "delete",
-				value:  &c.delete,
+				value:  &inv.delete,
 				words:  []string{"own", "all"},
 				bare:   "own",
 				in:     syncCmds,
@@ -138,7 +138,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:   "content",
-				value:  &c.content,
+				value:  &inv.content,
 				in:     checkCmd,
 				common: checkCmd,
 				usage:  "read both files, and rely on no checksum or time",
@@ -146,55 +146,55 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "recursive",
 				short:  "r",
-				value:  &c.recursive,
+				value:  &inv.recursive,
 				in:     rmCmd,
 				common: rmCmd,
 				usage:  "remove folders with their content",
 			},
 			{
 				name:   "yes",
-				value:  &c.yes,
+				value:  &inv.yes,
 				in:     rmCmd,
 				common: rmCmd,
 				usage:  "do not ask before removing folders",
 			},
 			{
 				name:  "glob",
-				value: &c.glob,
+				value: &inv.glob,
 				in:    mvCmd | rmCmd,
 				usage: "read ? and [] as wildcards even in an argument without *",
 			},
 			{
 				name:   "dry-run",
-				value:  &c.sync.DryRun,
+				value:  &inv.sync.DryRun,
 				in:     fileCmds | syncCmds | rmCmd,
 				common: copyCmds | syncCmd | rmCmd,
 				usage:  "list what would be done, and change nothing",
 			},
 			{
 				name:   "remove-source",
-				value:  &c.sync.RemoveSource,
+				value:  &inv.sync.RemoveSource,
 				in:     syncCmds,
 				common: createCmd,
 				usage:  "remove each file from SRC once its copy is proven equal",
 			},
 			{
 				name:  "outbox",
-				value: &c.sync.Outbox,
+				value: &inv.sync.Outbox,
 				in:    mvCmd | syncCmds,
 				on:    folders,
 				usage: "take a copy that has disappeared from DST for collected, and do not send it again",
 			},
 			{
 				name:  "archive-dir",
-				value: &c.archiveDir,
+				value: &inv.archiveDir,
 				in:    mvCmd | syncCmds,
 				on:    folders,
 				usage: "move each file whose copy is proven equal to this `folder` on the server of SRC",
 			},
 			{
 				name:   "max-delete",
-				value:  &c.sync.MaxDelete,
+				value:  &inv.sync.MaxDelete,
 				in:     syncCmds,
 				common: createCmd,
 				usage: "wait for approval if a run would delete more than `N|P%|off` files " +
@@ -202,40 +202,40 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "delete-excluded",
-				value: &c.sync.DeleteExcluded,
+				value: &inv.sync.DeleteExcluded,
 				in:    syncCmds,
 				usage: "also delete the files at DST that are not selected; implies --delete",
 			},
 			{
 				name:  "ignore-errors",
-				value: &c.sync.IgnoreErrors,
+				value: &inv.sync.IgnoreErrors,
 				in:    syncCmds,
 				usage: "delete even if files have failed or folders could not be listed",
 			},
 			{
 				name:  "backup-dir",
-				value: &c.backupDir,
+				value: &inv.backupDir,
 				in:    copyCmds | syncCmds,
 				on:    folders,
 				usage: "move replaced and deleted files to this `folder` outside DST",
 			},
 			{
 				name:  "backup-suffix",
-				value: &c.sync.BackupSuffix,
+				value: &inv.sync.BackupSuffix,
 				in:    copyCmds | syncCmds,
 				on:    folders,
 				usage: "keep replaced and deleted files with this `text` after their names; {time} is the start of the run",
 			},
 			{
 				name:  "update",
-				value: &c.sync.Update,
+				value: &inv.sync.Update,
 				in:    folderCmds,
 				on:    folders,
 				usage: "keep a file that is newer at the destination",
 			},
 			{
 				name:  "compare",
-				value: &c.compare,
+				value: &inv.compare,
 				words: []string{"version", "checksum", "size"},
 				in:    cpCmd | syncCmds,
 				on:    folders,
@@ -243,14 +243,14 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "if-exists",
-				value: &c.ifExists,
+				value: &inv.ifExists,
 				words: existsWords,
 				in:    syncCmds,
 				usage: "what to do with a different file at DST (default overwrite; fail if sources are removed)",
 			},
 			{
 				name:  "links",
-				value: &c.links,
+				value: &inv.links,
 				words: []string{"skip", "keep", "follow"},
 				in:    copyCmds | syncCmds | checkCmd,
 				on:    folders,
@@ -258,21 +258,21 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "empty-dirs",
-				value: &c.sync.EmptyDirs,
+				value: &inv.sync.EmptyDirs,
 				in:    folderCmds,
 				on:    folders,
 				usage: "also create the empty folders of the source",
 			},
 			{
 				name:  "perms",
-				value: &c.sync.Perms,
+				value: &inv.sync.Perms,
 				in:    copyCmds | syncCmds,
 				on:    folders,
 				usage: "copy permission bits between local folders",
 			},
 			{
 				name:  "inplace",
-				value: &c.upload.Inplace,
+				value: &inv.upload.Inplace,
 				in:    syncCmds,
 				usage: "write directly to the final names, for SFTP and FTP servers that refuse renames",
 			},
@@ -281,7 +281,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "out",
 				short:  "O",
-				value:  &c.out,
+				value:  &inv.out,
 				in:     getCmd,
 				common: getCmd,
 				on:     downloads,
@@ -290,7 +290,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "directory-prefix",
 				short:  "P",
-				value:  &c.folder,
+				value:  &inv.folder,
 				in:     getCmd,
 				common: getCmd,
 				needs:  []condition{notStdout, belowPrefix},
@@ -299,7 +299,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:  "content-disposition",
 				short: "J",
-				value: &c.contentDisposition,
+				value: &inv.contentDisposition,
 				in:    getCmd,
 				on:    downloads,
 				needs: []condition{overHTTP, unnamed},
@@ -308,7 +308,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "input-file",
 				short:  "i",
-				value:  &c.input,
+				value:  &inv.input,
 				stdin:  true,
 				in:     getCmd,
 				common: getCmd,
@@ -319,7 +319,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "input-file",
 				short:  "i",
-				value:  &c.input,
+				value:  &inv.input,
 				stdin:  true,
 				in:     putCmd,
 				common: putCmd,
@@ -328,7 +328,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "base",
-				value: &c.base,
+				value: &inv.base,
 				in:    getCmd,
 				on:    downloads,
 				needs: []condition{with("input-file")},
@@ -337,7 +337,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "recursive",
 				short:  "r",
-				value:  &c.recursive,
+				value:  &inv.recursive,
 				in:     getCmd,
 				common: getCmd,
 				usage:  "download a folder and its subfolders into DEST",
@@ -345,7 +345,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "recursive",
 				short:  "r",
-				value:  &c.recursive,
+				value:  &inv.recursive,
 				in:     copyCmds,
 				common: copyCmds,
 				usage:  "take the content of a folder, with its subfolders",
@@ -353,41 +353,41 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "recursive",
 				short:  "r",
-				value:  &c.recursive,
+				value:  &inv.recursive,
 				in:     lsCmd,
 				common: lsCmd,
 				usage:  "list the files in all subfolders, and omit the folders",
 			},
 			{
 				name:   "total",
-				value:  &c.listStyle.Total,
+				value:  &inv.listStyle.Total,
 				in:     lsCmd,
 				common: lsCmd,
 				usage:  "end with the number of files and their total size",
 			},
 			{
 				name:   "human",
-				value:  &c.listStyle.Human,
+				value:  &inv.listStyle.Human,
 				in:     lsCmd,
 				common: lsCmd,
 				usage:  "show sizes with units, such as 1.5 MiB",
 			},
 			{
 				name:  "after",
-				value: &c.after,
+				value: &inv.after,
 				in:    lsCmd,
 				usage: "start after this `path`, to resume a listing",
 			},
 			{
 				name:  "sort-first",
-				value: &c.sync.SortFirst,
+				value: &inv.sync.SortFirst,
 				in:    folderCmds | lsCmd | checkCmd | rmCmd,
 				on:    folders,
 				usage: "read the whole listing before using it, for S3 servers that do not sort",
 			},
 			{
 				name:  "any-index",
-				value: &c.sync.AnyIndex,
+				value: &inv.sync.AnyIndex,
 				in:    folderCmds | lsCmd | checkCmd,
 				on:    folders,
 				needs: []condition{overHTTP},
@@ -395,14 +395,14 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "mirror",
-				value: &c.mirrors,
+				value: &inv.mirrors,
 				in:    getCmd | cpCmd,
 				on:    downloads,
 				usage: "another `URL` of the same file (repeatable)",
 			},
 			{
 				name:   "if-exists",
-				value:  &c.ifExists,
+				value:  &inv.ifExists,
 				words:  existsWords,
 				in:     getCmd | mvCmd,
 				common: getCmd | mvCmd,
@@ -411,7 +411,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:   "if-exists",
-				value:  &c.ifExists,
+				value:  &inv.ifExists,
 				words:  existsWords,
 				in:     putCmd | cpCmd,
 				common: putCmd | cpCmd,
@@ -420,7 +420,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:   "if-newer",
-				value:  &c.OnlyNewer,
+				value:  &inv.OnlyNewer,
 				in:     getCmd | cpCmd,
 				common: getCmd | cpCmd,
 				on:     downloads | folders,
@@ -430,7 +430,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "continue",
 				short:  "c",
-				value:  &c.ContinueFile,
+				value:  &inv.ContinueFile,
 				in:     getCmd | cpCmd,
 				common: getCmd,
 				on:     downloads | folders,
@@ -448,14 +448,14 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "continue-from",
-				value: &c.partial,
+				value: &inv.partial,
 				in:    getCmd | cpCmd,
 				on:    downloads,
 				usage: "resume from this partial `file`, left by another program",
 			},
 			{
 				name:  "remote-time",
-				value: &c.transfer.RemoteTime,
+				value: &inv.transfer.RemoteTime,
 				in:    getCmd | cpCmd,
 				on:    downloads,
 				needs: []condition{notStdout, toFile},
@@ -463,7 +463,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "inplace",
-				value: &c.upload.Inplace,
+				value: &inv.upload.Inplace,
 				in:    putCmd | cpCmd,
 				on:    uploads | folders,
 				usage: "write directly to the final name, for SFTP and FTP servers that refuse renames or move " +
@@ -473,7 +473,7 @@ func (c *invocation) flagTable() []flagGroup {
 		{"Verification", []flag{
 			{
 				name:   "checksum",
-				value:  &c.checksumText,
+				value:  &inv.checksumText,
 				in:     fileCmds,
 				common: fileCmds,
 				on:     singleFiles,
@@ -482,7 +482,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:   "checksum-file",
-				value:  &c.sums,
+				value:  &inv.sums,
 				stdin:  true,
 				in:     getCmd | copyCmds,
 				common: getCmd,
@@ -492,7 +492,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "checksum-file",
-				value: &c.sums,
+				value: &inv.sums,
 				stdin: true,
 				in:    syncCmds,
 				usage: "verify against this checksum `file` or URL, in the format of sha256sum, " +
@@ -500,7 +500,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "digest-headers",
-				value: &c.upload.DigestHeaders,
+				value: &inv.upload.DigestHeaders,
 				in:    putCmd | cpCmd,
 				on:    uploads,
 				needs: []condition{announcesDigest},
@@ -509,7 +509,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "ignore-size",
-				value: &c.transfer.IgnoreSize,
+				value: &inv.transfer.IgnoreSize,
 				in:    getCmd | putCmd | cpCmd | syncCmds,
 				usage: "accept a source that grows while it is read, such as a log; a download cannot resume",
 			},
@@ -517,27 +517,27 @@ func (c *invocation) flagTable() []flagGroup {
 		{"After each run", []flag{
 			{
 				name:   "webhook",
-				value:  &c.webhook,
+				value:  &inv.webhook,
 				in:     syncCmds,
 				common: createCmd,
 				usage:  "call this `URL` at the end of each run; for a move, only after arrivals or new failures",
 			},
 			{
 				name:  "webhook-secret-file",
-				value: &c.webhookSecret,
+				value: &inv.webhookSecret,
 				in:    syncCmds,
 				usage: "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)",
 			},
 			{
 				name:   "exec",
-				value:  &c.sync.Exec,
+				value:  &inv.sync.Exec,
 				in:     syncCmds,
 				common: createCmd,
 				usage:  "after each run, run the command with this `NAME` in the server's configuration",
 			},
 			{
 				name:  "notify",
-				value: &c.notifyRun,
+				value: &inv.notifyRun,
 				in:    syncCmds,
 				needs: []condition{withServer.essentially()},
 				usage: "send a `message` at the end of each run: 'CHANNEL:SUCCESS|FAILURE' (repeatable)",
@@ -546,7 +546,7 @@ func (c *invocation) flagTable() []flagGroup {
 		{"Upload", []flag{
 			{
 				name:   "protocol",
-				value:  &c.upload.Protocol,
+				value:  &inv.upload.Protocol,
 				words:  protocolWords(),
 				in:     putCmd | cpCmd,
 				common: putCmd,
@@ -556,7 +556,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "form",
 				short:  "F",
-				value:  &c.form,
+				value:  &inv.form,
 				in:     putCmd,
 				common: putCmd,
 				usage: "add a form field: `name=value`, name=@path to attach a file, " +
@@ -565,13 +565,13 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "form-related",
-				value: &c.related,
+				value: &inv.related,
 				in:    putCmd,
 				usage: "send the form as multipart/related, in which field names may be empty",
 			},
 			{
 				name:  "presigned",
-				value: &c.presigned,
+				value: &inv.presigned,
 				in:    putCmd | cpCmd,
 				on:    uploads,
 				usage: "JSON `file` with the signed URLs for --protocol s3-presigned: partUrls, completeUrl, " +
@@ -579,28 +579,28 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "part-size",
-				value: &c.partSize,
+				value: &inv.partSize,
 				in:    putCmd | copyCmds,
 				needs: []condition{hasParts},
 				usage: "size of each part of an upload in parts, such as 16M (default automatic)",
 			},
 			{
 				name:  "idempotency-key",
-				value: &c.upload.IdempotencyKey,
+				value: &inv.upload.IdempotencyKey,
 				in:    putCmd | cpCmd,
 				on:    uploads,
 				usage: "send this idempotency `key`, which makes a POST safe to retry",
 			},
 			{
 				name:  "repeat-unsafe",
-				value: &c.upload.RepeatUnsafe,
+				value: &inv.upload.RepeatUnsafe,
 				in:    putCmd | cpCmd,
 				on:    uploads,
 				usage: "retry a request even if the server may already have processed it",
 			},
 			{
 				name:  "expect",
-				value: &c.upload.ExpectContinue,
+				value: &inv.upload.ExpectContinue,
 				in:    putCmd | cpCmd,
 				on:    uploads,
 				needs: []condition{announces},
@@ -608,19 +608,19 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "allow-upload-host",
-				value: &c.upload.AllowedHosts,
+				value: &inv.upload.AllowedHosts,
 				in:    putCmd | cpCmd,
 				on:    uploads,
 				usage: "allow the server to redirect the upload and its headers to this `origin`, " +
 					"such as https://upload.example.com (repeatable)",
 			},
 		}},
-		{"Source or destination only", append(c.source.flags(), c.destination.flags()...)},
+		{"Source or destination only", append(inv.source.flags(), inv.destination.flags()...)},
 		{"Login and TLS", []flag{
 			{
 				name:   "user",
 				short:  "u",
-				value:  &c.both.user,
+				value:  &inv.both.user,
 				in:     allCmds,
 				common: fileCmds | lsCmd,
 				needs:  []condition{notInStore},
@@ -629,7 +629,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "header",
 				short:  "H",
-				value:  &c.headers,
+				value:  &inv.headers,
 				in:     allCmds,
 				common: fileCmds | lsCmd,
 				needs:  []condition{folderOnServer},
@@ -637,7 +637,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "digest",
-				value: &c.digest,
+				value: &inv.digest,
 				bare:  digestLogin,
 				in:    fileCmds,
 				needs: []condition{digestApplies},
@@ -646,7 +646,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "digest",
-				value: &c.digest,
+				value: &inv.digest,
 				bare:  digestLogin,
 				in:    syncCmds | lsCmd | checkCmd | rmCmd,
 				needs: []condition{digestApplies},
@@ -654,28 +654,28 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "load-cookies",
-				value: &c.cookieFile,
+				value: &inv.cookieFile,
 				in:    allCmds,
 				needs: []condition{overHTTP},
 				usage: "read cookies from this `file`, as written by curl -c or wget --save-cookies",
 			},
 			{
 				name:  "cacert",
-				value: &c.both.caFile,
+				value: &inv.both.caFile,
 				in:    allCmds,
 				needs: []condition{mayUseTLS},
 				usage: "trust the CA certificates in this PEM `file`, in addition to the system's",
 			},
 			{
 				name:  "cert",
-				value: &c.both.certFile,
+				value: &inv.both.certFile,
 				in:    allCmds,
 				needs: []condition{takesCertificate},
 				usage: "PEM `file` with a client certificate for the file server, or an SSH certificate for --key",
 			},
 			{
 				name:   "key",
-				value:  &c.both.keyFile,
+				value:  &inv.both.keyFile,
 				in:     allCmds,
 				common: putCmd | lsCmd,
 				needs:  []condition{notInStore},
@@ -685,7 +685,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "host-key",
-				value: &c.both.hostKey,
+				value: &inv.both.hostKey,
 				in:    allCmds,
 				needs: []condition{verifiesServer, withSSH},
 				usage: "expected `fingerprint` of the SFTP host key, SHA256:… (default: from ~/.ssh/known_hosts)",
@@ -693,7 +693,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:  "insecure-tls",
 				short: "k",
-				value: &c.both.insecure,
+				value: &inv.both.insecure,
 				in:    allCmds,
 				needs: []condition{mayUseTLS},
 				usage: "do not verify the file server's certificate; anyone on the network path can read and " +
@@ -701,7 +701,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "save-cookies",
-				value: &c.savedCookies,
+				value: &inv.savedCookies,
 				in:    getCmd,
 				needs: []condition{overHTTP},
 				usage: "write all cookies to this `file` at the end; URLs are downloaded in order, " +
@@ -709,14 +709,14 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "ssh-config",
-				value: &c.ssh.ConfigFile,
+				value: &inv.ssh.ConfigFile,
 				in:    allCmds,
 				needs: []condition{withSSH},
 				usage: "read SSH settings from this `file`, or none (default ~/.ssh/config, except with --server)",
 			},
 			{
 				name:  "ssh-option",
-				value: &c.ssh.Options,
+				value: &inv.ssh.Options,
 				in:    allCmds,
 				needs: []condition{withSSH},
 				usage: "SSH setting `NAME=VALUE` as for ssh -o, such as ProxyJump=HOST or Ciphers=+aes128-cbc " +
@@ -724,14 +724,14 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "pass",
-				value: &c.ssh.Passphrase,
+				value: &inv.ssh.Passphrase,
 				in:    allCmds,
 				needs: []condition{withSSH},
 				usage: "`passphrase` of the SSH key; other users can see it, so prefer --pass-file",
 			},
 			{
 				name:  "pass-file",
-				value: &c.ssh.PassphraseFile,
+				value: &inv.ssh.PassphraseFile,
 				in:    allCmds,
 				needs: []condition{withSSH},
 				usage: "read the passphrase of the SSH key from this `file` (default: ask on the terminal)",
@@ -740,21 +740,21 @@ func (c *invocation) flagTable() []flagGroup {
 		{"Network", []flag{
 			{
 				name:   "limit-rate",
-				value:  &c.limitRate,
+				value:  &inv.limitRate,
 				in:     putCmd,
 				common: putCmd,
 				usage:  "maximum bytes per second for each file, such as 10M, or a schedule",
 			},
 			{
 				name:   "limit-rate",
-				value:  &c.limitRate,
+				value:  &inv.limitRate,
 				in:     getCmd | copyCmds,
 				common: getCmd | copyCmds,
 				usage:  "maximum bytes per second for each file or whole folder, such as 10M",
 			},
 			{
 				name:   "limit-rate",
-				value:  &c.limitRate,
+				value:  &inv.limitRate,
 				in:     syncCmds,
 				common: createCmd,
 				usage: "maximum bytes per second for the whole run, such as 10M or the schedule \"08:00,1M " +
@@ -762,47 +762,47 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:   "total-rate",
-				value:  &c.totalRate,
+				value:  &inv.totalRate,
 				in:     fileCmds | syncCmds,
 				common: fileCmds,
 				usage:  "maximum bytes per second for all files together, or a schedule",
 			},
 			{
 				name:  "connections",
-				value: &c.transfer.Connections,
+				value: &inv.transfer.Connections,
 				in:    fileCmds | checkCmd | rmCmd,
 				usage: "maximum number of connections (default automatic)",
 			},
 			{
 				name:  "connections",
-				value: &c.transfer.Connections,
+				value: &inv.transfer.Connections,
 				in:    syncCmds,
 				usage: "maximum number of files to copy, and of folders to read, at a time (default automatic)",
 			},
 			{
 				name:  "host-connections",
-				value: &c.hostLimits.Connections,
+				value: &inv.hostLimits.Connections,
 				in:    allCmds,
 				needs: []condition{withHost},
 				usage: "maximum number of connections to each server or bucket, for all files together",
 			},
 			{
 				name:  "request-rate",
-				value: &c.hostLimits.RequestRate,
+				value: &inv.hostLimits.RequestRate,
 				in:    allCmds,
 				needs: []condition{withHost},
 				usage: "maximum number of requests per second to each server or bucket, such as 10 or 0.5",
 			},
 			{
 				name:  "retries",
-				value: &c.retries,
+				value: &inv.retries,
 				in:    allCmds,
 				usage: "maximum number of consecutive retries without progress",
 			},
 			{name: "timeout", in: fileCmds | syncCmd},
 			{
 				name:  "first-byte-timeout",
-				value: cli.TimeoutValue(&c.firstByte),
+				value: cli.TimeoutValue(&inv.firstByte),
 				in:    allCmds,
 				needs: []condition{waitsForServer},
 				usage: "how long to wait for the first byte of a response, such as 2h (default 15m)",
@@ -810,7 +810,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:  "proxy",
 				short: "x",
-				value: &c.both.proxy,
+				value: &inv.both.proxy,
 				in:    allCmds,
 				needs: []condition{notInStore},
 				usage: "use the proxy at this `URL`: http://, https:// or socks5://, " +
@@ -819,7 +819,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "no-proxy",
-				value: &c.noProxy,
+				value: &inv.noProxy,
 				in:    allCmds,
 				needs: []condition{notInStore},
 				usage: "comma-separated `hosts`, domains and networks to reach without a proxy; * for all " +
@@ -827,7 +827,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "proxy-insecure",
-				value: &c.proxyInsecure,
+				value: &inv.proxyInsecure,
 				in:    allCmds,
 				needs: []condition{notInStore},
 				usage: "do not verify the certificate of an https:// proxy; " +
@@ -838,7 +838,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:  "method",
 				short: "X",
-				value: &c.transfer.Method,
+				value: &inv.transfer.Method,
 				in:    getCmd,
 				on:    downloads,
 				usage: "HTTP `method` (default GET, or POST with --body)",
@@ -846,21 +846,21 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:  "method",
 				short: "X",
-				value: &c.transfer.Method,
+				value: &inv.transfer.Method,
 				in:    putCmd,
 				usage: "HTTP `method` (default PUT; POST for a form and for --protocol post)",
 			},
 			{
 				name:  "method",
 				short: "X",
-				value: &c.transfer.Method,
+				value: &inv.transfer.Method,
 				in:    cpCmd,
 				on:    singleFiles,
 				usage: "HTTP `method` for the destination if that is a server, and otherwise for the source",
 			},
 			{
 				name:  "body",
-				value: &c.bodyFile,
+				value: &inv.bodyFile,
 				stdin: true,
 				in:    getCmd | cpCmd,
 				on:    downloads,
@@ -869,7 +869,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "recoverable",
-				value: &c.transfer.RecoverableStatuses,
+				value: &inv.transfer.RecoverableStatuses,
 				in:    fileCmds,
 				on:    singleFiles,
 				needs: []condition{overHTTP},
@@ -877,7 +877,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "resolver",
-				value: &c.resolver,
+				value: &inv.resolver,
 				in:    fileCmds,
 				on:    singleFiles,
 				needs: []condition{with("recoverable"), overHTTP},
@@ -885,14 +885,14 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "resolver-secret-file",
-				value: &c.resolverSecret,
+				value: &inv.resolverSecret,
 				in:    fileCmds,
 				on:    singleFiles,
 				usage: "`file` with the secret that signs requests to --resolver (default: a new secret)",
 			},
 			{
 				name:  "attention-ttl",
-				value: cli.DurationValue(&c.attentionTTL),
+				value: cli.DurationValue(&inv.attentionTTL),
 				in:    fileCmds,
 				on:    singleFiles,
 				needs: []condition{with("recoverable"), overHTTP},
@@ -902,21 +902,21 @@ func (c *invocation) flagTable() []flagGroup {
 		{"Object stores", []flag{
 			{
 				name:  "source-endpoint-url",
-				value: &c.places.Endpoint,
+				value: &inv.places.Endpoint,
 				in:    allCmds,
 				needs: []condition{fromS3},
 				usage: "`URL` of the source's object store (default: from the environment)",
 			},
 			{
 				name:  "source-profile",
-				value: &c.places.Profile,
+				value: &inv.places.Profile,
 				in:    allCmds,
 				needs: []condition{fromS3},
 				usage: "AWS `profile` with the credentials and the endpoint of the S3 source",
 			},
 			{
 				name:   "no-sign-request",
-				value:  &c.places.Unsigned,
+				value:  &inv.places.Unsigned,
 				in:     allCmds,
 				common: lsCmd,
 				needs:  []condition{withS3},
@@ -924,7 +924,7 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "request-payer",
-				value: &c.places.Payer,
+				value: &inv.places.Payer,
 				words: []string{"requester"},
 				in:    allCmds,
 				needs: []condition{withS3},
@@ -932,20 +932,20 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "s3-header",
-				value: &c.s3Headers,
+				value: &inv.s3Headers,
 				in:    fileCmds | syncCmds,
 				usage: "store objects with the header `'Name: value'`, such as 'Cache-Control: max-age=60' " +
 					"(repeatable)",
 			},
 			{
 				name:  "storage-class",
-				value: &c.storageClass,
+				value: &inv.storageClass,
 				in:    fileCmds | syncCmds,
 				usage: "store objects in this storage `class`, such as STANDARD_IA, Cool or NEARLINE",
 			},
 			{
 				name:  "no-metadata",
-				value: &c.transfer.NoMetadata,
+				value: &inv.transfer.NoMetadata,
 				in:    fileCmds | syncCmds,
 				needs: []condition{toBucket},
 				usage: "store objects without the headers and the user metadata of the source",
@@ -954,20 +954,20 @@ func (c *invocation) flagTable() []flagGroup {
 		{"Scheduling", []flag{
 			{
 				name:  "id",
-				value: &c.transfer.Id,
+				value: &inv.transfer.Id,
 				in:    fileCmds,
 				on:    singleFiles,
 				usage: "`ID` of the transfer (default: derived from source and destination)",
 			},
 			{
 				name:  "label",
-				value: &c.labels,
+				value: &inv.labels,
 				in:    fileCmds,
 				usage: "add the label `key=value` (repeatable)",
 			},
 			{
 				name:  "priority",
-				value: &c.priority,
+				value: &inv.priority,
 				words: []string{"low", "default", "high"},
 				in:    fileCmds | syncCmds,
 				usage: "priority in the queue",
@@ -976,7 +976,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{name: "not-before", in: fileCmds, on: singleFiles},
 			{
 				name:  "no-start",
-				value: &c.NoStart,
+				value: &inv.NoStart,
 				in:    fileCmds,
 				on:    singleFiles,
 				needs: []condition{canStayUnstarted},
@@ -984,14 +984,14 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "group",
-				value: &c.transfer.Group,
+				value: &inv.transfer.Group,
 				in:    fileCmds,
 				on:    singleFiles,
 				usage: "add the transfer to the group with this `name`, which is created if needed",
 			},
 			{
 				name:  "completion-group",
-				value: &c.transfer.CompletionGroup,
+				value: &inv.transfer.CompletionGroup,
 				in:    fileCmds,
 				on:    singleFiles,
 				usage: "add the transfer to the completion group with this `ID`, " +
@@ -999,35 +999,35 @@ func (c *invocation) flagTable() []flagGroup {
 			},
 			{
 				name:  "cost-policy",
-				value: &c.cost,
+				value: &inv.cost,
 				words: []string{"default", "unrestricted-only", "always"},
 				in:    fileCmds,
 				usage: "which network links the transfer may use; unrestricted-only avoids metered links",
 			},
 			{
 				name:  "while-attached",
-				value: &c.transfer.WhileAttached,
+				value: &inv.transfer.WhileAttached,
 				in:    fileCmds,
 				on:    singleFiles,
 				usage: "run only while a client watches the transfer; see 'godwit transfer watch'",
 			},
 			{
 				name:  "random-access",
-				value: &c.transfer.RandomAccess,
+				value: &inv.transfer.RandomAccess,
 				in:    getCmd | cpCmd,
 				on:    downloads,
 				usage: "download the ranges that readers request first; see 'godwit transfer open'",
 			},
 			{
 				name:  "no-share",
-				value: &c.transfer.NoShare,
+				value: &inv.transfer.NoShare,
 				in:    getCmd | cpCmd,
 				on:    downloads,
 				usage: "download from the source even if another transfer downloads the same URL",
 			},
 			{
 				name:  "notify",
-				value: &c.notify,
+				value: &inv.notify,
 				in:    fileCmds,
 				on:    singleFiles,
 				usage: "send a `message` when the transfer ends, as 'CHANNEL:SUCCESS|FAILURE', " +
@@ -1039,7 +1039,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:   "quiet",
 				short:  "q",
-				value:  &c.Quiet.Quiet,
+				value:  &inv.Quiet.Quiet,
 				in:     checkCmd | rmCmd,
 				common: checkCmd | rmCmd,
 				usage:  "print nothing on success",
@@ -1076,7 +1076,7 @@ func (c *invocation) flagTable() []flagGroup {
 			{
 				name:  "silent",
 				short: "s",
-				value: &c.Quiet.Quiet,
+				value: &inv.Quiet.Quiet,
 				in:    getCmd,
 				usage: "same as --quiet",
 			},

@@ -139,28 +139,28 @@ type options struct {
 }
 
 func newInvocation(a *cli.App) *invocation {
-	c := &invocation{Runner: submit.Runner{App: a}, warned: map[string]bool{}}
-	c.source = side{prefix: "source-", noun: "source"}
-	c.destination = side{prefix: "dest-", noun: "destination"}
-	c.retries = request.DefaultRetries
-	return c
+	inv := &invocation{Runner: submit.Runner{App: a}, warned: map[string]bool{}}
+	inv.source = side{prefix: "source-", noun: "source"}
+	inv.destination = side{prefix: "dest-", noun: "destination"}
+	inv.retries = request.DefaultRetries
+	return inv
 }
 
 // local reports whether the command does the work itself, so that paths are those of this machine.
-func (c *invocation) local() bool { return len(c.Target.Servers) == 0 }
+func (inv *invocation) local() bool { return len(inv.Target.Servers) == 0 }
 
 // warn prints a warning once. Warnings concern skipped checks, so --quiet does not hide them.
-func (c *invocation) warn(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !c.warned[text] {
-		c.warned[text] = true
-		c.App.Warn(text)
+func (inv *invocation) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !inv.warned[text] {
+		inv.warned[text] = true
+		inv.App.Warn(text)
 	}
 }
 
 // removesSource reports whether the command moves files.
-func (c *invocation) removesSource() bool {
-	return c.moves || c.sync.GetRemoveSource() || c.archiveDir != ""
+func (inv *invocation) removesSource() bool {
+	return inv.moves || inv.sync.GetRemoveSource() || inv.archiveDir != ""
 }
 
 // destroys reports whether the command removes files at either end.
-func (c *invocation) destroys() bool { return c.removes || c.removesSource() || c.delete != "" }
+func (inv *invocation) destroys() bool { return inv.removes || inv.removesSource() || inv.delete != "" }

@@ -2,16 +2,18 @@ package create
 
 import (
 	"context"
+
+	"google.golang.org/protobuf/proto"
+
 	"godwit/client"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"google.golang.org/protobuf/proto"
 )
 
 // exists reports whether there is a file or a folder at an endpoint.
-func (c *invocation) exists(ctx context.Context, s *session.Session, at *pb.Endpoint) (bool, error) {
-	err := probe(ctx, s, &pb.ListEntriesRequest{Place: at, SortFirst: c.sync.GetSortFirst(), AnyIndex: c.sync.GetAnyIndex()})
+func (inv *invocation) exists(ctx context.Context, s *session.Session, at *pb.Endpoint) (bool, error) {
+	err := probe(ctx, s, &pb.ListEntriesRequest{Place: at, SortFirst: inv.sync.GetSortFirst(), AnyIndex: inv.sync.GetAnyIndex()})
 	return err == nil, unlessAbsent(err)
 }
 

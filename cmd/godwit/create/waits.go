@@ -15,7 +15,7 @@ import (
 const silentWait = 2 * time.Second
 
 // waitPrinter returns a function that prints a wait once the waits since the last line add up to silentWait.
-func (c *invocation) waitPrinter() func(*pb.RetryWait) {
+func (inv *invocation) waitPrinter() func(*pb.RetryWait) {
 	var mu sync.Mutex
 	var silent time.Duration
 	return func(wait *pb.RetryWait) {
@@ -23,18 +23,18 @@ func (c *invocation) waitPrinter() func(*pb.RetryWait) {
 		defer mu.Unlock()
 		delay := wait.GetDelay().AsDuration()
 		silent += delay
-		if silent < silentWait || c.Quiet.Quiet {
+		if silent < silentWait || inv.Quiet.Quiet {
 			return
 		}
 		silent = 0
 		cause := wait.GetCause()
-		c.App.Warn(fmt.Sprintf("%s [%s], next try in %s", cause.GetMessage(), cause.GetCode(), cli.ShortDuration(max(delay, time.Second))))
+		inv.App.Warn(fmt.Sprintf("%s [%s], next try in %s", cause.GetMessage(), cause.GetCode(), cli.ShortDuration(max(delay, time.Second))))
 	}
 }
 
 // retryPrinter is like waitPrinter, for the retries of the command itself.
-func (c *invocation) retryPrinter() func(cause error, delay time.Duration) {
-	printWait := c.waitPrinter()
+func (inv *invocation) retryPrinter() func(cause error, delay time.Duration) {
+	printWait := inv.waitPrinter()
 	return func(cause error, delay time.Duration) {
 		printWait(&pb.RetryWait{Cause: cli.Describe(cause), Delay: durationpb.New(delay)})
 	}
