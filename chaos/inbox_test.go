@@ -20,6 +20,7 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 )
 
+
 // sweeper is a consumer that takes the files which an event names, and then runs rm in/*.
 type sweeper struct {
 	*testing.T
@@ -88,7 +89,7 @@ func TestInboxWithSweepingConsumer(t *testing.T) {
 	}
 	must(err)
 	t.Cleanup(server.Close)
-	ctx, cancel := context.WithTimeout(t.Context(), 8*waitTimeout)
+	ctx, cancel := context.WithCancel(afterBuild(t, 8*waitTimeout))
 	defer cancel()
 	c, _ := threeNodes(ctx, t)
 	source := t.TempDir()

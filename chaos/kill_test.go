@@ -60,6 +60,15 @@ func binary(t testing.TB) string {
 	return built.bin
 }
 
+// afterBuild returns a context whose timeout begins once godwit is compiled.
+func afterBuild(t *testing.T, timeout time.Duration) context.Context {
+	t.Helper()
+	binary(t)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	t.Cleanup(cancel)
+	return ctx
+}
+
 // build compiles the binary. The binary and its folder outlive the first test that needs them.
 func build() {
 	if built.folder, built.err = os.MkdirTemp("", "godwit-chaos-"); built.err == nil {

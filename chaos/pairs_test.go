@@ -41,8 +41,7 @@ func TestEveryPairSurvivesAKill(t *testing.T) {
 		t.Skip("long: set GODWIT_TEST_LONG=1")
 	}
 	const size = 12 * mib
-	ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
-	defer cancel()
+	ctx := afterBuild(t, 2*waitTimeout)
 	t.Setenv("GODWIT_SLOTS", "64")
 	c, fake := threeNodes(ctx, t)
 	content := make([]byte, size)

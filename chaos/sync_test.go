@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,8 +17,7 @@ import (
 func TestSyncCommandOutlivesItsServers(t *testing.T) {
 	long(t)
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*waitTimeout)
-	defer cancel()
+	ctx := afterBuild(t, 3*waitTimeout)
 	c, _ := threeNodes(ctx, t)
 	var servers []string
 	for _, n := range c.Nodes() {

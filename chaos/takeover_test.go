@@ -66,8 +66,7 @@ func completedElsewhere(ctx context.Context, t *testing.T, c *nodes.Cluster, id 
 func TestKillNodeMidTransfer(t *testing.T) {
 	t.Parallel()
 	const size = 40 * mib
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-	defer cancel()
+	ctx := afterBuild(t, waitTimeout)
 	c, fake := threeNodes(ctx, t)
 	origin := webtest.New(t, webtest.Options{Size: size, Seed: 3, Behavior: webtest.Behavior{Rate: rate}})
 	_, err := c.Nodes()[0].Create(ctx, &pb.Transfer{
@@ -102,8 +101,7 @@ func TestKillNodeMidTransferWithFiles(t *testing.T) {
 	long(t)
 	t.Parallel()
 	const size, crawl = 72 * mib, mib / 4
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-	defer cancel()
+	ctx := afterBuild(t, waitTimeout)
 	c, state := threeNodes(ctx, t)
 	content := make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{7}).Read(content)

@@ -19,8 +19,7 @@ func TestWarmSetOutlivesItsNode(t *testing.T) {
 	long(t)
 	t.Parallel()
 	const size = 20 * mib
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-	defer cancel()
+	ctx := afterBuild(t, waitTimeout)
 	fake := s3test.NewFake(t)
 	env := []string{"AWS_ACCESS_KEY_ID=" + s3test.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s3test.SecretKey, "AWS_ENDPOINT_URL=" + fake.Endpoint}
 	c, err := nodes.New(ctx, nodes.Options{Binary: binary(t), Folder: t.TempDir(), Nodes: 3, Store: func(int) (string, []string) {

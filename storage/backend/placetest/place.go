@@ -92,12 +92,12 @@ func fileServers(t *testing.T, folder, end string) []Place {
 func inFolder(t *testing.T, kind, folder string) Place {
 	t.Helper()
 	check(t, os.MkdirAll(folder, 0o700))
+	hourAgo := time.Now().Add(-time.Hour) // one time for all, so that no result depends on when a second ends
 	return Place{
 		Kind:   kind,
 		Folder: folder,
 		Put: func(name string, content []byte) {
 			path := filepath.Join(folder, name)
-			hourAgo := time.Now().Add(-time.Hour)
 			check(t, os.WriteFile(path, content, 0o600))
 			check(t, os.Chtimes(path, hourAgo, hourAgo))
 		},
