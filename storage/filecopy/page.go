@@ -84,10 +84,17 @@ func ReadPrevious(ctx context.Context, b backend.Backend, at backend.Location) (
 // stops reading once [webpage.Decided] reports true, so that a slow stream is not delayed.
 func peek(resp *backend.Response) ([]byte, error) {
 	encoded := resp.Validator.Encoding != ""
-	head := make([]byte, 0, webpage.HeadSize)
+	room := int64(webpage.HeadSize)
+	if resp.Length >= 0 && resp.Length < room {
+		room = resp.Length + 1 // to see the end
+	}
+	head := make([]byte, 0, room)
 	decided := false
 	var err error
-	for err == nil && len(head) < cap(head) && !decided {
+	for err == nil && len(head) < webpage.HeadSize && !decided {
+		if len(head) == cap(head) { // the server has reported too small a size
+			head = append(make([]byte, 0, webpage.HeadSize), head...)
+		}
 		var n int
 		n, err = resp.Body.Read(head[len(head):cap(head)])
 		head = head[:len(head)+n]
