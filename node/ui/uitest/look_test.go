@@ -26,7 +26,7 @@ const previewScreen = "files/sync?from=lab:results/&to=archive:2026/"
 var screens = map[string]string{
 	"transfers": "ubuntu", "transfers/failed": "History", "add": "Destination", "sets": "nightly", "nodes": "slots in use",
 	"syncs": "Review", "syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
-	"warm": "every 6 h", "warm/models": "weights.bin", "links": "GiB used", "remotes": "read-only",
+	"warm": "every 6 h", "warm/models": "weights.bin", "links": "GiB used", "remotes": "read-only", "hosts": "all nodes together",
 	"files?from=lab:results/&to=archive:2026/": "summary.pdf", previewScreen: "Result of the dry run",
 }
 
