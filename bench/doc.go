@@ -8,6 +8,7 @@
 //	go run ./bench -scenario kill     kill -9 halfway, then the same command again
 //	go run ./bench -scenario read     random reads from a running download
 //	go run ./bench -scenario many     a million queued transfers on three nodes
+//	go run ./bench -scenario scale-out  clusters whose links are the limit
 //
 // Each run is a separate process with an empty destination and empty state. CPU time and peak
 // memory are the kernel's figures for the process and its children. Runs are interleaved, so that a

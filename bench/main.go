@@ -44,6 +44,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return compareKills(ctx, o, s, stdout)
 	case "read":
 		return compareReads(ctx, o, s, stdout)
+	case "scale-out":
+		return measureScaleOut(ctx, o, s, stdout)
 	case "many":
 		return measureMany(ctx, o, s, stdout)
 	}

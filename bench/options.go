@@ -13,7 +13,7 @@ import (
 
 // options holds the settings of a run.
 type options struct {
-	// scenario is "speed", "kill", "read" or "many".
+	// scenario is "speed", "kill", "read", "many" or "scale-out".
 	scenario string
 	// rows and tools select the rows and tools to run; an empty list selects all. A tool is
 	// selected by a substring of its name.
@@ -51,7 +51,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var rows, tools string
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.StringVar(&o.scenario, "scenario", "speed", "`what` to compare: speed, kill, read or many")
+	fs.StringVar(&o.scenario, "scenario", "speed", "`what` to compare: speed, kill, read, many or scale-out")
 	fs.StringVar(&rows, "row", "", "comma-separated `rows` of the speed scenario (default all): "+strings.Join(rowNames(), ", "))
 	fs.StringVar(&tools, "tool", "", "comma-separated `parts` of the names of tools to run (default all)")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each command is measured")
@@ -80,8 +80,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 
 func (o *options) validate() error {
 	switch {
-	case !slices.Contains([]string{"speed", "kill", "read", "many"}, o.scenario):
-		return errors.New("-scenario: speed, kill, read or many")
+	case !slices.Contains([]string{"speed", "kill", "read", "many", "scale-out"}, o.scenario):
+		return errors.New("-scenario: speed, kill, read, many or scale-out")
 	case o.against != "" && (o.scenario != "speed" || len(o.tools) > 0):
 		return errors.New("-against: only in the speed scenario, and not with -tool")
 	case o.transfers < 1:

@@ -35,6 +35,7 @@ func (s Setup) args() []string {
 		{"egress-allow", c.EgressAllow[0]},
 		{"secrets-key-file", c.SecretsKeyFile},
 		{"api-token-file", c.APITokenFile},
+		{"proxy", c.Proxy},
 		{"insecure", strconv.FormatBool(c.Insecure)},
 		{"log-level", c.LogLevel},
 	} {

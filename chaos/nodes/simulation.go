@@ -44,6 +44,8 @@ type Simulation struct {
 	harness *clustertest.Host
 	tuning  Tuning
 	lives   atomic.Int64
+	// peerWrites counts the writes of nodes to the connections that they have opened to each other.
+	peerWrites atomic.Int64
 
 	mu sync.Mutex // guards cuts
 	// cuts counts the faults that keep each link cut.
@@ -122,13 +124,20 @@ func (s *Simulation) Fill(number int) func(context.Context) error {
 	}
 }
 
+// Messages returns how many datagrams and requests the nodes have sent to each other. A request counts once for
+// each write that it needs. The pings that check idle connections do not count.
+func (s *Simulation) Messages() int64 {
+	packets, _ := s.network.Traffic()
+	return packets + s.peerWrites.Load()
+}
+
 // Launch implements [Driver].
 func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, error) {
 	own, err := os.OpenFile(log.Name(), os.O_APPEND|os.O_WRONLY, 0)
 	if err != nil {
 		return nil, err
 	}
-	p := &simulated{Host: s.network.Host(simulatedAddress(number)), log: own, done: make(chan struct{})}
+	p := &simulated{Host: s.network.Host(simulatedAddress(number)), simulation: s, log: own, done: make(chan struct{})}
 	for _, variable := range setup.Env {
 		if addr, ok := strings.CutPrefix(variable, "AWS_ENDPOINT_URL=http://"); ok {
 			p.s3 = addr
@@ -155,6 +164,7 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 // simulated is one life of a node in a simulation.
 type simulated struct {
 	*clustertest.Host
+	simulation *Simulation
 	// s3 is the host:port at which the node reaches S3.
 	s3        string
 	node      *node.Node
@@ -185,7 +195,25 @@ func (p *simulated) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if "http://"+addr == SimulatedS3 {
 		addr = p.s3
 	}
-	return p.Host.Dial(ctx, addr)
+	conn, err := p.Host.Dial(ctx, addr)
+	if err == nil && strings.HasSuffix(addr, ":"+networkRemote) {
+		conn = countedConn{conn, &p.simulation.peerWrites}
+	}
+	return conn, err
+}
+
+// countedConn counts its writes.
+type countedConn struct {
+	net.Conn
+	writes *atomic.Int64
+}
+
+func (c countedConn) Write(p []byte) (int, error) {
+	const pingLength, pingType = 17, 6 // of a frame of HTTP/2
+	if len(p) != pingLength || p[3] != pingType {
+		c.writes.Add(1)
+	}
+	return c.Conn.Write(p)
 }
 
 // Kill implements [Running]. Goroutines cannot be killed, so the node first loses its log and its
