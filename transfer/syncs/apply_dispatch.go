@@ -68,6 +68,17 @@ type dispatchedPage struct {
 
 func (p *dispatchedPage) open() bool { return p.batch != "" }
 
+// remaining returns the number of bytes that the batch of the page has yet to copy.
+func (p *dispatchedPage) remaining() int64 {
+	switch {
+	case !p.open():
+		return 0
+	case p.status == nil:
+		return p.ref.Counts.Pending.Bytes
+	}
+	return p.status.Counts.Pending.Bytes - p.status.InFlight
+}
+
 // finished returns the number of pages at the front of the window that have their results.
 func (d *dispatcher) finished() int {
 	if i := slices.IndexFunc(d.window, (*dispatchedPage).open); i >= 0 {
@@ -320,10 +331,14 @@ func (m *machine) assign() *dispatchedPage {
 	return p
 }
 
-// newBatchID returns an id whose shard belongs to the node with the fewest open batches of the run.
+// newBatchID returns an id whose shard belongs to the node with the fewest open batches of the run. Nodes
+// that have enough work for the rest of the run come last.
 func (m *machine) newBatchID() (best string) {
 	run := m.run()
-	byNode, _, nodes := m.load()
+	byNode, open, nodes := m.load()
+	for _, node := range m.saturatedNodes(nodes) {
+		byNode[node] += open
+	}
 	least := 0
 	for salt := range 8 * nodes {
 		id := m.deriveID("batch", run.Number, run.Step, m.activity.dispatcher.position, salt)
@@ -334,6 +349,27 @@ func (m *machine) newBatchID() (best string) {
 		}
 	}
 	return best
+}
+
+// saturatedNodes returns the nodes at which one batch alone has more than a node's share of the remaining
+// bytes. The run ends with that batch, and further batches would take bandwidth from it.
+func (m *machine) saturatedNodes(nodes int) (saturated []string) {
+	d := m.activity.dispatcher
+	if !m.run().Planned {
+		return nil
+	}
+	remaining := m.run().Table.Counts().Pending.Bytes - d.taken.Pending.Bytes
+	for _, p := range d.window {
+		remaining += p.remaining()
+	}
+	for _, p := range d.window {
+		// A larger page may have transfers, which run on other nodes.
+		if p.ref.Counts.Pending.Bytes <= LargeFile && p.remaining() > remaining/int64(nodes) {
+			node, _ := m.Place(p.batch)
+			saturated = append(saturated, node)
+		}
+	}
+	return saturated
 }
 
 // retire moves the finished pages at the front of the window to Work.Done.
