@@ -1,0 +1,184 @@
+package node
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"godwit/client"
+	"godwit/internal/speedtest"
+	"godwit/node/config"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
+)
+
+// strictServer responds with a bare 429 once it has served allowedRate requests within a second.
+type strictServer struct {
+	mu      sync.Mutex
+	served  []time.Time
+	refused int
+}
+
+const allowedRate = 20
+
+func (s *strictServer) admit() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if n := len(s.served); n >= allowedRate && time.Since(s.served[n-allowedRate]) < time.Second {
+		s.refused++
+		return false
+	}
+	s.served = append(s.served, time.Now())
+	return true
+}
+
+func (s *strictServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	admitted := s.admit()
+	time.Sleep(20 * time.Millisecond)
+	if !admitted {
+		w.WriteHeader(http.StatusTooManyRequests)
+		return
+	}
+	http.ServeContent(w, r, "", time.Unix(1, 0), strings.NewReader(r.URL.Path))
+}
+
+// startNodes starts a cluster, and returns a client once the shards have found their nodes.
+func (s *simulation) startNodes(n int, change ...func(*config.Config)) *client.Client {
+	var apis []string
+	for i := range n {
+		apis = append(apis, s.start(fmt.Sprint("10.0.0.", i+1), change...))
+	}
+	time.Sleep(15 * time.Second)
+	return s.client(apis...)
+}
+
+// downloadFromStrictServer creates the downloads t0, t1 and so on.
+func (s *simulation) downloadFromStrictServer(c *client.Client, files int) *strictServer {
+	server := &strictServer{}
+	if _, err := s.servers.Serve(":80", server); err != nil {
+		s.Fatal(err)
+	}
+	for i := range files {
+		id := fmt.Sprint("t", i)
+		s.after(c, 0, between(id, "http://"+serversIP+"/"+id, "s3://results/"+id))
+	}
+	return server
+}
+
+func TestClusterKeepsToWhatAServerAllows(t *testing.T) {
+	speedtest.Full(t)
+	t.Parallel()
+	const files = 600
+	for name, test := range map[string]struct{ stated, refused float64 }{"learned": {0, 0.2}, "stated": {allowedRate, 0.01}} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(s *simulation) {
+				c := s.startNodes(3, func(cfg *config.Config) {
+					if test.stated > 0 {
+						cfg.Hosts = map[string]config.HostLimits{serversIP: {RequestRate: test.stated}}
+					}
+				})
+				began := time.Now()
+				server := s.downloadFromStrictServer(c, files)
+				limit := files * time.Second / allowedRate * 3 / 2
+				time.Sleep(time.Until(began.Add(limit)))
+				for i := range files {
+					if got := s.get(c, fmt.Sprint("t", i)); got.GetStatus() != pb.Transfer_COMPLETED {
+						s.Errorf("after %v a transfer is %v, want it completed", limit, got)
+						break
+					}
+				}
+				server.mu.Lock()
+				defer server.mu.Unlock()
+				took := server.served[len(server.served)-1].Sub(began)
+				if took > limit {
+					s.Errorf("the requests took %v, want at most %v", took, limit)
+				}
+				requests := server.refused + len(server.served)
+				s.Logf("%d of %d requests were refused in %v", server.refused, requests, took)
+				if got := float64(server.refused) / float64(requests); got > test.refused {
+					s.Errorf("%.3f of the requests were refused, want at most %v", got, test.refused)
+				}
+			})
+		})
+	}
+}
+
+func TestClusterShowsTheRateThatLimitsIt(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		const files = 30
+		c := s.startNodes(2, func(cfg *config.Config) { cfg.Hosts = map[string]config.HostLimits{serversIP: {RequestRate: 2}} })
+		s.downloadFromStrictServer(c, files)
+		time.Sleep(5 * time.Second)
+		const want = "the request rate for " + serversIP + " (--request-rate 2)"
+		engine := s.nodes["10.0.0.1"].engine
+		hosts, err := engine.Hosts(s.Context())
+		if err != nil || len(hosts) == 0 || hosts[0].Bottleneck() != want || len(hosts[0].Waiting) != 2 {
+			s.Errorf("the hosts are %+v (%v), want two nodes that wait for %s", hosts, err, want)
+		}
+		var all []string
+		for i := range files {
+			_, reasons, err := engine.Explain(s.Context(), fmt.Sprint("t", i))
+			if err != nil {
+				s.Fatal(err)
+			}
+			all = append(all, reasons...)
+		}
+		if !slices.Contains(all, "the speed is limited by "+want) {
+			s.Errorf("the explanations are %q, want one with %s", all, want)
+		}
+	})
+}
+
+// syncDistantBucket returns how long a cluster takes for small files in a bucket that is 200 ms away.
+func (s *simulation) syncDistantBucket(nodes, files int) time.Duration {
+	for i := range files {
+		put := httptest.NewRequest(http.MethodPut, fmt.Sprintf("/lake/%05d", i), strings.NewReader("content"))
+		s.store.ServeHTTP(httptest.NewRecorder(), put)
+	}
+	s.store.SetFaults(func(call s3test.Call) s3test.Fault {
+		if !strings.HasPrefix(call.Name, "lake/") {
+			return s3test.Fault{}
+		}
+		arrived := make(chan struct{})
+		time.AfterFunc(200*time.Millisecond, func() { close(arrived) })
+		return s3test.Fault{Wait: arrived}
+	})
+	c := s.startNodes(nodes)
+	began := time.Now()
+	last := &pb.Sync{Name: "lake", Template: between("", "s3://lake/", "file://"+s.shared.root+"/copy/")}
+	if _, err := c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: last, Run: true}); err != nil {
+		s.Fatal(err)
+	}
+	for now, err := range c.WatchSync(s.Context(), "lake", 1) {
+		if err != nil {
+			s.Fatal(err)
+		}
+		last = now
+	}
+	if last.GetStatus() != pb.Sync_COMPLETED || s.store.Calls("GetObject") < files {
+		s.Fatalf("the sync is %v, want %d copied files", last, files)
+	}
+	return time.Since(began)
+}
+
+func TestEachNodeHasItsOwnConnectionsToABucket(t *testing.T) {
+	speedtest.Full(t)
+	t.Parallel()
+	for nodes, limit := range map[int]time.Duration{1: 6 * time.Second, 4: 3 * time.Second} {
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			simulate(t, func(s *simulation) {
+				took := s.syncDistantBucket(nodes, 4000)
+				s.Logf("the sync took %v", took)
+				if took > limit {
+					s.Errorf("the sync took %v, want at most %v", took, limit)
+				}
+			})
+		})
+	}
+}
