@@ -67,6 +67,9 @@ type MixOptions struct {
 	// size, in bytes. Rate is an origin's rate per connection, in bytes per second.
 	Transfers  int
 	Size, Rate int64
+	// OriginConnections and OriginRate, per second, are limits for the origin in the settings of simulated nodes.
+	// Both or neither are 0.
+	OriginConnections, OriginRate int
 	// PartSize is the part size of transfers, in bytes. Those to S3 have at least 5 MiB.
 	PartSize int64
 	// Objects is the percentage of downloads that go to S3, if there is one, rather than to files.

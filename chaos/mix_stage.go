@@ -15,6 +15,7 @@ import (
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
 	"godwit/chaos/servers"
+	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 )
@@ -41,6 +42,9 @@ func (m *mix) prepare(ctx context.Context) error {
 		Memory:     mixMemory,
 		Serialized: oneByOne,
 		OwnRoutes:  m.simulation != nil,
+
+		OriginConnections: m.opts.OriginConnections,
+		OriginRate:        m.opts.OriginRate,
 	})
 	if err != nil {
 		return err
@@ -60,6 +64,7 @@ func (m *mix) prepare(ctx context.Context) error {
 		Nodes:    m.opts.Nodes,
 		Store:    store,
 		Token:    rootToken,
+		Hosts:    m.hostLimits(),
 		Seed:     m.opts.Seed,
 		Driver:   m.opts.Driver,
 		Recorder: m.rec,
@@ -82,6 +87,15 @@ func (m *mix) prepare(ctx context.Context) error {
 		err = m.load.openInbox(starting)
 	}
 	return err
+}
+
+// hostLimits returns the limits of hosts in the settings of the nodes.
+func (m *mix) hostLimits() map[string]config.HostLimits {
+	if m.opts.OriginRate == 0 {
+		return nil
+	}
+	limits := config.HostLimits{Connections: m.opts.OriginConnections, RequestRate: float64(m.opts.OriginRate)}
+	return map[string]config.HostLimits{m.origin.Addr(): limits}
 }
 
 // drive selects the driver that runs the nodes.

@@ -210,6 +210,12 @@ var sideNemeses = []Nemesis{
 		Strike: strikeOrigin(servers.Busy),
 	},
 	{
+		Kind:   "origin.throttle",
+		About:  "the origin answers 429 without Retry-After",
+		Weight: 3,
+		Strike: strikeOrigin(servers.Throttle),
+	},
+	{
 		Kind:   "origin.wrong",
 		About:  "the origin sends another range than it was asked for",
 		Weight: 2,

@@ -74,6 +74,7 @@ var simulatedBugs = map[string]simulatedBug{
 	"webhook_id":             {"S5|S15", only(20)},
 	"unchecked_source":       {"S19", inboxOnly(10, "kill.call")},
 	"second_announcement":    {"S21", inboxOnly(40, "kill.call")},
+	"unshared_limit":         {"S22", MixOptions{Faults: 10, Transfers: 10, OriginConnections: 4, OriginRate: 3}},
 	"whole_answer":           {"S2", only(20, "origin.reset", "origin.whole")},
 	"other_content":          {"S2", only(20, "origin.change")},
 }

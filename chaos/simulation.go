@@ -201,6 +201,10 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	if len(o.Scenario.Kinds) > 0 {
 		return simulatedMix{o, tuning}
 	}
+	if seed%3 == 2 && o.OriginRate == 0 {
+		o.OriginConnections = 2 * o.Nodes
+		o.OriginRate = o.Nodes + 1
+	}
 	if seed%4 == 2 && o.Nodes >= 3 {
 		o.Permanent = cmp.Or(o.Permanent, AnyPermanent)
 	}

@@ -23,6 +23,7 @@ var All = []Check{
 	{"S19", "All that a partner has written is on at least one side of the inbox.", ofInbox(onOneSide)},
 	{"S20", "A file arrives once, and only after it has been stable.", ofInbox(arrivesOnce)},
 	{"S21", "Each arrival is announced, under one event id.", ofInbox(announcedOnce)},
+	{"S22", "A stated limit of a host is never exceeded.", withinStatedLimits},
 	{"L1", "A transfer that can complete does so after the faults.", allComplete},
 	{"L2", "A transfer that cannot succeed fails.", doomedFail},
 	{"L3", "Each task is delivered, or visibly given up.", delivered},

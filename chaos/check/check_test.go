@@ -80,7 +80,7 @@ type promiseCase struct {
 func (tc promiseCase) check(t *testing.T) {
 	t.Helper()
 	h := history.New(slices.Clone(tc.events))
-	h.Run = history.Run{Memory: 2, Waste: 1, Serialized: "one", OwnRoutes: true}
+	h.Run = history.Run{Memory: 2, Waste: 1, Serialized: "one", OwnRoutes: true, OriginConnections: 1, OriginRate: 2}
 	verdicts := Judge(h)
 	v := verdicts[slices.IndexFunc(verdicts, func(v Verdict) bool { return v.ID == tc.id })]
 	if v.State() != tc.want {
@@ -135,6 +135,9 @@ func TestPromises(t *testing.T) {
 		{"L1", "it stands", Violated, events{create("t", 1), shown(2, "t", "RUNNING", "")}},
 		{"L2", "failed", Held, events{create("t", -1), shown(2, "t", "FAILED", "http.status")}},
 		{"L2", "completed", Violated, events{create("t", -1), shown(2, "t", "COMPLETED", "")}},
+		{"S22", "one after another", Held, events{answered(1, "a"), answered(3, "b"), answered(5, "c")}},
+		{"S22", "two at a time", Violated, events{answered(1, "a"), answered(2.5, "b")}},
+		{"S22", "three in a second", Violated, events{at(1, served(1)), at(1.4, served(1)), at(1.9, served(1))}},
 		{"L3", "delivered", Held, events{delivery(1, "w", "COMPLETED"), group("SUCCEEDED", true)}},
 		{"L3", "nothing came", Violated, events{group("SUCCEEDED", true)}},
 		{"L3", "no end", Violated, events{group("PENDING", false)}},

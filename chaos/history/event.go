@@ -53,6 +53,9 @@ type Run struct {
 	Drained int64 `json:"drained,omitempty"`
 	// Serialized is the transfer group whose members run one at a time.
 	Serialized string `json:"serialized"`
+	// OriginConnections and OriginRate, per second, are the stated limits of the origin. Both or neither are 0.
+	OriginConnections int `json:"originConnections,omitempty"`
+	OriginRate        int `json:"originRate,omitempty"`
 	// OwnRoutes is set if each request for a result is known to come from the node of its event. Otherwise
 	// that is the node that has created the transfer or sync, whose endpoint all later owners use.
 	OwnRoutes bool `json:"ownRoutes,omitempty"`

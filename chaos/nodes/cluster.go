@@ -37,6 +37,8 @@ type Options struct {
 	// needed to reach the store. Each node may have its own route, which can be disturbed
 	// separately.
 	Store func(number int) (url string, env []string)
+	// Hosts has the limits of hosts. Only simulated nodes get them.
+	Hosts map[string]config.HostLimits
 	// Token is the root token of the API; "" lets everybody in.
 	Token string
 	// Seed makes the decisions repeatable. It does not control the behavior of the processes.
@@ -159,6 +161,7 @@ func (c *Cluster) config(n *Node) config.Config {
 		FileRoots:      []string{Files(c.opts.Folder)},
 		EgressAllow:    []string{c.opts.Driver.Prefix()},
 		SecretsKeyFile: c.keyFile(),
+		Hosts:          c.opts.Hosts,
 		Insecure:       true,
 		LogLevel:       "debug",
 	}

@@ -30,6 +30,8 @@ const (
 	Whole Fault = "ignore range"
 	// Busy responds with 503 and Retry-After.
 	Busy Fault = "unavailable"
+	// Throttle responds with 429, and does not say for how long.
+	Throttle Fault = "too many requests"
 	// Wrong declares a different range than it sends.
 	Wrong Fault = "wrong range"
 	// Stall sends nothing more.
@@ -84,6 +86,9 @@ func StartOrigin(l net.Listener, rate int64, rec *history.Recorder) *Origin {
 
 // URL is where an id is served.
 func (o *Origin) URL(id string) string { return "http://" + o.addr + "/" + id }
+
+// Addr returns the host and port of the origin.
+func (o *Origin) Addr() string { return o.addr }
 
 // Add serves a content under an id.
 func (o *Origin) Add(id string, c webtest.Content, whole bool) {
@@ -162,6 +167,11 @@ func (o *Origin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // answer serves a content, honouring Range and If-Range unless a fault strikes.
 func (o *Origin) answer(w http.ResponseWriter, r *http.Request, s *served, e *history.Serve) {
 	fault := Fault(e.Fault)
+	if fault == Throttle {
+		e.Status = http.StatusTooManyRequests
+		w.WriteHeader(e.Status)
+		return
+	}
 	if fault == Busy {
 		e.Status = http.StatusServiceUnavailable
 		w.Header().Set("Retry-After", "1")

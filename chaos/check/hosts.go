@@ -1,0 +1,29 @@
+package check
+
+import (
+	"slices"
+	"time"
+
+	"godwit/chaos/history"
+)
+
+// withinStatedLimits checks promise S22: the origin gets no more requests and connections than the settings state.
+func withinStatedLimits(v *view) Result {
+	var r Result
+	rate := v.Run.OriginRate
+	if rate == 0 {
+		return r
+	}
+	var open []*history.Event
+	for i, e := range v.Serves {
+		if i >= rate && e.At-v.Serves[i-rate].At < time.Second {
+			r.violate(e.At, "the origin", "more than the stated %d requests have begun within a second", rate)
+		}
+		open = slices.DeleteFunc(open, func(earlier *history.Event) bool { return earlier.End <= e.At })
+		open = append(open, e)
+		if len(open) > v.Run.OriginConnections {
+			r.violate(e.At, "the origin", "%d requests are in progress, and the limit is %d", len(open), v.Run.OriginConnections)
+		}
+	}
+	return r.of(len(v.Serves), "requests")
+}
