@@ -315,3 +315,17 @@ func TestConnectionsOfANode(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitOfTheWorkIsNamedToItsNamespace(t *testing.T) {
+	inGatedCluster(t, hostlimit.Limits{RequestRate: 30}, func(c *gatedCluster) {
+		c.own = hostlimit.Limits{RequestRate: 2}
+		c.send(1, "heavy", 2*time.Second, hostlimit.Served)
+		time.Sleep(time.Second)
+		for ns, want := range map[string]string{"heavy": "the request rate for example.org (--request-rate 2)", namespace.Default: ""} {
+			if got := DescribeGate(c.gates[1], c.rules.Load(), gatedHost, ns); got != want {
+				c.Errorf("the namespace %s waits for %q, want %q", ns, got, want)
+			}
+		}
+		c.senders.Wait()
+	})
+}

@@ -119,11 +119,18 @@ func (s *scheduler) whyNoConnection(t *tenant, host string, now time.Time) strin
 }
 
 // DescribeGate names the limit for which the requests of a namespace wait at a host's gate, or returns "" if none
-// waits. own has the limits of the work itself.
-func DescribeGate(gate hostgate.Usage, ns string, stated, own hostlimit.Limits) string {
+// waits.
+func DescribeGate(gates *hostgate.Gates, rules *hostlimit.Rules, host hostlimit.Key, ns string) string {
+	var own hostlimit.Limits
+	for _, work := range gates.Usage() {
+		if work.Waiting > 0 && work.IsWorkOf(ns, host) {
+			own = own.Lower(work.Own)
+		}
+	}
+	gate := gates.UsageOf(host)
 	gate.Logins = slices.DeleteFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Namespace != ns || l.Waiting == 0 })
 	share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
-	status := statusOf(gate, stated.Lower(own), share.Lower(own))
+	status := statusOf(gate, rules.For(host).Lower(own), share.Lower(own))
 	for _, login := range gate.Logins {
 		status.Waiting = append(status.Waiting, hostlimit.Waiting{Namespace: ns, Requests: login.Waiting})
 	}
