@@ -72,7 +72,9 @@ func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 	c.noteCutOff(now)
 	c.topology = *topology
 	for host, limit := range c.limits {
-		limit.complete = limit.complete && c.coordinates(host)
+		if !c.coordinates(host) {
+			limit.complete = time.Time{}
+		}
 		for name, use := range limit.nodes {
 			if m := topology.Member(name); m != nil && (m.Gone || m.Incarnation != use.incarnation) {
 				limit.remove(name, now)
@@ -145,10 +147,15 @@ func (c *coordinator) terms(limit *hostLimit, node string, d demand, now time.Ti
 			t.cutOff++
 		}
 	}
-	if c.coordinates(d.host) && (silent == 0 || now.Sub(c.changed) >= staleLeaseTime) {
-		limit.complete = true
+	switch stale := c.changed.Add(staleLeaseTime); {
+	case !limit.complete.IsZero(), !c.coordinates(d.host):
+	case !now.Before(stale):
+		limit.complete = stale
+	case silent == 0:
+		limit.complete = now
 	}
-	t.unknownLeases = !limit.complete
+	t.unknownLeases = limit.complete.IsZero()
+	t.unknownRates = t.unknownLeases || now.Sub(limit.complete) < time.Second
 	return t
 }
 

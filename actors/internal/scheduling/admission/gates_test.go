@@ -329,3 +329,16 @@ func TestLimitOfTheWorkIsNamedToItsNamespace(t *testing.T) {
 		c.senders.Wait()
 	})
 }
+
+func TestRateOfADeadCoordinatorRests(t *testing.T) {
+	stated := hostlimit.Limits{RequestRate: 4}
+	c := &coordinator{self: "a", hostConnections: 32, limits: map[string]*hostLimit{}}
+	members := []placement.Member{{Name: "a", State: placement.Alive}, {Name: "b", State: placement.Dead, Gone: true}}
+	c.setTopology(&placement.Topology{Members: members}, at(0))
+	for second, want := range []float64{2, 4} {
+		d := demand{host: gatedHost, jobs: 1, stated: stated, rate: 2, wantedRate: 9}
+		if got := c.lease("a", []demand{d}, at(second))[0].rate; got != want {
+			t.Errorf("after %d s the rate is %v, want %v", second, got, want)
+		}
+	}
+}

@@ -28,8 +28,8 @@ type hostLimit struct {
 	// busy has the pauses that the host has asked any node for.
 	busy     pauses
 	warnings []postedWarning
-	// complete means that no node can hold a part of a stated limit that is unknown here.
-	complete bool
+	// complete is since when no node can hold a part of a stated limit that is unknown here, or zero.
+	complete time.Time
 	// window is the [rateWindow] of the stated rate.
 	window time.Duration
 	spent  []spentRate
@@ -44,6 +44,8 @@ type terms struct {
 	// unknownLeases means that leases of an earlier coordinator may be valid. No node then gets more of a stated
 	// limit than it has.
 	unknownLeases bool
+	// unknownRates lasts a second longer, while the host still counts the requests of those leases.
+	unknownRates bool
 }
 
 // reserved returns the part of a stated limit that stays free for the members that are cut off.

@@ -40,7 +40,7 @@ func (l *hostLimit) leaseRate(node string, d demand, terms terms, now time.Time)
 	units -= terms.reserved(units)
 	free := max(0, units-int(math.Ceil(l.rateOfOthers(node)/unit-rounding)))
 	rate := unit * float64(min(l.rateShare(node, units, terms.nodes, now), free))
-	if terms.unknownLeases {
+	if terms.unknownRates {
 		rate = min(rate, d.rate)
 	}
 	l.holdRate(node, max(rate, d.rate), now)
