@@ -66,7 +66,7 @@ same shared folders as --file-root.`,
 	}
 	flags.add(cmd)
 	a.SetHelpLayout(cmd, nodeLayout("config data-dir file-root state-store api-addr api-token-file tls-cert tls-key "+
-		"name join advertise slots limit-rate egress-allow"))
+		"name join advertise slots host-connections limit-rate egress-allow"))
 	return cmd
 }
 
