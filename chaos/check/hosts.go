@@ -16,7 +16,7 @@ func withinStatedLimits(v *view) Result {
 	}
 	var open []*history.Event
 	for i, e := range v.Serves {
-		if i >= rate && e.At-v.Serves[i-rate].At < time.Second {
+		if i >= rate && e.At-v.Serves[i-rate].At < time.Second && !v.startedAnew(v.Serves[i-rate].At, e.At) {
 			r.violate(e.At, "the origin", "more than the stated %d requests have begun within a second", rate)
 		}
 		open = slices.DeleteFunc(open, func(earlier *history.Event) bool { return earlier.End <= e.At })
@@ -26,4 +26,21 @@ func withinStatedLimits(v *view) Result {
 		}
 	}
 	return r.of(len(v.Serves), "requests")
+}
+
+// startedAnew reports whether a node started between two times while no other was ready. Leases are not stored, so
+// that node cannot know of earlier requests.
+func (v *view) startedAnew(from, to time.Duration) bool {
+	ready := map[string]bool{}
+	for _, e := range v.Processes {
+		if e.Process.Step == history.StepReady {
+			ready[e.Node] = true
+			continue
+		}
+		delete(ready, e.Node)
+		if e.Process.Step == history.StepStart && len(ready) == 0 && from <= e.At && e.At <= to {
+			return true
+		}
+	}
+	return false
 }

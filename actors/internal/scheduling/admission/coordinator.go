@@ -80,6 +80,7 @@ func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 				limit.remove(name, now)
 			}
 		}
+		limit.disownSpent()
 	}
 }
 

@@ -342,3 +342,19 @@ func TestRateOfADeadCoordinatorRests(t *testing.T) {
 		}
 	}
 }
+
+func TestRateOfARestartedNodeRests(t *testing.T) {
+	c := &coordinator{self: "a", hostConnections: 32, limits: map[string]*hostLimit{}}
+	for _, step := range []struct {
+		incarnation string
+		second      int
+		want        float64
+	}{{"first", 0, 4}, {"second", 1, 0}, {"second", 2, 4}} {
+		member := placement.Member{Name: "a", Incarnation: step.incarnation, State: placement.Alive}
+		c.setTopology(&placement.Topology{Members: []placement.Member{member}}, at(step.second))
+		d := demand{host: gatedHost, jobs: 1, stated: hostlimit.Limits{RequestRate: 4}, wantedRate: 9}
+		if got := c.lease("a", []demand{d}, at(step.second))[0].rate; got != step.want {
+			t.Errorf("after %d s the rate is %v, want %v", step.second, got, step.want)
+		}
+	}
+}

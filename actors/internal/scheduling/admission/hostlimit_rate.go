@@ -56,6 +56,16 @@ func (l *hostLimit) holdRate(node string, rate float64, now time.Time) {
 	use.rate = rate
 }
 
+// disownSpent keeps the nodes without a lease from using their spent rates again. They may have restarted, and a
+// new gate does not know when the last request was sent.
+func (l *hostLimit) disownSpent() {
+	for i, spent := range l.spent {
+		if l.nodes[spent.node] == nil {
+			l.spent[i].node = "former " + spent.node
+		}
+	}
+}
+
 // rateOfOthers returns the sum of the highest rates that the other nodes have had in the last window.
 func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 	highest := map[string]float64{}
