@@ -130,8 +130,7 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 			m.end(PhaseFailed, ev.Err)
 			return
 		}
-		m.end(PhaseFailed, errcode.Errorf(errcode.NotRemoved,
-			"the file was copied, but the source may be left, perhaps with a name that ends in .moving: %s", ev.Err.Message))
+		m.end(PhaseFailed, errSourceLeft(ev.Err))
 	default:
 		m.Err = ev.Err
 		m.do(After{Delay: max(ev.Err.RetryAfter, errcode.Backoff(m.Failures, m.c.Random)), Effect: RemoveSource{Check: true}})
@@ -157,4 +156,14 @@ func (m *machine) forgetDelivery() {
 func sameMove(a, b *request.Spec) bool {
 	sameChecks := a.Size == b.Size && a.SHA256 == b.SHA256 && a.Declared == b.Declared
 	return b.RemoveSource && a.Source.Place == b.Source.Place && SameRequest(a, b) && sameChecks
+}
+
+// errSourceLeft returns the error of a move that has given up removing its source after a transient error.
+func errSourceLeft(cause *errcode.Error) *errcode.Error {
+	e := errcode.Errorf(errcode.NotRemoved,
+		"the file was copied, but the source may be left, perhaps with a name that ends in .moving: %s", cause.Message)
+	if cause.Code == errcode.StatusRetry && !errcode.HasAdvice(cause.Message) {
+		e.Message += "; repeat the command later, with a lower --request-rate if the server limits requests"
+	}
+	return e
 }

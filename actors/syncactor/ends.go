@@ -94,7 +94,7 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) sync
 	finished := syncs.FoldersFinished{FolderErrors: folderErrs}
 	if len(folderErrs) == 0 {
 		finished.Dropped = folders.Dropped(ctx)
-		finished.SourceMayHide = folders.RemoveSource(ctx, w.removedPaths(ctx, c.Done))
+		finished.SourceMayHide, finished.FolderErrors = folders.RemoveSource(ctx, w.removedPaths(ctx, c.Done))
 	}
 	return finished
 }

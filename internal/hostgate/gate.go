@@ -43,6 +43,10 @@ type gate struct {
 type login struct {
 	limiter
 	learner hostlimit.Learner
+	spacing hostlimit.Spacing
+	denials hostlimit.Denials
+	// accepted is set once [Pass.AwaitRepeat] has seen a request succeed.
+	accepted bool
 	// peak is the most connections that were in use at a time.
 	peak int
 	// spare has the holders with Request.Spare.
@@ -151,6 +155,9 @@ func (g *gate) dispatch(now time.Time) {
 // due returns when a request may begin, or when to look at it again.
 func (g *gate) due(p *Pass, now time.Time) time.Time {
 	due := p.login.learner.PausedUntil
+	if p.login.waiting == 1 && len(p.login.holders) == 0 {
+		due = later(due, p.login.spacing.Next())
+	}
 	if p.login.awaitsHandover(p, now) {
 		return nextCheck(now)
 	}

@@ -180,9 +180,9 @@ func (gs *Gates) sweep(now time.Time) {
 	}
 	gs.swept = now
 	for host, g := range gs.gates {
-		maps.DeleteFunc(g.logins, func(_ Login, l *login) bool { return l.isUnused(now) })
+		maps.DeleteFunc(g.logins, func(_ Login, l *login) bool { return l.isUnused(now) && !l.spacing.AwaitsRetry(now) })
 		maps.DeleteFunc(g.lastRank, func(_ string, rank float64) bool { return rank <= g.rank })
-		if g.shared.isUnused(now) {
+		if g.shared.isUnused(now) && len(g.logins) == 0 {
 			delete(gs.gates, host)
 		}
 	}

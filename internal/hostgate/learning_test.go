@@ -25,12 +25,23 @@ type server struct {
 	refusal int
 	// attempts is how often a client requests a file, or 0 for 100.
 	attempts int
+	// doubts makes the client ask the gate about each 403.
+	doubts bool
 
 	mu                      sync.Mutex
 	requests, refused, busy int
 }
 
 func (s *server) get(ctx context.Context, file int) bool {
+	for repeats := 0; ; repeats++ {
+		pass, status := s.send(ctx, file)
+		if !s.doubts || !pass.AwaitRepeat(ctx, status, repeats) {
+			return status == http.StatusOK
+		}
+	}
+}
+
+func (s *server) send(ctx context.Context, file int) (*Pass, int) {
 	pass, _ := Enter(ctx, Request{Subject: strconv.Itoa(file)}) // ctx outlasts the request
 	s.mu.Lock()
 	status := http.StatusOK
@@ -47,7 +58,7 @@ func (s *server) get(ctx context.Context, file int) bool {
 	s.busy--
 	s.mu.Unlock()
 	pass.Respond(ctx, &http.Response{StatusCode: status, Body: http.NoBody}, 0)
-	return status == http.StatusOK
+	return pass, status
 }
 
 // fetch gets files with 32 workers for each context, which repeat a refused request almost at once.

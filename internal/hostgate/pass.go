@@ -40,8 +40,8 @@ type Pass struct {
 	// ready is nil unless the request has had to wait.
 	ready          chan struct{}
 	arrived, began time.Time
-	// beside is how many connections the login had when the request began.
-	beside int
+	// beside is how many connections the login had when the request began, and besideAtEnd at its response.
+	beside, besideAtEnd int
 	// unreadSince is the time from began to the end of the last read of the body, or awaitsServer.
 	unreadSince atomic.Int64
 }
@@ -135,19 +135,25 @@ func (p *Pass) HalveConnections(began time.Time) {
 	}
 }
 
+func (p *Pass) subject() uint64 { return max(xxhash.Sum64String(p.request.Subject), 1) }
+
 func (p *Pass) report(e hostlimit.Event) {
 	if p == nil {
 		return
 	}
-	e.Subject = max(xxhash.Sum64String(p.request.Subject), 1)
+	e.Subject = p.subject()
 	g := p.gate
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
 	e.Began = p.began
 	e.Now = time.Now()
 	e.InUse = len(p.login.holders)
+	p.besideAtEnd = e.InUse
 	if e.Outcome != hostlimit.TooManyConnections { // there, the others that were refused must not count
 		e.InUse = max(e.InUse, p.beside)
+	}
+	if !g.host.IsBucket() { // buckets allow bursts
+		p.login.spacing = p.login.spacing.After(e)
 	}
 	g.learn(p.login, e)
 	g.dispatch(e.Now)

@@ -100,6 +100,15 @@ func (x *Exchange) Enter(u *url.URL) error {
 	return nil
 }
 
+// AwaitRepeat is [hostgate.Pass.AwaitRepeat] for the response. It never repeats a password that the server has yet to accept.
+func (x *Exchange) AwaitRepeat(repeats int) bool {
+	status := x.Response.StatusCode
+	if status == http.StatusForbidden && isOnTrial(x.Context) {
+		return false
+	}
+	return x.pass.Load().AwaitRepeat(x.Context, status, repeats)
+}
+
 // Expect sets a response timeout. The exchange is canceled if the server, after receiving the whole
 // request, stays silent for the duration most. An informational response restarts the timeout.
 func (x *Exchange) Expect(most time.Duration) {

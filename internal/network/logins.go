@@ -150,6 +150,13 @@ func refusedMeanwhile(ctx context.Context) (e *errcode.Error) {
 	return e
 }
 
+// isOnTrial reports whether the attempt of a context has a password that the server has not accepted.
+func isOnTrial(ctx context.Context) (onTrial bool) {
+	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
+	a.update(func(s *loginState) { onTrial = !s.isAccepted() })
+	return onTrial
+}
+
 func (l *Logins) begin(ctx context.Context, account any, folder string, wait time.Duration) (*LoginAttempt, *errcode.Error) {
 	key := sha256.Sum256(fmt.Appendf(nil, "%#v", account))
 	failed, _ := ctx.Value(retriedKey{}).(time.Time)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
@@ -47,22 +48,35 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 		if err := hooks.Guard.check(ctx); err != nil {
 			return err
 		}
-		s.removeIfEmpty(ctx, folder)
+		if err := s.removeIfEmpty(hooks.Guard.fence(ctx), folder); backend.IsBusy(err) {
+			return err
+		}
 	}
 	return nil
 }
 
 // removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
-// harm, so errors are ignored.
-func (p *pair) removeIfEmpty(ctx context.Context, folder string) {
+// harm, so only the error of a server that stays busy matters.
+func (p *pair) removeIfEmpty(ctx context.Context, folder string) error {
 	if p.source.Local != nil && !p.rules.Filter.SkipsFolder(folder+"/") {
 		if info, err := p.source.Describe(ctx, folder); err == nil && info.Dir {
-			return
+			return nil
 		}
 	}
 	if x := p.destination; !x.Scheme.HasBuckets() || x.keepsFolders(ctx) {
-		x.removeEmpty(ctx, folder+"/")
+		return p.removeEmpty(ctx, x, folder+"/")
 	}
+	return nil
+}
+
+// whileBusy returns the policy for the requests that remove folders.
+func (p *pair) whileBusy() retry.Policy {
+	return retry.Policy{Retries: p.spec.Template.Retries, Retryable: backend.IsBusy}
+}
+
+// removeEmpty repeats [side.removeEmptyOnce] while the server is busy.
+func (p *pair) removeEmpty(ctx context.Context, x *side, folder string) error {
+	return retry.Do(ctx, p.whileBusy(), func() error { return x.removeEmptyOnce(ctx, folder) })
 }
 
 // keepsFolders reports whether the side is a bucket with real folders.
@@ -71,30 +85,29 @@ func (x *side) keepsFolders(ctx context.Context) bool {
 	return ok && keeper.KeepsFolders(ctx, x.At(""))
 }
 
-// removeEmpty tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the side itself.
-// In a bucket it also removes an object that only marks the folder. It reports whether the folder stays
-// because its server may hide files.
-func (x *side) removeEmpty(ctx context.Context, folder string) (mayHide bool) {
+// removeEmptyOnce tries to remove a folder if it is empty. Its path ends in a slash, or is "" for the side itself.
+// In a bucket it also removes an object that only marks the folder.
+func (x *side) removeEmptyOnce(ctx context.Context, folder string) error {
 	at := x.At(folder)
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
 	switch remover, removes := x.Backend.(backend.FolderRemover); {
 	case x.At(folder).Path() == "/":
 	case x.Local != nil && folder == "":
-		_ = x.WholeLocal.RemoveFolder(ctx, at)
+		return x.WholeLocal.RemoveFolder(ctx, at)
 	case x.Local != nil:
-		_ = x.Local.RemoveFolder(ctx, at)
+		return x.Local.RemoveFolder(ctx, at)
 	case removes && x.Scheme.HasBuckets():
 		if strings.Contains(at.Name(), "/") { // the bucket itself stays
-			_ = remover.RemoveFolder(ctx, at)
+			return remover.RemoveFolder(ctx, at)
 		}
 	case removes && !x.Scheme.IsStore():
 		// Some servers remove folders together with their content.
-		if empty, _ := x.IsEmpty(ctx, x.At(folder)); empty {
-			err := remover.RemoveFolder(ctx, at)
-			return errcode.Has(err, errcode.ListHidden)
+		if empty, err := x.IsEmpty(ctx, x.At(folder)); !empty {
+			return err
 		}
+		return remover.RemoveFolder(ctx, at)
 	}
-	return false
+	return nil
 }
 
 func (d *deleter) delete(ctx context.Context) error {

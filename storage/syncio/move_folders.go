@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
@@ -49,11 +51,11 @@ func (p *pair) pathInSource(x *side) string {
 
 // RemoveSource removes the empty folders of the source, if the sync does that. With a filter those
 // are only the folders of the removed files, and not the source itself. A folder that stays does no harm,
-// so errors are ignored. If the server may hide files that the move selects, it reports mayHide.
-func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool) {
+// so only a server that stays busy is an error. If the server may hide files that the move selects, it reports mayHide.
+func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []syncs.FolderError) {
 	x := f.source
 	if !f.rules.RemoveSourceDirs {
-		return false
+		return false, nil
 	}
 	ctx = f.guard.fence(ctx)
 	folders := map[string]bool{}
@@ -65,17 +67,36 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		}
 		delete(folders, "")
 	} else {
-		folders = f.lister.listTree(ctx, x.Tree).folders
+		var err error
+		if folders, err = f.listSource(ctx); err != nil {
+			return false, []syncs.FolderError{{Err: backend.AsError(err)}}
+		}
 	}
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
 		if cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
 			break
 		}
-		if x.removeEmpty(ctx, folder) && f.rules.Filter.SelectsDotFiles(folder) {
-			return true // the same holds for all other folders
+		switch err := f.removeEmpty(ctx, x, folder); {
+		case backend.IsBusy(err):
+			return false, []syncs.FolderError{{Folder: folder, Err: backend.AsError(err)}}
+		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
+			return true, nil // the same holds for all other folders
 		}
 	}
-	return false
+	return false, nil
+}
+
+// listSource returns the folders of the source that can be listed. It fails only if the server stays busy.
+func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
+	return retry.Get(ctx, f.whileBusy(), func() (map[string]bool, error) {
+		tree := f.lister.listTree(ctx, f.source.Tree)
+		for _, failed := range tree.folderErrs {
+			if backend.IsBusy(failed.Err) {
+				return nil, failed.Err
+			}
+		}
+		return tree.folders, nil
+	})
 }
 
 // emptiesIntoBucket reports whether the run removes all empty folders of its source, and its destination is a bucket.

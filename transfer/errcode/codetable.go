@@ -137,7 +137,7 @@ var codeTable = [...]Info{
 	{Login, Permanent, "UNAUTHORIZED", exitDenied, 502, "Check the credentials: pass --user USER:PASSWORD, or for SFTP a private key with --key."},
 	{Protocol, Permanent, "ERROR_HTTP_INVALID_SERVER_RESPONSE", exitFailed, 502, "Check the scheme and the port of the URL. If they are right, report the error to the server's operator."},
 	{Status, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "The message has the server's reason. For 401 and 403 check the credentials, for 404 the URL."},
-	{StatusRetry, Transient, "UNEXPECTED_SERVER_ERROR", exitFailed, 502, "Retry later."},
+	{StatusRetry, Transient, "UNEXPECTED_SERVER_ERROR", exitFailed, 502, "Retry later. If the server limits requests, set a lower --request-rate."},
 	{Encoding, Permanent, "ERROR_HTTP_INVALID_SERVER_RESPONSE", exitFailed, 502, "Ask the server's operator to serve the file without a content encoding that was not requested."},
 	{Range, Transient, "INSUFFICIENT_RANGE_SUPPORT", exitFailed, 502, "Retry later, or use a mirror."},
 	{RangeIgnored, Restart, "INSUFFICIENT_RANGE_SUPPORT", exitFailed, 502, "Retry with --connections 1, or use a mirror."},

@@ -96,6 +96,7 @@ var adviceWithout = map[errcode.Code]struct{ flag, advice string }{
 	errcode.ListUnsorted:   {"sort-first", "Such a folder can be copied with 'godwit sync --sort-first'."},
 	errcode.StoreArchived:  {"skip-archived", "Restore the object, for example with 'aws s3api restore-object' or 'az storage blob set-tier', and retry."},
 	errcode.UploadOffset:   {"protocol", "Retry later."},
+	errcode.StatusRetry:    {"request-rate", "Retry later."},
 	errcode.UploadProtocol: {"protocol", "Check which upload protocols the server supports."},
 	errcode.UploadRename:   {"inplace", "Ask the server's operator to allow renames."},
 }

@@ -103,10 +103,19 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return r.adviceForExisting(t)
 	case code == errcode.Status && !progress.CodeMisleads(t):
 		return adviceForStatus(t)
+	case code == errcode.StatusRetry && isWithinFileServer(t):
+		return "A copy within one server needs two connections. If the server allows only one, copy through a local folder; otherwise retry later."
 	case code.Retryable() && t.GetAttempts() > 1:
 		return fmt.Sprintf("Gave up after %d attempts. %s", t.GetAttempts(), code.AdviceFor(e.Message))
 	}
 	return ""
+}
+
+// isWithinFileServer reports whether both ends of a transfer are on one FTP or SFTP server.
+func isWithinFileServer(t *pb.Transfer) bool {
+	from := place.Of(t.GetSource().GetUrl())
+	to := place.Of(t.GetDestination().GetUrl())
+	return from.Scheme().HasHost() && !from.Scheme().OverHTTP() && from.Host() == to.Host()
 }
 
 // loginFlags returns the flags for a login that begin with prefix and were given.

@@ -192,9 +192,21 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 	}
 }
 
-// send sends the request of a hop, and repeats it for authentication challenges. Its error may be
+// send sends the request of a hop, and repeats a read whose 403 may be due to the load. Its error may be
 // of any type.
 func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
+	reads := h.method == http.MethodGet || h.method == http.MethodHead
+	for repeats := 0; ; repeats++ {
+		x, err := c.sendWithLogin(ctx, req, h)
+		if err != nil || !reads || !x.AwaitRepeat(repeats) {
+			return x, err
+		}
+		x.Discard()
+	}
+}
+
+// sendWithLogin repeats a request for authentication challenges.
+func (c *Client) sendWithLogin(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
 	var auth network.Auth
 	for {
 		x, err := c.sendOnce(ctx, req, h, &auth)

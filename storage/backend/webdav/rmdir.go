@@ -2,9 +2,11 @@ package webdav
 
 import (
 	"context"
+	"math/rand/v2"
 	"net/http"
 	"strings"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/backend/web"
 	"godwit/storage/backend/web/httpupload"
@@ -14,6 +16,9 @@ import (
 
 // probeName is the name of a folder that shows whether listings include names that begin with a dot.
 const probeName = ".godwit-probe-listed"
+
+// probeRetries is how often the removal of that folder is repeated at a busy server.
+const probeRetries = 6
 
 // removeFolder implements [backend.FolderRemover]. DELETE removes a folder with everything in it, so a
 // listing must prove that the folder is empty. An empty listing is no proof, because nginx omits the
@@ -37,14 +42,24 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 		err = errcode.Errorf(errcode.ListHidden, "the server does not list names that begin with a dot, so the folder may still have such files, and stays")
 	}
 	if err != nil {
-		_ = c.delete(ctx, probe) // the first error matters
+		c.removeProbe(ctx, probe)
 		return err
 	}
 	if e := c.delete(ctx, at); e != nil {
-		_ = c.delete(ctx, probe) // the first error matters
+		c.removeProbe(ctx, probe)
 		return e
 	}
 	return nil
+}
+
+// removeProbe cleans up after a failure. A probe that stays would keep the next attempt from finding its folder empty.
+func (c *Client) removeProbe(ctx context.Context, probe backend.Location) {
+	_ = retry.Do(ctx, retry.Soon(probeRetries, backend.IsBusy, rand.Float64), func() error { // the first error matters
+		if e := c.delete(ctx, probe); e != nil {
+			return e
+		}
+		return nil
+	})
 }
 
 // listsProbe reports whether the listing of a folder has the entry probeName. Any other entry is an error.
