@@ -72,19 +72,16 @@ func TestEightNodes(t *testing.T) {
 	}
 }
 
-// Large files miss this efficiency: among 96 transfers some share a shard, and so a node.
+// Only the downloads run here. The mixed sync takes many minutes, and large files miss this efficiency: among
+// 96 transfers some share a shard, and so a node.
 func TestSixtyFourNodes(t *testing.T) {
 	speedtest.Long(t)
-	for i, c := range EqualNodes(64)[:2] {
-		t.Run(c.Name, func(t *testing.T) {
-			few := simulate(t, EqualNodes(8)[i])
-			many := simulate(t, c)
-			wantEfficiency(t, many, 0.85)
-			// Traffic that depended on the number of nodes would be eight times as much.
-			if 2*many.messages > 3*few.messages || 2*many.storeRequests > 3*few.storeRequests {
-				t.Errorf("%d messages and %d store requests per node, want at most 1.5 times the %d and %d of 8 nodes",
-					many.messages, many.storeRequests, few.messages, few.storeRequests)
-			}
-		})
+	few := simulate(t, EqualNodes(8)[0])
+	many := simulate(t, EqualNodes(64)[0])
+	wantEfficiency(t, many, 0.85)
+	// Traffic that depended on the number of nodes would be eight times as much.
+	if 2*many.messages > 3*few.messages || 2*many.storeRequests > 3*few.storeRequests {
+		t.Errorf("%d messages and %d store requests per node, want at most 1.5 times the %d and %d of 8 nodes",
+			many.messages, many.storeRequests, few.messages, few.storeRequests)
 	}
 }
