@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"godwit/internal/network"
+	"godwit/node/apigate"
 	"godwit/node/attach"
-	"godwit/node/gate"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
@@ -140,7 +140,7 @@ func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
 		return s.UsesOwnIdentity() && bytes.Contains(body, []byte(s.Prefix()))
 	}) {
 		refusal := &recorder{header: http.Header{}}
-		gate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", attach.OtherVersion))
+		apigate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", attach.OtherVersion))
 		return refusal.response(r), nil
 	}
 	r = r.Clone(r.Context())

@@ -23,8 +23,8 @@ import (
 
 	"godwit/client"
 	"godwit/internal/speedtest"
+	"godwit/node/apigate"
 	"godwit/node/config"
-	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
@@ -59,7 +59,7 @@ func (m team) send(verb, path, contentType string, body []byte) (int, string) {
 	m.Helper()
 	req := must(http.NewRequestWithContext(m.ctx, verb, "http://"+m.node.Addr()+path, bytes.NewReader(body)))(m.parity)
 	req.Header.Set("Content-Type", contentType)
-	req.Header.Set(gate.NamespaceHeader, m.name)
+	req.Header.Set(apigate.NamespaceHeader, m.name)
 	resp := must(http.DefaultClient.Do(req))(m.parity)
 	defer func() { _ = resp.Body.Close() }()
 	return resp.StatusCode, string(must(io.ReadAll(resp.Body))(m.parity))
@@ -400,7 +400,7 @@ func (m team) wantOwnLists() {
 		}
 	}
 	req := must(http.NewRequestWithContext(m.ctx, http.MethodGet, "http://"+m.node.Addr()+"/v1/transfers?watch", nil))(m.parity)
-	req.Header.Set(gate.NamespaceHeader, m.name)
+	req.Header.Set(apigate.NamespaceHeader, m.name)
 	resp := must(http.DefaultClient.Do(req))(m.parity)
 	defer func() { _ = resp.Body.Close() }()
 	for lines, line := json.NewDecoder(resp.Body), json.RawMessage(nil); !bytes.Contains(line, []byte("of-")); {

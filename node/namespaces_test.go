@@ -15,8 +15,8 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/speedtest"
+	"godwit/node/apigate"
 	"godwit/node/config"
-	"godwit/node/gate"
 	"godwit/node/statestore"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
@@ -300,12 +300,12 @@ func TestLinksAndPageTokensStayInTheirNamespace(t *testing.T) {
 
 	ml.add(between("u", "file://"+ml.file("t"), "file://"+ml.file("u")))
 	list := connect.NewRequest(&pb.ListTransfersRequest{PageSize: 1})
-	list.Header().Set(gate.NamespaceHeader, "ml")
+	list.Header().Set(apigate.NamespaceHeader, "ml")
 	list.Msg.PageToken = must(rpc(p.node).ListTransfers(p.ctx, list))(p).Msg.GetNextPageToken()
 	if got := must(rpc(p.node).ListTransfers(p.ctx, list))(p).Msg.GetTransfers(); len(got) != 1 || got[0].GetId() != "u" {
 		t.Errorf("the second page is %v", got)
 	}
-	list.Header().Set(gate.NamespaceHeader, "web")
+	list.Header().Set(apigate.NamespaceHeader, "web")
 	if _, err := rpc(p.node).ListTransfers(p.ctx, list); connect.CodeOf(err) != connect.CodeInvalidArgument {
 		t.Errorf("a page token of another namespace: %v", err)
 	}

@@ -50,9 +50,9 @@ type Created struct {
 	Snapshot *record.Snapshot
 }
 
-// logic owns one transfer.State. It turns messages into events, applies them, and executes the
+// transferActor owns one transfer.State. It turns messages into events, applies them, and executes the
 // effects in order; all I/O runs in goroutines that report back.
-type logic struct {
+type transferActor struct {
 	*owner.Actor
 	Start
 	cfg *Config
@@ -157,13 +157,13 @@ type (
 
 // New returns the actor of a transfer.
 func New(cfg *Config, start Start) actor.Actor {
-	t := &logic{Start: start, cfg: cfg}
+	t := &transferActor{Start: start, cfg: cfg}
 	t.Actor = owner.New(t, cfg.NewScope)
 	return t
 }
 
 // Receive implements actor.Actor.
-func (t *logic) Receive(ctx actor.Context) {
+func (t *transferActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.StopAll:
 		t.onStopAll(ctx, msg)
@@ -177,7 +177,7 @@ func (t *logic) Receive(ctx actor.Context) {
 }
 
 // OnResult implements owner.Logic.
-func (t *logic) OnResult(ctx actor.Context, msg any) {
+func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recordLoaded:
 		t.onLoaded(ctx, msg)
@@ -209,7 +209,7 @@ func (t *logic) OnResult(ctx actor.Context, msg any) {
 }
 
 // OnIdle implements owner.Logic.
-func (t *logic) OnIdle(ctx actor.Context, lastSeen int) {
+func (t *transferActor) OnIdle(ctx actor.Context, lastSeen int) {
 	if t.state.Dormant() && !t.awaitsTrial() {
 		idle := &Idle{ID: t.ID, LastSeen: lastSeen}
 		if t.state.Phase.Terminal() && t.recorded == t.state.Phase {
@@ -220,7 +220,7 @@ func (t *logic) OnIdle(ctx actor.Context, lastSeen int) {
 }
 
 // OnStop implements owner.Logic.
-func (t *logic) OnStop(ctx actor.Context) {
+func (t *transferActor) OnStop(ctx actor.Context) {
 	t.run.Stop()
 	t.held.drop()
 	t.endSyncing()
@@ -228,13 +228,13 @@ func (t *logic) OnStop(ctx actor.Context) {
 	t.refusePurgers(ctx, record.OutcomeUnknown(t.ID))
 }
 
-func (t *logic) onShare(ctx actor.Context, msg *admission.ConnectionsChanged) {
+func (t *transferActor) onShare(ctx actor.Context, msg *admission.ConnectionsChanged) {
 	t.connections = msg.Connections
 	root := ctx.ActorSystem().Root
 	t.run.Share(msg.Connections, func() { root.Send(t.cfg.Admission, &admission.ConnectionsClosed{Change: msg}) })
 }
 
-func (t *logic) onEvent(ctx actor.Context, msg *eventReported) {
+func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 	if msg.run != nil && msg.run != t.run {
 		return
 	}
@@ -263,7 +263,7 @@ func endsWithRun(e any) bool {
 }
 
 // apply applies an event. Every change of phase passes through it.
-func (t *logic) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
+func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	stored := t.state.Gen.Ledger.Bytes()
 	restarts := t.state.Restarts
@@ -305,9 +305,9 @@ func (t *logic) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 }
 
 // etag returns the ETag of the record.
-func (t *logic) etag() string { return t.rec.ETag() }
+func (t *transferActor) etag() string { return t.rec.ETag() }
 
 // store returns the destination's store; nil for an upload.
-func (t *logic) store() backend.PartWriter {
+func (t *transferActor) store() backend.PartWriter {
 	return t.cfg.Stores.DestinationStore(&t.state.Spec)
 }

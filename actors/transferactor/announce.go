@@ -19,7 +19,7 @@ import (
 
 // announce creates a task for each notification. It is repeated until all the tasks exist, even
 // after a takeover.
-func (t *logic) announce(ctx actor.Context) {
+func (t *transferActor) announce(ctx actor.Context) {
 	tasks := announcements(&t.state)
 	t.Go(ctx, func(c context.Context) any {
 		for i := range tasks {

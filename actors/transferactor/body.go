@@ -13,7 +13,7 @@ import (
 type storedBody struct{ *send.Pinned }
 
 // storedBody returns the stored body, empty if there is none.
-func (t *logic) storedBody() storedBody {
+func (t *transferActor) storedBody() storedBody {
 	source := t.state.Spec.BodySource.URL()
 	if source == "" {
 		return storedBody{}

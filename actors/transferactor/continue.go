@@ -19,7 +19,7 @@ type firstBytes struct {
 
 // firstBytes sets t.source for the next requests. If the transfer continues from bytes that another
 // program has stored, that source reads those bytes from the store.
-func (t *logic) firstBytes() firstBytes {
+func (t *transferActor) firstBytes() firstBytes {
 	spec := &t.state.Spec
 	t.source = t.cfg.Stores.Source(spec)
 	if !t.state.UsesFirstBytes() {

@@ -22,7 +22,7 @@ import (
 
 // sourceRequest returns a request for the whole source, with only the source's headers and network
 // settings.
-func (t *logic) sourceRequest() backend.Request {
+func (t *transferActor) sourceRequest() backend.Request {
 	spec := &t.state.Spec
 	return backend.Request{
 		URL:               spec.Source.URL(),
@@ -39,7 +39,7 @@ func (t *logic) sourceRequest() backend.Request {
 }
 
 // openSource opens the source. The run keeps the response for the first reader of the content.
-func (t *logic) openSource(ctx actor.Context, e transfer.Open) {
+func (t *transferActor) openSource(ctx actor.Context, e transfer.Open) {
 	run := t.run
 	source := t.cfg.Stores.Source(&t.state.Spec)
 	spool := t.cfg.Spool.URLFor(&t.state)
@@ -78,7 +78,7 @@ func (t *logic) openSource(ctx actor.Context, e transfer.Open) {
 }
 
 // spoolSource stores the body of the response that the run has kept.
-func (t *logic) spoolSource(ctx actor.Context) {
+func (t *transferActor) spoolSource(ctx actor.Context) {
 	run := t.run
 	spooled := t.cfg.Spool.CopyOf(&t.state)
 	received := t.received()
@@ -130,7 +130,7 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 }
 
 // counter returns a function that counts the bytes of the transfer, with a method of the [Meter].
-func (t *logic) counter(meter func(namespace, host string, n int64)) func(n int64) {
+func (t *transferActor) counter(meter func(namespace, host string, n int64)) func(n int64) {
 	host := t.state.Server().Host()
 	kind := t.state.Spec.Kind()
 	return func(n int64) {
@@ -142,14 +142,14 @@ func (t *logic) counter(meter func(namespace, host string, n int64)) func(n int6
 }
 
 // received returns a function that counts bytes from the source.
-func (t *logic) received() func(n int64) {
+func (t *transferActor) received() func(n int64) {
 	host := t.state.Spec.Source.Host()
 	return func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }
 }
 
 // copySource returns the content that a copy sends: the spooled content, or else the file on the
 // server.
-func (t *logic) copySource(run *fetch.Run) send.Source {
+func (t *transferActor) copySource(run *fetch.Run) send.Source {
 	s := &t.state
 	if !s.Gen.Resumable {
 		return &send.Pinned{

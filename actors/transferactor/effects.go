@@ -22,7 +22,7 @@ import (
 )
 
 // Execute implements owner.Logic.
-func (t *logic) Execute(ctx actor.Context, e any) {
+func (t *transferActor) Execute(ctx actor.Context, e any) {
 	if t.carryOutSending(ctx, e) {
 		return
 	}
@@ -78,7 +78,7 @@ func (t *logic) Execute(ctx actor.Context, e any) {
 }
 
 // queue requests a slot. For a member of a transfer group, it first requests a turn in that group.
-func (t *logic) queue(ctx actor.Context, e transfer.Queue) {
+func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 	if t.state.Spec.Group != "" {
 		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
 		return
@@ -97,7 +97,7 @@ func (t *logic) queue(ctx actor.Context, e transfer.Queue) {
 
 // workContext returns the context for requests of the current run. A transfer that runs again after
 // a refused login retries that login.
-func (t *logic) workContext() context.Context {
+func (t *transferActor) workContext() context.Context {
 	if refused := t.state.LoginRefused(); !refused.IsZero() {
 		// Add a second, because the login began shortly after the attempt was recorded.
 		return backend.Retried(t.run.Context(), refused.Add(time.Second))
@@ -106,7 +106,7 @@ func (t *logic) workContext() context.Context {
 }
 
 // runWork runs I/O whose result is an event of the current run.
-func (t *logic) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
+func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
 	run := t.run
 	workContext := t.workContext()
 	done := run.Begin()
@@ -120,7 +120,7 @@ func (t *logic) runWork(ctx actor.Context, work func(context.Context) transfer.E
 	})
 }
 
-func (t *logic) open(ctx actor.Context, e transfer.Open) {
+func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	t.useLinks()
 	run := t.run
 	req := RequestFor(&t.state, e.URL, e.Offset, content.UnknownSize)
@@ -167,7 +167,7 @@ func (t *logic) open(ctx actor.Context, e transfer.Open) {
 }
 
 // checkSource asks whether the source still has the version of the stored bytes.
-func (t *logic) checkSource(ctx actor.Context) {
+func (t *transferActor) checkSource(ctx actor.Context) {
 	run := t.run
 	source := t.cfg.Stores.Source(&t.state.Spec)
 	req := RequestFor(&t.state, t.state.Server().URL(), 0, 0)
@@ -203,7 +203,7 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 	}
 }
 
-func (t *logic) checkDestination(ctx actor.Context) {
+func (t *transferActor) checkDestination(ctx actor.Context) {
 	store := t.store()
 	at := backend.At(t.state.Spec.Destination.URL())
 	t.runWork(ctx, func(c context.Context) transfer.Event {
@@ -218,7 +218,7 @@ func (t *logic) checkDestination(ctx actor.Context) {
 	})
 }
 
-func (t *logic) begin(ctx actor.Context, e transfer.Begin) {
+func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 	store := t.store()
 	to := t.target()
 	inherit := t.inheritance()
@@ -262,7 +262,7 @@ func objectHeader(spec *request.Spec) http.Header {
 	return header
 }
 
-func (t *logic) listParts(ctx actor.Context, e transfer.ListParts) {
+func (t *transferActor) listParts(ctx actor.Context, e transfer.ListParts) {
 	store := t.store()
 	recorded := t.state.Gen.Ledger.Parts()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
@@ -282,7 +282,7 @@ func (t *logic) listParts(ctx actor.Context, e transfer.ListParts) {
 	})
 }
 
-func (t *logic) digest(ctx actor.Context, e transfer.Digest) {
+func (t *transferActor) digest(ctx actor.Context, e transfer.Digest) {
 	store := t.store()
 	size := t.state.Gen.Plan.Size
 	digests := t.state.Digests()
@@ -304,7 +304,7 @@ func (t *logic) digest(ctx actor.Context, e transfer.Digest) {
 // readerOnly hides all methods but Read, so that io.CopyBuffer uses the given buffer.
 type readerOnly struct{ io.Reader }
 
-func (t *logic) complete(ctx actor.Context, e transfer.Complete) {
+func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	if t.state.Phase != transfer.PhaseCompleting {
 		return
 	}
@@ -346,7 +346,7 @@ func (t *logic) complete(ctx actor.Context, e transfer.Complete) {
 }
 
 // fetch starts the connections.
-func (t *logic) fetch(ctx actor.Context) {
+func (t *transferActor) fetch(ctx actor.Context) {
 	if t.state.Gen.ServerSide {
 		t.copyParts(ctx)
 		return

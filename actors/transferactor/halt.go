@@ -11,7 +11,7 @@ import (
 // Stopping the running work of a transfer.
 
 // endRun stops the current run and starts a new one. Events of the old run are ignored.
-func (t *logic) endRun() *fetch.Run {
+func (t *transferActor) endRun() *fetch.Run {
 	old := t.run
 	old.Stop()
 	t.state.OnWire += old.TakeOnWire()
@@ -23,7 +23,7 @@ func (t *logic) endRun() *fetch.Run {
 
 // awaitStopped waits until all work of a run has ended, so that nothing is written to an upload
 // that is about to be removed or published.
-func (t *logic) awaitStopped(ctx actor.Context, run *fetch.Run) {
+func (t *transferActor) awaitStopped(ctx actor.Context, run *fetch.Run) {
 	if run.Ended() {
 		t.state.OnWire += run.TakeOnWire()
 		return

@@ -17,7 +17,7 @@ type partsFinished struct{}
 
 // onStopAll stops gracefully: a running transfer is queued again and recorded as released, so that
 // the next owner need not wait.
-func (t *logic) onStopAll(ctx actor.Context, msg *message.StopAll) {
+func (t *transferActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	t.leaving = true
 	switch {
 	case !t.Owns():
@@ -31,7 +31,7 @@ func (t *logic) onStopAll(ctx actor.Context, msg *message.StopAll) {
 
 // finishParts waits for running parts, so that the next owner need not move them again. An upload
 // in one request may finish completely.
-func (t *logic) finishParts(ctx actor.Context, grace time.Duration) {
+func (t *transferActor) finishParts(ctx actor.Context, grace time.Duration) {
 	if p := t.state.Session.Protocol; p == "" || p.Resumes() {
 		t.run.Finish()
 	}
@@ -53,7 +53,7 @@ func (t *logic) finishParts(ctx actor.Context, grace time.Duration) {
 	})
 }
 
-func (t *logic) handOver(ctx actor.Context) {
+func (t *transferActor) handOver(ctx actor.Context) {
 	t.stopAwaitingTrial()
 	_ = t.apply(ctx, transfer.Revoked{Unsent: t.unsent()})
 	t.Queue(stopSelf{})
@@ -62,7 +62,7 @@ func (t *logic) handOver(ctx actor.Context) {
 
 // released tells the shard that it may stop the actor. Later requests are refused, because the next
 // owner must handle them.
-func (t *logic) released(ctx actor.Context) {
+func (t *transferActor) released(ctx actor.Context) {
 	t.spans.Released(t.rec, &t.state)
 	t.Close(ctx, record.NotHere(t.ID))
 	t.refusePurgers(ctx, record.NotHere(t.ID))

@@ -10,14 +10,14 @@ import (
 )
 
 // useLinks sets the network path for the next request.
-func (t *logic) useLinks() {
+func (t *transferActor) useLinks() {
 	t.path = t.cfg.Links.Path(t.state.Server().Host(), &t.state.Spec)
 	t.run.Through(t.path)
 }
 
 // mustWait pauses the transfer if it may not run now. It returns false if the transfer may run, or
 // can no longer be interrupted.
-func (t *logic) mustWait(ctx actor.Context) bool {
+func (t *transferActor) mustWait(ctx actor.Context) bool {
 	answer := t.decide()
 	if answer.Pause == "" {
 		return false
@@ -30,7 +30,7 @@ func (t *logic) mustWait(ctx actor.Context) bool {
 }
 
 // decide returns whether the transfer may run.
-func (t *logic) decide() link.Decision {
+func (t *transferActor) decide() link.Decision {
 	answer := t.cfg.decide(&t.state)
 	if answer.Pause == "" && t.state.Spec.WhileAttached && !t.attached(time.Now()) {
 		return link.Decision{
@@ -89,7 +89,7 @@ const attachTimeout = 35 * time.Second
 
 // attached reports whether a client follows the transfer. Clients get some time to find a transfer
 // that is new or has moved from another node.
-func (t *logic) attached(now time.Time) bool {
+func (t *transferActor) attached(now time.Time) bool {
 	if last := t.Followed.Load(); last != nil && now.Sub(*last) < attachTimeout {
 		return true
 	}
@@ -97,10 +97,10 @@ func (t *logic) attached(now time.Time) bool {
 }
 
 // limitRate applies the transfer's own rate limit, which may depend on the time.
-func (t *logic) limitRate() { t.run.Limit(link.OwnRate(&t.state.Spec, t.cfg.Links.Now())) }
+func (t *transferActor) limitRate() { t.run.Limit(link.OwnRate(&t.state.Spec, t.cfg.Links.Now())) }
 
 // checkLinks pauses a running transfer if it may not run any more, and follows its rate schedule.
-func (t *logic) checkLinks(ctx actor.Context) {
+func (t *transferActor) checkLinks(ctx actor.Context) {
 	if t.state.Phase == transfer.PhaseRunning && !t.mustWait(ctx) {
 		t.limitRate()
 	}
@@ -108,7 +108,7 @@ func (t *logic) checkLinks(ctx actor.Context) {
 
 // checkWait resumes a transfer that no longer needs to wait. It returns false if the transfer is
 // not waiting.
-func (t *logic) checkWait(ctx actor.Context) bool {
+func (t *transferActor) checkWait(ctx actor.Context) bool {
 	if !t.state.Waits() {
 		return false
 	}

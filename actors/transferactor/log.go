@@ -13,7 +13,7 @@ import (
 
 // logChange logs a phase change. To keep secrets out of the log, it logs only the host of a URL.
 // The end is logged when it is recorded.
-func (t *logic) logChange(before *transfer.State) {
+func (t *transferActor) logChange(before *transfer.State) {
 	s := &t.state
 	if s.Phase.Status() == before.Phase.Status() {
 		return
@@ -52,10 +52,10 @@ func (t *logic) logChange(before *transfer.State) {
 }
 
 // namespace returns the namespace of the transfer.
-func (t *logic) namespace() string { return namespace.Of(t.ID) }
+func (t *transferActor) namespace() string { return namespace.Of(t.ID) }
 
 // sinceQueued returns how long the transfer has waited for its slot.
-func (t *logic) sinceQueued() time.Duration {
+func (t *transferActor) sinceQueued() time.Duration {
 	if t.state.Queued.IsZero() {
 		return 0 // a record of an earlier version
 	}

@@ -19,7 +19,7 @@ import (
 func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 	for site, want := range map[string]bool{"": true, "http://here?": false} {
 		var log bytes.Buffer
-		a := &logic{cfg: &Config{
+		a := &transferActor{cfg: &Config{
 			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
 			Stores: ends.Stores{Backends: actorstest.Backends(nil, map[string]backend.PartWriter{"s3": atSite{site: "http://here?"}})},
 		}}

@@ -24,7 +24,7 @@ const maxSyncPut = 32 << 20
 //
 // Parts gain little for a local file of a sync. Other files keep the network busy, and the parts would
 // all be sent at once, so that an interruption loses them all. That does not hold under a rate limit.
-func (t *logic) maxPut() int64 {
+func (t *transferActor) maxPut() int64 {
 	spec := &t.state.Spec
 	_, ofSync := syncs.SyncOfTransfer(t.ID)
 	if !ofSync || !spec.Source.Scheme().IsLocal() || !spec.Destination.Scheme().HasBuckets() || spec.HasRateLimit() {
@@ -39,7 +39,7 @@ func isLargePut(store backend.PartWriter, size int64) bool { return size > store
 
 // withdrawFor abandons a large request for a command to pause or cancel, which could otherwise take effect
 // only after minutes on a slow link. The transfer is then queued.
-func (t *logic) withdrawFor(ctx actor.Context, command transfer.Event) {
+func (t *transferActor) withdrawFor(ctx actor.Context, command transfer.Event) {
 	switch command.(type) {
 	case transfer.Pause, transfer.Cancel:
 		if t.putting() && t.held.withdraw() {
@@ -49,12 +49,12 @@ func (t *logic) withdrawFor(ctx actor.Context, command transfer.Event) {
 }
 
 // putting reports whether the transfer is being published in one step.
-func (t *logic) putting() bool {
+func (t *transferActor) putting() bool {
 	return t.state.Phase == transfer.PhaseCompleting && t.state.Gen.Upload == (transfer.UploadRef{}) && !t.state.Delivered
 }
 
 // receive fetches small content into memory.
-func (t *logic) receive(ctx actor.Context) {
+func (t *transferActor) receive(ctx actor.Context) {
 	t.held.drop()
 	size := t.state.Gen.Plan.Size
 	t.held = &heldFile{revocable: isLargePut(t.store(), size)}
@@ -91,7 +91,7 @@ func (t *logic) receive(ctx actor.Context) {
 
 // releaseSlotEarly lets the next transfer start while a fully received small file waits for the
 // disk. The more files wait together, the fewer syncs they need.
-func (t *logic) releaseSlotEarly(ctx actor.Context) {
+func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
 	if t.syncing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
 		return
 	}
@@ -104,7 +104,7 @@ func (t *logic) releaseSlotEarly(ctx actor.Context) {
 }
 
 // endSyncing reports whether the slot was released early, and stops counting the transfer.
-func (t *logic) endSyncing() bool {
+func (t *transferActor) endSyncing() bool {
 	if !t.syncing {
 		return false
 	}

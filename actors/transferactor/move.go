@@ -18,7 +18,7 @@ import (
 
 // Effects of a transfer that removes its source.
 
-func (t *logic) prepareMove(ctx actor.Context) {
+func (t *transferActor) prepareMove(ctx actor.Context) {
 	spec := &t.state.Spec
 	src, dst, err := t.cfg.Stores.Files(spec)
 	target := filecopy.Target{Backend: dst.Backend, At: dst.At}
@@ -56,7 +56,7 @@ func (t *logic) prepareMove(ctx actor.Context) {
 	})
 }
 
-func (t *logic) removeSource(ctx actor.Context, e transfer.RemoveSource) {
+func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource) {
 	if t.state.Renames {
 		t.renameSource(ctx, e)
 		return

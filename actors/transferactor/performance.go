@@ -6,7 +6,7 @@ import (
 )
 
 // performance returns the speed of a running transfer and its bottleneck.
-func (t *logic) performance() fetch.BottleneckReport {
+func (t *transferActor) performance() fetch.BottleneckReport {
 	if t.state.Phase != transfer.PhaseRunning {
 		return fetch.BottleneckReport{}
 	}

@@ -33,7 +33,7 @@ type firstResponse struct {
 
 // reportProgress tells admission how a transfer with a slot is doing, once its server has responded
 // or accepted bytes.
-func (t *logic) reportProgress(ctx actor.Context, responded bool) {
+func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 	s := &t.state
 	now := time.Now()
 	if s.Phase.Status() != string(transfer.PhaseRunning) || t.syncing {
@@ -70,7 +70,7 @@ func (t *logic) reportProgress(ctx actor.Context, responded bool) {
 
 // usefulConnections returns how many connections a download could use. If the number of connections
 // is the bottleneck, that is twice the current number.
-func (t *logic) usefulConnections() int {
+func (t *transferActor) usefulConnections() int {
 	report := t.performance()
 	if report.Limit != fetch.Connections {
 		return report.Connections
@@ -80,7 +80,7 @@ func (t *logic) usefulConnections() int {
 
 // resumable reports whether the transfer is a download that can be stopped and resumed, here or on
 // another node, without starting again and without disturbing a reader.
-func (t *logic) resumable() bool {
+func (t *transferActor) resumable() bool {
 	s := &t.state
 	return s.Phase == transfer.PhaseRunning && !t.uploads() && s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) &&
 		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.Server().URL()) &&
@@ -97,7 +97,7 @@ func mayExpire(url string) bool {
 }
 
 // onPreempt queues a transfer again. It keeps its bytes.
-func (t *logic) onPreempt(ctx actor.Context, msg *admission.Preempt) {
+func (t *transferActor) onPreempt(ctx actor.Context, msg *admission.Preempt) {
 	if (msg.AnyPriority || t.state.Spec.Priority == request.PriorityLow) && t.resumable() {
 		_ = t.apply(ctx, transfer.Revoked{})
 	}

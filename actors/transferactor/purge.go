@@ -24,7 +24,7 @@ type (
 )
 
 // removeRecord deletes the record, as the last effect of a transfer.
-func (t *logic) removeRecord(ctx actor.Context) {
+func (t *transferActor) removeRecord(ctx actor.Context) {
 	key := t.rec.Key
 	version := t.rec.Version
 	remove := t.spoolRemover()
@@ -42,7 +42,7 @@ func (t *logic) removeRecord(ctx actor.Context) {
 }
 
 // onRemoved responds to the requests to delete the transfer. Later requests do not find it.
-func (t *logic) onRemoved(ctx actor.Context, msg *recordRemoved) {
+func (t *transferActor) onRemoved(ctx actor.Context, msg *recordRemoved) {
 	if msg.fenced {
 		t.fenced(ctx)
 		return
@@ -59,7 +59,7 @@ func (t *logic) onRemoved(ctx actor.Context, msg *recordRemoved) {
 
 // returnCreation gives a request to create the transfer back to the shard if the record has been
 // deleted since the shard passed the request on. It reports whether it did.
-func (t *logic) returnCreation(ctx actor.Context, request any) bool {
+func (t *transferActor) returnCreation(ctx actor.Context, request any) bool {
 	if _, creates := request.(*message.Create); !creates || !t.removed {
 		return false
 	}
@@ -68,7 +68,7 @@ func (t *logic) returnCreation(ctx actor.Context, request any) bool {
 }
 
 // refusePurgers refuses the requests to delete the transfer.
-func (t *logic) refusePurgers(ctx actor.Context, err *errcode.Error) {
+func (t *transferActor) refusePurgers(ctx actor.Context, err *errcode.Error) {
 	for _, pid := range t.purgers {
 		owner.Refuse(ctx, pid, err)
 	}
@@ -77,7 +77,7 @@ func (t *logic) refusePurgers(ctx actor.Context, err *errcode.Error) {
 
 // answerWhenGone delays the response to a Purge until the record is deleted. It returns false for
 // other commands.
-func (t *logic) answerWhenGone(ev transfer.Event, sender *actor.PID) bool {
+func (t *transferActor) answerWhenGone(ev transfer.Event, sender *actor.PID) bool {
 	if _, ok := ev.(transfer.Purge); !ok {
 		return false
 	}

@@ -21,7 +21,7 @@ type removals struct {
 }
 
 // remove aborts an object, or deletes an upload on the server.
-func (t *logic) remove(ctx actor.Context, e transfer.Remove) {
+func (t *transferActor) remove(ctx actor.Context, e transfer.Remove) {
 	abort := t.abort(e)
 	t.cleanUp(ctx, func(c context.Context) transfer.Event {
 		if err := abort(c); err != nil {
@@ -32,7 +32,7 @@ func (t *logic) remove(ctx actor.Context, e transfer.Remove) {
 }
 
 // cleanUp runs work that does not end with the run.
-func (t *logic) cleanUp(ctx actor.Context, work func(context.Context) transfer.Event) {
+func (t *transferActor) cleanUp(ctx actor.Context, work func(context.Context) transfer.Event) {
 	t.removals.pending++
 	t.Go(ctx, func(c context.Context) any {
 		ev := work(c)
@@ -43,7 +43,7 @@ func (t *logic) cleanUp(ctx actor.Context, work func(context.Context) transfer.E
 	})
 }
 
-func (t *logic) abort(e transfer.Remove) func(context.Context) *errcode.Error {
+func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.Error {
 	if t.uploads() {
 		return t.discard(e)
 	}
@@ -62,7 +62,7 @@ func (t *logic) abort(e transfer.Remove) func(context.Context) *errcode.Error {
 }
 
 // cleanedUp handles the end of a cleanUp. After the last cleanUp the actor may stop.
-func (t *logic) cleanedUp() {
+func (t *transferActor) cleanedUp() {
 	t.removals.pending--
 	if t.removals.leaving && t.removals.pending == 0 {
 		t.removals.leaving = false
@@ -71,7 +71,7 @@ func (t *logic) cleanedUp() {
 }
 
 // release releases the record, after all removals.
-func (t *logic) release(ctx actor.Context) {
+func (t *transferActor) release(ctx actor.Context) {
 	if t.removals.pending > 0 {
 		t.removals.leaving = true
 		return

@@ -25,7 +25,7 @@ func planRename(ctx context.Context, src, dst filemove.File, replace bool, sums 
 }
 
 // renameSource executes RemoveSource for a move that renames.
-func (t *logic) renameSource(ctx actor.Context, e transfer.RemoveSource) {
+func (t *transferActor) renameSource(ctx actor.Context, e transfer.RemoveSource) {
 	src, dst, err := t.cfg.Stores.Files(&t.state.Spec)
 	planned := t.state.CopiedVersion()
 	replace := t.state.Spec.Replaces()

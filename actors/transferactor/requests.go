@@ -16,7 +16,7 @@ import (
 // This file handles requests of users, and the response to the request for a slot.
 
 // OnRequest implements owner.Logic.
-func (t *logic) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
+func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 	switch msg := request.(type) {
 	case *message.Command:
 		t.command(ctx, msg, sender)
@@ -47,7 +47,7 @@ func (t *logic) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 	}
 }
 
-func (t *logic) onGranted(ctx actor.Context, msg *admission.Granted) {
+func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
 	if t.syncing { // the shard does not know that it needs no slot any more
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		return
@@ -60,13 +60,13 @@ func (t *logic) onGranted(ctx actor.Context, msg *admission.Granted) {
 }
 
 // useSlot starts the transfer, unless it must wait.
-func (t *logic) useSlot(ctx actor.Context) {
+func (t *transferActor) useSlot(ctx actor.Context) {
 	if t.state.Phase != transfer.PhaseQueued || !t.mustWait(ctx) {
 		_ = t.apply(ctx, transfer.Granted{})
 	}
 }
 
-func (t *logic) command(ctx actor.Context, msg *message.Command, sender *actor.PID) {
+func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender *actor.PID) {
 	var err *errcode.Error
 	switch purge, _ := msg.Event.(transfer.Purge); {
 	case msg.ETag != "" && msg.ETag != t.etag():
@@ -96,7 +96,7 @@ func (t *logic) command(ctx actor.Context, msg *message.Command, sender *actor.P
 
 // recreate handles a second creation with the same id: it is a conflict unless the specs are the
 // same.
-func (t *logic) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID) {
+func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID) {
 	begun := t.state.Spec.Site
 	wanted := msg.State.Spec.Site
 	other := place.IsOtherSite(begun, wanted) || place.IsOtherSite(wanted, begun) // either may be AWS
@@ -112,7 +112,7 @@ func (t *logic) recreate(ctx actor.Context, msg *message.Create, sender *actor.P
 }
 
 // onTurnRevoked releases the slot. Publishing that is in progress continues.
-func (t *logic) onTurnRevoked(ctx actor.Context) {
+func (t *transferActor) onTurnRevoked(ctx actor.Context) {
 	switch t.state.Phase {
 	case transfer.PhaseRunning, transfer.PhaseVerifying:
 		if unsent := t.unsent(); unsent || !t.state.Session.Sent {
@@ -127,7 +127,7 @@ func (t *logic) onTurnRevoked(ctx actor.Context) {
 
 // mayTake reports whether the transfer can resume with a different spec. A download always can; an
 // upload can only if it would send the same content in the same way.
-func (t *logic) mayTake(spec *request.Spec) bool {
+func (t *transferActor) mayTake(spec *request.Spec) bool {
 	if !t.uploads() {
 		return true
 	}

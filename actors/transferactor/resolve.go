@@ -41,7 +41,7 @@ type questionData struct {
 }
 
 // resolve asks the resolver. The request belongs to no run, so a pause does not cancel it.
-func (t *logic) resolve(ctx actor.Context) {
+func (t *transferActor) resolve(ctx actor.Context) {
 	id := questionID(&t.state)
 	body, err := questionOf(&t.state, id).Marshal()
 	if err != nil {

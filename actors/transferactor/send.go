@@ -29,10 +29,10 @@ import (
 // transfer waits for it.
 const discardTimeout = 10 * time.Second
 
-func (t *logic) uploads() bool { return t.state.Spec.Direction == request.Upload }
+func (t *transferActor) uploads() bool { return t.state.Spec.Direction == request.Upload }
 
 // carryOutSending executes an effect of an upload. It returns false for any other effect.
-func (t *logic) carryOutSending(ctx actor.Context, e any) bool {
+func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 	if !t.uploads() {
 		return false
 	}
@@ -59,7 +59,7 @@ func (t *logic) carryOutSending(ctx actor.Context, e any) bool {
 }
 
 // unsent reports whether the last request in the state was never started.
-func (t *logic) unsent() bool {
+func (t *transferActor) unsent() bool {
 	isSend := func(e any) bool {
 		_, ok := e.(transfer.Send)
 		return ok
@@ -68,7 +68,7 @@ func (t *logic) unsent() bool {
 }
 
 // sending runs requests to the destination.
-func (t *logic) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
+func (t *transferActor) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	t.useLinks()
 	server, e := t.cfg.Stores.UploadsOf(&t.state.Spec, t.state.SendURL())
 	if e != nil {
@@ -80,7 +80,7 @@ func (t *logic) sending(ctx actor.Context, work func(*send.Sender, context.Conte
 // withSender runs work with a new Sender; server is nil for work that sends nothing. It does nothing
 // if the run is finishing, because a new upload session might then not be recorded. Events are
 // reported before the run counts the work as ended.
-func (t *logic) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
+func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.unsentRun = t.run
 		return
@@ -103,7 +103,7 @@ func (t *logic) withSender(ctx actor.Context, server backend.StreamWriter, work 
 	})
 }
 
-func (t *logic) content(run *fetch.Run) *send.Content {
+func (t *transferActor) content(run *fetch.Run) *send.Content {
 	spec := &t.state.Spec
 	sourceOf := func(s request.Segment) send.Source {
 		if spec.BetweenServers() {
@@ -121,7 +121,7 @@ func (t *logic) content(run *fetch.Run) *send.Content {
 }
 
 // upload returns the upload for its protocol.
-func (t *logic) upload() upload.Upload {
+func (t *transferActor) upload() upload.Upload {
 	spec := &t.state.Spec
 	u := upload.Upload{
 		URL:             t.state.SendURL(),
@@ -157,7 +157,7 @@ func (t *logic) upload() upload.Upload {
 }
 
 // discard returns a function that deletes an upload on the server.
-func (t *logic) discard(e transfer.Remove) func(context.Context) *errcode.Error {
+func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcode.Error {
 	u := t.upload()
 	// The backend is the one that has created the session, because the upload's URL may have changed since.
 	url := e.Upload.ID

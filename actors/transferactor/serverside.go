@@ -19,7 +19,7 @@ import (
 // Effects of a download whose content is copied by the destination's server.
 
 // copier returns the backend of the destination if its server copies files, or nil.
-func (t *logic) copier() backend.Copier {
+func (t *transferActor) copier() backend.Copier {
 	b, _ := t.cfg.Stores.Destination(&t.state.Spec) // without a backend nothing is copied
 	copier, _ := b.(backend.Copier)
 	return copier
@@ -27,7 +27,7 @@ func (t *logic) copier() backend.Copier {
 
 // describeSource is like open, for content that the server is to copy. It returns false if the
 // server cannot copy it.
-func (t *logic) describeSource(ctx actor.Context, e transfer.Open) bool {
+func (t *transferActor) describeSource(ctx actor.Context, e transfer.Open) bool {
 	if !t.state.WantsServerSide() || (t.copier() == nil && !t.state.Gen.ServerSide) {
 		return false
 	}
@@ -56,7 +56,7 @@ func (t *logic) describeSource(ctx actor.Context, e transfer.Open) bool {
 }
 
 // copyParts has the server copy the missing parts.
-func (t *logic) copyParts(ctx actor.Context) {
+func (t *transferActor) copyParts(ctx actor.Context) {
 	run := t.run
 	reporter := t.Reporter(ctx)
 	server := t.copier()
@@ -80,7 +80,7 @@ func (t *logic) copyParts(ctx actor.Context) {
 }
 
 // copyFile has the server copy and publish the content with one request.
-func (t *logic) copyFile(ctx actor.Context, to filecopy.Target) {
+func (t *transferActor) copyFile(ctx actor.Context, to filecopy.Target) {
 	from := t.original()
 	inherit := t.inheritance()
 	to.NoMetadata = t.state.Spec.NoMetadata

@@ -16,7 +16,7 @@ type copyingChanged struct {
 }
 
 // share returns the source of the next requests, which may copy from another transfer.
-func (t *logic) share(ctx actor.Context) backend.Opener {
+func (t *transferActor) share(ctx actor.Context) backend.Opener {
 	if t.cfg.Share == nil {
 		return t.source
 	}
@@ -33,7 +33,7 @@ func (t *logic) share(ctx actor.Context) backend.Opener {
 }
 
 // onCopying releases the connections to the host while the transfer needs none.
-func (t *logic) onCopying(ctx actor.Context, msg *copyingChanged) {
+func (t *transferActor) onCopying(ctx actor.Context, msg *copyingChanged) {
 	if msg.run != t.run {
 		return
 	}

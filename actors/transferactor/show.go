@@ -28,7 +28,7 @@ func outlineOf(s *transfer.State) outline {
 
 // visibleState returns the state to show. The end of a transfer is not shown before it is
 // recorded, because it would be lost if the node crashed.
-func (t *logic) visibleState() *transfer.State {
+func (t *transferActor) visibleState() *transfer.State {
 	if t.beforeEnd != nil && t.state.Phase.Terminal() && t.recorded != t.state.Phase {
 		return t.beforeEnd
 	}
@@ -36,7 +36,7 @@ func (t *logic) visibleState() *transfer.State {
 }
 
 // keepVisible preserves the state from before the transfer ended, until the end is recorded.
-func (t *logic) keepVisible() {
+func (t *transferActor) keepVisible() {
 	t.beforeEnd = t.previous
 	t.previous = nil
 	if t.reported == (outline{}) {
@@ -45,7 +45,7 @@ func (t *logic) keepVisible() {
 }
 
 // changed reports whether there is something to report. A new size can wait for the next tick.
-func (t *logic) changed() bool {
+func (t *transferActor) changed() bool {
 	now := outlineOf(t.visibleState())
 	if t.tickScheduled {
 		now.size = t.reported.size
@@ -54,7 +54,7 @@ func (t *logic) changed() bool {
 }
 
 // publish reports and publishes the current state.
-func (t *logic) publish(ctx actor.Context) {
+func (t *transferActor) publish(ctx actor.Context) {
 	snap := t.snapshot()
 	if t.changed() && !t.keepsTurn() {
 		t.reported = outlineOf(&snap.State)
@@ -70,13 +70,13 @@ func (t *logic) publish(ctx actor.Context) {
 // keepsTurn reports whether a member of a transfer group has stopped, but is still recorded as
 // running. If this node crashed, the next owner would resume the transfer, so the group must not
 // start another member yet.
-func (t *logic) keepsTurn() bool {
+func (t *transferActor) keepsTurn() bool {
 	running := string(transfer.PhaseRunning)
 	return t.state.Spec.Group != "" && t.recorded.Status() == running && t.state.Phase.Status() != running
 }
 
 // publishRecorded publishes changes that had to be recorded first.
-func (t *logic) publishRecorded(ctx actor.Context) {
+func (t *transferActor) publishRecorded(ctx actor.Context) {
 	t.spans.Recorded()
 	ended := t.state.Phase.Terminal() && t.recorded == t.state.Phase
 	if ended {
@@ -87,7 +87,7 @@ func (t *logic) publishRecorded(ctx actor.Context) {
 	}
 }
 
-func (t *logic) onTick(ctx actor.Context) {
+func (t *transferActor) onTick(ctx actor.Context) {
 	t.tickScheduled = false
 	if t.hasProgress() {
 		if t.state.FirstCheckpointDue(time.Now()) {
@@ -101,11 +101,11 @@ func (t *logic) onTick(ctx actor.Context) {
 }
 
 // hasProgress reports whether there may be progress to publish.
-func (t *logic) hasProgress() bool {
+func (t *transferActor) hasProgress() bool {
 	return !t.state.Dormant() && !t.state.Phase.Terminal()
 }
 
-func (t *logic) snapshot() *record.Snapshot {
+func (t *transferActor) snapshot() *record.Snapshot {
 	known := t.visibleState()
 	s := &record.Snapshot{
 		State:    *known,

@@ -23,7 +23,7 @@ import (
 // After a panic, a restart or a migration, the next actor loads that snapshot and resumes from it.
 
 // Load implements owner.Logic.
-func (t *logic) Load(ctx actor.Context) {
+func (t *transferActor) Load(ctx actor.Context) {
 	t.run = fetch.NewRun(t.Scope)
 	t.run.Require(t.cfg.AwaitLease)
 	t.spans = tracing.Spans{Tracer: t.cfg.Tracer, Node: t.cfg.Self.Node}
@@ -61,7 +61,7 @@ func (t *logic) Load(ctx actor.Context) {
 
 // onLoaded starts the actor's work with the loaded record. A record of a different incarnation is
 // claimed by the first write, which the Recovered event triggers.
-func (t *logic) onLoaded(ctx actor.Context, msg *recordLoaded) {
+func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if msg.err != nil {
 		t.Lose(ctx, msg.err)
 		ctx.Send(t.Reports, &Lost{ID: t.ID, Err: msg.err})
@@ -104,7 +104,7 @@ func (t *logic) onLoaded(ctx actor.Context, msg *recordLoaded) {
 }
 
 // persist writes the record. Pending effects wait for it.
-func (t *logic) persist(ctx actor.Context, releasing bool) {
+func (t *transferActor) persist(ctx actor.Context, releasing bool) {
 	for len(t.Pending) > 0 && t.Pending[0] == any(transfer.Persist{}) {
 		t.Pending = t.Pending[1:]
 	}
@@ -134,7 +134,7 @@ func (t *logic) persist(ctx actor.Context, releasing bool) {
 }
 
 // writePriority returns the priority of the next write.
-func (t *logic) writePriority(releasing bool) storage.Priority {
+func (t *transferActor) writePriority(releasing bool) storage.Priority {
 	switch {
 	case releasing, t.leaving, t.Interrupted && t.takeoverReason != "":
 		return storage.PriorityHandover
@@ -146,14 +146,14 @@ func (t *logic) writePriority(releasing bool) storage.Priority {
 
 // onlyProgressed reports whether the next write records only progress, with nothing waiting for the
 // write.
-func (t *logic) onlyProgressed() bool {
+func (t *transferActor) onlyProgressed() bool {
 	running := t.state.Phase == transfer.PhaseRunning && t.recorded == transfer.PhaseRunning
 	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
 }
 
 // syncParts returns a function that syncs the stored parts before they are recorded. If some could
 // not be written, the parts are listed again.
-func (t *logic) syncParts(ctx actor.Context) func(context.Context) {
+func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	up := t.state.Gen.Upload
 	if !t.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
 		return func(context.Context) {}
@@ -168,7 +168,7 @@ func (t *logic) syncParts(ctx actor.Context) func(context.Context) {
 	}
 }
 
-func (t *logic) onSaved(ctx actor.Context, msg *recordSaved) {
+func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 	switch {
 	case msg.fenced:
 		t.fenced(ctx)
@@ -186,7 +186,7 @@ func (t *logic) onSaved(ctx actor.Context, msg *recordSaved) {
 }
 
 // fenced stops the actor's work because another owner has taken over the record.
-func (t *logic) fenced(ctx actor.Context) {
+func (t *transferActor) fenced(ctx actor.Context) {
 	t.cfg.Logger.Warn("transfer lost to another owner", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch))
 	t.run.Stop()
 	t.Lose(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))

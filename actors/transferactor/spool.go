@@ -11,7 +11,7 @@ import (
 )
 
 // spoolRemover returns a function that removes the spooled source, nil if there is none.
-func (t *logic) spoolRemover() func(context.Context) error {
+func (t *transferActor) spoolRemover() func(context.Context) error {
 	spec := &t.state.Spec
 	if spooled := t.cfg.Spool.CopyOf(&t.state); spooled != nil {
 		return spooled.Remove
@@ -30,7 +30,7 @@ func (t *logic) spoolRemover() func(context.Context) error {
 // dropSource returns a function that removes a spooled source once the record shows that the source
 // is no longer needed; a failed transfer may still be retried. If the removal fails, the source is
 // removed with the transfer.
-func (t *logic) dropSource() func(context.Context) {
+func (t *transferActor) dropSource() func(context.Context) {
 	phase := t.state.Phase
 	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.recorded {
 		return func(context.Context) {}
@@ -50,7 +50,7 @@ func (t *logic) dropSource() func(context.Context) {
 
 // removeSpooled calls a spoolRemover for a transfer that is being deleted. It retries temporary
 // errors until the actor stops, and ignores permanent ones.
-func (t *logic) removeSpooled(ctx context.Context, remove func(context.Context) error) error {
+func (t *transferActor) removeSpooled(ctx context.Context, remove func(context.Context) error) error {
 	if remove == nil {
 		return nil
 	}

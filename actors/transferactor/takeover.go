@@ -50,7 +50,7 @@ func raisePanic(ev transfer.Event) {
 }
 
 // reportBusyHost tells other transfers that a host asked for no requests.
-func (t *logic) reportBusyHost(ctx actor.Context, ev transfer.Event) {
+func (t *transferActor) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	err := serverError(ev)
 	if err == nil {
 		return
@@ -102,7 +102,7 @@ func runs(ev transfer.Event) bool {
 
 // countTakeover measures how long a claimed transfer took to run again: from
 // the start of this node, or from when it was given the transfer.
-func (t *logic) countTakeover(ev transfer.Event) {
+func (t *transferActor) countTakeover(ev transfer.Event) {
 	if t.takeoverReason != "" && runs(ev) {
 		since := t.Gained
 		if t.takeoverReason == afterRestart {

@@ -14,7 +14,7 @@ import (
 // What a download publishes besides its content, and what it may replace.
 
 // target returns the destination with the options that all requests of the download share.
-func (t *logic) target() filecopy.Target {
+func (t *transferActor) target() filecopy.Target {
 	spec := &t.state.Spec
 	to := filecopy.Target{Backend: t.store(), At: backend.LocationOf(spec, spec.Destination)}
 	to.ReplaceETag = spec.ReplaceETag
@@ -24,7 +24,7 @@ func (t *logic) target() filecopy.Target {
 }
 
 // original returns the version of the source that the transfer copies.
-func (t *logic) original() filecopy.Source {
+func (t *transferActor) original() filecopy.Source {
 	spec := &t.state.Spec
 	return filecopy.Source{
 		Backend: t.cfg.Stores.Source(spec),
@@ -35,7 +35,7 @@ func (t *logic) original() filecopy.Source {
 
 // inheritance returns the function that adds the attributes of a moved object to its target. They are read for each
 // request that needs them, so that no record has to hold them.
-func (t *logic) inheritance() func(context.Context, *filecopy.Target) error {
+func (t *transferActor) inheritance() func(context.Context, *filecopy.Target) error {
 	spec := &t.state.Spec
 	if !spec.KeepsAttributes() {
 		return inheritNothing
@@ -52,7 +52,7 @@ func (t *logic) inheritance() func(context.Context, *filecopy.Target) error {
 func inheritNothing(context.Context, *filecopy.Target) error { return nil }
 
 // attributeCheck returns the function that calls [filecopy.CheckAttributes] for a moved object and its copy.
-func (t *logic) attributeCheck() func(c context.Context, src, dst filemove.File) (*errcode.Error, error) {
+func (t *transferActor) attributeCheck() func(c context.Context, src, dst filemove.File) (*errcode.Error, error) {
 	applies := t.state.Spec.KeepsAttributes()
 	version := t.state.CopiedVersion()
 	header := objectHeader(&t.state.Spec)

@@ -49,7 +49,7 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 
 // awaitTrial makes a transfer that has a slot wait for its trial if it is suspected of crashing
 // nodes. It returns false for other transfers.
-func (t *logic) awaitTrial(ctx actor.Context) bool {
+func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 	delay, needed := t.state.NextTrial()
 	if !needed || t.trial != nil {
 		return needed
@@ -81,21 +81,21 @@ func (t *logic) awaitTrial(ctx actor.Context) bool {
 	return true
 }
 
-func (t *logic) onTrialDue(ctx actor.Context, msg *trialDue) {
+func (t *transferActor) onTrialDue(ctx actor.Context, msg *trialDue) {
 	if msg.trial == t.trial {
 		t.trial.begun = true
 		t.useSlot(ctx)
 	}
 }
 
-func (t *logic) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
+func (t *transferActor) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
 	if msg.trial == t.trial {
 		_ = t.apply(ctx, transfer.Survived{})
 	}
 }
 
 // reviewTrial ends a trial, or the wait for a trial, if the state no longer needs it.
-func (t *logic) reviewTrial() {
+func (t *transferActor) reviewTrial() {
 	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || (needed && !t.trial.begun) {
 		return
 	}
@@ -109,10 +109,10 @@ func (t *logic) reviewTrial() {
 }
 
 // awaitsTrial reports whether the transfer has a slot and waits for its trial.
-func (t *logic) awaitsTrial() bool { return t.trial != nil && !t.trial.begun }
+func (t *transferActor) awaitsTrial() bool { return t.trial != nil && !t.trial.begun }
 
 // stopAwaitingTrial ends the wait for a trial, for a transfer that loses its slot.
-func (t *logic) stopAwaitingTrial() {
+func (t *transferActor) stopAwaitingTrial() {
 	if t.awaitsTrial() {
 		t.trial.end()
 		t.trial = nil
@@ -120,7 +120,7 @@ func (t *logic) stopAwaitingTrial() {
 }
 
 // whyQueued returns why a queued transfer with a slot does not run, "" for other transfers.
-func (t *logic) whyQueued() string {
+func (t *transferActor) whyQueued() string {
 	if !t.awaitsTrial() {
 		return ""
 	}

@@ -24,7 +24,7 @@ type pageCheck struct {
 	upload *request.Spec
 }
 
-func (t *logic) pageCheck(url string) *pageCheck {
+func (t *transferActor) pageCheck(url string) *pageCheck {
 	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec}
 	p.spec.Source.Place = place.Of(url)
 	return p

@@ -22,7 +22,7 @@ type writeCheck struct {
 }
 
 // writeCheck returns the check for one request for the source.
-func (t *logic) writeCheck() *writeCheck {
+func (t *transferActor) writeCheck() *writeCheck {
 	spec := &t.state.Spec
 	w := &writeCheck{}
 	switch {

@@ -116,7 +116,7 @@ var limits = map[string]string{
 	"tokens of a namespace":                                                   "node/auth.maxTokens",
 	"bindings":                                                                "node/auth.maxBindings",
 	"time for which tokens work without the state store":                      "node/auth.outageAge",
-	"request, bytes":                                                          "node/gate.MaxRequest",
+	"request, bytes":                                                          "node/apigate.MaxRequest",
 	"depth of JSON":                                                           "node/translate.maxDepth",
 	"entries of a page by default":                                            "node/api.defaultPage",
 	"entries of a page at most":                                               "node/api.maxPage",

@@ -18,7 +18,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/node/gate"
+	"godwit/node/apigate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer"
@@ -471,7 +471,7 @@ func TestUnknownErrorsStayInside(t *testing.T) {
 
 func TestEveryCodeHasItsConnectCode(t *testing.T) {
 	for _, info := range errcode.Codes() {
-		out, status := gate.Failure(&errcode.Error{Code: info.Code, Err: errors.New("CANARY")})
+		out, status := apigate.Failure(&errcode.Error{Code: info.Code, Err: errors.New("CANARY")})
 		if status != info.HTTP || strings.Contains(out.Error(), "CANARY") || len(out.Details()) != 1 {
 			t.Errorf("%s: %d %v", info.Code, status, out)
 		}
@@ -479,7 +479,7 @@ func TestEveryCodeHasItsConnectCode(t *testing.T) {
 			t.Errorf("%s is the client's fault but answers %s", info.Code, out.Code())
 		}
 	}
-	if out, _ := gate.Failure(context.Canceled); out.Code() != connect.CodeCanceled {
+	if out, _ := apigate.Failure(context.Canceled); out.Code() != connect.CodeCanceled {
 		t.Errorf("canceled: %v", out)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
-	"godwit/node/gate"
+	"godwit/node/apigate"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -79,5 +79,5 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 	if status == http.StatusRequestedRangeNotSatisfiable && size != "" {
 		header.Set("Content-Range", size)
 	}
-	gate.Refuse(w, r, status, namespace.PlainError(caller.Namespace(ctx), known))
+	apigate.Refuse(w, r, status, namespace.PlainError(caller.Namespace(ctx), known))
 }

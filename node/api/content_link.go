@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/internal/caller"
+	"godwit/node/apigate"
 	"godwit/node/auth"
-	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -48,7 +48,7 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	if err != nil {
 		return nil, err
 	}
-	access := gate.AccessOf(ctx)
+	access := apigate.AccessOf(ctx)
 	expires := time.Now().Add(ttl).Truncate(time.Second)
 	var signerExpires int64
 	if !access.Expires.IsZero() {
@@ -97,8 +97,8 @@ func signer(key []byte, signature string, grant auth.Grant, expires int64) strin
 
 // signed passes requests with a valid link to the handler content, and requests without a signature to
 // the guard.
-func (s *service) signed(guard gate.Guard, content http.Handler) http.Handler {
-	withToken := guard.Authenticate(guard.Authorize(gate.Content, content))
+func (s *service) signed(guard apigate.Guard, content http.Handler) http.Handler {
+	withToken := guard.Authenticate(guard.Authorize(apigate.Content, content))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !r.URL.Query().Has("signature") {
 			withToken.ServeHTTP(w, r)
@@ -106,7 +106,7 @@ func (s *service) signed(guard gate.Guard, content http.Handler) http.Handler {
 		}
 		link, valid := s.readLink(r)
 		if !valid {
-			gate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is invalid or has expired; create a new link"))
+			apigate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is invalid or has expired; create a new link"))
 			return
 		}
 		guard.ServeLink(w, r, link, content)
@@ -114,7 +114,7 @@ func (s *service) signed(guard gate.Guard, content http.Handler) http.Handler {
 }
 
 // readLink returns the link of a request, and whether its signature is valid and has not expired.
-func (s *service) readLink(r *http.Request) (link gate.SignedLink, valid bool) {
+func (s *service) readLink(r *http.Request) (link apigate.SignedLink, valid bool) {
 	query := r.URL.Query()
 	link.Namespace = cmp.Or(query.Get("namespace"), namespace.Default)
 	id := namespace.Qualify(link.Namespace, r.PathValue("id"))

@@ -10,9 +10,9 @@ import (
 	"connectrpc.com/connect"
 	"connectrpc.com/grpchealth"
 
+	"godwit/node/apigate"
 	"godwit/node/audit"
 	"godwit/node/auth"
-	"godwit/node/gate"
 	"godwit/node/openapi"
 	"godwit/node/reflection"
 	"godwit/node/rest"
@@ -110,45 +110,45 @@ func New(cfg Config) http.Handler {
 
 		serviceRuns: cfg.ServiceRuns,
 	}
-	guard := gate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
+	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)
-	guarded := gate.RequireCertificate(cfg.Certificates, guard.Authenticate(closed))
+	guarded := apigate.RequireCertificate(cfg.Certificates, guard.Authenticate(closed))
 	content := http.HandlerFunc(svc.serveContent)
 
 	open := http.NewServeMux()
 	open.HandleFunc("GET /livez", serveLive)
 	open.Handle("GET /readyz", readiness(cfg.Ready))
 	open.Handle("/"+grpchealth.HealthV1ServiceName+"/", onDemand(grpcHealth{cfg.Ready, services}.handler))
-	open.Handle("GET "+ContentPath, gate.RequireCertificate(cfg.Certificates, gate.WhenStarted(cfg.Started, svc.signed(guard, content))))
+	open.Handle("GET "+ContentPath, apigate.RequireCertificate(cfg.Certificates, apigate.WhenStarted(cfg.Started, svc.signed(guard, content))))
 	open.Handle("/", guarded)
 	if cfg.Page != nil {
 		open.Handle("GET "+ui.Path, cfg.Page)
 		open.Handle("GET /{$}", ui.Redirect(guarded))
 	}
-	return cfg.Audit.Handler(gate.EndAfterChunks(gate.GuardBrowser(cfg.LoopbackHosts, open)))
+	return cfg.Audit.Handler(apigate.EndAfterChunks(apigate.GuardBrowser(cfg.LoopbackHosts, open)))
 }
 
 // routes returns the handler for authenticated requests, and the names of its services. Every route
 // passes the guard.
-func routes(cfg Config, svc *service, guard gate.Guard) (http.Handler, []string) {
+func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []string) {
 	options := connect.WithHandlerOptions(
 		connect.WithCodec(translate.JSONCodec("json")),
 		connect.WithCodec(translate.JSONCodec("json; charset=utf-8")),
-		connect.WithReadMaxBytes(gate.MaxRequest),
-		connect.WithInterceptors(interceptor{svc, cfg.Called}, gate.Interceptor{}),
+		connect.WithReadMaxBytes(apigate.MaxRequest),
+		connect.WithInterceptors(interceptor{svc, cfg.Called}, apigate.Interceptor{}),
 		connect.WithRecover(svc.recovered),
 	)
 	closed := http.NewServeMux()
 	serve := func(path string, make func() http.Handler) {
-		closed.Handle(path, gate.WhenStarted(cfg.Started, onDemand(make)))
+		closed.Handle(path, apigate.WhenStarted(cfg.Started, onDemand(make)))
 	}
 	var services []string
 	service := func(name string, make func() (string, http.Handler)) {
 		services = append(services, name)
 		serve("/"+name+"/", func() http.Handler {
 			_, rpc := make()
-			return gate.CheckRequest(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				guard.Authorize(gate.RouteOf(r.URL.Path), rpc).ServeHTTP(w, r)
+			return apigate.CheckRequest(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				guard.Authorize(apigate.RouteOf(r.URL.Path), rpc).ServeHTTP(w, r)
 			}))
 		})
 	}
@@ -179,16 +179,16 @@ func routes(cfg Config, svc *service, guard gate.Guard) (http.Handler, []string)
 	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard, cfg.Syncs) })
 	for _, procedure := range reflection.Procedures {
 		serve(procedure, func() http.Handler {
-			return guard.Authorize(gate.Description, reflection.Handler(procedure, services, cfg.Closing))
+			return guard.Authorize(apigate.Description, reflection.Handler(procedure, services, cfg.Closing))
 		})
 	}
 	closed.HandleFunc("/", serveNothing)
-	closed.Handle("GET /openapi.yaml", guard.Authorize(gate.Description, http.HandlerFunc(serveDescription)))
+	closed.Handle("GET /openapi.yaml", guard.Authorize(apigate.Description, http.HandlerFunc(serveDescription)))
 	if cfg.Metrics != nil {
-		closed.Handle("GET /metrics", guard.Authorize(gate.Metrics, cfg.Metrics))
+		closed.Handle("GET /metrics", guard.Authorize(apigate.Metrics, cfg.Metrics))
 	}
 	if cfg.Attach {
-		closed.Handle("GET "+AttachPath, guard.Authorize(gate.Attach, attachment(cfg.Closing)))
+		closed.Handle("GET "+AttachPath, guard.Authorize(apigate.Attach, attachment(cfg.Closing)))
 	}
 	return closed, services
 }

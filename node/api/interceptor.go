@@ -12,8 +12,8 @@ import (
 
 	"godwit/internal/caller"
 	"godwit/internal/panics"
+	"godwit/node/apigate"
 	"godwit/node/audit"
-	"godwit/node/gate"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -83,8 +83,8 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	if known != nil {
 		err = namespace.PlainError(caller.Namespace(ctx), known)
 	}
-	out, status := gate.Failure(err)
-	gate.WantStatus(ctx, status)
+	out, status := apigate.Failure(err)
+	apigate.WantStatus(ctx, status)
 	return out
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/caller"
-	"godwit/node/gate"
+	"godwit/node/apigate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -63,7 +63,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		Unacknowledged:  req.GetUnacknowledged(),
 	}
 	if req.GetAllNamespaces() {
-		if err := gate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
+		if err := apigate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
 			return q, err
 		}
 		if q.Group != "" || q.CompletionGroup != "" {

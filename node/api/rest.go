@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"godwit/node/apigate"
 	"godwit/node/audit"
-	"godwit/node/gate"
 	"godwit/node/rest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -13,7 +13,7 @@ import (
 
 // plain returns the handler of the GET routes, which forwards to calls, the handler of all API
 // calls.
-func (s *service) plain(calls http.Handler, guard gate.Guard, syncs Syncs) http.Handler {
+func (s *service) plain(calls http.Handler, guard apigate.Guard, syncs Syncs) http.Handler {
 	var streams rest.Syncs
 	if syncs != nil {
 		streams = syncService{s, syncs}
@@ -24,7 +24,7 @@ func (s *service) plain(calls http.Handler, guard gate.Guard, syncs Syncs) http.
 		Syncs:     streams,
 		Failure:   s.failure,
 		Authorize: func(procedure string, next http.Handler) http.Handler {
-			return guard.Authorize(gate.RouteOf(procedure), next)
+			return guard.Authorize(apigate.RouteOf(procedure), next)
 		},
 		Entries: func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error {
 			audit.From(ctx).Describe(req)
@@ -34,11 +34,11 @@ func (s *service) plain(calls http.Handler, guard gate.Guard, syncs Syncs) http.
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := s.untilClosing(r.Context())
 		defer cancel()
-		gate.WithStatus(gets, w, r.WithContext(ctx))
+		apigate.WithStatus(gets, w, r.WithContext(ctx))
 	})
 }
 
 // serveNothing responds to a request for an unknown path with a description of the available paths.
 func serveNothing(w http.ResponseWriter, r *http.Request) {
-	gate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "nothing is here; read with GET below %s, or POST to /godwit.v1.SERVICE/METHOD, see /openapi.yaml", rest.Prefix))
+	apigate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "nothing is here; read with GET below %s, or POST to /godwit.v1.SERVICE/METHOD, see /openapi.yaml", rest.Prefix))
 }

@@ -8,7 +8,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/gate"
+	"godwit/node/apigate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -76,7 +76,7 @@ func broken(err error) error {
 	case err == nil || errors.As(err, &known):
 		return err
 	case connect.CodeOf(err) == connect.CodeResourceExhausted:
-		return errcode.Errorf(errcode.TooLarge, "a message has at most %d bytes", gate.MaxRequest)
+		return errcode.Errorf(errcode.TooLarge, "a message has at most %d bytes", apigate.MaxRequest)
 	}
 	return &errcode.Error{Code: errcode.JSON, Message: "the request body was cut off or timed out", Err: err}
 }

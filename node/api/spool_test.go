@@ -12,8 +12,8 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/node/apigate"
 	"godwit/node/auth"
-	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -44,7 +44,7 @@ var ways = map[string][]connect.ClientOption{
 
 func TestSpoolSource(t *testing.T) {
 	a := startAPI(t, nil)
-	content := bytes.Repeat([]byte("godwit "), 5*gate.MaxRequest/7)
+	content := bytes.Repeat([]byte("godwit "), 5*apigate.MaxRequest/7)
 	for name, options := range ways {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range []int{0, 1, len(content)} {
@@ -111,7 +111,7 @@ func TestBadSpool(t *testing.T) {
 		"no Base64":      {envelope(`{"data":"AA=="}`) + envelope(`{"data":"CANARY!"}`), streamed, nil, errcode.JSON},
 		"cut in a frame": {envelope(`{"data":"AA=="}`)[:9], streamed, nil, errcode.JSON},
 		"cut in a head":  {"\x00\x00", streamed, nil, errcode.JSON},
-		"too large":      {envelope(`{"data":"` + strings.Repeat("A", gate.MaxRequest) + `"}`), streamed, nil, errcode.TooLarge},
+		"too large":      {envelope(`{"data":"` + strings.Repeat("A", apigate.MaxRequest) + `"}`), streamed, nil, errcode.TooLarge},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, answer := a.post(t, "SpoolSource", row.body, append(row.header, "Content-Type", row.contentType)...)

@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/caller"
+	"godwit/node/apigate"
 	"godwit/node/audit"
-	"godwit/node/gate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -213,7 +213,7 @@ func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.List
 	out := &pb.ListSyncsResponse{}
 	listed := syncKind
 	if req.Msg.GetAllNamespaces() {
-		if err := gate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
+		if err := apigate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
 			return nil, err
 		}
 		ctx = caller.WithNamespace(ctx, namespace.All)

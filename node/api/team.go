@@ -7,8 +7,8 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors/record"
+	"godwit/node/apigate"
 	"godwit/node/auth"
-	"godwit/node/gate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -38,7 +38,7 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 	if err != nil {
 		return nil, err
 	}
-	access := gate.AccessOf(ctx)
+	access := apigate.AccessOf(ctx)
 	m := &pb.Caller{
 		Name:       access.Name,
 		Role:       string(access.Role),
@@ -53,7 +53,7 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 	return connect.NewResponse(m), nil
 }
 
-func selectable(access gate.Access, snapshot *auth.Snapshot) []string {
+func selectable(access apigate.Access, snapshot *auth.Snapshot) []string {
 	return slices.DeleteFunc(snapshot.Names(), func(name string) bool { return !access.MaySelect(name) })
 }
 
@@ -66,7 +66,7 @@ func (t teamService) GetNamespace(ctx context.Context, req *connect.Request[pb.G
 	if e := namespace.CheckName(name); e != nil {
 		return nil, e
 	}
-	if !gate.AccessOf(ctx).MaySelect(name) {
+	if !apigate.AccessOf(ctx).MaySelect(name) {
 		return nil, auth.NamespaceNotFound(name)
 	}
 	snapshot, err := t.teams.Latest(ctx)
@@ -82,7 +82,7 @@ func (t teamService) ListNamespaces(ctx context.Context, _ *connect.Request[pb.L
 		return nil, err
 	}
 	out := &pb.ListNamespacesResponse{}
-	for _, name := range selectable(gate.AccessOf(ctx), snapshot) {
+	for _, name := range selectable(apigate.AccessOf(ctx), snapshot) {
 		n, err := snapshot.Namespace(name)
 		if err != nil {
 			return nil, err
@@ -102,20 +102,20 @@ func (t teamService) DeleteNamespace(ctx context.Context, req *connect.Request[p
 
 // changeScope returns the scope of the tokens and bindings that a call may remove.
 func changeScope(ctx context.Context) auth.Scope {
-	access := gate.AccessOf(ctx)
+	access := apigate.AccessOf(ctx)
 	return auth.Scope{Namespace: access.Namespace, Cluster: access.Role == auth.Root}
 }
 
 // listScope is like changeScope, but covers everything for root unless the call names a namespace.
 func listScope(ctx context.Context) auth.Scope {
-	if access := gate.AccessOf(ctx); access.Role == auth.Root && !access.Explicit {
+	if access := apigate.AccessOf(ctx); access.Role == auth.Root && !access.Explicit {
 		return auth.Scope{Cluster: true}
 	}
 	return changeScope(ctx)
 }
 
 func (t teamService) CreateToken(ctx context.Context, req *connect.Request[pb.CreateTokenRequest]) (*connect.Response[pb.Token], error) {
-	access := gate.AccessOf(ctx)
+	access := apigate.AccessOf(ctx)
 	switch role := auth.Role(req.Msg.GetRole()); {
 	case !t.authenticates:
 		return nil, errcode.Errorf(errcode.TokenInvalid, "this server does not authenticate callers, so a token would have no effect; start the server with --api-token-file")
@@ -141,7 +141,7 @@ func (t teamService) CreateBinding(ctx context.Context, req *connect.Request[pb.
 	if req.Msg.GetBinding() == nil {
 		return nil, translate.Missing("binding")
 	}
-	return respond(t.teams.CreateBinding(ctx, gate.AccessOf(ctx).Namespace, req.Msg.GetBinding()))
+	return respond(t.teams.CreateBinding(ctx, apigate.AccessOf(ctx).Namespace, req.Msg.GetBinding()))
 }
 
 func (t teamService) ListBindings(ctx context.Context, _ *connect.Request[pb.ListBindingsRequest]) (*connect.Response[pb.ListBindingsResponse], error) {

@@ -9,7 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/internal/panics"
-	"godwit/node/gate"
+	"godwit/node/apigate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -92,5 +92,5 @@ func stopped(ctx context.Context, err error) error {
 	if errors.Is(context.Cause(ctx), errClosing) {
 		return errClosing
 	}
-	return cmp.Or(gate.Revoked(ctx), err)
+	return cmp.Or(apigate.Revoked(ctx), err)
 }

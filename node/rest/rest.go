@@ -9,7 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/node/gate"
+	"godwit/node/apigate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
@@ -84,7 +84,7 @@ func New(cfg Config) http.Handler {
 func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
-		gate.Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Path,
+		apigate.Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Path,
 			"the routes below /v1 are read-only; to make changes, POST to a method such as /godwit.v1.TransferService/CreateTransfer, see /openapi.yaml"))
 		return
 	}
@@ -92,7 +92,7 @@ func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 	for i, route := range routes {
 		paths[i] = route.path
 	}
-	gate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "nothing is here; there are %s and /v1/transfers/{id}/content", strings.Join(paths, ", ")))
+	apigate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "nothing is here; there are %s and /v1/transfers/{id}/content", strings.Join(paths, ", ")))
 }
 
 // get serves one route.
@@ -114,7 +114,7 @@ func (g get) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, e := requestBody(g.route.procedure, params)
 	switch {
 	case e != nil:
-		gate.Refuse(w, r, http.StatusBadRequest, e)
+		apigate.Refuse(w, r, http.StatusBadRequest, e)
 	case methodOf(g.route.procedure).IsStreamingServer():
 		g.watch(w, r, max(format, formatLines), body)
 	case format == formatJSON:

@@ -11,7 +11,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"godwit/node/gate"
+	"godwit/node/apigate"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -64,7 +64,7 @@ type source func(ctx context.Context, send func(name string, m proto.Message) er
 func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte) {
 	from, e := g.source(r, body)
 	if e != nil {
-		gate.Refuse(w, r, e.Code.Info().HTTP, e)
+		apigate.Refuse(w, r, e.Code.Info().HTTP, e)
 		return
 	}
 	s := &stream{w: w, control: http.NewResponseController(w), format: f}
