@@ -7,6 +7,8 @@
 //  3. A completion group is an aggregator actor: completionactor/actor.go.
 //  4. It triggers a task actor: taskactor/actor.go.
 //
+// This package is not a supported API, and may change in any release.
+//
 // # The tree of actors
 //
 //	shards               shardactor: the registry of the shards of this node

@@ -6,4 +6,6 @@
 // determines the outcome of a write whose response was lost. It does no I/O. The tests in
 // storage/storagetest check that all implementations behave alike.
 // Files are the subject of package backend.
+//
+// This package is not a supported API, and may change in any release.
 package storage

@@ -2,4 +2,6 @@
 // batch decides; the actor turns requests and results into its events, and executes its effects.
 //
 // The sync polls its batches, so a lost message causes only a delay.
+//
+// This package is not a supported API, and may change in any release.
 package batchactor

@@ -1,4 +1,6 @@
 // Package completionactor has the actor of a completion group. It is an aggregator: it collects the
 // ends of its members from all nodes, decides once, and then triggers a task (package taskactor).
 // Package completion makes the decisions.
+//
+// This package is not a supported API, and may change in any release.
 package completionactor

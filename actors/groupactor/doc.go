@@ -1,3 +1,5 @@
 // Package groupactor has the actor of a transfer group, which limits how many of its members run at a
 // time, and in which order. Package group makes the decisions.
+//
+// This package is not a supported API, and may change in any release.
 package groupactor

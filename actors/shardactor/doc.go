@@ -7,4 +7,6 @@
 // The registry starts and stops shards as the table of owners requires (migration.go), and forwards requests to
 // them. It also keeps the state that spans several shards: lists, counts, and which transfer writes
 // to which destination. Neither shards nor the registry decide what a transfer does.
+//
+// This package is not a supported API, and may change in any release.
 package shardactor

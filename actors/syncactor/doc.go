@@ -5,4 +5,6 @@
 // sends requests to batches, checks the ends of a run, and plans the run.
 //
 // [Requests] sends requests to the syncs of all nodes.
+//
+// This package is not a supported API, and may change in any release.
 package syncactor

@@ -4,6 +4,8 @@
 // The package defines the hash and the rules for which members may receive work. It never decides
 // actual ownership (a conditional write to the store does), has no clock and imports no other
 // godwit package.
+//
+// This package is not a supported API, and may change in any release.
 package placement
 
 import (

@@ -2,4 +2,6 @@
 // media type, size and form. For every route, a [Guard] then decides who the caller is, in which
 // namespace the call works, and whether the caller's role allows it; the table is in rights.go.
 // A refused request gets an error with a stable code.
+//
+// This package is not a supported API, and may change in any release.
 package apigate

@@ -7,6 +7,8 @@
 // requests them over the connection of the attachment, so that a credential_process runs in the
 // environment of its command. Only hashes of the settings are recorded. A service does not use this
 // package.
+//
+// This package is not a supported API, and may change in any release.
 package attach
 
 import (

@@ -10,4 +10,6 @@
 // and the [Registry] of each node keeps a copy of that record. The node that changes the record
 // notifies the other nodes. Because that message can be lost, a node also rereads the record while
 // its copy is in use. A node that gets no calls reads nothing.
+//
+// This package is not a supported API, and may change in any release.
 package auth

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Role names a set of rights, which package gate defines.
+// Role names a set of rights, which package apigate defines.
 type Role string
 
 // Viewer, Writer and Admin are roles in one namespace. The other roles apply to the cluster. Root

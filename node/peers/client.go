@@ -10,6 +10,8 @@
 // not asked for the body therefore knows that nothing was executed. For the same reason, a request
 // that sat in a buffer while a node or its network was stalled is never executed: its caller has
 // given up and sends no body.
+//
+// This package is not a supported API, and may change in any release.
 package peers
 
 import (

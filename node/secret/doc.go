@@ -4,4 +4,6 @@
 // For a trial or a small installation, [InitAuthority] creates a folder with a CA, the keys that all
 // nodes share and the API token, and [IssueNode] and [IssueClient] add certificates. They never
 // overwrite a file, never renew or revoke anything, and never read certificates from elsewhere.
+//
+// This package is not a supported API, and may change in any release.
 package secret

@@ -8,4 +8,6 @@
 // A [Resolver] is the only way to get a Backend. It returns the backend itself, never a wrapper, so
 // a type assertion finds every capability. The backend is bound to a [Guard], which checks the lease
 // of the node and the permissions of a remote, and supplies the remote's current login.
+//
+// This package is not a supported API, and may change in any release.
 package backend

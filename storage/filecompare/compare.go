@@ -1,5 +1,7 @@
 // Package filecompare finds out whether two files have the same content. It gathers the evidence that
 // package evidence asks for, and decides nothing.
+//
+// This package is not a supported API, and may change in any release.
 package filecompare
 
 import (

@@ -3,4 +3,6 @@
 // A small file is opened, tested with a [PageCheck], checked by a [Reader], kept in memory by [Load],
 // and written by [Publish]. [OnServer] lets a server copy a file, and [Duplicate] copies a file
 // within one place. Nothing here retries or keeps a record; that is up to the caller.
+//
+// This package is not a supported API, and may change in any release.
 package filecopy

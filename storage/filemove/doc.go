@@ -12,4 +12,6 @@
 // each change.
 //
 // All errors are of type *errcode.Error.
+//
+// This package is not a supported API, and may change in any release.
 package filemove

@@ -11,4 +11,6 @@
 //
 // Pages are not stored as records, because a state store in a folder reads all its records when it
 // is opened.
+//
+// This package is not a supported API, and may change in any release.
 package pages

@@ -11,4 +11,6 @@
 // records.log.
 //
 // Network file systems are not supported, because their locks and renames are not reliable.
+//
+// This package is not a supported API, and may change in any release.
 package recordlog

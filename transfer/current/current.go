@@ -3,6 +3,8 @@
 // A destination is current if the version at the source equals the version that was copied (see
 // [content.Version.Compare]), and the destination has not changed since. If equality cannot be proven,
 // the content is copied again.
+//
+// This package is not a supported API, and may change in any release.
 package current
 
 import (

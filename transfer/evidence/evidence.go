@@ -1,6 +1,8 @@
 // Package evidence decides whether two files have the same content. [Judge] takes what is known about them
 // and the required [Strength], and returns either a verdict or the cheapest step that can lead to one.
 // Package filecompare executes the steps.
+//
+// This package is not a supported API, and may change in any release.
 package evidence
 
 import (

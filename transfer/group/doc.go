@@ -1,6 +1,8 @@
 // Package group decides in which order the members of a transfer group run, and how many at a time.
 // Like package transfer, it is pure.
 //
+// This package is not a supported API, and may change in any release.
+//
 // # Order
 //
 // Members run in the order of their rank, which is the time of creation plus an offset for the

@@ -2,6 +2,8 @@
 //
 // A [Key] names the host. [Rules] have the [Limits] that an operator has stated, which hold for all nodes
 // together. Where nothing is stated, [ServerConnections] or [BucketConnections] applies.
+//
+// This package is not a supported API, and may change in any release.
 package hostlimit
 
 import (

@@ -2,4 +2,6 @@
 // offsets of the parts, a [Ledger] tracks the stored parts, and a [Dispatcher] assigns the missing
 // parts. A [Tuner] chooses the number of connections, and a [Pace] estimates when a new connection
 // should take parts from an existing one.
+//
+// This package is not a supported API, and may change in any release.
 package parts

@@ -12,4 +12,6 @@
 // [Apply] decides everything else about a [Sync]: requests (apply_requests.go), the one activity that the
 // state calls for (apply_activity.go), the steps of a run (apply_run.go), and how pages are dispatched to
 // batches (apply_dispatch.go).
+//
+// This package is not a supported API, and may change in any release.
 package syncs

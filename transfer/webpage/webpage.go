@@ -1,5 +1,7 @@
 // Package webpage decides whether a response is a web page in place of the requested file. Servers
 // send login forms, quota notices and virus warnings with status 200.
+//
+// This package is not a supported API, and may change in any release.
 package webpage
 
 import (

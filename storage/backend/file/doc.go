@@ -5,4 +5,6 @@
 // it is complete and synced. A small object is written in one step and needs no journal.
 //
 // There are no guarantees on network file systems, whose renames are unreliable.
+//
+// This package is not a supported API, and may change in any release.
 package file

@@ -6,6 +6,8 @@
 //
 // Servers never open connections: transfers are passive, and data connections go to the address of
 // the control connection, whatever address the server names.
+//
+// This package is not a supported API, and may change in any release.
 package ftp
 
 import (
