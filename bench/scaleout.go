@@ -40,9 +40,9 @@ func measureCluster(ctx context.Context, o options, s *stage, c scaleout.Case) (
 		return scaleout.Result{}, err
 	}
 	cluster, err := scaleout.Start(ctx, c, nodes.Loopback{}, s.programs["godwit"], folder)
-	defer cluster.Close()
 	if err != nil {
 		return scaleout.Result{}, err
 	}
+	defer cluster.Close()
 	return cluster.Measure(ctx)
 }

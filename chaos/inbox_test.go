@@ -20,7 +20,6 @@ import (
 	"godwit/storage/backend/sftp/sftptest"
 )
 
-
 // sweeper is a consumer that takes the files which an event names, and then runs rm in/*.
 type sweeper struct {
 	*testing.T

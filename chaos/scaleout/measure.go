@@ -71,15 +71,23 @@ func (d linkedDriver) Launch(number int, log *os.File, setup nodes.Setup) (nodes
 }
 
 // Start starts the cluster of a case in an empty folder. A simulation needs no binary, but the keys of
-// package s3test in its environment. The caller must close the stage, even after an error.
+// package s3test in its environment. The caller must close the stage.
 func Start(ctx context.Context, c Case, driver nodes.Driver, binary, folder string) (*Stage, error) {
 	s := &Stage{Case: c}
+	if err := s.start(ctx, driver, binary, folder); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Stage) start(ctx context.Context, driver nodes.Driver, binary, folder string) error {
 	var proxies []string
-	for _, rate := range c.Rates {
-		l := newLink(c.Work, rate)
+	for _, rate := range s.Rates {
+		l := newLink(s.Work, rate)
 		addr, err := s.serve(driver, l)
 		if err != nil {
-			return s, err
+			return err
 		}
 		s.links = append(s.links, l)
 		proxies = append(proxies, addr)
@@ -87,20 +95,20 @@ func Start(ctx context.Context, c Case, driver nodes.Driver, binary, folder stri
 	s.origin = proxies[0]
 	store, err := s.serve(driver, s.stateStore())
 	if err != nil {
-		return s, err
+		return err
 	}
 	keys := []string{"AWS_ACCESS_KEY_ID=" + s3test.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s3test.SecretKey}
 	s.cluster, err = nodes.New(ctx, nodes.Options{
 		Binary: binary,
 		Folder: folder,
-		Nodes:  len(c.Rates),
+		Nodes:  len(s.Rates),
 		Driver: linkedDriver{driver, proxies},
 		Store:  func(int) (string, []string) { return "s3://state/cluster?endpoint=http://" + store, keys },
 	})
 	if err != nil {
-		return s, err
+		return err
 	}
-	return s, nodes.Idle(ctx, settleTime)
+	return nodes.Idle(ctx, settleTime)
 }
 
 func (s *Stage) stateStore() http.HandlerFunc {

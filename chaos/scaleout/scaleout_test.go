@@ -32,10 +32,10 @@ func simulate(t *testing.T, c Case) (r simulated) {
 		defer time.Sleep(2 * time.Minute) // for the timers of libraries
 		simulation := nodes.NewSimulation(1, nodes.Tuning{})
 		stage, err := Start(ctx, c, simulation, "", folder)
-		defer stage.Close()
 		if err != nil {
 			t.Fatal(err)
 		}
+		defer stage.Close()
 		before := simulation.Messages()
 		if r.Result, err = stage.Measure(ctx); err != nil {
 			t.Fatal(err)

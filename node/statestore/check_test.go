@@ -58,7 +58,7 @@ func TestEveryKindOfDamage(t *testing.T) {
 	w.raw(recordKey(kindTransfer, "sum"), marshal(t, env))
 	w.raw(recordKey(kindTransfer, "bytes"), []byte{0xff})
 	env = envelope([]byte("x"))
-	env.Format = 9
+	env.Format = 99
 	w.raw(recordKey(kindTransfer, "newer"), marshal(t, env))
 	env = envelope(nil)
 	env.Owner = nil
@@ -79,7 +79,7 @@ func TestEveryKindOfDamage(t *testing.T) {
 		recordKey(kindTask, "body"): "body is not readable", recordKey(kindTransfer, "other"): `belongs to "another"`, "shards/000/t/lost": "in the wrong folder",
 		recordKey(kindTransfer, "sealed"): "another key", recordKey(kindTransfer, "alone"): "the group it belongs to is missing",
 		recordKey(kindCompletion, "waits"): "a member that it waits for is missing", recordKey(kindCompletion, "fired"): "its task is missing", "nodes/n2": "not readable",
-		recordKey(kindTransfer, "newer"): "format 9", "some/other": "does not know this kind",
+		recordKey(kindTransfer, "newer"): "format 99", "some/other": "does not know this kind",
 	} {
 		found := find(r, subject)
 		severity := SeverityError

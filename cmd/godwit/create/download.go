@@ -2,12 +2,12 @@ package create
 
 import (
 	"cmp"
-	"godwit/transfer/content"
 	"slices"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )

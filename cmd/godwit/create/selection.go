@@ -2,10 +2,11 @@ package create
 
 import (
 	"context"
-	"godwit/cmd/godwit/cli"
-	pb "godwit/protos/godwit/v1"
 	"slices"
 	"strings"
+
+	"godwit/cmd/godwit/cli"
+	pb "godwit/protos/godwit/v1"
 )
 
 // selector converts the flags that select files, and their lists, to a filter.

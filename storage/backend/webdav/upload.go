@@ -1,6 +1,5 @@
 package webdav
 
-
 import (
 	"context"
 	"errors"
