@@ -9,6 +9,7 @@ import (
 
 	"godwit/cluster"
 	"godwit/internal/seedtest"
+	"godwit/internal/speedtest"
 )
 
 // script applies seeded random operations to a cluster, and tracks the expected state.
@@ -109,6 +110,7 @@ func (s *script) agreed() bool {
 }
 
 func TestWhateverHappensNodesAgreeAfterwards(t *testing.T) {
+	speedtest.Slow(t)
 	for chance := range seedtest.Seeds(6) {
 		t.Run(fmt.Sprint(chance), func(t *testing.T) {
 			inBubble(t, chance, func(t *testing.T, w *world) {

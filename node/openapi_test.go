@@ -261,6 +261,7 @@ func (s apiSchema) sample() any {
 // TestFieldsOfTheServerAreReadOnly sends each field that the document allows in a resource. The invalid name
 // keeps the requests from taking effect.
 func TestFieldsOfTheServerAreReadOnly(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	d := startDescribed(t)
 	for _, name := range []string{"Transfer", "Sync", "Group", "CompletionGroup", "WarmSet", "Remote"} {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -82,6 +83,7 @@ func TestTransferNotifications(t *testing.T) {
 
 // TestTransferNotificationOutlivesNodes kills the owner before it has sent a notification.
 func TestTransferNotificationOutlivesNodes(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for kill := range 6 {
 		t.Run(fmt.Sprint(kill), func(t *testing.T) {

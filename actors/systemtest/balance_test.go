@@ -14,6 +14,7 @@ import (
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -122,6 +123,7 @@ func (c *balanced) wantRunning(ids []string, want map[string]int) {
 var twoOnEach = map[string]int{"n1": 2, "n2": 2, "n3": 2}
 
 func TestWaitingTransfersMoveAndShardsReturn(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBalanced(t, 2, "", func(c *balanced) {
 		ids := c.createOn("n1", "once", 6, request.PriorityDefault)
@@ -155,6 +157,7 @@ func TestWaitingTransfersMoveAndShardsReturn(t *testing.T) {
 }
 
 func TestRunningTransfersMoveOnlyIfTheyResume(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBalanced(t, 32, "", func(c *balanced) {
 		once := c.createOn("n1", "once", 2, request.PriorityDefault)
@@ -175,6 +178,7 @@ func TestRunningTransfersMoveOnlyIfTheyResume(t *testing.T) {
 
 // The idle nodes have been fast, so one of them tries the download. It finds the source slow, and keeps it.
 func TestSlowSourceMovesOnce(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for prefix, want := range map[string]int64{"t": 1, "once": 0} {
 		inBalanced(t, 32, "", func(c *balanced) {
@@ -191,6 +195,7 @@ func TestSlowSourceMovesOnce(t *testing.T) {
 }
 
 func TestHighPriorityTakesTheSlotOfLowOnAnotherNode(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBalanced(t, 1, "", func(c *balanced) {
 		once := c.createOn("n3", "once", 1, request.PriorityLow)

@@ -316,6 +316,7 @@ func TestClusterKilledOwner(t *testing.T) {
 // TestClusterLostSight: a node disappears without proof that it has ended. Its transfers wait
 // until its lease has expired.
 func TestClusterLostSight(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, fenced := range map[string]bool{"file": false, "fenced store": true} {
 		t.Run(name, func(t *testing.T) {
@@ -410,6 +411,7 @@ func TestClusterDrain(t *testing.T) {
 // TestClusterJoin adds a node under load. The node takes its share, nothing is fetched twice, and
 // every call gets a response meanwhile.
 func TestClusterJoin(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.slow()
@@ -464,6 +466,7 @@ func TestClusterJoin(t *testing.T) {
 // TestClusterJoinWithQueue moves transfers that wait for a slot: the node that
 // gave them away keeps no slot for them.
 func TestClusterJoinWithQueue(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 4, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }

@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -91,6 +92,7 @@ func TestDelayedHoldNoConnections(t *testing.T) {
 // TestHostLimitOfLaterTransfers creates transfers one after another: the first ones use
 // several connections, and close some before the later ones open any.
 func TestHostLimitOfLaterTransfers(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {

@@ -34,6 +34,7 @@ func TestGroupPassesConnections(t *testing.T) {
 // that grants turns, learns of the death late. Once it does, no member may have to wait for the
 // group's periodic recount of its members.
 func TestGroupCountsSoon(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for i := range 9 {
 		killed := fmt.Sprintf("n%d", i/3+1)
@@ -110,6 +111,7 @@ func TestGroupTurnLost(t *testing.T) {
 // member about once to return its turn, and not ask again whenever another member responds. No
 // member may start in place of the members that stop.
 func TestGroupPauseMessages(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 30, 3, func(c *testCluster) {
 		const members = 150

@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/transfer"
 )
 
@@ -85,6 +86,7 @@ func TestClusterOverlookedRunsOnce(t *testing.T) {
 // considers dead, with a store that rejects stale owners. The other node does not take them back
 // before the two see each other.
 func TestClusterOverlookedTakesOnce(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 30, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())

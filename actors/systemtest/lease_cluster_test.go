@@ -92,6 +92,7 @@ func TestIdleNodes(t *testing.T) {
 // TestMisleadingRefusal checks that a live node whose port refuses connections loses its lease only
 // once.
 func TestMisleadingRefusal(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 60, 2, func(c *testCluster) {
 		c.slow()
@@ -114,6 +115,7 @@ func TestMisleadingRefusal(t *testing.T) {
 // revoke a lease, not even the lease of an unreachable node, and no transfer may be claimed or read
 // again.
 func TestOutageForAllNodes(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, refuses := range map[string]func(storagetest.Call) bool{
 		"all requests": func(storagetest.Call) bool { return true },

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -26,6 +27,7 @@ import (
 // steps of the node they may act, a user may pause or cancel, the destination may lose its files or get
 // false copies, and the node may die.
 func TestMoveModel(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	var arrivals, events, deaths atomic.Int64
 	cases := playCases(t, func(r *randomCase) {

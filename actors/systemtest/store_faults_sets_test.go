@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -17,6 +18,7 @@ import (
 // completion group, which is then enabled and fires. In every case the group must fire once and
 // count every accepted member.
 func TestSetsWithStoreFaults(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, fault := range map[string]*storagetest.Fault{
 		"refused":      ptr(storagetest.Refused()),

@@ -83,6 +83,7 @@ func (c *testCluster) wantTask(id string, want task.Phase, within time.Duration)
 // TestTaskOutlivesNodes moves a task that waits for its next attempt from node to
 // node.
 func TestTaskOutlivesNodes(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		r.answer = func(n int) (webhook.Answer, error) {

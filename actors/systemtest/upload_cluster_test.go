@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
@@ -133,6 +134,7 @@ func TestUploadsOfALostNode(t *testing.T) {
 
 // TestUploadsDrain drains a node under load. Running chunks finish, so nothing is sent twice.
 func TestUploadsDrain(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		protocol outgoing.Protocol
@@ -160,6 +162,7 @@ func TestUploadsDrain(t *testing.T) {
 // TestPostsDrain checks that a drain lets non-repeatable requests finish if there is time, and
 // abandons those that take longer.
 func TestPostsDrain(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, chunks := range map[string]int{"short": 4, "long": 20} {
 		t.Run(name, func(t *testing.T) {

@@ -78,6 +78,7 @@ func (n nightly) expect(what, content string, kept bool) {
 }
 
 func TestGetKeepsOnlyTheCurrentVersion(t *testing.T) {
+	speedtest.Slow(t)
 	root := t.TempDir()
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	web := httptest.NewServer(http.FileServer(http.Dir(root))) // it honors If-Modified-Since

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/node"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/webtest"
@@ -67,6 +68,7 @@ func cookieSite(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestGetCarriesCookies(t *testing.T) {
+	speedtest.Slow(t)
 	for _, joined := range []bool{false, true} {
 		url := site(t, cookieSite)
 		if joined { // the node is that of another command
@@ -122,6 +124,7 @@ func TestGetFollowsRedirectsWithLogins(t *testing.T) {
 }
 
 func TestGetFTPThroughAGateway(t *testing.T) {
+	speedtest.Slow(t)
 	proxy := site(t, func(w http.ResponseWriter, r *http.Request) {
 		user, password, _ := r.BasicAuth()
 		switch r.URL.Path {

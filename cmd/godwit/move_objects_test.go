@@ -99,6 +99,7 @@ func TestMoveWithinS3KeepsAttributes(t *testing.T) {
 }
 
 func TestMoveWithinAzureKeepsAttributes(t *testing.T) {
+	speedtest.Slow(t)
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		fake := useAzure(t)
 		want := azuretest.Blob{
@@ -127,6 +128,7 @@ func TestMoveWithinAzureKeepsAttributes(t *testing.T) {
 }
 
 func TestMoveWithinGoogleKeepsAttributes(t *testing.T) {
+	speedtest.Slow(t)
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		fake := useGoogle(t)
 		want := gcstest.Object{

@@ -218,6 +218,7 @@ func TestLastingDamageKeepsTheSource(t *testing.T) {
 
 // This WebDAV server keeps no times, so a damaged copy looks like the file of another writer.
 func TestDamagedCopyOfUnknownOriginStays(t *testing.T) {
+	speedtest.Slow(t)
 	for name, code := range map[string]int{"mv": 5, "mv -r": 7, "webhook": 7} {
 		w := newCopyWorld(t)
 		var d damage
@@ -289,6 +290,7 @@ func TestUnreadableCopyKeepsTheSource(t *testing.T) {
 }
 
 func TestMoveToWriteOnlyBucket(t *testing.T) {
+	speedtest.Slow(t)
 	for _, c := range []struct {
 		name             string
 		ignores, damages bool
@@ -341,6 +343,7 @@ func likeApache(dir string) http.Handler {
 }
 
 func TestMoveOntoALinkToTheSource(t *testing.T) {
+	speedtest.Slow(t)
 	long := strings.Repeat("n", 240) // too long to be set aside
 	for _, c := range []struct {
 		name, file, link, command string

@@ -31,6 +31,7 @@ func (w *copyWorld) exits(t *testing.T, code int, args ...string) string {
 }
 
 func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Header.Get("If-None-Match") != "" {

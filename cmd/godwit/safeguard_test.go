@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 )
 
@@ -102,6 +103,7 @@ func onFileServers(t *testing.T, kinds []string, test func(t *testing.T, p place
 }
 
 func TestMoveFromALinkOnAServer(t *testing.T) {
+	speedtest.Slow(t)
 	onFileServers(t, []string{"sftp", "ftp"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
 		writeFiles(t, p.Folder, map[string]string{"a/x": "1"})
 		if err := os.Symlink("a", filepath.Join(p.Folder, "link")); err != nil {
@@ -123,6 +125,7 @@ func TestMoveFromALinkOnAServer(t *testing.T) {
 }
 
 func TestNameWithTwoReadings(t *testing.T) {
+	speedtest.Slow(t)
 	onFileServers(t, []string{"sftp", "ftp", "webdav"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
 		files := map[string]string{
 			"x y": "1", "x%20y": "2", "a b/f": "3", "a%20b/f": "4", "c d/x y": "5", "c d/x%20y": "6", "only one": "7", "e/f": "8", "e /f": "9",

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
@@ -15,6 +16,7 @@ import (
 // TestTemporaryErrorsOfS3 checks which S3 responses make a node wait, both for records and for the
 // objects that the node accesses with the same credentials.
 func TestTemporaryErrorsOfS3(t *testing.T) {
+	speedtest.Slow(t)
 	for code, tc := range map[string]struct {
 		status    int
 		temporary bool

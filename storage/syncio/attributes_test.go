@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/syncio"
 	"godwit/transfer/content"
@@ -131,6 +132,7 @@ func TestObjectThatIsStoredAgainPassesOnItsMetadata(t *testing.T) {
 }
 
 func TestChecksumsCoverFilesThatAreAlreadyThere(t *testing.T) {
+	speedtest.Slow(t)
 	good := content.Checksum{Algorithm: "sha256", Digits: fmt.Sprintf("%x", sha256.Sum256([]byte("good")))}
 	for _, ends := range [][2]string{{"file", "file"}, {"s3", "file"}, {"sftp", "s3"}} {
 		p := newPair(t, ends[0], ends[1])

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/syncio"
 	"godwit/transfer/syncs"
@@ -40,6 +41,7 @@ func isWrite(c s3test.Call) bool {
 }
 
 func TestRetriesCheckTheLease(t *testing.T) {
+	speedtest.Slow(t)
 	for _, change := range []string{"put", "copy", "delete"} {
 		t.Run(change, func(t *testing.T) {
 			source := "file"

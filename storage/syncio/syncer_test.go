@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/filetree"
@@ -34,6 +35,7 @@ var destinations = []string{"file", "s3", "sftp", "ftp", "webdav"}
 var noReads = syncio.Hooks{Transferred: func(context.Context, int) error { return errors.New("content was read") }}
 
 func TestAllPairs(t *testing.T) {
+	speedtest.Slow(t)
 	for _, source := range append([]string{"http"}, destinations...) {
 		for _, destination := range destinations {
 			t.Run(source+" to "+destination, func(t *testing.T) {
@@ -342,6 +344,7 @@ func TestGuardStopsAllChanges(t *testing.T) {
 
 // Requests fail before or after they have taken effect, and the page is interrupted and resumed.
 func TestSeededFaults(t *testing.T) {
+	speedtest.Slow(t)
 	for seed, ends := range [][2]string{{"s3", "file"}, {"file", "s3"}, {"s3", "s3"}, {"s3", "sftp"}, {"s3", "ftp"}, {"s3", "webdav"}} {
 		t.Run(fmt.Sprint(ends), func(t *testing.T) {
 			t.Parallel()

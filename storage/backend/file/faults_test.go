@@ -21,6 +21,7 @@ import (
 // every k. A caller that follows the contract must still get the object exactly once, with no other
 // files left behind.
 func TestObjectAtEveryFault(t *testing.T) {
+	speedtest.Slow(t)
 	content := strings.Repeat("0123456789", 300_000)
 	for name, fault := range map[string]storagetest.Fault{
 		"refused": storagetest.Refused(), "lost request": storagetest.LostRequest(), "lost reply": storagetest.LostReply(),

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
@@ -49,6 +50,7 @@ func checkMetadata(t *testing.T, b *Backend, root string) {
 }
 
 func TestStrictServer(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	fake, settings := behind(t, (*gcstest.Fake).ServeHTTP)
 	fake.MaxChunk = chunkUnit

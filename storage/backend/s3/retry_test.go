@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/storagetest"
 )
 
 func TestRetryAfterIsLeftToTheCaller(t *testing.T) {
+	speedtest.Slow(t)
 	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
 		t.Run(strconv.Itoa(status), func(t *testing.T) {
 			var requests atomic.Int32
