@@ -172,6 +172,7 @@ func (k *killed) judgeWaste(kills int, each int64) {
 }
 
 func TestKillGetToFile(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	dest := filepath.Join(t.TempDir(), "big")
 	k := newKilled(t, size, dest)

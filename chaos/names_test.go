@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -44,6 +45,7 @@ var remoteNames = []struct {
 // TestRemoteNames downloads into a folder, with and without a server. The result is one file whose
 // name has a single component, and an existing file of that name is kept.
 func TestRemoteNames(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	s := serve(t, nil)
 	env := environment(t)

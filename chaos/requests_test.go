@@ -238,6 +238,7 @@ func TestIdempotence(t *testing.T) {
 
 // TestBadPlaces uses destinations that are not files below the root.
 func TestBadPlaces(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 15})
 	s := serve(t, nil)

@@ -14,6 +14,7 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -209,6 +210,7 @@ func TestDeadStore(t *testing.T) {
 // TestCarelessUmask runs a server and a command with umask 0. Other users must be able neither to
 // read their private files nor to write their results.
 func TestCarelessUmask(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 17, Behavior: webtest.Behavior{Rate: 16 << 20}})
 	home := t.TempDir()

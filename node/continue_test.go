@@ -19,7 +19,7 @@ import (
 // TestContinueFrom checks that a download resumes from the first bytes that another program has
 // left, at the destination or elsewhere, but only if those bytes are correct.
 func TestContinueFrom(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	const size, left, compared = 8 << 20, 5 << 20, 64 << 10
 	for name, c := range map[string]struct {

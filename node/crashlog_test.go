@@ -21,7 +21,7 @@ import (
 // TestRepeatedDeathsOfCommands repeatedly ends the node's process when it requests a file. Fatal
 // errors quarantine the transfer; signals from a user do not.
 func TestRepeatedDeathsOfCommands(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	for signal, tc := range map[syscall.Signal]struct {
 		deaths int

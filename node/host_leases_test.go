@@ -109,7 +109,7 @@ func TestClusterKeepsToWhatAServerAllows(t *testing.T) {
 }
 
 func TestClusterShowsTheRateThatLimitsIt(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		const files = 30
 		c := s.startNodes(2, func(cfg *config.Config) { cfg.Hosts = map[string]config.HostLimits{serversIP: {RequestRate: 2}} })

@@ -65,7 +65,7 @@ func (s *countingServer) wantRate(rate int64) {
 }
 
 func TestRequestRateOfAServiceIsReloaded(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
 		file := config.Config{Hosts: map[string]config.HostLimits{serversIP: {RequestRate: 1}}}
@@ -98,7 +98,7 @@ func TestRequestRateOfTransfersHoldsAcrossNodes(t *testing.T) {
 }
 
 func TestRequestRateOfARemoteReachesQueuedWork(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
 		c := s.client(s.start("10.0.0.1"))

@@ -178,7 +178,7 @@ func TestNodeWithoutStoreGivesUpItsShards(t *testing.T) {
 
 // A node that loses the store again and again waits longer for its shards each time.
 func TestFlappingNodeIsHeldLonger(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		for _, want := range []bool{true, false} {
 			c.deny(ip3, everything)
@@ -192,7 +192,7 @@ func TestFlappingNodeIsHeldLonger(t *testing.T) {
 
 // The nodes get the store back one after the other, which must not give the first one an advantage.
 func TestOutageOfTheStoreMovesNothing(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		before := string(c.store.Objects()["state/cluster/owners"])
 		for _, ip := range []string{ip1, ip2, ip3} {
@@ -214,7 +214,7 @@ func TestOutageOfTheStoreMovesNothing(t *testing.T) {
 }
 
 func TestRequestsGoAroundACut(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		c.network.Cut(ip1, ip3)
 		time.Sleep(20 * time.Second)
@@ -254,7 +254,7 @@ func TestNodeThatIsCutOffGivesUpItsShards(t *testing.T) {
 }
 
 func TestNodeThatIsCutOffTakesNoFreeShards(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		const ip4 = "10.0.0.4"
 		c.start(ip4)
@@ -277,7 +277,7 @@ func TestNodeThatIsCutOffTakesNoFreeShards(t *testing.T) {
 
 // No node is better off than another, and each still serves its own shards.
 func TestNodesThatAreAllCutOffStayReady(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		for _, pair := range [][2]string{{ip1, ip2}, {ip2, ip3}, {ip3, ip1}} {
 			c.network.Cut(pair[0], pair[1])
@@ -296,7 +296,7 @@ func TestNodesThatAreAllCutOffStayReady(t *testing.T) {
 }
 
 func TestNodeWithAFullDiskGivesUpItsShards(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	inTrio(t, func(c *trio) {
 		// No node is better off if the disk is full for all.
 		for _, ip := range []string{ip1, ip2, ip3} {

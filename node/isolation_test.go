@@ -242,7 +242,7 @@ var isolationSteps = []isolationStep{
 // TestNothingLeaksBetweenNamespaces lets three teams create and use every kind of record under the same
 // names. A fourth namespace has no records, and must find none.
 func TestNothingLeaksBetweenNamespaces(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	p := newParity(t)
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
 	events := &sync.Map{}

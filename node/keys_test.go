@@ -413,7 +413,7 @@ func TestUnreadableRecordIsOneRecord(t *testing.T) {
 }
 
 func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		origin := webtest.New(s, webtest.Options{Seed: 1, Size: 1000, Addr: ":80", Listen: s.servers.Listen})
@@ -433,7 +433,7 @@ func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
 }
 
 func TestWorkWaitsForUnservedRecords(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		ctx := s.Context()

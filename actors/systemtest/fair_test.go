@@ -109,7 +109,7 @@ func (c *sharedCluster) wantRunning(want map[string]int) {
 }
 
 func TestAShareComesBackFromLongDownloads(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		nodes int
@@ -144,7 +144,7 @@ func TestAShareComesBackFromLongDownloads(t *testing.T) {
 }
 
 func TestWeightsHoldInACluster(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	inShared(t, 3, 12, 3*time.Second, func(c *sharedCluster) {
 		c.set(namespace.Settings{Name: "a", Weight: 2}, namespace.Settings{Name: "b"})

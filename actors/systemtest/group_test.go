@@ -320,7 +320,7 @@ func TestGroupOwnerKilled(t *testing.T) {
 
 // TestGroupManyMembers runs a group with many members, which are spread over all nodes.
 func TestGroupManyMembers(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		c.group(group.Spec{Name: "q", Limit: 4})

@@ -65,7 +65,7 @@ func TestGroupCountsSoon(t *testing.T) {
 // node could acknowledge that. The transfer must run on its next node without waiting for the group
 // to recount its members.
 func TestGroupTurnLost(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	for strike := range 7 {
 		t.Run(fmt.Sprint(strike), func(t *testing.T) {

@@ -298,7 +298,7 @@ func TestOpenedLink(t *testing.T) {
 // TestClusterSharesALink runs three nodes on one link, and kills one of them. In any ten seconds,
 // the throughput is within 5 % of the link's limit.
 func TestClusterSharesALink(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	for _, killed := range []string{"n1", "n2", "n3"} { // one of them shares out the link
 		t.Run(killed, func(t *testing.T) { shareALink(t, killed) })

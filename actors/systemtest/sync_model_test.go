@@ -99,11 +99,11 @@ func TestSyncModelWithStaleCopy(t *testing.T) {
 
 // playCases plays random cases, and returns their number.
 func playCases(t *testing.T, play func(*randomCase)) int {
-	cases := speedtest.Cases(16, 100, 20_000)
+	cases := speedtest.Cases(8, 100, 20_000)
 	t.Run("cases", func(t *testing.T) {
 		const groups = 4
 		seeds := slices.Collect(seedtest.Seeds(cases))
-		for group := range slices.Chunk(seeds, cases/groups) {
+		for group := range slices.Chunk(seeds, max(cases/groups, 1)) {
 			t.Run(fmt.Sprint("from ", group[0]), func(t *testing.T) {
 				t.Parallel()
 				for _, seed := range group {

@@ -293,7 +293,7 @@ func TestCreatedTwiceAtOnce(t *testing.T) {
 
 // TestCompletionManyMembers decides about many members spread over all nodes.
 func TestCompletionManyMembers(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	members := speedtest.Size(1000, 300)
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {

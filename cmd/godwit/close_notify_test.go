@@ -44,7 +44,7 @@ func withoutCloseNotify(t *testing.T) http.HandlerFunc {
 }
 
 func TestServerWithoutCloseNotify(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Files:               []string{"testdata/close_notify.txtar"},

@@ -68,7 +68,7 @@ func cookieSite(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestGetCarriesCookies(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for _, joined := range []bool{false, true} {
 		url := site(t, cookieSite)
 		if joined { // the node is that of another command

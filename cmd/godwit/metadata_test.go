@@ -119,7 +119,7 @@ func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
 }
 
 func TestRemotesAndWarmSetsKeepHeaders(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	var list strings.Builder
 	for name, size := range fileSizes {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestMoveLeavesAnOpenFile(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for command, code := range map[string]int{"mv in/log out/": 1, "sync in out --remove-source": 7} {
 		t.Run(command, func(t *testing.T) {
 			w := newCopyWorld(t)

@@ -343,7 +343,7 @@ func likeApache(dir string) http.Handler {
 }
 
 func TestMoveOntoALinkToTheSource(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	long := strings.Repeat("n", 240) // too long to be set aside
 	for _, c := range []struct {
 		name, file, link, command string

@@ -48,7 +48,7 @@ func newReleased(t *testing.T, program string, half bool) *released {
 // TestReleasedState resumes the transfers in the states of released versions, and checks their
 // results.
 func TestReleasedState(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	forEachRelease(t, "testdata/released", func(r *released) {
 		r.finishCommands()

@@ -81,7 +81,7 @@ func writeFiles(t *testing.T, folder string, files map[string]string) {
 }
 
 func TestOddNamesThereAndBack(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	w.s3.EscapesKeys = true
 	large := strings.Repeat("x", syncs.LargeFile+1)
@@ -233,7 +233,7 @@ func TestServerThatChangesKeys(t *testing.T) {
 }
 
 func TestMarkersHideNoData(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	folder := t.TempDir()
 	put := func(objects map[string]string) {

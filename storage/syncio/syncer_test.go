@@ -344,7 +344,7 @@ func TestGuardStopsAllChanges(t *testing.T) {
 
 // Requests fail before or after they have taken effect, and the page is interrupted and resumed.
 func TestSeededFaults(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for seed, ends := range [][2]string{{"s3", "file"}, {"file", "s3"}, {"s3", "s3"}, {"s3", "sftp"}, {"s3", "ftp"}, {"s3", "webdav"}} {
 		t.Run(fmt.Sprint(ends), func(t *testing.T) {
 			t.Parallel()
