@@ -76,7 +76,10 @@ func TestEveryCommandKeepsToHostConnections(t *testing.T) {
 				"ls -r @a",
 				"check --content in @a",
 				"get @b/f0 @b/f1 @b/f2 got/",
-				"cp @a/*/f* copied/",
+				// The first match cancels a listing, and the server would still count a canceled request.
+				// So these wildcards match only in the last folder that is read.
+				"cp @a/*/f3* last/",
+				"cp @b/f* copied/",
 				"cp -r in @c",
 				"mv -r @c moved",
 				"rm -r --yes @a",
