@@ -7,7 +7,6 @@ import (
 	"iter"
 	"net/http"
 	"sort"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -102,31 +101,29 @@ func (f *fixture) useBuckets(b *equalBuckets) {
 	f.settings.Template.Destination = place.EndAt("s3://destination/")
 }
 
-// The keys are in no folders, so only the index can divide them.
 func TestUnchangedBucketsAreListedInRanges(t *testing.T) {
-	for _, c := range []struct {
-		keys int
-		want time.Duration
-		tier func(testing.TB)
-	}{
-		{50_000, 3 * time.Second, speedtest.Full},
-		{1_000_000, 15 * time.Second, speedtest.Long},
-	} {
-		t.Run(strconv.Itoa(c.keys), func(t *testing.T) {
-			c.tier(t)
-			inBubble(t, func(f *fixture) {
-				f.useBuckets(&equalBuckets{size: c.keys, name: flatName})
-				f.start()
-				f.runSync(syncs.StatusSucceeded)
-				run := f.runSync(syncs.StatusSucceeded)
-				took := run.Finished.Sub(run.Started)
-				f.Logf("the second run took %v", took)
-				if got := run.Counts.Done[syncs.Unchanged].Files; got != int64(c.keys) || took > c.want {
-					f.Errorf("got %d unchanged keys in %v, want %d in at most %v", got, took, c.keys, c.want)
-				}
-			})
-		})
-	}
+	speedtest.Full(t)
+	syncUnchangedKeys(t, 50_000, 3*time.Second)
+}
+
+func TestMillionUnchangedKeys(t *testing.T) {
+	speedtest.Long(t)
+	syncUnchangedKeys(t, 1_000_000, 15*time.Second)
+}
+
+// The keys are in no folders, so only the index can divide them.
+func syncUnchangedKeys(t *testing.T, keys int, within time.Duration) {
+	inBubble(t, func(f *fixture) {
+		f.useBuckets(&equalBuckets{size: keys, name: flatName})
+		f.start()
+		f.runSync(syncs.StatusSucceeded)
+		run := f.runSync(syncs.StatusSucceeded)
+		took := run.Finished.Sub(run.Started)
+		f.Logf("the second run took %v", took)
+		if got := run.Counts.Done[syncs.Unchanged].Files; got != int64(keys) || took > within {
+			f.Errorf("got %d unchanged keys in %v, want %d in at most %v", got, took, keys, within)
+		}
+	})
 }
 
 func TestIdleInboxIsListedWithoutRanges(t *testing.T) {
