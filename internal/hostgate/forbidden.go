@@ -15,7 +15,7 @@ const forbiddenPause = 500 * time.Millisecond
 // AwaitRepeat reports whether to send a request again, because its status is a 403 that may be due to the load. For
 // such a status the request leaves the gate and pauses. The argument repeats counts the repetitions so far.
 func (p *Pass) AwaitRepeat(ctx context.Context, status, repeats int) bool {
-	if p == nil || !p.doubts(status, repeats) {
+	if p == nil || !p.mayRepeat(status, repeats) {
 		return false
 	}
 	p.Leave()
@@ -31,8 +31,8 @@ func (p *Pass) AwaitRepeat(ctx context.Context, status, repeats int) bool {
 	return p.login.accepted
 }
 
-// doubts records a status, and reports whether it is a 403 that is not final. It takes the lock.
-func (p *Pass) doubts(status, repeats int) bool {
+// mayRepeat records a status, and reports whether it is a 403 that is not final. It takes the lock.
+func (p *Pass) mayRepeat(status, repeats int) bool {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
 	l := p.login
@@ -44,7 +44,7 @@ func (p *Pass) doubts(status, repeats int) bool {
 		}
 	case status != http.StatusForbidden:
 	case repeats == 0:
-		return l.denials.Doubts(max(p.beside, p.besideAtEnd), l.sent.Rate(time.Now()))
+		return l.denials.MayBeThrottling(max(p.beside, p.besideAtEnd), l.sent.Rate(time.Now()))
 	case repeats < l.denials.Repeats():
 		return true
 	default:

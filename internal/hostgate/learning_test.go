@@ -25,8 +25,8 @@ type server struct {
 	refusal int
 	// attempts is how often a client requests a file, or 0 for 100.
 	attempts int
-	// doubts makes the client ask the gate about each 403.
-	doubts bool
+	// mayRepeat makes the client ask the gate about each 403.
+	mayRepeat bool
 
 	mu                      sync.Mutex
 	requests, refused, busy int
@@ -35,7 +35,7 @@ type server struct {
 func (s *server) get(ctx context.Context, file int) bool {
 	for repeats := 0; ; repeats++ {
 		pass, status := s.send(ctx, file)
-		if !s.doubts || !pass.AwaitRepeat(ctx, status, repeats) {
+		if !s.mayRepeat || !pass.AwaitRepeat(ctx, status, repeats) {
 			return status == http.StatusOK
 		}
 	}

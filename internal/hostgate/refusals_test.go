@@ -56,7 +56,7 @@ func TestForbiddenUnderLoadIsRepeated(t *testing.T) {
 		"only request":   {func(*server) func(int) bool { return func(int) bool { return false } }, 1, 0, 1, 40 * time.Millisecond},
 	} {
 		t.Run(name, inBubble(func(t *testing.T) {
-			s := &server{latency: 40 * time.Millisecond, refusal: http.StatusForbidden, attempts: 1, doubts: true}
+			s := &server{latency: 40 * time.Millisecond, refusal: http.StatusForbidden, attempts: 1, mayRepeat: true}
 			s.serves = tc.serves(s)
 			took := s.fetch(tc.files, New().Context(t.Context(), read))
 			if served := s.requests - s.refused; served != tc.served || s.requests > tc.requests || took > tc.longest {

@@ -16,12 +16,12 @@ type Denials struct {
 	Upheld int
 }
 
-// Doubts reports whether a 403 may be due to the login's connections in use, or to its requests per second.
-func (d Denials) Doubts(inUse int, rate float64) bool {
+// MayBeThrottling reports whether a 403 may be due to the login's connections in use, or to its requests per second.
+func (d Denials) MayBeThrottling(inUse int, rate float64) bool {
 	return d.Upheld < maxUpheld && (d.Lifted || inUse > 1 || rate >= burstRate)
 }
 
-// Repeats returns how often a request is repeated after a doubtful 403.
+// Repeats returns how often a request is repeated after such a 403.
 func (d Denials) Repeats() int {
 	if d.Lifted {
 		return provenRepeats
