@@ -173,7 +173,7 @@ func TestEachNodeHasItsOwnConnectionsToABucket(t *testing.T) {
 	for nodes, limit := range map[int]time.Duration{1: 6 * time.Second, 4: 3 * time.Second} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
 			simulate(t, func(s *simulation) {
-				took := s.syncDistantBucket(nodes, 4000)
+				took := s.syncDistantBucket(nodes, speedtest.Size(4000, 400))
 				s.Logf("the sync took %v", took)
 				if took > limit {
 					s.Errorf("the sync took %v, want at most %v", took, limit)
