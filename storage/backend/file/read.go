@@ -3,11 +3,11 @@ package file
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"godwit/storage"
@@ -122,7 +122,12 @@ func (o *Backend) openTarget(path string) (*os.File, error) {
 // that changes by other programs are noticed even if they reset the modification time.
 func etagOf(info fs.FileInfo) string {
 	inode, changed := identity(info)
-	return fmt.Sprintf("%x-%x-%x-%x", inode, info.Size(), info.ModTime().UnixNano(), changed)
+	tag := strconv.AppendUint(make([]byte, 0, 64), inode, 16)
+	for _, n := range [...]int64{info.Size(), info.ModTime().UnixNano(), changed} {
+		tag = append(tag, '-')
+		tag = strconv.AppendInt(tag, n, 16)
+	}
+	return string(tag)
 }
 
 // changeTime returns the time of the last change of a file, of any kind.
