@@ -15,6 +15,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
@@ -126,12 +127,19 @@ var (
 	_ backend.Copier     = (*vault)(nil)
 )
 
-// request asks the guard and logs in. Unless it fails, the caller has the server to itself until it calls done.
+// request asks the guard, passes the gate of the bucket and logs in. Unless it fails, the caller has
+// the server to itself until it calls done.
 func (v *vault) request(ctx context.Context, use backend.Use, name string) (done func(), err error) {
 	ctx, login, err := v.account.Permit(ctx, use, vaultScheme.Prefix()+name)
 	if err != nil {
 		return nil, err
 	}
+	pass, err := hostgate.Enter(ctx, hostgate.Request{Subject: name})
+	if err != nil {
+		return nil, backend.StoreError(err)
+	}
+	defer pass.Leave() // a store with connections leaves at the end of the response
+
 	if err := storage.CheckPrecondition(ctx); err != nil { // a store that retries checks before each attempt
 		return nil, backend.StoreError(err)
 	}
