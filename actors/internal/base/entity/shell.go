@@ -103,7 +103,8 @@ func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	switch {
 	case err != nil:
 	case msg.owner != ownership.Nobody:
-		e.Lose(ctx, record.OwnedElsewhere(e.cfg.Alone, e.At.ID))
+		// A request may be on its way here, and the other owner may never end.
+		e.Close(ctx, record.OwnedElsewhere(e.cfg.Alone, e.At.ID))
 		ctx.Send(e.Reports, &Owned{At: e.At, Owner: msg.owner})
 		return
 	default:

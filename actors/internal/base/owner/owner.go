@@ -44,7 +44,7 @@ type Actor struct {
 	// owns means that the record is loaded and belongs to this node. Until then, requests are held.
 	owns bool
 	held []message.Held
-	// refusal, once set, is the response to all requests.
+	// refusal, if set, is the response to all requests.
 	refusal *errcode.Error
 	seen    int
 }
@@ -106,6 +106,7 @@ func (a *Actor) Reload(ctx actor.Context) {
 	}
 	a.Scope = supervised(ctx, a.newScope())
 	a.owns = false
+	a.refusal = nil
 	a.awaiting = false
 	a.Pending = nil
 	a.logic.Load(ctx)
@@ -151,7 +152,7 @@ func (a *Actor) Lose(ctx actor.Context, err *errcode.Error) {
 	a.Refuse(ctx, err)
 }
 
-// Close is like Lose, but later requests are refused.
+// Close is like Lose, but later requests are refused until [Actor.Reload].
 func (a *Actor) Close(ctx actor.Context, err *errcode.Error) {
 	a.refusal = err
 	a.Lose(ctx, err)

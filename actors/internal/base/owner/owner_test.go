@@ -20,6 +20,8 @@ type counter struct {
 	written, rested int
 	// lost: another owner has written the record.
 	lost bool
+	// reloads: a lost record is loaded again.
+	reloads bool
 }
 
 type (
@@ -59,6 +61,10 @@ func (c *counter) OnResult(ctx actor.Context, msg any) {
 	case saved:
 		if c.lost {
 			c.Close(ctx, &errcode.Error{Code: errcode.NotOwner})
+			if c.reloads {
+				c.lost = false
+				c.Reload(ctx)
+			}
 			return
 		}
 		c.written += msg.n
@@ -128,6 +134,19 @@ func TestClosed(t *testing.T) {
 		}
 		if err := result(t, ask(3)).Err; err == nil || err.Code != errcode.NotOwner || c.written != 0 {
 			t.Errorf("%v after the end, %d written", err, c.written)
+		}
+	})
+}
+
+func TestReloadEndsTheRefusals(t *testing.T) {
+	inActor(t, func(c *counter, ask func(int) *actor.Future) {
+		c.lost = true
+		c.reloads = true
+		if result(t, ask(1)).Err == nil {
+			t.Error("a lost write was confirmed")
+		}
+		if got := result(t, ask(5)); !slices.Equal(got.Body, []byte{5}) {
+			t.Errorf("%v, %v after a reload, want 5", got.Body, got.Err)
 		}
 	})
 }
