@@ -195,6 +195,9 @@ func (d *doctor) addresses(cfg config.Config) {
 
 func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	const area = "state store"
+	for _, warning := range state.Warnings() {
+		d.add(area, "parameters", SeverityWarning, warning)
+	}
 	records, err := state.OpenRecords()
 	if err != nil {
 		d.add(area, "open", SeverityError, err.Error())
@@ -209,10 +212,11 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 		d.add(area, "reach", SeverityError, err.Error())
 		return
 	}
-	d.probed(area, probe.Records(d.ctx, records, statestore.ProbePrefix))
-	if store, ok := records.(riskReporter); ok {
+	if store, ok := records.(database); ok {
+		d.connections(area, store) // before the probe opens more
 		d.risks(area, store)
 	}
+	d.probed(area, probe.Records(d.ctx, records, statestore.ProbePrefix))
 	if state.Spool() == "" {
 		d.add(area, "spool", SeverityWarning, "the URL names no spool, so uploads of standard input and of sources without ranges are refused")
 	}
@@ -231,12 +235,24 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	d.teams(cfg, records)
 }
 
-// riskReporter is a state store that knows which settings of its server endanger the state.
-type riskReporter interface {
+// database is a state store that can judge the settings of its server.
+type database interface {
 	Risks(ctx context.Context) ([]string, error)
+	Capacity(ctx context.Context) (description string, enough bool, err error)
 }
 
-func (d *doctor) risks(area string, store riskReporter) {
+func (d *doctor) connections(area string, store database) {
+	switch description, enough, err := store.Capacity(d.ctx); {
+	case err != nil:
+		d.add(area, "connections", SeverityWarning, err.Error())
+	case enough:
+		d.add(area, "connections", SeverityOK, description)
+	default:
+		d.add(area, "connections", SeverityWarning, description)
+	}
+}
+
+func (d *doctor) risks(area string, store database) {
 	risks, err := store.Risks(d.ctx)
 	if len(risks) == 0 {
 		d.note(area, "settings", err, "no risky setting of the server was found")

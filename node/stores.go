@@ -1,6 +1,7 @@
 package node
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -13,6 +14,9 @@ import (
 func (n *Node) openStores() (err error) {
 	if n.state, err = config.ParseStateStore(n.cfg.StateStore); err != nil {
 		return err
+	}
+	for _, warning := range n.state.Warnings() {
+		n.cfg.Logger.Warn("a parameter of the state store has no effect", slog.String("reason", warning))
 	}
 	n.state.S3.Dial = n.cfg.Dialer()
 	n.buffers = backend.NewBufferPool(int64(n.cfg.MemoryBudget))

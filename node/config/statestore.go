@@ -66,6 +66,14 @@ func parseDatabase(raw string) (StateStore, error) {
 	return StateStore{S3: other.S3, database: database, spoolDir: other.spoolDir}, nil
 }
 
+// Warnings describes the parts of the URL that have no effect.
+func (s StateStore) Warnings() []string {
+	if s.database == nil {
+		return nil
+	}
+	return s.database.Warnings()
+}
+
 // OpenRecords opens the record store.
 func (s StateStore) OpenRecords() (storage.RecordStore, error) {
 	if s.database != nil {

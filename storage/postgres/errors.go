@@ -15,20 +15,29 @@ import (
 
 // SQLSTATE codes, and classes of them.
 const (
-	codeProtocol      = "08P01"
-	classLogin        = "28"
-	codeNoDatabase    = "3D000"
-	codeNoSchema      = "3F000"
-	codeNoPrivilege   = "42501"
-	codeNoTable       = "42P01"
-	codeTableExists   = "42P07"
-	codeNoSetting     = "42704"
-	codeDiskFull      = "53100"
-	codeLockTimeout   = "55P03"
-	codeQueryCanceled = "57014"
+	codeProtocol           = "08P01"
+	classLogin             = "28"
+	codeNoDatabase         = "3D000"
+	codeNoSchema           = "3F000"
+	codeNoPrivilege        = "42501"
+	codeNoTable            = "42P01"
+	codeTableExists        = "42P07"
+	codeNoSetting          = "42704"
+	codeDiskFull           = "53100"
+	codeTooManyConnections = "53300"
+	codeLockTimeout        = "55P03"
+	codeQueryCanceled      = "57014"
 )
 
 var errReadOnly = errors.New("the database is read-only or a standby; the URL must name the primary, or all hosts separated by commas")
+
+var errIncomplete = errors.New("the server's response is incomplete")
+
+// isFull reports whether a server or PgBouncer has refused a connection because it has too many.
+func isFull(err error) bool {
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (refusal.Code == codeTooManyConnections || strings.Contains(refusal.Message, "no more connections allowed"))
+}
 
 // failure is a classified error.
 type failure struct {
@@ -54,6 +63,9 @@ func connectFailure(err error) *failure {
 		switch {
 		case strings.HasPrefix(refusal.Code, classLogin), poolerSays("authentication failed"):
 			return &failure{storage.ErrDenied, fmt.Errorf("%w; check the user, and the password in the URL, PGPASSWORD or ~/.pgpass", refusal)}
+		case isFull(refusal):
+			return &failure{storage.ErrUnavailable, fmt.Errorf(
+				"%w; each node needs %d connections, so raise max_connections, or the limit of the user, database or pooler", refusal, idleConnections)}
 		case refusal.Code == codeNoPrivilege:
 			return &failure{storage.ErrDenied, fmt.Errorf("%w; grant CONNECT on the database", refusal)}
 		case refusal.Code == codeNoDatabase, poolerSays("no such database"):

@@ -22,7 +22,7 @@ func behindProxy(t *testing.T) (*Store, *postgrestest.Proxy) {
 	t.Cleanup(proxy.Close)
 	s := open(t, fresh(proxy.Addr))
 	for range 3 {
-		check(t, s.pool.others.CreateResource(t.Context()))
+		check(t, s.pool.others.conns.CreateResource(t.Context()))
 	}
 	check(t, create(t.Context(), s, "first"))
 	return s, proxy

@@ -6,13 +6,12 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/puddle/v2"
 
 	"godwit/storage"
 )
 
 const (
-	// leaseConnections are reserved for requests with [storage.PriorityLease].
+	// leaseConnections is the limit of the lane for requests with [storage.PriorityLease].
 	leaseConnections = 2
 	// requestTimeout limits the wait for a connection, and then the wait for the response.
 	requestTimeout = 8 * time.Second
@@ -23,24 +22,25 @@ const (
 
 // pool holds the connections of a store.
 type pool struct {
-	leases, others *puddle.Pool[*pgconn.PgConn]
+	leases, others *lane[*pgconn.PgConn]
 	// database is the URL for messages, which has no password.
 	database string
 }
 
 func newPool(cfg *Config) (p pool, err error) {
 	p.database = cfg.String()
-	settings := puddle.Config[*pgconn.PgConn]{Constructor: cfg.connect, Destructor: disconnect, MaxSize: leaseConnections}
-	if p.leases, err = puddle.NewPool(&settings); err != nil {
+	server := connector[*pgconn.PgConn]{connect: cfg.connect, disconnect: disconnect, crowded: crowded}
+	if p.leases, err = newLane(server, leaseConnections); err != nil {
 		return p, err
 	}
-	settings.MaxSize = int32(cfg.connections)
-	p.others, err = puddle.NewPool(&settings)
+	if p.others, err = newLane(server, cfg.connections); err != nil {
+		p.leases.close()
+	}
 	return p, err
 }
 
 // acquire returns a connection that has worked recently.
-func (p pool) acquire(ctx context.Context) (*puddle.Resource[*pgconn.PgConn], error) {
+func (p pool) acquire(ctx context.Context) (borrowed[*pgconn.PgConn], error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	from := p.others
@@ -48,7 +48,7 @@ func (p pool) acquire(ctx context.Context) (*puddle.Resource[*pgconn.PgConn], er
 		from = p.leases
 	}
 	for {
-		conn, err := from.Acquire(ctx)
+		conn, err := from.acquire(ctx)
 		if err != nil || conn.IdleDuration() < pingAfter {
 			return conn, err
 		}
@@ -67,16 +67,16 @@ func ping(ctx context.Context, conn *pgconn.PgConn) error {
 
 // discard closes a connection that has failed. After a restart or a failover the others would fail one by one, so
 // they are replaced too, unless the caller or the statement is the cause.
-func (p pool) discard(ctx context.Context, conn *puddle.Resource[*pgconn.PgConn], cause error) {
+func (p pool) discard(ctx context.Context, conn borrowed[*pgconn.PgConn], cause error) {
 	broken := conn.Value().IsClosed() && ctx.Err() == nil
 	conn.Destroy()
 	if broken || errors.Is(cause, pgconn.ErrReadOnlyConnection) {
-		p.leases.Reset()
-		p.others.Reset()
+		p.leases.conns.Reset()
+		p.others.conns.Reset()
 	}
 }
 
 func (p pool) close() {
-	p.leases.Close()
-	p.others.Close()
+	p.leases.close()
+	p.others.close()
 }

@@ -200,3 +200,31 @@ func TestPreconditionStopsWrite(t *testing.T) {
 	wantError(t, create(late, s, "k"), storage.ErrUnavailable, "the lease is late")
 	wantError(t, get(t.Context(), s, "k"), storage.ErrNotFound, "")
 }
+
+func TestConnectionLimits(t *testing.T) {
+	server := shared(t)
+	expect := func(s *Store, want string, wantEnough bool) {
+		t.Helper()
+		got, enough, err := s.Capacity(t.Context())
+		if err != nil || enough != wantEnough || !strings.Contains(got, want) {
+			t.Errorf("got %q, %t, %v; want %q, %t", got, enough, err, want, wantEnough)
+		}
+	}
+	expect(open(t, fresh(server.Addr)), "max_connections allows 97", true)
+	expect(open(t, fresh(server.Addr)+"&pool_max_conns=90"), "up to 92", false)
+
+	user := uniqueName()
+	execute(t, server, fmt.Sprintf("CREATE USER %s PASSWORD '%s' CONNECTION LIMIT 4", user, postgrestest.Password))
+	url := fresh(server.Addr) + "&user=" + user
+	for others := range 4 {
+		s := open(t, url)
+		expect(s, fmt.Sprintf("the user allows 4 connections, with %d in use", others), false)
+		conn, err := s.pool.acquire(t.Context())
+		check(t, err)
+		if got, err := crowded(t.Context(), conn.Value()); err != nil || got != (others == 3) {
+			t.Errorf("with %d others: crowded = %t, %v", others, got, err)
+		}
+		conn.Release()
+	}
+	wantError(t, get(t.Context(), open(t, url), "k"), storage.ErrUnavailable, "raise max_connections")
+}

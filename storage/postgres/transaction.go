@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -75,7 +74,7 @@ func transact(ctx context.Context, conn *pgconn.PgConn, statements []statement) 
 	case err != nil:
 		return nil, err
 	case len(results) != len(statements)+3:
-		return nil, errors.New("the server's response is incomplete")
+		return nil, errIncomplete
 	}
 	return results[2 : len(results)-1], nil
 }

@@ -21,13 +21,6 @@ const (
 	maxConnections     = 256
 )
 
-// libpqParameters are the parameters that are passed on to pgx.
-var libpqParameters = []string{
-	"application_name", "channel_binding", "connect_timeout", "dbname", "host", "options", "passfile", "password", "port",
-	"require_auth", "service", "sslcert", "sslcertmode", "sslkey", "sslmode", "sslnegotiation", "sslpassword", "sslrootcert",
-	"sslsni", "target_session_attrs", "user",
-}
-
 var errEncoding = errors.New("write postgres://user@host:port/database?name=value, and percent-encode special characters, " +
 	"such as %40 for @, %2F for / and %25 for %; or put the password into PGPASSWORD")
 
@@ -41,13 +34,14 @@ type Config struct {
 	// user is the userinfo with its "@", and address is the hosts and the database. Both are percent-encoded.
 	user, address string
 	parameters    url.Values
+	ignored       map[string]bool
 }
 
 // ParseURL parses a connection URI of libpq, with the additional parameters schema, pool_max_conns and spool.
 // It reads no file. The error contains no part of the URL, because any part of a malformed URL may be the password.
 func ParseURL(raw string) (*Config, error) {
 	_, rest, isURL := strings.Cut(raw, "://")
-	c := &Config{schema: defaultSchema, connections: defaultConnections, parameters: url.Values{}}
+	c := &Config{schema: defaultSchema, connections: defaultConnections, parameters: url.Values{}, ignored: map[string]bool{}}
 	end := strings.LastIndexByte(rest, '@') + 1
 	c.user = rest[:end]
 	address, query, _ := strings.Cut(rest[end:], "?")
@@ -90,6 +84,10 @@ func (c *Config) set(name, value string) (err error) {
 		return errors.New("search_path does not select where the state is; use schema=NAME")
 	case name == "target_session_attrs" && !slices.Contains([]string{"any", "read-write", "primary"}, value):
 		return errors.New("the state is always on the primary; remove target_session_attrs")
+	case name == "gssencmode" && value == "require":
+		return errors.New(noGSSAPI + "; replace gssencmode=require with sslmode=verify-full")
+	case ignoredParameters[name] != "":
+		c.ignored[name] = true
 	case slices.Contains(libpqParameters, name):
 		c.parameters.Set(name, value)
 	default:

@@ -36,6 +36,7 @@ func TestBadURLs(t *testing.T) {
 		"127.0.0.1?schema=pg_temp":               "schema must",
 		"127.0.0.1?search_path=a":                "schema=NAME",
 		"127.0.0.1?options=-csearch_path=a":      "schema=NAME",
+		"127.0.0.1?gssencmode=require":           "sslmode=verify-full",
 		"127.0.0.1?pool_max_conns=0":             "between 1 and",
 		"127.0.0.1?target_session_attrs=standby": "primary",
 		"u:sesame@127.0.0.1?sslmode=always":      "sslmode is invalid",
@@ -65,4 +66,19 @@ func FuzzParseURL(f *testing.F) {
 			t.Error(shown)
 		}
 	})
+}
+
+func TestIgnoredParameters(t *testing.T) {
+	for _, name := range []string{"sslcrl", "keepalives_idle", "tcp_user_timeout", "gssencmode", "client_encoding", "load_balance_hosts"} {
+		cfg, err := ParseURL("postgres://127.0.0.1/db?sslmode=require&" + name + "=sesame")
+		check(t, err)
+		resolved, err := cfg.resolve()
+		check(t, err)
+		if _, sent := resolved.RuntimeParams[name]; sent {
+			t.Errorf("%s is sent to the server", name)
+		}
+		if got := cfg.Warnings(); len(got) != 1 || !strings.HasPrefix(got[0], name) || strings.Contains(got[0], "sesame") {
+			t.Errorf("%s: warnings %q", name, got)
+		}
+	}
 }

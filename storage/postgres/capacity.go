@@ -1,0 +1,96 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+const (
+	// idleConnections is what a node needs at least: one connection in each lane.
+	idleConnections = 2
+	// maxReserve bounds the connections that are left to starting nodes and other programs.
+	maxReserve = 24
+)
+
+// selectLimits returns the limits that apply to this user, the one with the fewest free connections first. Every user
+// may see the database and the user of a session, but not its type.
+const selectLimits = `WITH sessions AS (SELECT datname, usename FROM pg_stat_activity WHERE datid IS NOT NULL AND usesysid IS NOT NULL)
+	SELECT * FROM (
+		SELECT 'max_connections', current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+			- coalesce(current_setting('reserved_connections', true)::int, 0), (SELECT count(*) FROM sessions)
+		UNION ALL SELECT 'the CONNECTION LIMIT of the user', rolconnlimit, (SELECT count(*) FROM sessions WHERE usename = rolname)
+			FROM pg_roles WHERE rolname = session_user
+		UNION ALL SELECT 'the CONNECTION LIMIT of the database', datconnlimit, (SELECT count(*) FROM sessions WHERE datname = d.datname)
+			FROM pg_database d WHERE datname = current_database()
+	) limits (name, allowed, used) WHERE allowed >= 0 ORDER BY allowed - used`
+
+// limit is a limit of the server on connections.
+type limit struct {
+	name          string
+	allowed, used int
+}
+
+// crowded reports whether the free connections should be left to those who have none.
+func (l limit) crowded() bool { return l.allowed-l.used < min(l.allowed/4, maxReserve) }
+
+// readLimits returns at least one limit, or an error.
+func readLimits(ctx context.Context, conn *pgconn.PgConn) ([]limit, error) {
+	results, err := conn.Exec(ctx, selectLimits).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	if len(results) != 1 || len(results[0].Rows) == 0 {
+		return nil, errIncomplete
+	}
+	var limits []limit
+	for _, row := range results[0].Rows {
+		allowed, allowedErr := strconv.Atoi(string(row[1]))
+		used, usedErr := strconv.Atoi(string(row[2]))
+		if err := errors.Join(allowedErr, usedErr); err != nil {
+			return nil, err
+		}
+		limits = append(limits, limit{string(row[0]), allowed, used})
+	}
+	return limits, nil
+}
+
+// crowded reports whether a server is short of connections. A server that hides its sessions is not.
+func crowded(ctx context.Context, conn *pgconn.PgConn) (bool, error) {
+	limits, err := readLimits(ctx, conn)
+	if err != nil && conn.IsClosed() {
+		return false, err
+	}
+	return slices.ContainsFunc(limits, limit.crowded), nil
+}
+
+// Capacity describes the server's tightest limit on connections, and reports whether another busy node would get all
+// the connections that it may use.
+func (s *Store) Capacity(ctx context.Context) (description string, enough bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	conn, err := s.pool.acquire(ctx)
+	if err != nil {
+		return "", false, connectFailure(err).of("read", "connection limits")
+	}
+	limits, err := readLimits(ctx, conn.Value())
+	if err != nil {
+		conn.Destroy()
+		return "", false, fmt.Errorf("read the connection limits: %w", err)
+	}
+	conn.Release()
+	tightest := limits[0]
+	tightest.used-- // by this request
+	busy := cap(s.pool.others.turns) + leaseConnections
+	description = fmt.Sprintf("%s allows %d connections, with %d in use; a node needs %d, and uses up to %d when busy",
+		tightest.name, tightest.allowed, tightest.used, idleConnections, busy)
+	tightest.used += busy
+	if tightest.crowded() {
+		return description + "; raise that limit, or lower pool_max_conns", false, nil
+	}
+	return description, true, nil
+}

@@ -1,0 +1,50 @@
+package postgres
+
+import (
+	"maps"
+	"slices"
+)
+
+// libpqParameters are the parameters that are passed on to pgx.
+var libpqParameters = []string{
+	"application_name", "channel_binding", "connect_timeout", "dbname", "host", "max_protocol_version", "min_protocol_version",
+	"options", "passfile", "password", "port", "require_auth", "service", "sslcert", "sslcertmode", "sslkey", "sslmode",
+	"sslnegotiation", "sslpassword", "sslrootcert", "sslsni", "target_session_attrs", "user",
+}
+
+const (
+	ownTimeouts  = "godwit has its own keepalives and timeouts"
+	noGSSAPI     = "godwit does not use GSSAPI"
+	noRevocation = "a revoked server certificate is accepted"
+	tlsVersions  = "godwit uses TLS 1.3, or 1.2 if the server lacks it"
+)
+
+// ignoredParameters are the parameters of libpq that have no effect, each with what happens instead.
+var ignoredParameters = map[string]string{
+	"client_encoding":           "records are stored as bytes",
+	"fallback_application_name": "the default of application_name is godwit",
+	"gssdelegation":             noGSSAPI,
+	"gssencmode":                noGSSAPI,
+	"gsslib":                    noGSSAPI,
+	"keepalives":                ownTimeouts,
+	"keepalives_count":          ownTimeouts,
+	"keepalives_idle":           ownTimeouts,
+	"keepalives_interval":       ownTimeouts,
+	"krbsrvname":                noGSSAPI,
+	"load_balance_hosts":        "godwit uses only the primary",
+	"ssl_max_protocol_version":  tlsVersions,
+	"ssl_min_protocol_version":  tlsVersions,
+	"sslcompression":            "TLS is never compressed",
+	"sslcrl":                    noRevocation,
+	"sslcrldir":                 noRevocation,
+	"tcp_user_timeout":          ownTimeouts,
+}
+
+// Warnings has a sentence for each parameter of the URL that is ignored. It never contains a value.
+func (c *Config) Warnings() []string {
+	var warnings []string
+	for _, name := range slices.Sorted(maps.Keys(c.ignored)) {
+		warnings = append(warnings, name+" is ignored: "+ignoredParameters[name])
+	}
+	return warnings
+}
