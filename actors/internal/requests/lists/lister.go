@@ -42,6 +42,7 @@ type Cluster interface {
 	Topology() *placement.Topology
 	Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
 	IsTemporary(err *errcode.Error) bool
+	ExplainOutage(err *errcode.Error) *errcode.Error
 }
 
 // Lister lists the transfers and entities of a cluster. It is safe for concurrent use.
@@ -146,7 +147,7 @@ func (l *Lister) withRetry(ctx context.Context, try func(context.Context) *errco
 		case err == nil:
 			return nil
 		case !l.cfg.Cluster.IsTemporary(err) || retry.Sleep(retryCtx, pause) != nil:
-			return err
+			return l.cfg.Cluster.ExplainOutage(err)
 		}
 	}
 }

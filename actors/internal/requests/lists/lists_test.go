@@ -59,6 +59,8 @@ func (*cluster) Topology() *placement.Topology {
 	return &placement.Topology{Members: []placement.Member{{Name: "other"}}}
 }
 
+func (*cluster) ExplainOutage(err *errcode.Error) *errcode.Error { return err }
+
 func (*cluster) IsTemporary(err *errcode.Error) bool { return errors.Is(err, record.ErrNotHere) }
 
 func (c *cluster) Ask(_ context.Context, request any) (any, error) {

@@ -82,15 +82,15 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 		case mayBeDone && deleted(msg, res.Err):
 			return &message.Result{Snapshot: &record.Snapshot{}}, nil
 		case !rt.mayRetry(msg, res.Err):
-			return nil, res.Err
+			return nil, rt.ExplainOutage(res.Err)
 		case isRead(msg) && time.Since(began) >= recordFallbackDelay:
 			return rt.fromStore(ctx, msg.TransferID(), res.Err)
 		case ctx.Err() != nil:
-			return nil, res.Err
+			return nil, rt.ExplainOutage(res.Err)
 		}
 		jittered := pause/2 + time.Duration(float64(pause)*rt.cfg.Random())
 		if retry.Sleep(retryCtx, jittered) != nil {
-			return nil, res.Err
+			return nil, rt.ExplainOutage(res.Err)
 		}
 		mayBeDone = mayBeDone || !errors.Is(res.Err, record.ErrNotHere)
 		rt.cfg.Owners.Refresh()

@@ -131,3 +131,34 @@ func TestOnlyReadsFallBackToTheRecord(t *testing.T) {
 		}
 	})
 }
+
+func TestStoreOutageIsNotBlamedOnANode(t *testing.T) {
+	for _, tc := range []struct {
+		name       string
+		impairment placement.Impairment
+		outcome    outcome
+		want       errcode.Code
+		cause      error
+	}{
+		{"the owner waits for the store", placement.NoStore, lost, errcode.StoreUnavailable, record.ErrOutcomeUnknown},
+		{"the owner cannot load its shard", placement.NoStore, moving, errcode.StoreUnavailable, record.ErrNotHere},
+		{"the owner refuses", placement.NoStore, notFound, errcode.NotFound, nil},
+		{"only this node lacks the store", "", lost, errcode.ShuttingDown, record.ErrOutcomeUnknown},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			rt, _ := routerTo(tc.outcome)
+			rt.SetTopology(placement.Topology{Members: []placement.Member{
+				{Name: "other", State: placement.Alive, Impairment: tc.impairment},
+				{Name: "self", State: placement.Alive, Impairment: placement.NoStore},
+			}}, false)
+			id := "a"
+			for node, _ := rt.Place(id); node != "other"; node, _ = rt.Place(id) {
+				id += "a"
+			}
+			_, err := rt.Command(t.Context(), id, transfer.Pause{}, "")
+			if backend.AsError(err).Code != tc.want || (tc.cause != nil && !errors.Is(err, tc.cause)) {
+				t.Errorf("%s: got %v, want %s caused by %v", tc.name, err, tc.want, tc.cause)
+			}
+		})
+	}
+}

@@ -1,0 +1,38 @@
+package router
+
+import (
+	"errors"
+
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/transfer/errcode"
+)
+
+// ExplainOutage wraps server.stopping in store.unavailable while the cluster lacks its state store. A node that waits
+// for the store does not respond, just like a node that has stopped, but no other node can help.
+func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
+	if err.Code != errcode.ShuttingDown || rt.stopping.Load() || !rt.storeIsDown() {
+		return err
+	}
+	e := &errcode.Error{
+		Code:    errcode.StoreUnavailable,
+		Op:      err.Op,
+		Subject: err.Subject,
+		Message: "the state store is unavailable",
+		Err:     err,
+	}
+	if !errors.Is(err, record.ErrNotHere) {
+		e.Message += "; the outcome of the request is unknown, so check the current state"
+	}
+	return e
+}
+
+// storeIsDown reports whether this node has lost the state store, and no other node can work in its place.
+func (rt *Router) storeIsDown() bool {
+	r := rt.routes.Load()
+	if r == nil {
+		return false
+	}
+	self := r.topology.Member(rt.cfg.Node)
+	return self != nil && self.Impairment == placement.NoStore && !r.storeLost[self.Name]
+}
