@@ -21,6 +21,9 @@ import (
 // synced. Fewer are synced as quickly one by one.
 const minShared = 8
 
+// syncOverhead estimates the bytes that a sync writes for a file or directory besides its content.
+const syncOverhead = 32 << 10
+
 // maxSeparate is how many separate syncs of a round run at a time. Each occupies a thread.
 const maxSeparate = 128
 
@@ -244,7 +247,7 @@ func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bo
 	if v == 0 || n < minShared {
 		return false, nil
 	}
-	err = s.syncVolume(v, dir, unwritten)
+	err = s.syncVolume(v, dir, unwritten+int64(n)*syncOverhead)
 	if errors.Is(err, errSyncSeparately) {
 		return false, nil
 	}

@@ -13,9 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxForeign is how many bytes of other files a sync of a whole volume may have to wait for.
-const maxForeign = 64 << 20
-
 // volumeOf returns the volume of a file. File systems without a block device have the major number 0.
 func volumeOf(info fs.FileInfo) volume {
 	stat, ok := info.Sys().(*syscall.Stat_t)
@@ -32,7 +29,8 @@ func syncVolume(v volume, dir string, unwritten int64) error {
 	if !syncfsReportsErrors() {
 		return errSyncSeparately
 	}
-	if all, known := unwrittenBytes(); !known || all > unwritten+maxForeign {
+	before, known := readWriteback()
+	if !known || !foreignWrites.allows(before.pending-unwritten) {
 		return errSyncSeparately
 	}
 	f, err := os.OpenFile(dir, os.O_RDONLY|unix.O_DIRECTORY, 0)
@@ -44,8 +42,13 @@ func syncVolume(v volume, dir string, unwritten int64) error {
 		return errSyncSeparately
 	}
 	err = unix.Syncfs(int(f.Fd()))
-	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) { // a sandbox forbids the call
+	if isRefusal(err, unix.Syncfs) {
 		return errSyncSeparately
+	}
+	if after, known := readWriteback(); known {
+		// Either figure alone would include more of what concerns other disks.
+		written := min(before.pending, after.written-before.written)
+		foreignWrites.spend(written - unwritten)
 	}
 	if err != nil {
 		return os.NewSyscallError("syncfs", err)
@@ -53,6 +56,15 @@ func syncVolume(v volume, dir string, unwritten int64) error {
 	// Without a journal, ext4 writes the last metadata after it has flushed the disk's cache. This
 	// call flushes the cache again. It also fails if the file system has shut down after an error.
 	return f.Sync()
+}
+
+// isRefusal reports whether a system call has failed with err because a sandbox forbids it. A sandbox may choose any
+// error, but unlike a disk it also returns that error for an invalid descriptor.
+func isRefusal(err error, call func(fd int) error) bool {
+	if err == nil {
+		return false
+	}
+	return errors.Is(err, unix.ENOSYS) || errors.Is(err, fs.ErrPermission) || errors.Is(call(-1), err)
 }
 
 // hasReliableSyncfs reports whether f is on ext4 or XFS. Elsewhere syncfs may not reach the disk, as
@@ -78,21 +90,25 @@ func releaseReportsErrors(release string) bool {
 	return err == nil && (major > 5 || (major == 5 && minor >= 17))
 }
 
-// unwrittenBytes returns how much the system has yet to write to all its disks. In a container,
-// /proc/meminfo may count only the container's share.
-func unwrittenBytes() (n int64, known bool) {
+// writeback has the bytes that the system has yet to write to all its disks, and those that it has written.
+type writeback struct{ pending, written int64 }
+
+// readWriteback reads /proc/vmstat. In a container, /proc/meminfo may count only the container's share.
+func readWriteback() (w writeback, known bool) {
 	counters, err := os.ReadFile("/proc/vmstat")
 	if err != nil {
-		return 0, false
+		return w, false
 	}
-	pages, known := unwrittenPages(counters)
-	return pages * int64(os.Getpagesize()), known
+	pending, hasPending := sumCounters(counters, "nr_dirty", "nr_writeback")
+	written, hasWritten := sumCounters(counters, "nr_written")
+	pageSize := int64(os.Getpagesize())
+	return writeback{pending * pageSize, written * pageSize}, hasPending && hasWritten
 }
 
-// unwrittenPages adds up the pages that are dirty or being written, given the text of /proc/vmstat.
-func unwrittenPages(counters []byte) (sum int64, known bool) {
-	for _, name := range []string{"\nnr_dirty ", "\nnr_writeback "} {
-		_, rest, _ := bytes.Cut(counters, []byte(name))
+// sumCounters adds up some counters, given the text of /proc/vmstat.
+func sumCounters(counters []byte, names ...string) (sum int64, known bool) {
+	for _, name := range names {
+		_, rest, _ := bytes.Cut(counters, []byte("\n"+name+" "))
 		digits, _, _ := bytes.Cut(rest, []byte("\n"))
 		pages, err := strconv.ParseInt(string(digits), 10, 64)
 		if err != nil {
@@ -106,8 +122,9 @@ func unwrittenPages(counters []byte) (sum int64, known bool) {
 // writebackError returns the error that has occurred in writing f to the disk since f was opened.
 // Syncfs omits an earlier error if another process has been told about it.
 func writebackError(f *os.File) error {
-	err := unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE)
-	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) { // a sandbox forbids the call
+	wait := func(fd int) error { return unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE) }
+	err := wait(int(f.Fd()))
+	if isRefusal(err, wait) {
 		return f.Sync()
 	}
 	return os.NewSyscallError("sync_file_range", err)
