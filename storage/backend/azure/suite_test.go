@@ -111,15 +111,6 @@ func TestAzurite(t *testing.T) {
 	runAll(t, azuretest.ConnectionString(azuretest.StartAzurite(t, "box")), "box")
 }
 
-// TestRealAccount leaves a folder of about 10 MB in the container godwit-test, which must exist.
-func TestRealAccount(t *testing.T) {
-	connectionString := os.Getenv("GODWIT_TEST_AZURE")
-	if connectionString == "" {
-		t.Skip("set GODWIT_TEST_AZURE to a connection string to test against Azure")
-	}
-	runAll(t, connectionString, "godwit-test")
-}
-
 // An independent client checks the fake, and the format of times.
 func TestRcloneSharesBlobs(t *testing.T) {
 	speedtest.Long(t)

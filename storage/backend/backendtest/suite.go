@@ -51,58 +51,61 @@ type Files interface {
 }
 
 // Run runs the checks for Stat and Open, and for each optional interface of the backend.
-func Run(t *testing.T, p Place) {
-	t.Run("Stat", p.testStat)
-	t.Run("Missing", p.testMissing)
-	t.Run("Ranges", p.testRanges)
-	t.Run("Names", p.testNames)
+func Run(t *testing.T, p Place) { RunWith(t, p, (*testing.T).Run) }
+
+// RunWith is like [Run], but starts each check with run.
+func RunWith(t *testing.T, p Place, run func(t *testing.T, name string, check func(*testing.T)) bool) {
+	run(t, "Stat", p.testStat)
+	run(t, "Missing", p.testMissing)
+	run(t, "Ranges", p.testRanges)
+	run(t, "Names", p.testNames)
 	if !p.NoVersions {
-		t.Run("Changed", p.testChanged)
+		run(t, "Changed", p.testChanged)
 	}
 	if _, local := p.Files.(Folder); local && !p.Commits {
-		t.Run("Growing", p.testGrowing)
+		run(t, "Growing", p.testGrowing)
 	}
 	if p.Relay != nil {
-		t.Run("CutReads", p.testCutReads)
-		t.Run("RefusedLogin", p.testRefusedLogin)
+		run(t, "CutReads", p.testCutReads)
+		run(t, "RefusedLogin", p.testRefusedLogin)
 	}
 	if _, ok := p.Backend.(backend.Lister); ok && !p.NoListing {
-		t.Run("Lister", p.testLister)
+		run(t, "Lister", p.testLister)
 	}
-	t.Run("Guard", p.testGuard)
-	t.Run("RenewedLogin", p.testRenewedLogin)
+	run(t, "Guard", p.testGuard)
+	run(t, "RenewedLogin", p.testRenewedLogin)
 	hasGate := !p.Root.Scheme().IsLocal()
 	if hasGate {
-		t.Run("Gate", p.testGate)
+		run(t, "Gate", p.testGate)
 	}
 	if p.ReadOnly {
 		return
 	}
-	t.Run("LeaseLostDuringWrite", p.testLeaseLostDuringWrite)
+	run(t, "LeaseLostDuringWrite", p.testLeaseLostDuringWrite)
 	if _, ok := p.Backend.(backend.PartWriter); ok {
-		t.Run("PartWriter", p.testPartWriter)
+		run(t, "PartWriter", p.testPartWriter)
 	}
 	if _, ok := p.Backend.(backend.StreamWriter); ok {
-		t.Run("StreamWriter", p.testStreamWriter)
-		t.Run("Discard", p.testDiscard)
+		run(t, "StreamWriter", p.testStreamWriter)
+		run(t, "Discard", p.testDiscard)
 		if p.Relay != nil {
-			t.Run("CutWrites", p.testCutWrites)
+			run(t, "CutWrites", p.testCutWrites)
 		}
 	}
 	if _, ok := p.Backend.(backend.Remover); ok {
-		t.Run("Remover", p.testRemover)
+		run(t, "Remover", p.testRemover)
 		if hasGate {
-			t.Run("LeaseLostAtGate", p.testLeaseLostAtGate)
+			run(t, "LeaseLostAtGate", p.testLeaseLostAtGate)
 		}
 		if _, ok := p.Backend.(backend.Lister); ok && !p.NoListing {
-			t.Run("Move", p.testMove)
+			run(t, "Move", p.testMove)
 		}
 	}
 	if _, ok := p.Backend.(backend.Renamer); ok {
-		t.Run("Renamer", p.testRenamer)
+		run(t, "Renamer", p.testRenamer)
 	}
 	if _, ok := p.Backend.(backend.Mover); ok {
-		t.Run("Mover", p.testMover)
+		run(t, "Mover", p.testMover)
 	}
 }
 

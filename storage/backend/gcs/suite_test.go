@@ -2,7 +2,6 @@ package gcs
 
 import (
 	"bytes"
-	"crypto/rand"
 	"io"
 	"net/http"
 	"os"
@@ -11,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/oauth2/google"
 
 	"godwit/internal/cloudtest"
 	"godwit/internal/speedtest"
@@ -57,25 +54,6 @@ func TestOtherServers(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestRealAccount works in a new folder of the bucket GODWIT_TEST_GCS_BUCKET, as the service account whose key is in
-// the file GODWIT_TEST_GCS_KEY.
-func TestRealAccount(t *testing.T) {
-	bucket := os.Getenv("GODWIT_TEST_GCS_BUCKET")
-	if bucket == "" {
-		t.Skip("GODWIT_TEST_GCS_BUCKET is not set")
-	}
-	key, err := os.ReadFile(os.Getenv("GODWIT_TEST_GCS_KEY"))
-	must(t, err)
-	login, err := google.JWTConfigFromJSON(key, scope)
-	must(t, err)
-	settings := account.Settings{Secret: string(key)}
-	root := bucket + "/godwit-test-" + rand.Text() + "/"
-	files := plainFiles{login.Client(t.Context()), defaultEndpoint, root}
-	defer removeAll(t, open(t, settings), root)
-	runSuite(t, settings, files, nil)
-	checkStrictly(t, settings, root)
 }
 
 func runSuite(t *testing.T, s account.Settings, files plainFiles, relay *backendtest.Relay) {

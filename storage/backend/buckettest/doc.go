@@ -1,0 +1,9 @@
+// Package buckettest runs the backend suite and the probes against a bucket in S3, Azure or Google Cloud Storage,
+// with the credentials of the environment, and prints a table of the results:
+//
+//	go test -C storage/backend/buckettest -timeout 1h -bucket s3://BUCKET
+//
+// Without -bucket it uses only fakes.
+//
+// This package is not a supported API, and may change in any release.
+package buckettest
