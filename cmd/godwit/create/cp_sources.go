@@ -155,8 +155,10 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 	}
 	files := w.Filter(false).Compile()
 	withFolders := w.Filter(true).Compile()
+	markers := newMarkerFinder()
 	for entry, err := range sf.wildcards.candidates(ctx, s, listing) {
 		name := client.EntryPath(entry)
+		markers.observe(name)
 		switch {
 		case err != nil:
 			return err
@@ -174,9 +176,14 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 		case len(all.files) >= maxMatches:
 			return cli.Usagef("more than %d files match; add -r", maxMatches)
 		default:
-			all.files = append(all.files, &file{from: folder.at(urlIn(folder.URL(), name)), to: all.to, nameInFolder: name})
+			match := &file{from: folder.at(urlIn(folder.URL(), name)), to: all.to, nameInFolder: name}
+			all.files = append(all.files, match)
+			if entry.Size != nil && entry.GetSize() == 0 {
+				markers.addEmpty(match)
+			}
 		}
 	}
+	all.files = markers.omit(all.files)
 	return nil
 }
 
