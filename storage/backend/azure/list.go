@@ -19,8 +19,8 @@ import (
 // pageSize is the largest number of entries in one response.
 const pageSize = 5000
 
-// List implements [backend.Lister]. A hierarchical namespace does not list in byte order, so its listings are sorted
-// as a whole.
+// List implements [backend.Lister]. Azure sorts by UTF-16 code units. A hierarchical namespace also puts the slash
+// first, so its listings are sorted as a whole.
 func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) {
 		ctx, c, err := b.account.Permit(ctx, backend.Read, at.URL())
@@ -35,7 +35,8 @@ func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 		}
 		opts.SortFirst = opts.SortFirst || kind != flat
 		opts.Concurrency = 1 // a listing cannot begin at a key, so it has no ranges
-		objstore.Keys(c.keys).List(ctx, at, opts)(yield)
+		keys := objstore.Keys(c.keys).Below(at, opts)
+		keys.FromUTF16().List(ctx, opts)(yield)
 	}
 }
 

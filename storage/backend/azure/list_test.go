@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"sync/atomic"
@@ -44,5 +45,29 @@ func TestListingResumesAtItsMarker(t *testing.T) {
 	got := backendtest.Paths(s.b.List(t.Context(), s.at(""), backend.ListOptions{Recursive: true, Retry: policy}))
 	if !slices.Equal(got, want) || pages.Load() != 3 {
 		t.Errorf("got %q from %d pages, want %q from 3", got, pages.Load(), want)
+	}
+}
+
+// Package walk repairs only disorder among the first 2,000 keys.
+func TestNamesInUTF16Order(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	const plain = 2000
+	want := []string{"a（", "a📷.b", "a📷/", "a📷/x", "b", "（（", "（📷", "📷"}
+	for _, size := range []int{plain + 1, plain + 3, plain + 7} {
+		fake, s := newScene(t)
+		fake.PageSize = size
+		for i := range plain {
+			fake.Put(fmt.Sprint("box/", i), azuretest.Blob{})
+		}
+		for _, name := range want {
+			fake.Put("box/"+name, azuretest.Blob{})
+		}
+		fake.Delete("box/a📷/")
+		fake.Put("box/a📷", azuretest.Blob{Header: http.Header{"X-Ms-Meta-Hdi_isfolder": {"true"}}})
+		got := backendtest.Paths(s.b.List(t.Context(), s.at(""), backend.ListOptions{Recursive: true, Folders: true, After: "a"}))
+		if !slices.Equal(got, want) {
+			t.Errorf("pages of %d: got %q", size, got)
+		}
 	}
 }

@@ -64,6 +64,11 @@ type Keys func(ctx context.Context, q KeyQuery) iter.Seq2[Key, error]
 // List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
 // whole bucket or if a key begins with it; an empty object whose key ends in a slash marks a folder.
 func (keys Keys) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return keys.Below(at, opts).List(ctx, opts)
+}
+
+// Below returns the entries of a folder in the order of the server.
+func (keys Keys) Below(at backend.Location, opts backend.ListOptions) walk.Keys {
 	q := KeyQuery{Timeout: at.Network.FirstByteTimeout, Retry: opts.Retry}
 	if q.Bucket, q.Prefix, _ = strings.Cut(at.Name(), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {
 		q.Prefix += "/"
@@ -72,13 +77,13 @@ func (keys Keys) List(ctx context.Context, at backend.Location, opts backend.Lis
 		q.Delimiter = "/"
 	}
 	ranged := keys.inRanges(opts)
-	return walk.Keys(func(ctx context.Context, after string) iter.Seq2[backend.Info, error] {
+	return func(ctx context.Context, after string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
 			if err := ranged.list(ctx, q, after, yield); err != nil {
 				yield(backend.Info{}, err)
 			}
 		}
-	}).List(ctx, opts)
+	}
 }
 
 func (keys Keys) list(ctx context.Context, all KeyQuery, after string, yield func(backend.Info, error) bool) error {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 )
 
 // element is an XML element with text or children.
@@ -33,12 +34,16 @@ func (f *Fake) listContainers() *response {
 	return document(branch("EnumerationResults", branch("Containers", items...), leaf("NextMarker", "")))
 }
 
-// compare orders two keys. In a hierarchical namespace the slash precedes all other characters.
+// compare orders two keys by their UTF-16 code units. In a hierarchical namespace the slash precedes all other characters.
 func (f *Fake) compare(a, b string) int {
 	if f.Hierarchical {
-		return slices.Compare(strings.Split(a, "/"), strings.Split(b, "/"))
+		return slices.CompareFunc(strings.Split(a, "/"), strings.Split(b, "/"), compareUTF16)
 	}
-	return strings.Compare(a, b)
+	return compareUTF16(a, b)
+}
+
+func compareUTF16(a, b string) int {
+	return slices.Compare(utf16.Encode([]rune(a)), utf16.Encode([]rune(b)))
 }
 
 func (f *Fake) list(container string, query url.Values) *response {
