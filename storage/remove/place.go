@@ -8,11 +8,15 @@ import (
 	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 	"godwit/transfer/syncs"
 )
 
 // checkRemoves refuses a place at which nothing may be removed, or which a server may take for another one.
 func checkRemoves(at backend.Location) error {
+	if signed, ok := sasurl.Parse(at.URL()); ok {
+		return errcode.Errorf(errcode.URLScheme, "removing at a SAS URL needs a remote; %s", signed.Advice())
+	}
 	switch scheme := at.Scheme(); {
 	case !scheme.Removes:
 		removes := func(s place.Scheme) bool { return s.Removes }

@@ -18,6 +18,7 @@ import (
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/sasurl"
 	"godwit/transfer/schedule"
 	"godwit/transfer/task"
 )
@@ -285,6 +286,9 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 	destination, e := place.ParseFolder(t.Destination.URL(), "destination")
 	if e != nil {
 		return e
+	}
+	if signed, ok := sasurl.Parse(destination.URL()); ok {
+		return errcode.Invalid(errcode.DestInvalid, "destination", "copying a folder to a SAS URL needs a remote; %s", signed.Advice())
 	}
 	switch {
 	case !source.Scheme().Lists:

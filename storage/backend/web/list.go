@@ -12,6 +12,7 @@ import (
 	"godwit/storage/backend/web/autoindex"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 )
 
 // acceptIndex prefers the JSON that Caddy sends on request, which has exact sizes and times.
@@ -22,6 +23,9 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
 		return walk.Fail(e)
+	}
+	if signed, ok := sasurl.Parse(at.URL()); ok && !signed.OneBlob { // Azure would report a missing blob
+		return walk.Fail(errcode.Errorf(errcode.ListFailed, "listing a SAS URL needs a remote; %s", signed.Advice()))
 	}
 	if !slices.ContainsFunc(at.Headers, func(h place.Header) bool { return strings.EqualFold(h.Name, acceptIndex.Name) }) {
 		at.Headers = append(slices.Clip(at.Headers), acceptIndex)

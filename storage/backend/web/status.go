@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/sasurl"
 )
 
 // hasContent reports whether a response with the status carries the content or a part of it. An
@@ -36,5 +38,15 @@ func refused(req *backend.Request, a *answer) *errcode.Error {
 			}
 		}
 	}
+	if a.status == http.StatusBadRequest || a.status == http.StatusNotFound {
+		explainSAS(req.URL, e)
+	}
 	return e
+}
+
+// explainSAS adds the remedy to the error for a SAS URL that names a container or has a wildcard.
+func explainSAS(url string, e *errcode.Error) {
+	if signed, ok := sasurl.Parse(url); ok && (signed.Path == "" || strings.Contains(signed.Path, "*")) {
+		e.Message += "; for several blobs, " + signed.Advice()
+	}
 }

@@ -30,6 +30,9 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 	}
 	header := http.Header{}
 	setDigests(d, header)
+	if f := prepareBlob(d, header); f != nil {
+		return nil, f
+	}
 	reply, f := c.sender.Deliver(ctx, d, Message{
 		Method:      d.Method,
 		URL:         d.URL,
@@ -52,6 +55,7 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 		return nil, f
 	}
 	f = refusedByS3(reply)
+	explainBlob(d, reply, f.Err)
 	if _, code := s3Result(reply.Body); code == "SignatureDoesNotMatch" && mediaType(d) != "" {
 		f.Err.Message += ": " + code + "; if the URL was signed without a Content-Type, send none: -H 'Content-Type:'"
 	}

@@ -1,0 +1,52 @@
+package httpupload
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
+)
+
+const (
+	blobTypeHeader = "X-Ms-Blob-Type"
+	// maxBlob is the most bytes that Azure accepts in one request.
+	maxBlob = 5000 << 20
+)
+
+// prepareBlob adds the header that Azure requires for a PUT to a SAS URL. It ignores other uploads.
+func prepareBlob(d *upload.Upload, header http.Header) *upload.Failure {
+	signed, ok := sasurl.Parse(d.URL)
+	if !ok || d.Method != http.MethodPut {
+		return nil
+	}
+	if d.Size > maxBlob {
+		return &upload.Failure{Err: errcode.Errorf(errcode.UploadTooLarge, "Azure accepts at most 5000 MiB in one request; %s", signed.Advice())}
+	}
+	if !slices.ContainsFunc(d.Headers, func(h place.Header) bool { return strings.EqualFold(h.Name, blobTypeHeader) }) {
+		header.Set(blobTypeHeader, "BlockBlob")
+	}
+	return nil
+}
+
+// explainBlob adds Azure's code and the remedy to the refusal of an upload to a SAS URL.
+func explainBlob(d *upload.Upload, reply *Reply, e *errcode.Error) {
+	signed, ok := sasurl.Parse(d.URL)
+	if !ok || e.Code.Retryable() {
+		return
+	}
+	if _, code := s3Result(reply.Body); code != "" { // the errors of both services have one form
+		e.Message += ": " + code
+	}
+	switch {
+	case signed.Path == "":
+		e.Message += "; the URL names no blob, so end its path with CONTAINER/ or CONTAINER/NAME, before the question mark"
+	case reply.Status == http.StatusForbidden:
+		e.Message += "; check that the SAS has not expired, covers this name, and has the permission to write (w)"
+	case reply.Status == http.StatusBadRequest, reply.Status == http.StatusRequestEntityTooLarge:
+		e.Message += "; " + signed.Advice()
+	}
+}

@@ -1,0 +1,72 @@
+// Package sasurl recognizes the HTTP URLs of Azure Blob Storage that have a shared access signature (SAS).
+//
+// This package is not a supported API, and may change in any release.
+package sasurl
+
+import (
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"godwit/transfer/place"
+)
+
+// URL has the parts of a SAS URL that are not secret.
+type URL struct {
+	// Endpoint is the URL of the account. Container and Path have no escapes, and may be empty.
+	Endpoint, Container, Path string
+	// OneBlob means that the SAS covers only the blob at the URL.
+	OneBlob bool
+}
+
+// Parse reports false for any other text. That includes the URLs of Azure's other services, and those whose query
+// selects an operation.
+func Parse(text string) (URL, bool) {
+	if !strings.Contains(text, "sig=") || !place.SchemeOf(text).TakesHTTPOptions() {
+		return URL{}, false
+	}
+	u, err := url.Parse(text)
+	if err != nil || !signsBlobs(u) {
+		return URL{}, false
+	}
+	return Split(u), true
+}
+
+func signsBlobs(u *url.URL) bool {
+	query := u.Query()
+	if query.Get("sig") == "" || query.Has("comp") || query.Has("resource") {
+		return false
+	}
+	for _, service := range []string{".file.core.", ".queue.core.", ".table.core."} {
+		if strings.Contains(u.Host, service) {
+			return false
+		}
+	}
+	coversAccount := query.Has("srt") && strings.Contains(query.Get("ss"), "b")
+	return coversAccount || slices.Contains([]string{"b", "c", "d"}, query.Get("sr"))
+}
+
+// Split returns the parts of a URL that is known to be one of Blob Storage.
+func Split(u *url.URL) URL {
+	parts := URL{Endpoint: u.Scheme + "://" + u.Host, OneBlob: u.Query().Get("sr") == "b"}
+	path := strings.TrimPrefix(u.Path, "/")
+	if _, err := netip.ParseAddr(u.Hostname()); err == nil || !strings.Contains(u.Host, ".") {
+		var account string // an emulator has the account in the path
+		account, path, _ = strings.Cut(path, "/")
+		parts.Endpoint += "/" + account
+	}
+	parts.Container, parts.Path, _ = strings.Cut(path, "/")
+	return parts
+}
+
+// Advice returns the command that makes the place usable for all that plain HTTP cannot do.
+func (u URL) Advice() string {
+	root := "az://"
+	if u.Container != "" {
+		root += url.PathEscape(u.Container) + "/"
+	}
+	return fmt.Sprintf("save the URL in FILE, run \"godwit remote create azure '%s' --secret-file FILE\", and write %q in place of the URL",
+		root, "azure:"+u.Path)
+}
