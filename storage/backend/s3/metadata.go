@@ -2,12 +2,15 @@ package s3
 
 import (
 	"errors"
+	"fmt"
+	"mime"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"golang.org/x/net/http/httpguts"
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -74,12 +77,33 @@ func metadataHeaders(m content.Metadata, token string) map[string]string {
 		headers[userPrefix+modTimeKey] = modified
 	}
 	for key, value := range m.User {
-		headers[userPrefix+key] = value
+		headers[userPrefix+encodeName(key)] = encodeValue(value)
 	}
 	if token != "" {
 		headers[userPrefix+tokenKey] = token
 	}
 	return headers
+}
+
+// encodeName percent-encodes what the name of a header cannot have. Google allows any character in metadata.
+func encodeName(name string) string {
+	var out []byte
+	for _, c := range []byte(name) {
+		if httpguts.IsTokenRune(rune(c)) {
+			out = append(out, c)
+		} else {
+			out = fmt.Appendf(out, "%%%02x", c)
+		}
+	}
+	return string(out)
+}
+
+// encodeValue encodes a value that no header can have (RFC 2047).
+func encodeValue(value string) string {
+	if httpguts.ValidHeaderFieldValue(value) {
+		return value
+	}
+	return mime.BEncoding.Encode("UTF-8", value)
 }
 
 // withMetadata calls send, which sends one request that creates an object, with the headers for metadata
