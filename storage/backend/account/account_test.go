@@ -90,7 +90,7 @@ func TestTokensAreSharedAndRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		searches := 0
 		var failure error
-		cache := newTokenCache(func(context.Context) (Token, error) {
+		cache := NewTokens(func(context.Context) (Token, error) {
 			searches++
 			return Token{Value: fmt.Sprint(searches), Expires: time.Now().Add(time.Hour)}, failure
 		})
@@ -108,10 +108,11 @@ func TestTokensAreSharedAndRenewed(t *testing.T) {
 			{time.Second, nil, "", storage.ErrUnavailable},
 			{time.Minute, &TokenError{}, "", storage.ErrDenied},
 			{time.Minute, nil, "5", ""},
+			{time.Hour, &TokenError{Missing: true}, "", storage.ErrUnavailable},
 		} {
 			time.Sleep(step.after)
 			failure = step.failure
-			if token, err := cache.get(t.Context()); token.Value != step.token || storage.KindOf(err) != step.kind {
+			if token, err := cache.Get(t.Context()); token.Value != step.token || storage.KindOf(err) != step.kind {
 				t.Errorf("step %d: token %q, %v", i, token.Value, err)
 			}
 		}
@@ -128,4 +129,46 @@ func TestOnlyADerivedEndpointFollowsTheUser(t *testing.T) {
 			t.Errorf("%q: %q, %v", given, r.S3.Endpoint, e)
 		}
 	}
+}
+
+func TestMissingCredentialsAreNoOutage(t *testing.T) {
+	cache := NewTokens(func(context.Context) (Token, error) { return Token{}, &TokenError{Missing: true} })
+	if _, err := cache.Get(t.Context()); storage.KindOf(err) != storage.ErrDenied {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestRefusedTokensAreRenewed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		issued := "a"
+		var failure error
+		cache := NewTokens(func(context.Context) (Token, error) {
+			return Token{Value: issued, Expires: time.Now().Add(time.Hour)}, failure
+		})
+		cache.Get(t.Context())
+		for _, step := range []struct {
+			name                  string
+			after                 time.Duration
+			refused, issued, want string
+			failure               error
+			kind                  storage.Kind
+		}{
+			{name: "first refusal", refused: "a", issued: "b", want: "b"},
+			{name: "every token is refused", refused: "b", issued: "c", want: "b"},
+			{name: "late refusal", after: time.Minute, refused: "a", issued: "c", want: "b"},
+			{name: "no other token", refused: "b", issued: "b", want: "b"},
+			{name: "outage", after: time.Minute, refused: "b", want: "b", failure: &TokenError{Temporary: true}, kind: storage.ErrUnavailable},
+			{name: "soon after the outage", refused: "b", issued: "c", want: "b", kind: storage.ErrUnavailable},
+			{name: "recovery", after: searchInterval, refused: "b", issued: "c", want: "c"},
+		} {
+			time.Sleep(step.after)
+			issued = step.issued
+			failure = step.failure
+			renewed, err := cache.Renew(t.Context(), step.refused)
+			token, _ := cache.Get(t.Context())
+			if token.Value != step.want || renewed != (step.want != step.refused) || storage.KindOf(err) != step.kind {
+				t.Errorf("%s: token %q, renewed %v, %v", step.name, token.Value, renewed, err)
+			}
+		}
+	})
 }

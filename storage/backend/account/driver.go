@@ -33,11 +33,11 @@ type Config struct {
 	Transport *http.Transport
 }
 
-// Login is all that a client needs. Exactly one of Anonymous, Secret and Token is set.
+// Login is all that a client needs. Exactly one of Anonymous, Secret and Tokens is set.
 type Login struct {
 	Settings
-	// Token returns a cached token of the default credential chain. Its errors are of type *storage.Error.
-	Token func(context.Context) (Token, error)
+	// Tokens has the tokens of the default credential chain.
+	Tokens *Tokens
 	// Transport is for all requests, including those that exchange the secret for a token. A connection
 	// that the egress rules refuse fails with an *errcode.Error.
 	Transport *http.Transport
@@ -46,7 +46,7 @@ type Login struct {
 // Driver returns the driver of a store. It calls open, which must not block, to create the client of an
 // account, and bind to create the backend of a location.
 func Driver[C any](cfg Config, open func(Login) (C, error), bind func(Binding[C]) backend.Backend) backend.Driver {
-	shared := &clients[C]{cfg: cfg, open: open, tokens: newTokenCache(cfg.FindToken), known: map[wish]C{}}
+	shared := &clients[C]{cfg: cfg, open: open, tokens: NewTokens(cfg.FindToken), known: map[wish]C{}}
 	return func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
 		return bind(Binding[C]{clients: shared, guard: guard, settings: at.Account.S3, site: at.Site}), nil
 	}
@@ -88,7 +88,7 @@ const maxClients = 256
 type clients[C any] struct {
 	cfg    Config
 	open   func(Login) (C, error)
-	tokens *tokenCache
+	tokens *Tokens
 
 	mu    sync.Mutex
 	known map[wish]C
@@ -107,7 +107,7 @@ func (c *clients[C]) get(w wish) (C, error) {
 	}
 	login := Login{Settings: chosen.Settings}
 	if login.Secret == "" && !login.Anonymous {
-		login.Token = c.tokens.get
+		login.Tokens = c.tokens
 	}
 	if login.Transport, err = c.cfg.transport(chosen.restricted, w.authorities); err != nil {
 		return client, err

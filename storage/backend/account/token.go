@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // Token is an OAuth access token.
@@ -21,9 +22,17 @@ type Token struct {
 type TokenError struct {
 	Message   string
 	Temporary bool
+	// Busy marks a temporary error with which the token service has responded.
+	Busy bool
+	// Missing means that no source of tokens was found. That is temporary if an earlier search has found one,
+	// because the token service of a machine is not found while it restarts.
+	Missing bool
 }
 
 func (e *TokenError) Error() string { return e.Message }
+
+// Is makes commands wait for a busy token service as they do for a busy store.
+func (e *TokenError) Is(target error) bool { return e.Busy && target == backend.ErrBusy }
 
 const (
 	// renewAhead is how long before its expiry a token is renewed.
@@ -32,47 +41,94 @@ const (
 	searchInterval = 5 * time.Second
 )
 
-// tokenCache shares one token among all requests.
-type tokenCache struct {
+// Tokens shares one token among all requests. Its errors are of type *storage.Error.
+type Tokens struct {
 	find func(context.Context) (Token, error)
 
 	// turn guards the fields below. It is a channel, so that a request can give up waiting.
-	turn     chan struct{}
-	token    Token
-	err      error
-	searched time.Time
+	turn  chan struct{}
+	token Token
+	err   error
+	// searched is the time of the last search, and renewed that of the last one after a refusal.
+	searched, renewed time.Time
 }
 
-func newTokenCache(find func(context.Context) (Token, error)) *tokenCache {
-	return &tokenCache{find: find, turn: make(chan struct{}, 1)}
+// NewTokens returns a cache for the results of find, which is like Provider.FindToken and should cache nothing.
+func NewTokens(find func(context.Context) (Token, error)) *Tokens {
+	return &Tokens{find: find, turn: make(chan struct{}, 1)}
 }
 
-// get implements Login.Token.
-func (c *tokenCache) get(ctx context.Context) (Token, error) {
-	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
-	case <-ctx.Done():
-		return Token{}, noToken(storage.ErrUnavailable, ctx.Err())
+// Get returns the current token.
+func (c *Tokens) Get(ctx context.Context) (Token, error) {
+	if err := c.lock(ctx); err != nil {
+		return Token{}, err
 	}
+	defer c.unlock()
 	if time.Until(c.token.Expires) < renewAhead && time.Since(c.searched) >= searchInterval {
-		token, err := c.find(ctx)
-		if ctx.Err() != nil {
-			return Token{}, noToken(storage.ErrUnavailable, ctx.Err())
-		}
-		c.searched = time.Now()
-		c.err = err
-		if err == nil {
-			c.token = token
+		if err := c.search(ctx); err != nil {
+			return Token{}, err
 		}
 	}
 	if c.err == nil || time.Now().Before(c.token.Expires) {
 		return c.token, nil
 	}
-	if e, ok := errors.AsType[*TokenError](c.err); ok && e.Temporary {
-		return Token{}, noToken(storage.ErrUnavailable, c.err)
+	return Token{}, c.failure()
+}
+
+// Renew replaces a token that a server has refused, and reports whether Get now returns another one. Requests
+// that were refused together cause one search. If that fails, the token stays, because other servers may accept it.
+func (c *Tokens) Renew(ctx context.Context, refused string) (bool, error) {
+	if err := c.lock(ctx); err != nil {
+		return false, err
 	}
-	return Token{}, noToken(storage.ErrDenied, c.err)
+	defer c.unlock()
+	if c.token.Value == refused && time.Since(c.renewed) >= searchInterval {
+		if err := c.search(ctx); err != nil {
+			return false, err
+		}
+		c.renewed = c.searched
+	}
+	if c.token.Value != refused {
+		return true, nil
+	}
+	return false, c.failure()
+}
+
+func (c *Tokens) lock(ctx context.Context) error {
+	select {
+	case c.turn <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return noToken(storage.ErrUnavailable, ctx.Err())
+	}
+}
+
+func (c *Tokens) unlock() { <-c.turn }
+
+// search calls find and stores the outcome. It fails only if ctx has ended.
+func (c *Tokens) search(ctx context.Context) error {
+	token, err := c.find(ctx)
+	if ctx.Err() != nil {
+		return noToken(storage.ErrUnavailable, ctx.Err())
+	}
+	c.searched = time.Now()
+	c.err = err
+	if err == nil {
+		c.token = token
+	}
+	return nil
+}
+
+// failure returns the error of the last search, or nil.
+func (c *Tokens) failure() error {
+	if c.err == nil {
+		return nil
+	}
+	hasWorked := c.token.Value != ""
+	if e, ok := errors.AsType[*TokenError](c.err); ok && (e.Temporary || (e.Missing && hasWorked)) {
+		return noToken(storage.ErrUnavailable, c.err)
+	}
+	return noToken(storage.ErrDenied, c.err)
 }
 
 func noToken(kind storage.Kind, err error) error {

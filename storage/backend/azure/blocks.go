@@ -86,6 +86,23 @@ func (o object) blockedError(ctx context.Context) error {
 	return objstore.Invalid("begin", o.name, "another program has left an unfinished upload under this name; "+advice)
 }
 
+// discardAdvice says how to remove the uncommitted blocks of a name.
+const discardAdvice = "use another name, or discard the blocks: upload an empty file there, which replaces any blob, " +
+	"and then repeat this upload, both with --if-exists overwrite"
+
+// explainOtherBlocks makes the refusal of a block's id final if the login may not list the other blocks, because
+// a new attempt could not adapt its ids.
+func (o object) explainOtherBlocks(ctx context.Context, err error) error {
+	if !errors.Is(err, backend.ErrNoUpload) {
+		return err
+	}
+	if _, listErr := o.blocks(ctx, blockblob.BlockListTypeUncommitted); !errors.Is(listErr, backend.ErrNotPermitted) {
+		return err
+	}
+	return objstore.Invalid("put part", o.name,
+		"another program has left uncommitted blocks under this name; add the permission to read (r), "+discardAdvice)
+}
+
 // explainArchived rewords the error for writing blocks to the name of an archived blob.
 func explainArchived(err error) error {
 	if e, ok := errors.AsType[*responseError](err); ok && errors.Is(e, backend.ErrArchived) {
@@ -148,7 +165,7 @@ func (b *Backend) storePart(ctx context.Context, up backend.Upload, part backend
 			})
 			return err
 		})
-		return header, explainArchived(err)
+		return header, o.explainOtherBlocks(ctx, explainArchived(err))
 	}
 	if !o.ignoresCRC.Load() {
 		header, err := stage(blob.TransferValidationTypeCRC64(part.CRC64))

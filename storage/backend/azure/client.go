@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -32,9 +33,10 @@ const (
 type client struct {
 	service   *service.Client
 	transport http.RoundTripper
-	// key and token are nil unless the login is of their kind.
-	key   *service.SharedKeyCredential
-	token func(context.Context) (account.Token, error)
+	// key and tokens are nil unless the login is of their kind.
+	key     *service.SharedKeyCredential
+	tokens  *account.Tokens
+	version apiVersion
 	// namespace holds a namespaceKind once the server has been asked.
 	namespace atomic.Value
 	// ignoresCRC is set when the server has accepted a block without confirming its CRC, as Azurite does.
@@ -50,13 +52,13 @@ func newClient(login account.Login) (*client, error) {
 	}
 	c := &client{
 		transport: objstore.Fenced{Next: login.Transport},
-		token:     login.Token,
+		tokens:    login.Tokens,
 		relays:    make(chan struct{}, objstore.MaxRelays),
 	}
 	var opts service.ClientOptions
 	opts.Retry.MaxRetries = -1
 	opts.Telemetry.ApplicationID = "godwit"
-	opts.PerCallPolicies = []policy.Policy{gatePolicy{}}
+	opts.PerCallPolicies = []policy.Policy{gatePolicy{}, &c.version}
 	opts.Transport = sender(c.send)
 	address := login.Endpoint + "/"
 	switch {
@@ -69,9 +71,7 @@ func newClient(login account.Login) (*client, error) {
 	case given.signature != "":
 		address += "?" + given.signature
 	case given.principal.AppID != "":
-		if c.token, err = given.principal.tokens(login.Transport); err != nil {
-			return nil, err
-		}
+		c.tokens = given.principal.tokens(login.Transport)
 	}
 	c.service, err = service.NewClientWithNoCredential(address, &opts)
 	return c, err
@@ -110,6 +110,16 @@ type exchange struct {
 	header http.Header
 	// document, if not nil, receives the body of the response as it is read.
 	document io.Writer
+	// repeat is set when the server has refused the request, and the correction has changed.
+	repeat bool
+	correction
+}
+
+// correction is what has changed in a request since the server first refused it.
+type correction struct {
+	newToken bool
+	// version is an index of apiVersions.
+	version int
 }
 
 type exchangeKey struct{}
@@ -123,10 +133,16 @@ type request func(context.Context) error
 // errorOf returns the error of a call whose result is not needed.
 func errorOf[T any](_ T, err error) error { return err }
 
-// attempt makes a request once, and returns the header of the response. The payload may be nil.
+// attempt makes a request once, and returns the header of the response. The payload may be nil. A request
+// whose token or version is refused has no effect, and does not count.
 func attempt(ctx context.Context, op, name string, payload *objstore.Payload, do request) (http.Header, error) {
 	x := &exchange{payload: payload}
-	if err := do(context.WithValue(ctx, exchangeKey{}, x)); err != nil {
+	err := do(context.WithValue(ctx, exchangeKey{}, x))
+	for x.repeat {
+		x = &exchange{payload: payload, correction: x.correction}
+		err = do(context.WithValue(ctx, exchangeKey{}, x))
+	}
+	if err != nil {
 		kind, cause := x.classify(cmp.Or(context.Cause(ctx), err))
 		return nil, &storage.Error{Op: op, Name: name, Kind: kind, Err: cause}
 	}
@@ -169,9 +185,10 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	x.header = resp.Header
+	c.version.observe(x, resp.StatusCode)
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		defer resp.Body.Close()
-		return nil, newResponseError(req, resp)
+		return nil, c.correct(x, req, newResponseError(req, resp))
 	}
 	if req.Method != http.MethodGet || req.URL.Query().Has("comp") {
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxDocument)
@@ -185,15 +202,32 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
+// correct prepares the repetition of a request whose token or version was refused. It returns the error of the request.
+func (c *client) correct(x *exchange, req *http.Request, refusal *responseError) error {
+	switch {
+	case refusal.mayConcernVersion():
+		x.repeat = c.version.fallBack(x)
+	case refusal.concernsLogin() && c.tokens != nil && !x.newToken:
+		refused := strings.TrimPrefix(req.Header.Get("Authorization"), "Bearer ")
+		renewed, err := c.tokens.Renew(req.Context(), refused)
+		if err != nil {
+			return err
+		}
+		x.newToken = renewed
+		x.repeat = renewed
+	}
+	return refusal
+}
+
 // authorize adds the token of the login, if it has one. Such a token is valid for other accounts too.
 func (c *client) authorize(req *http.Request) error {
-	if c.token == nil {
+	if c.tokens == nil {
 		return nil
 	}
 	if !place.SchemeNamed(req.URL.Scheme).TLS && !net.ParseIP(req.URL.Hostname()).IsLoopback() {
 		return objstore.Invalid("log in", req.URL.Host, "a token of Microsoft Entra ID is sent only over TLS; start the endpoint with https://")
 	}
-	token, err := c.token(req.Context())
+	token, err := c.tokens.Get(req.Context())
 	if err != nil {
 		return err
 	}

@@ -113,11 +113,11 @@ func (o object) copyBlock(ctx context.Context, source object, etag string, ids b
 // grantRead returns what lets the server read a blob. It needs that even within one account.
 func (o object) grantRead(ctx context.Context) (address, authorization string, err error) {
 	switch {
-	case o.token != nil:
-		token, err := o.token(ctx)
+	case o.tokens != nil:
+		token, err := o.tokens.Get(ctx)
 		return o.api.URL(), "Bearer " + token.Value, err
 	case o.key != nil:
-		grant := sas.BlobSignatureValues{Permissions: "r", ExpiryTime: time.Now().Add(signatureLifetime).UTC()}
+		grant := sas.BlobSignatureValues{Version: o.version.name(), Permissions: "r", ExpiryTime: time.Now().Add(signatureLifetime).UTC()}
 		grant.ContainerName, grant.BlobName, _ = strings.Cut(o.name, "/")
 		query, err := grant.SignWithSharedKey(o.key)
 		return o.api.URL() + "?" + query.Encode(), "", err

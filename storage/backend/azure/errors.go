@@ -96,6 +96,8 @@ func meaningOf(code string, req *http.Request) meaning {
 		return meaning{storage.ErrInvalid, backend.ErrPathTaken, backend.ErrPathTaken.Error()}
 	case "InvalidBlockList", "InvalidBlobOrBlock":
 		return meaning{backend.ErrNoUpload, nil, "another writer has used the name, or the uploaded blocks have expired"}
+	case "BlockCountExceedsLimit":
+		return meaning{storage.ErrInvalid, nil, "unfinished uploads have left too many blocks under this name; " + discardAdvice}
 	case "BlobAlreadyExists":
 		return meaning{kind: storage.ErrExists}
 	case "Md5Mismatch", "Crc64Mismatch":
@@ -114,20 +116,26 @@ type responseError struct {
 	meaning
 	status          int
 	code, requestID string
+	// header is the name of the request's header that the server has refused, if it says so.
+	header string
 }
 
 func newResponseError(req *http.Request, resp *http.Response) *responseError {
-	var body struct{ Code string }
+	var body struct{ Code, HeaderName string }
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBody))
 	_ = xml.Unmarshal(text, &body) // the status and the header suffice
 	e := &responseError{
 		status:    resp.StatusCode,
+		header:    body.HeaderName,
 		code:      objstore.Printable(cmp.Or(resp.Header.Get("X-Ms-Error-Code"), body.Code)),
 		requestID: objstore.Printable(resp.Header.Get("X-Ms-Request-Id")),
 	}
 	e.meaning = meaningOf(e.code, req)
 	switch {
 	case e.kind != "", isTransient(e.status):
+	case e.header == versionHeader:
+		e.kind = storage.ErrInvalid
+		e.text = "the server refuses the version of the API; use a server that supports " + apiVersions[len(apiVersions)-1] + " or later"
 	case e.status == http.StatusPreconditionFailed:
 		e.kind = storage.ErrMismatch
 	case e.status == http.StatusNotFound:
@@ -144,6 +152,11 @@ func newResponseError(req *http.Request, resp *http.Response) *responseError {
 		e.kind = storage.ErrInvalid
 	}
 	return e
+}
+
+// concernsLogin reports whether the server has refused the credentials. Older versions of the API do so with 403.
+func (e *responseError) concernsLogin() bool {
+	return e.status == http.StatusUnauthorized || e.code == "AuthenticationFailed"
 }
 
 func isTransient(status int) bool {

@@ -5,13 +5,14 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"net"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 
 	"godwit/storage/backend/account"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 )
 
 // developmentStorage is what UseDevelopmentStorage=true stands for: the published account of Microsoft's emulators.
@@ -34,6 +35,7 @@ func fromEnvironment() (account.Settings, error) {
 
 func complete(s account.Settings) (account.Settings, error) {
 	given, err := parseSecret(s.Secret)
+	s.Endpoint = blobEndpoint(s.Endpoint)
 	switch {
 	case err != nil:
 		return s, err
@@ -56,6 +58,18 @@ func complete(s account.Settings) (account.Settings, error) {
 
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
+var (
+	// routeSuffix follows the account in the host names for its second region and for its routing preferences.
+	routeSuffix = regexp.MustCompile(`(-secondary|-microsoftrouting|-internetrouting)+$`)
+	// dataLakeHost matches the host names of the Data Lake API, also those of a private link or a DNS zone.
+	dataLakeHost = regexp.MustCompile(`^(\w+://[^./]+(?:\.privatelink|\.z\d+)?)\.dfs\.(core|storage)\.`)
+)
+
+// blobEndpoint converts an endpoint of the Data Lake API to the one that serves the same account as blobs.
+func blobEndpoint(endpoint string) string {
+	return dataLakeHost.ReplaceAllString(endpoint, "${1}.blob.${2}.")
+}
+
 // accountAt returns the name of the account that an endpoint shows, or "".
 func accountAt(endpoint string) string {
 	u, err := url.Parse(endpoint)
@@ -64,7 +78,7 @@ func accountAt(endpoint string) string {
 	}
 	if strings.Contains(u.Host, ".blob.") {
 		name, _, _ := strings.Cut(u.Host, ".")
-		return strings.TrimSuffix(name, "-secondary")
+		return routeSuffix.ReplaceAllString(name, "")
 	}
 	return strings.Trim(u.Path, "/") // as in emulators
 }
@@ -119,7 +133,7 @@ func parseSecret(text string) (s secret, err error) {
 	if e != nil {
 		return s, errors.New("the endpoint in the secret is not an HTTP URL without a query")
 	}
-	s.endpoint = canonical
+	s.endpoint = blobEndpoint(canonical)
 	return s, nil
 }
 
@@ -148,10 +162,5 @@ func parseSignedURL(text string) secret {
 	if err != nil {
 		return secret{}
 	}
-	endpoint := u.Scheme + "://" + strings.Replace(u.Host, ".dfs.core.", ".blob.core.", 1)
-	if net.ParseIP(u.Hostname()) != nil || !strings.Contains(u.Host, ".") { // an emulator has the account in the path
-		name, _, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
-		endpoint += "/" + name
-	}
-	return secret{endpoint: endpoint, signature: u.RawQuery}
+	return secret{endpoint: sasurl.Split(u).Endpoint, signature: u.RawQuery}
 }

@@ -9,10 +9,10 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
-	"godwit/storage/backend/azure/azuretest"
 )
 
 const publicEndpoint = "https://shop.blob.core.windows.net"
@@ -28,6 +28,9 @@ var secretCases = []struct{ user, secret, endpoint string }{
 	{"", "BlobEndpoint=" + publicEndpoint + "/;SharedAccessSignature=sv=1&sig=hidden", publicEndpoint},
 	{"", "AccountName=shop;AccountKey=hidden==;EndpointSuffix=example.org;", "https://shop.blob.example.org"},
 	{"", "UseDevelopmentStorage=true", "http://127.0.0.1:10000/devstoreaccount1"},
+	{"", "https://shop-microsoftrouting.blob.example/box?sv=1&sig=hidden", "https://shop-microsoftrouting.blob.example"},
+	{"", "https://shop-internetrouting-secondary.dfs.core.example/?sv=1&sig=hidden", "https://shop-internetrouting-secondary.blob.core.example"},
+	{"", "BlobEndpoint=https://shop.z01.dfs.storage.example;AccountKey=hidden==", "https://shop.z01.blob.storage.example"},
 	{"", "hidden==", ""},
 	{"shop", "hidden!", ""},
 	{"example.org/", "hidden==", ""},
@@ -44,6 +47,15 @@ func TestComplete(t *testing.T) {
 		}
 		if got.Endpoint != c.endpoint || strings.Contains(fmt.Sprint(err), "hidden") {
 			t.Errorf("%+v: got %v, %v", c, got, err)
+		}
+	}
+}
+
+func TestDataLakeEndpoint(t *testing.T) {
+	for _, secret := range []string{"hidden==", "https://shop.dfs.core.example/box?sv=1&sig=hidden"} {
+		got, err := complete(account.Settings{Endpoint: "https://shop.dfs.core.example", Secret: secret})
+		if err != nil || got.Endpoint != "https://shop.blob.core.example" || got.User != "shop" {
+			t.Errorf("got %v, %v", got, err)
 		}
 	}
 }
@@ -90,12 +102,14 @@ func FuzzBlockID(f *testing.F) {
 }
 
 func TestServicePrincipal(t *testing.T) {
+	speedtest.Slow(t)
+	fake, s := newScene(t)
 	authority := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == http.MethodGet:
 			fmt.Fprintf(w, `{"token_endpoint": "%[1]s/token", "authorization_endpoint": "%[1]s/auth", "issuer": "%[1]s/v2.0"}`, "https://"+r.Host+"/t")
 		case r.FormValue("client_secret") == "right":
-			fmt.Fprintf(w, `{"access_token": %q, "expires_in": 3600, "token_type": "Bearer"}`, azuretest.Token)
+			fmt.Fprintf(w, `{"access_token": %q, "expires_in": 3600, "token_type": "Bearer"}`, fake.Token())
 		case r.FormValue("client_secret") == "cut":
 			panic(http.ErrAbortHandler)
 		default:
@@ -105,7 +119,6 @@ func TestServicePrincipal(t *testing.T) {
 	defer authority.Close()
 	t.Setenv("AZURE_AUTHORITY_HOST", authority.URL)
 	t.Setenv("AZURE_REGIONAL_AUTHORITY_NAME", "")
-	fake, s := newScene(t)
 	must(t, s.put(t, "f", "x", optionsFor("x")))
 	for password, want := range map[string]error{"right": nil, "wrong": storage.ErrDenied, "cut": storage.ErrUnavailable} {
 		settings := account.Settings{Endpoint: fake.Endpoint, Secret: `{"appId": "a", "tenant": "t", "password": "` + password + `"}`}
@@ -113,6 +126,9 @@ func TestServicePrincipal(t *testing.T) {
 		must(t, err)
 		o, err := c.object("box/f")
 		must(t, err)
-		expectError(t, o.copyBlock(t.Context(), o, s.stat(t, "f").ETag, blockIDs{length: idLength}, backend.Part{Size: 1}, nil), want)
+		for range 2 {
+			expectError(t, o.copyBlock(t.Context(), o, s.stat(t, "f").ETag, blockIDs{length: idLength}, backend.Part{Size: 1}, nil), want)
+			fake.RevokeTokens()
+		}
 	}
 }

@@ -2,17 +2,13 @@ package gcs
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
 
 	"godwit/internal/network"
@@ -84,55 +80,4 @@ type credentialFile struct {
 	Type         google.CredentialsType `json:"type"`
 	Project      string                 `json:"project_id"`
 	QuotaProject string                 `json:"quota_project_id"`
-}
-
-// tokenFunc returns the current access token.
-type tokenFunc = func(context.Context) (account.Token, error)
-
-// signWith returns tokens that a service account signs itself (AIP-4111). That needs no request, so no URL in
-// the key is ever used.
-func signWith(key string) (tokenFunc, error) {
-	source, err := google.JWTAccessTokenSourceWithScope([]byte(key), scope)
-	if err != nil {
-		return nil, errors.New("the private key of the service account is invalid")
-	}
-	return func(context.Context) (account.Token, error) {
-		t, err := source.Token()
-		if err != nil {
-			return account.Token{}, err
-		}
-		return account.Token{Value: t.AccessToken, Expires: t.Expiry}, nil
-	}, nil
-}
-
-// findToken uses the Application Default Credentials.
-func findToken(ctx context.Context) (account.Token, error) {
-	server := &tokenServer{}
-	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: server, Timeout: tokenTimeout})
-	found, err := google.FindDefaultCredentials(ctx, scope)
-	if err != nil {
-		return account.Token{}, &account.TokenError{Message: "no usable Google credentials; set GOOGLE_APPLICATION_CREDENTIALS, " +
-			"run 'gcloud auth application-default login', or pass --no-sign-request for a public bucket (" + oneLine(err.Error()) + ")"}
-	}
-	var file credentialFile
-	if json.Unmarshal(found.JSON, &file) == nil && file.Type == "" {
-		return account.Token{}, &account.TokenError{Message: "the Google credential file describes an OAuth client; use the key of a service account"}
-	}
-	t, err := found.TokenSource.Token()
-	if err != nil {
-		return account.Token{}, &account.TokenError{
-			Message:   "the Google credentials yield no access token: " + oneLine(err.Error()),
-			Temporary: server.failed || (found.JSON == nil && errors.As(err, new(*url.Error))), // the metadata server has its own client
-		}
-	}
-	return account.Token{Value: t.AccessToken, Expires: t.Expiry, QuotaProject: cmp.Or(file.QuotaProject, found.ProjectID)}, nil
-}
-
-// tokenServer is a transport that tells an outage from a refusal, which the errors of the library do not.
-type tokenServer struct{ failed bool }
-
-func (s *tokenServer) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := http.DefaultTransport.RoundTrip(r)
-	s.failed = err != nil || network.IsTemporaryStatus(resp.StatusCode)
-	return resp, err
 }

@@ -91,7 +91,7 @@ func TestTokenNeedsTLS(t *testing.T) {
 		{"http://127.0.0.1", "token", errDial},
 	} {
 		c.Endpoint = test.endpoint
-		c.Token = func(context.Context) (account.Token, error) { return account.Token{Value: test.token}, nil }
+		c.Tokens = account.NewTokens(func(context.Context) (account.Token, error) { return account.Token{Value: test.token}, nil })
 		_, err := c.exchange(t.Context(), objectRequest("stat", http.MethodGet, "bucket/file"), nil)
 		wantError(t, err, test.want, "")
 	}

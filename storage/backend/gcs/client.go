@@ -42,7 +42,7 @@ type client struct {
 
 func newClient(login account.Login) (c *client, err error) {
 	if login.Secret != "" {
-		login.Token, err = signWith(login.Secret)
+		login.Tokens, err = signWith(login.Secret)
 	}
 	return &client{Login: login}, err
 }
@@ -57,6 +57,10 @@ type request struct {
 	// body, if not nil, opens a body of size bytes.
 	body func() io.ReadCloser
 	size int
+	// transport, if not nil, replaces that of the client.
+	transport *http.Transport
+	// sentToken is the access token of the last attempt.
+	sentToken string
 }
 
 func (r *request) fail(kind storage.Kind, cause error) error {
@@ -109,17 +113,29 @@ func objectRequest(op, method, name string) *request {
 
 // identity returns the access token and the project of the account. Either may be "".
 func (c *client) identity(ctx context.Context) (token, project string, err error) {
-	if c.Token == nil {
+	if c.Tokens == nil {
 		return "", c.User, nil
 	}
-	t, err := c.Token(ctx)
+	t, err := c.Tokens.Get(ctx)
 	return t.Value, cmp.Or(c.User, t.QuotaProject), err
 }
 
 var errNoProject = errors.New("a project is needed; set GOOGLE_CLOUD_PROJECT, or --user of the remote")
 
-// send sends a request once. Of the responses it returns only successes and the status 308 of an upload.
-func (c *client) send(ctx context.Context, r *request) (_ *http.Response, err error) {
+// send sends a request, and repeats it once with a new token if the server refuses the old one. Of the responses
+// it returns only successes and the status 308 of an upload.
+func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
+	resp, err := c.sendOnce(ctx, r)
+	if c.Tokens == nil || statusOf(err) != http.StatusUnauthorized {
+		return resp, err
+	}
+	if renewed, renewErr := c.Tokens.Renew(ctx, r.sentToken); !renewed {
+		return nil, cmp.Or(renewErr, err)
+	}
+	return c.sendOnce(ctx, r)
+}
+
+func (c *client) sendOnce(ctx context.Context, r *request) (_ *http.Response, err error) {
 	query := r.query.Encode()
 	pass, err := hostgate.Enter(ctx, hostgate.Request{Subject: r.name + query})
 	if err != nil {
@@ -147,6 +163,7 @@ func (c *client) send(ctx context.Context, r *request) (_ *http.Response, err er
 				"start the endpoint with https://, or use no credentials")
 		}
 		req.Header.Set("Authorization", "Bearer "+token)
+		r.sentToken = token
 	}
 	if c.RequesterPays {
 		if project == "" {
@@ -158,7 +175,7 @@ func (c *client) send(ctx context.Context, r *request) (_ *http.Response, err er
 		req.Body = r.body()
 		req.ContentLength = int64(r.size)
 	}
-	resp, err := network.RoundTrip(pass, objstore.Fenced{Next: c.Transport}, req)
+	resp, err := network.RoundTrip(pass, objstore.Fenced{Next: cmp.Or(r.transport, c.Transport)}, req)
 	if err != nil {
 		return nil, r.interrupted(err)
 	}

@@ -17,6 +17,9 @@ import (
 	"godwit/transfer/content"
 )
 
+// userPrefix begins the names of the headers that hold custom metadata.
+const userPrefix = "x-goog-meta-"
+
 // Names of custom metadata.
 const (
 	tokenKey = "godwit-token"
@@ -108,7 +111,7 @@ func objectOf(h http.Header) *object {
 		}
 	}
 	for name, values := range h {
-		if key, found := strings.CutPrefix(name, "X-Goog-Meta-"); found {
+		if key, found := strings.CutPrefix(strings.ToLower(name), userPrefix); found { // a name with a space is not canonical
 			o.Metadata[key] = strings.Join(values, ",")
 		}
 	}

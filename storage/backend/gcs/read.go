@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/textproto"
 	"net/url"
 	"strings"
 
+	"godwit/internal/hostgate"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -73,13 +75,14 @@ func (c *client) open(ctx context.Context, name string, offset, length int64) (i
 	r := &request{op: "open", name: name, method: http.MethodGet, path: "/" + escape(bucket) + "/" + escape(key)}
 	body, o, xmlErr := c.get(ctx, r, nil, offset, length)
 	switch {
-	case xmlErr == nil && mayBeCached(o.CacheControl):
-		// The value may be a default, and the response may come from a cache.
-		now, err := c.stat(ctx, name)
+	case xmlErr == nil && (mayBeCached(o.CacheControl) || mayBeMisread(o.Metadata)):
+		// Cache-Control may be a default, and the response may come from a cache.
+		now, err := c.stat(hostgate.Nested(ctx), name)
 		if err == nil && now.Generation == o.Generation {
 			return body, now, nil
 		}
 		_ = body.Close() // the response is of no use
+	case hasMalformedHeader(xmlErr):
 	case xmlErr == nil, errors.Is(xmlErr, storage.ErrUnavailable):
 		return body, o, xmlErr
 	}
@@ -88,6 +91,20 @@ func (c *client) open(ctx context.Context, name string, offset, length int64) (i
 		c.noXML.Store(true)
 	}
 	return body, o, err
+}
+
+// hasMalformedHeader reports whether net/http has refused a response for a line of its header. The XML API sends
+// custom metadata there, even if no header may have its name or value.
+func hasMalformedHeader(err error) bool { return errors.As(err, new(textproto.ProtocolError)) }
+
+// mayBeMisread reports whether metadata from headers may have had a colon in a name, which ends the name of a header.
+func mayBeMisread(metadata map[string]string) bool {
+	for _, value := range metadata {
+		if strings.Contains(value+" ", ": ") {
+			return true
+		}
+	}
+	return false
 }
 
 // mayBeCached reports whether a Cache-Control lets Google serve an object after it was replaced or removed.
@@ -114,7 +131,11 @@ func (c *client) openJSON(ctx context.Context, name string, offset, length int64
 	r := objectRequest("open", http.MethodGet, name)
 	r.query.Set("alt", "media")
 	r.query.Set("generation", o.Generation)
-	body, o, err := c.get(ctx, r, o, offset, length)
+	body, _, err := c.get(ctx, r, o, offset, length)
+	if hasMalformedHeader(err) { // some servers send the metadata with this API too
+		r.transport = withoutMetadata(c.Transport)
+		body, _, err = c.get(ctx, r, o, offset, length)
+	}
 	if errors.Is(err, storage.ErrNotFound) {
 		err = r.fail(storage.ErrUnavailable, errors.New("the object was replaced or removed while it was opened"))
 	}
@@ -140,7 +161,8 @@ func (c *client) get(ctx context.Context, r *request, known *object, offset, len
 		return resp.Body, nil
 	}
 	var stream *objstore.Stream
-	err = objstore.Retry(ctx, func() error {
+	repeatable := func(err error) bool { return objstore.Repeatable(err) && !hasMalformedHeader(err) }
+	err = objstore.RetryIf(ctx, repeatable, func() error {
 		stream, err = objstore.Get(ctx, r.name, send)
 		return err
 	})

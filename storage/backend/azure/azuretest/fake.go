@@ -18,6 +18,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -27,9 +28,6 @@ const (
 	Account = "devstoreaccount1"
 	Key     = "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw=="
 )
-
-// Token is the bearer token that the fake accepts.
-const Token = "fake-token"
 
 // ConnectionString returns the secret for an endpoint, which is the URL of a server, a slash and Account.
 func ConnectionString(endpoint string) string {
@@ -46,6 +44,12 @@ type Fake struct {
 	// entries of a page. Both are set before the first request.
 	Hierarchical bool
 	PageSize     int
+	// NewestVersion, if not "", is the last version of the API that the server knows. MaxBlocks, if not 0, lowers
+	// the limit for the uncommitted blocks of a name.
+	NewestVersion string
+	MaxBlocks     int
+
+	revocations atomic.Int32
 
 	mu         sync.Mutex
 	serial     int
@@ -93,6 +97,12 @@ func Start(tb testing.TB, containers ...string) *Fake {
 	f.Endpoint = server.URL + "/" + Account
 	return f
 }
+
+// Token returns the bearer token that the fake accepts.
+func (f *Fake) Token() string { return fmt.Sprint("fake-token-", f.revocations.Load()) }
+
+// RevokeTokens changes the result of [Fake.Token].
+func (f *Fake) RevokeTokens() { f.revocations.Add(1) }
 
 // CreateContainers adds containers.
 func (f *Fake) CreateContainers(names ...string) {

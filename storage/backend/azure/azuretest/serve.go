@@ -50,7 +50,7 @@ func (f *Fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	c := call{Request: r, name: nameOf(r.URL), query: r.URL.Query(), body: body}
-	resp := c.authorize()
+	resp := cmp.Or(f.checkVersion(c), f.authorize(c))
 	if resp == nil {
 		resp = f.serve(c)
 	}
@@ -66,8 +66,19 @@ func nameOf(u *url.URL) string {
 	return strings.TrimPrefix(strings.TrimPrefix(u.Path, "/"+Account), "/")
 }
 
+// checkVersion returns nil if the server knows the version of the request. As with Azure Stack Hub, only the body
+// of the refusal has a code.
+func (f *Fake) checkVersion(c call) *response {
+	if f.NewestVersion == "" || c.Header.Get("X-Ms-Version") <= f.NewestVersion {
+		return nil
+	}
+	refusal := document(branch("Error", leaf("Code", "InvalidHeaderValue"), leaf("HeaderName", "x-ms-version")))
+	refusal.status = http.StatusBadRequest
+	return refusal
+}
+
 // authorize returns nil if the request is allowed.
-func (c call) authorize() *response {
+func (f *Fake) authorize(c call) *response {
 	permission := map[string]string{http.MethodPut: "w", http.MethodDelete: "d"}[c.Method]
 	if c.query.Get("comp") == "list" {
 		permission = "l"
@@ -78,8 +89,10 @@ func (c call) authorize() *response {
 	switch given := c.Header.Get("Authorization"); {
 	case c.query.Has("sig") && !strings.Contains(c.query.Get("sp"), cmp.Or(permission, "r")):
 		return refuse(http.StatusForbidden, "AuthorizationPermissionMismatch")
-	case c.query.Has("sig"), given == "Bearer "+Token, given == "SharedKey "+Account+":"+c.signature():
+	case c.query.Has("sig"), given == "Bearer "+f.Token(), given == "SharedKey "+Account+":"+c.signature():
 		return nil
+	case strings.HasPrefix(given, "Bearer "):
+		return refuse(http.StatusUnauthorized, "InvalidAuthenticationInfo")
 	case given == "":
 		return refuse(http.StatusUnauthorized, "NoAuthenticationInformation")
 	}

@@ -78,6 +78,12 @@ func (f *Fake) publish(c call, s *stored, status int) *response {
 }
 
 func (f *Fake) putBlob(c call) *response {
+	if !strings.Contains(c.name, "/") {
+		return refuse(http.StatusBadRequest, "InvalidUri")
+	}
+	if c.Header.Get("X-Ms-Blob-Type") == "" {
+		return refuse(http.StatusBadRequest, "MissingRequiredHeader")
+	}
 	if c.Header.Get("X-Ms-Blob-Type") != "BlockBlob" || c.Header.Get("X-Ms-Copy-Source") != "" {
 		return refuse(http.StatusNotImplemented, "APINotImplemented")
 	}
@@ -90,7 +96,7 @@ func (f *Fake) putBlob(c call) *response {
 // readSource reads the source of a copy, which needs its own authorization.
 func (f *Fake) readSource(c call) *response {
 	u, err := url.Parse(c.Header.Get("X-Ms-Copy-Source"))
-	if err != nil || (!strings.Contains(u.Query().Get("sp"), "r") && c.Header.Get("X-Ms-Copy-Source-Authorization") != "Bearer "+Token) {
+	if err != nil || (!strings.Contains(u.Query().Get("sp"), "r") && c.Header.Get("X-Ms-Copy-Source-Authorization") != "Bearer "+f.Token()) {
 		return &response{status: http.StatusUnauthorized}
 	}
 	return f.read(http.MethodGet, nameOf(u), c.Header.Get("X-Ms-Source-If-Match"), c.Header.Get("X-Ms-Source-Range"))
@@ -110,6 +116,8 @@ func (f *Fake) putBlock(c call) *response {
 		return refuse(http.StatusBadRequest, "InvalidQueryParameterValue")
 	case len(c.body) == 0:
 		return refuse(http.StatusBadRequest, "InvalidHeaderValue")
+	case len(f.staged[c.name]) >= cmp.Or(f.MaxBlocks, 100_000):
+		return refuse(http.StatusConflict, "BlockCountExceedsLimit")
 	case f.blobs[c.name].isArchived():
 		return refuse(http.StatusConflict, "BlobArchived")
 	}

@@ -11,6 +11,7 @@ import (
 	"encoding/pem"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 )
@@ -59,22 +60,35 @@ func isSigned(token string) bool {
 	return rsa.VerifyPKCS1v15(&accountKey().PublicKey, crypto.SHA256, sum[:], signature) == nil
 }
 
-// issueToken exchanges an assertion for an access token, which is the assertion itself.
-func issueToken(assertion string) reply {
+// RevokeTokens makes the access tokens that the Fake has issued invalid before they expire.
+func (f *Fake) RevokeTokens() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.revocations++
+}
+
+func (c *call) currentToken() string { return "access-" + strconv.Itoa(c.revocations) }
+
+// hasWrongToken reports whether the request has a token that is neither current nor signed by the service account.
+func (c *call) hasWrongToken() bool {
+	token, found := strings.CutPrefix(c.header.Get("Authorization"), "Bearer ")
+	return found && token != c.currentToken() && !isSigned(token)
+}
+
+// issueToken exchanges an assertion for an access token.
+func (c *call) issueToken(assertion string) reply {
 	if !isSigned(assertion) {
 		return replyJSON(http.StatusBadRequest, fields{"error": "invalid_grant", "error_description": "Invalid JWT Signature."})
 	}
-	return replyJSON(http.StatusOK, fields{"access_token": assertion, "token_type": "Bearer", "expires_in": 3600})
+	return replyJSON(http.StatusOK, fields{"access_token": c.currentToken(), "token_type": "Bearer", "expires_in": 3600})
 }
 
 // admit returns the refusal of an action on the objects of a bucket, or nil.
 func (c *call) admit(bucket, action string) reply {
 	b := c.buckets[bucket]
 	permission := "storage.objects." + action
-	token, hasToken := strings.CutPrefix(c.header.Get("Authorization"), "Bearer ")
+	hasToken := strings.HasPrefix(c.header.Get("Authorization"), "Bearer ")
 	switch {
-	case hasToken && !isSigned(token):
-		return refuse(http.StatusUnauthorized, "authError", "Invalid Credentials")
 	case b == nil:
 		return refuse(http.StatusNotFound, "notFound", "The specified bucket does not exist.")
 	case b.Private && !hasToken:

@@ -26,11 +26,15 @@ type Fake struct {
 	PageSize int
 	// MaxChunk, if not 0, is how many new bytes of a request an upload keeps.
 	MaxChunk int
+	// MetadataWithMedia makes the JSON API send metadata with the content, as the XML API does.
+	MetadataWithMedia bool
 
 	mu         sync.Mutex
 	buckets    map[string]*bucket
 	sessions   map[string]*uploadSession
 	generation int64
+	// revocations counts the calls of RevokeTokens.
+	revocations int
 }
 
 // Policy says who may use a bucket. The zero value admits everyone.

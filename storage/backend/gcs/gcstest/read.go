@@ -4,13 +4,17 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // resource returns an object as the JSON API shows it.
@@ -21,10 +25,13 @@ func (c *call) resource(o *Object) Object {
 }
 
 func (c *call) get(o *Object) reply {
-	if c.query.Get("alt") == "media" {
-		return media(o)
+	switch {
+	case c.query.Get("alt") != "media":
+		return replyJSON(http.StatusOK, c.resource(o))
+	case c.MetadataWithMedia:
+		return getXML(o)
 	}
-	return replyJSON(http.StatusOK, c.resource(o))
+	return media(o)
 }
 
 // media sends content as the JSON API does, without metadata.
@@ -59,10 +66,33 @@ func getXML(o *Object) reply {
 		setIfAny(h, "Content-Disposition", o.ContentDisposition)
 		setIfAny(h, "Content-Language", o.ContentLanguage)
 		setIfAny(h, "X-Goog-Custom-Time", o.CustomTime)
+		send := media(o)
 		for name, value := range o.Metadata {
-			h.Set("X-Goog-Meta-"+name, value)
+			h.Set("x-goog-meta-"+name, value)
+			if !httpguts.ValidHeaderFieldName(name) {
+				send = verbatim(media(o))
+			}
 		}
-		media(o)(w, r)
+		send(w, r)
+	}
+}
+
+// verbatim sends a reply with all its headers, as the service does. Package net/http would drop invalid names.
+func verbatim(send reply) reply {
+	return func(w http.ResponseWriter, r *http.Request) {
+		resp := httptest.NewRecorder()
+		maps.Copy(resp.Header(), w.Header())
+		send(resp, r)
+		conn, _, err := http.NewResponseController(w).Hijack()
+		if err != nil {
+			panic(err)
+		}
+		defer conn.Close()
+		fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\n", resp.Code, http.StatusText(resp.Code))
+		for name, values := range resp.Header() {
+			fmt.Fprintf(conn, "%s: %s\r\n", name, strings.Join(values, ","))
+		}
+		fmt.Fprintf(conn, "Connection: close\r\n\r\n%s", resp.Body)
 	}
 }
 

@@ -74,7 +74,9 @@ func (c *call) route(path string) reply {
 	switch {
 	case is("POST/token"):
 		form, _ := url.ParseQuery(string(c.body)) // the assertion is checked
-		return issueToken(form.Get("assertion"))
+		return c.issueToken(form.Get("assertion"))
+	case c.hasWrongToken():
+		return refuse(http.StatusUnauthorized, "authError", "Invalid Credentials")
 	case is("*/upload/storage/v1/b/*/o") && c.query.Has("upload_id"):
 		return c.resume()
 	case is("POST/upload/storage/v1/b/*/o"):

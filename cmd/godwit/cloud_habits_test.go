@@ -1,0 +1,118 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"godwit/internal/speedtest"
+	"godwit/storage/backend/azure/azuretest"
+	"godwit/storage/backend/gcs/gcstest"
+)
+
+// fileNamedF returns the path of a file "f" in a new folder.
+func fileNamedF(t *testing.T, data []byte) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "f")
+	if err := os.WriteFile(name, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+func TestPastedSASURL(t *testing.T) {
+	speedtest.Slow(t)
+	const query = "?sv=2022-11-02&sr=c&sp=rwdl&sig=hidden"
+	const command = `godwit remote create azure 'az://bucket/' --secret-file FILE", and write "azure:in/"`
+	w := newCopyWorld(t)
+	fake := azuretest.Start(t, "bucket")
+	folder := fake.Endpoint + "/bucket/in/" + query
+	file := fileNamedF(t, []byte("text"))
+	w.succeeds(t, "cp", file, folder)
+	w.succeeds(t, "put", fileNamedF(t, nil), fake.Endpoint+"/bucket/in/empty"+query)
+	w.succeeds(t, "ls", fake.Endpoint+"/bucket/in/f"+query)
+	out := t.TempDir()
+	for _, c := range []struct {
+		code int
+		want string
+		args []string
+	}{
+		{1, command, []string{"ls", folder}},
+		{1, command, []string{"cp", "-r", folder, out}},
+		{2, command, []string{"cp", "-r", out, folder}},
+		{2, command, []string{"rm", "-r", "--yes", folder}},
+		{1, `write "azure:in/*"`, []string{"cp", fake.Endpoint + "/bucket/in/*" + query, out}},
+		{1, "names no blob", []string{"cp", file, fake.Endpoint + "/bucket" + query}},
+		{1, "permission to write", []string{"cp", file, fake.Endpoint + "/bucket/g?sr=c&sp=r&sig=hidden"}},
+	} {
+		if got := w.exits(t, c.code, c.args...); !strings.Contains(got, c.want) || strings.Contains(got, "hidden") {
+			t.Errorf("%s: got %s, want %s", c.args, got, c.want)
+		}
+	}
+	w.succeeds(t, "remote", "create", "azure", "az://bucket/", "--secret-file", fileNamedF(t, []byte(folder+"\n")))
+	w.succeeds(t, "cp", "-r", "azure:in/", out)
+	wantFileText(t, filepath.Join(out, "f"), "text")
+	wantFileText(t, filepath.Join(out, "empty"), "")
+}
+
+func TestLeftoverBlocksAreExplained(t *testing.T) {
+	speedtest.Full(t)
+	large := fileNamedF(t, noise(1, 6<<20))
+	for want, maxBlocks := range map[string]int{"left uncommitted blocks": 0, "too many blocks": 2} {
+		w := newCopyWorld(t)
+		fake := azuretest.Start(t, "bucket")
+		fake.MaxBlocks = maxBlocks
+		t.Setenv("AZURE_STORAGE_CONNECTION_STRING", "BlobEndpoint="+fake.Endpoint+";SharedAccessSignature=sp=w&sig=x")
+		for _, id := range []string{"AAAAAAAA", "BBBBBBBB"} {
+			leftover := httptest.NewRequest(http.MethodPut, "/bucket/f?comp=block&sp=w&sig=x&blockid="+id, strings.NewReader("x"))
+			fake.ServeHTTP(httptest.NewRecorder(), leftover)
+		}
+		if got := w.exits(t, 1, "cp", large, "az://bucket/f"); !strings.Contains(got, want) || strings.Contains(got, "bucket exists") {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		w.succeeds(t, "cp", fileNamedF(t, nil), "az://bucket/f", "--if-exists", "overwrite")
+		w.succeeds(t, "cp", large, "az://bucket/f", "--if-exists", "overwrite")
+	}
+}
+
+func TestWildcardSkipsFolderMarkers(t *testing.T) {
+	speedtest.Full(t)
+	w := newCopyWorld(t)
+	azure := useAzure(t)
+	google := useGoogle(t)
+	for name, text := range map[string]string{"in/bar": "", "in/bar.txt": "", "in/bar/deep": "", "in/bar/deep/log": "log"} {
+		w.putObject("bucket/"+name, []byte(text), http.Header{})
+		azure.Put("bucket/"+name, azuretest.Blob{Data: []byte(text)})
+		google.Put("bucket", name, gcstest.Object{Data: []byte(text)})
+	}
+	w.succeeds(t, "cp", "az://bucket/in/**", "gs://bucket/copy/")
+	if keys := google.Keys("bucket"); !slices.Contains(keys, "copy/bar") {
+		t.Errorf("a bucket gets only %q", keys)
+	}
+	for _, scheme := range []string{"s3", "az", "gs"} {
+		for _, command := range [][]string{{"cp"}, {"get"}, {"cp", "-r"}, {"mv"}} {
+			out := t.TempDir() + "/"
+			w.succeeds(t, append(command, scheme+"://bucket/in/*", out)...)
+			w.succeeds(t, append(command, scheme+"://bucket/in/**", out)...)
+			wantFileText(t, out+"bar.txt", "")
+			wantFileText(t, out+"bar/deep/log", "log")
+		}
+	}
+}
+
+func TestOddMetadataIsCopied(t *testing.T) {
+	speedtest.Slow(t)
+	w := newCopyWorld(t)
+	azure := useAzure(t)
+	useGoogle(t).Put("bucket", "f", gcstest.Object{Data: []byte("x"), Metadata: map[string]string{"v1/width": "7", "bell": "\a"}})
+	w.succeeds(t, "cp", "gs://bucket/f", "s3://bucket/f")
+	w.wantStoredWith(t, "bucket/f", http.Header{"X-Amz-Meta-V1%2fwidth": {"7"}, "X-Amz-Meta-Bell": {"=?UTF-8?b?Bw==?="}})
+	w.succeeds(t, "cp", "gs://bucket/f", "az://bucket/f")
+	if got, _ := azure.Get("bucket/f"); got.Header.Get("X-Ms-Meta-V1_x2f_width") != "7" {
+		t.Errorf("the blob has %v", got.Header)
+	}
+}

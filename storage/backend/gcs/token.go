@@ -1,0 +1,161 @@
+package gcs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"cloud.google.com/go/compute/metadata"
+	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/google"
+
+	"godwit/internal/network"
+	"godwit/storage/backend/account"
+)
+
+// loginFile is where "gcloud auth application-default login" stores its result, in the folder of gcloud.
+const loginFile = "application_default_credentials.json"
+
+// signWith returns tokens that a service account signs itself (AIP-4111). That needs no request, so no URL in
+// the key is ever used. The scope is the one with which Google's C++ client signs its tokens for this service.
+func signWith(key string) (*account.Tokens, error) {
+	sign := func(context.Context) (account.Token, error) {
+		source, err := google.JWTAccessTokenSourceWithScope([]byte(key), scope)
+		if err != nil {
+			return account.Token{}, err
+		}
+		t, err := source.Token()
+		if err != nil {
+			return account.Token{}, err
+		}
+		return account.Token{Value: t.AccessToken, Expires: t.Expiry}, nil
+	}
+	tokens := account.NewTokens(sign)
+	if _, err := tokens.Get(context.Background()); err != nil {
+		return nil, errors.New("the private key of the service account is invalid")
+	}
+	return tokens, nil
+}
+
+// findToken uses the Application Default Credentials. The library's own search ignores CLOUDSDK_CONFIG, and decides
+// once for the whole process whether the machine has a token service, which in a new pod may still be starting.
+func findToken(ctx context.Context) (account.Token, error) {
+	credentials, err := readCredentials()
+	switch {
+	case err != nil:
+		return account.Token{}, noCredentials(err.Error())
+	case credentials != nil:
+		return exchangeCredentials(ctx, credentials)
+	}
+	return machineToken(ctx, metadata.NewClient(nil))
+}
+
+func noCredentials(cause string) *account.TokenError {
+	return &account.TokenError{Message: "no usable Google credentials; set GOOGLE_APPLICATION_CREDENTIALS, " +
+		"run 'gcloud auth application-default login', or pass --no-sign-request for a public bucket (" + oneLine(cause) + ")"}
+}
+
+// readCredentials returns the content of the credential file, or nil if the user has none.
+func readCredentials() ([]byte, error) {
+	if name := os.Getenv("GOOGLE_APPLICATION_CREDENTIALS"); name != "" {
+		return os.ReadFile(name)
+	}
+	if folder := os.Getenv("CLOUDSDK_CONFIG"); folder != "" {
+		if data, err := os.ReadFile(filepath.Join(folder, loginFile)); !errors.Is(err, fs.ErrNotExist) {
+			return data, err
+		}
+	}
+	home := homeFolder()
+	if home == "" {
+		return nil, nil
+	}
+	data, _ := os.ReadFile(filepath.Join(home, ".config", "gcloud", loginFile)) // a service may be denied its home folder
+	return data, nil
+}
+
+func homeFolder() string {
+	if home, err := os.UserHomeDir(); err == nil {
+		return home
+	}
+	if current, err := user.Current(); err == nil {
+		return current.HomeDir
+	}
+	return ""
+}
+
+// exchangeCredentials gets a token for the content of a credential file.
+func exchangeCredentials(ctx context.Context, credentials []byte) (account.Token, error) {
+	var file credentialFile
+	if json.Unmarshal(credentials, &file) == nil && file.Type == "" {
+		return account.Token{}, &account.TokenError{Message: "the Google credential file describes an OAuth client; use the key of a service account"}
+	}
+	server := &tokenServer{}
+	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: server, Timeout: tokenTimeout})
+	found, err := google.CredentialsFromJSONWithType(ctx, credentials, file.Type, scope)
+	if err != nil {
+		return account.Token{}, noCredentials("the credential file is invalid: " + err.Error())
+	}
+	t, err := found.TokenSource.Token()
+	if err != nil {
+		return account.Token{}, &account.TokenError{
+			Message:   "the Google credentials yield no access token: " + oneLine(err.Error()),
+			Temporary: server.unreachable || server.busy,
+			Busy:      server.busy,
+		}
+	}
+	return account.Token{Value: t.AccessToken, Expires: t.Expiry, QuotaProject: cmp.Or(file.QuotaProject, found.ProjectID)}, nil
+}
+
+// tokenServer is a transport that tells an outage from a refusal, which the errors of the library do not.
+type tokenServer struct{ unreachable, busy bool }
+
+func (s *tokenServer) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := http.DefaultTransport.RoundTrip(r)
+	s.unreachable = err != nil
+	s.busy = err == nil && network.IsTemporaryStatus(resp.StatusCode)
+	return resp, err
+}
+
+// machineToken gets a token for the service account of a machine or a pod.
+func machineToken(ctx context.Context, server *metadata.Client) (account.Token, error) {
+	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
+	defer cancel()
+	if !server.OnGCEWithContext(ctx) {
+		e := noCredentials("there is no credential file, and no metadata server responds")
+		e.Missing = true
+		return account.Token{}, e
+	}
+	body, err := server.GetWithContext(ctx, "instance/service-accounts/default/token?scopes="+url.QueryEscape(scope))
+	if err != nil {
+		return account.Token{}, machineError(err)
+	}
+	var t oauth2.Token
+	if json.Unmarshal([]byte(body), &t) != nil || t.AccessToken == "" {
+		return account.Token{}, noCredentials("the response of the metadata server has no token")
+	}
+	expires := time.Now().Add(time.Duration(t.ExpiresIn) * time.Second)
+	project, _ := server.GetWithContext(ctx, "project/project-id") // few requests need a project
+	return account.Token{Value: t.AccessToken, Expires: expires, QuotaProject: strings.TrimSpace(project)}, nil
+}
+
+func machineError(err error) *account.TokenError {
+	if errors.As(err, new(metadata.NotDefinedError)) {
+		return noCredentials("the machine has no service account")
+	}
+	response, responded := errors.AsType[*metadata.Error](err)
+	busy := responded && network.IsTemporaryStatus(response.Code)
+	return &account.TokenError{
+		Message:   "Google's metadata server yields no access token: " + oneLine(err.Error()),
+		Temporary: busy || !responded,
+		Busy:      busy,
+	}
+}
