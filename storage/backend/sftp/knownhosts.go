@@ -3,8 +3,6 @@ package sftp
 import (
 	"errors"
 	"net"
-	"os"
-	"slices"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -28,11 +26,7 @@ type knownHosts struct {
 }
 
 func readKnownHosts(files []string, h hop) (*knownHosts, error) {
-	present := slices.DeleteFunc(slices.Clone(files), func(name string) bool {
-		_, err := os.Stat(name)
-		return err != nil
-	})
-	check, err := knownhosts.New(present...)
+	check, sources, err := parseHostFiles(files)
 	if err != nil {
 		return nil, errcode.Errorf(errcode.HostKey, "the file of known hosts cannot be used: %v", err)
 	}
@@ -51,7 +45,9 @@ func readKnownHosts(files []string, h hop) (*knownHosts, error) {
 			continue
 		}
 		for _, key := range listed.Want {
-			if isAuthority(key) {
+			source := sources[key.Filename]
+			key.Filename = source.name
+			if source.isAuthority(key.Line) {
 				k.hasAuthority = true
 				continue
 			}
@@ -62,14 +58,6 @@ func readKnownHosts(files []string, h hop) (*knownHosts, error) {
 		}
 	}
 	return k, nil
-}
-
-// isAuthority reports whether a key comes from a @cert-authority line, which the library does not
-// expose.
-func isAuthority(key knownhosts.KnownKey) bool {
-	text, _ := os.ReadFile(key.Filename) // it was just read
-	lines := strings.Split(string(text), "\n")
-	return key.Line <= len(lines) && strings.HasPrefix(strings.TrimSpace(lines[key.Line-1]), "@cert-authority")
 }
 
 // verify accepts a valid certificate of a known CA, and a known key with or without a certificate.
