@@ -43,6 +43,11 @@ func TestRoute(t *testing.T) {
 			config: "User x\nPort 2\nCiphers a", options: []string{"Ciphers=+b"}, asked: Host{Port: "9", User: "y"},
 			want: []Host{{Name: "box", Port: "9", User: "y", Ciphers: "+b"}},
 		},
+		"interactive first": {
+			config: "PreferredAuthentications publickey,keyboard-interactive,password",
+			want:   []Host{{Name: "box", PrefersInteractive: true}},
+		},
+		"password first": {config: "PreferredAuthentications password,keyboard-interactive", want: []Host{{Name: "box"}}},
 		"files add up": {
 			config: "IdentityFile ~/a#1\nIdentityFile \"%d/%r@%h 100%%\"\nIdentitiesOnly yes\nIdentityAgent ${RUN}/s\nUserKnownHostsFile /a \"/b c\"",
 			want: []Host{{

@@ -57,6 +57,9 @@ func formatHost(asked, h Host, jumps string) string {
 	if h.IdentitiesOnly {
 		add("IdentitiesOnly", "", "yes")
 	}
+	if h.PrefersInteractive {
+		add("PreferredAuthentications", "", "keyboard-interactive")
+	}
 	if text.Len() == 0 {
 		return ""
 	}

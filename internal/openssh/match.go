@@ -17,6 +17,7 @@ var keywords = map[string]bool{
 	"identityfile":              true,
 	"certificatefile":           true,
 	"identitiesonly":            false,
+	"preferredauthentications":  false,
 	"identityagent":             false,
 	"userknownhostsfile":        false,
 	"hostkeyalias":              false,

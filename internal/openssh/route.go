@@ -26,6 +26,8 @@ type Host struct {
 	Ciphers, KeyExchanges, MACs, HostKeyAlgorithms string
 	// IdentitiesOnly restricts the agent's keys to those that a configured key file names.
 	IdentitiesOnly bool
+	// PrefersInteractive means that a password is sent by the method keyboard-interactive, if the server has it.
+	PrefersInteractive bool
 	// Agent is a socket, or NoAgent.
 	Agent                                            string
 	IdentityFiles, CertificateFiles, KnownHostsFiles []string
@@ -134,15 +136,16 @@ func parseJump(text string) (Host, error) {
 
 func (s *search) host() (Host, error) {
 	h := Host{
-		Name:              s.finalName,
-		Port:              cmp.Or(s.asked.Port, s.value("port")),
-		User:              cmp.Or(s.asked.User, s.value("user")),
-		KeyAlias:          strings.ToLower(s.value("hostkeyalias")),
-		Ciphers:           s.value("ciphers"),
-		KeyExchanges:      s.value("kexalgorithms"),
-		MACs:              s.value("macs"),
-		HostKeyAlgorithms: s.value("hostkeyalgorithms"),
-		IdentitiesOnly:    s.isOn("identitiesonly"),
+		Name:               s.finalName,
+		Port:               cmp.Or(s.asked.Port, s.value("port")),
+		User:               cmp.Or(s.asked.User, s.value("user")),
+		KeyAlias:           strings.ToLower(s.value("hostkeyalias")),
+		Ciphers:            s.value("ciphers"),
+		KeyExchanges:       s.value("kexalgorithms"),
+		MACs:               s.value("macs"),
+		HostKeyAlgorithms:  s.value("hostkeyalgorithms"),
+		IdentitiesOnly:     s.isOn("identitiesonly"),
+		PrefersInteractive: prefersInteractive(s.value("preferredauthentications")),
 	}
 	if port, err := strconv.ParseUint(h.Port, 10, 16); h.Port != "" && (err != nil || port == 0) {
 		return h, fmt.Errorf("%q is not a port", h.Port)
@@ -196,4 +199,10 @@ func (s *search) expand(text string, h *Host) string {
 	env := cmp.Or(s.config.env, &Environment{})
 	return strings.NewReplacer("%%", "%", "%d", env.Home, "%u", env.User, "%h", h.Name, "%n", s.asked.Name,
 		"%k", cmp.Or(h.KeyAlias, s.asked.Name), "%p", cmp.Or(h.Port, "22"), "%r", cmp.Or(h.User, env.User)).Replace(text)
+}
+
+// prefersInteractive reports whether a list of methods has keyboard-interactive, and no password before it.
+func prefersInteractive(methods string) bool {
+	before, _, found := strings.Cut(methods, "keyboard-interactive")
+	return found && !strings.Contains(before, "password")
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"godwit/internal/retry"
 	"godwit/transfer/errcode"
 )
 
@@ -18,6 +19,9 @@ const admissionTimeout = 5 * time.Second
 // limit open files. Otherwise each forbidden file beside a large one would hold up the account.
 const suspicionPause = time.Minute
 
+// logoutDelay is how long a server may still count a connection that was closed.
+const logoutDelay = time.Second
+
 // admission counts the users of an account. A server may limit the open files of a session, a connection
 // or a login name, and refuse further files as forbidden. Such a refusal is final only for the sole user.
 // The lock of the pool guards the fields.
@@ -26,8 +30,8 @@ type admission struct {
 	admitted, queued int
 	// reserved means that there is a sole user, who has not opened a file yet.
 	reserved bool
-	// departed is when a user last left.
-	departed time.Time
+	// departed is when a user last left, and disconnected when a connection was last closed.
+	departed, disconnected time.Time
 	// gaveUp is when a caller last waited in vain to be the sole user.
 	gaveUp time.Time
 }
@@ -108,6 +112,20 @@ func (s *sessionLease) awaitCloses(ctx context.Context) {
 	for other, c := range closes {
 		_ = other.await(ctx, c, 0) // the files of a failed session are closed too
 	}
+}
+
+// endOtherConnections leaves the sole user of ProFTPD with the only connection, because MaxTransfersPerUser counts
+// idle connections as transfers.
+func (s *sessionLease) endOtherConnections(ctx context.Context) {
+	if !s.conn.isProFTPD() {
+		return
+	}
+	c := s.client
+	c.endIdle(s.conn.account, func(idle *session) bool { return idle.conn != s.conn })
+	c.mu.Lock()
+	left := time.Until(c.groups[s.conn.account].disconnected.Add(logoutDelay))
+	c.mu.Unlock()
+	_ = retry.Sleep(ctx, max(left, 0)) // the caller checks ctx
 }
 
 // ownHandle is like handle, for the file or the folder that the lease is for. It notes a suspicious refusal

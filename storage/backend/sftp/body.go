@@ -2,6 +2,7 @@ package sftp
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"godwit/storage/backend/fileserver"
@@ -32,12 +33,56 @@ func (b *body) Read(p []byte) (int, error) {
 		return 0, b.err
 	}
 	n, err := b.reader.Read(p)
-	if isEnd(err) && b.reader.at < b.info.Size {
+	switch {
+	case err == nil:
+	case isEnd(err) && b.reader.at < b.info.Size:
 		err = b.confirmEarlyEnd()
+	case b.mayMeanEnd(err):
+		err = b.confirmEnd(err)
+	case !isEnd(err):
+		err = b.explain(err)
 	}
 	b.err = refused(err, "")
 	return n, b.err
 }
+
+// mayMeanEnd reports whether an error is what some servers send in place of the end of the file. A failure at the
+// size 0 is not, because that size may stand for an unknown one.
+func (b *body) mayMeanEnd(err error) bool {
+	atEnd := b.reader.at == b.info.Size
+	return atEnd && isFailure(err) && (b.info.Size > 0 || errors.Is(err, errNoData))
+}
+
+// confirmEnd returns io.EOF if the server has no byte after the reported size when it is asked again.
+func (b *body) confirmEnd(refusal error) error {
+	r := b.reader
+	_, err := r.data(r.request(r.at, 1))
+	switch {
+	case err == nil:
+		return b.explain(refusal)
+	case b.mayMeanEnd(err):
+		return io.EOF
+	}
+	return err
+}
+
+// explain learns from a failed read, and returns the error to report.
+func (b *body) explain(err error) error {
+	r := b.reader
+	cause := err
+	if b.isAborted() {
+		cause = errStalled
+	}
+	r.noteFailure(cause, r.from, r.at)
+	mayNotSeek := !r.ordered && r.from > 0 && r.at == r.from
+	if mayNotSeek && errcode.Has(refused(err, ""), errcode.StatusRetry) {
+		return errcode.Errorf(errcode.Range, "the server does not read the file from byte %d%s", r.from, serverText(err))
+	}
+	return err
+}
+
+// isAborted reports whether the watchdog of the body has ended the reader.
+func (b *body) isAborted() bool { return b.reader.ctx.Err() != nil && b.ctx.Err() == nil }
 
 // confirmEarlyEnd handles a file that ended before its reported size, by requesting the byte at
 // that offset again.
@@ -76,7 +121,7 @@ func (b *body) Close() error {
 	r.pooled = nil
 	r.rest = nil
 	healthy := r.ctx.Err() == nil && (b.err == nil || isEnd(b.err))
-	if r.ordered && !r.alone && r.ctx.Err() != nil && b.ctx.Err() == nil {
+	if r.ordered && !r.alone && b.isAborted() {
 		r.limitUsers(1) // the watchdog of the body does not wait for the files of other users
 	}
 	outstanding := r.outstanding()

@@ -74,7 +74,8 @@ func New(config Config) *Client {
 			groups:   map[account]*group{},
 			limits:   map[account]limits{},
 			conns:    map[account][]*sharedConn{},
-			turns:    map[string]chan struct{}{},
+			turns:    map[serverName]chan struct{}{},
+			cautions: map[serverName]hostCaution{},
 			retained: map[download][]*handle{},
 		},
 	}

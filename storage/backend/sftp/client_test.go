@@ -251,7 +251,9 @@ func TestHostKeys(t *testing.T) {
 func TestLogins(t *testing.T) {
 	s := newSite(t)
 	s.AskForPassword.Store(true)
-	r, err := s.client.Open(t.Context(), s.all())
+	asked := s.all()
+	asked.Network.SSHConfig = preferInteractive
+	r, err := s.client.Open(t.Context(), asked)
 	if err != nil {
 		t.Fatalf("a password that is asked for: %v", err)
 	}

@@ -11,11 +11,13 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/openssh"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 )
 
@@ -35,6 +37,11 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	}
 	return to
 }
+
+// serverName is the host and the port of a request.
+type serverName struct{ host, port string }
+
+func (a account) server() serverName { return serverName{a.host, a.port} }
 
 // timeout returns how long the server may take to accept a connection or to respond to a request.
 func (a account) timeout() time.Duration { return cmp.Or(a.network.FirstByteTimeout, openTimeout) }
@@ -139,19 +146,37 @@ func (c *Client) connectHop(ctx context.Context, h hop, via *connection) (*ssh.C
 		return nil, err
 	}
 	config.User = h.User
-	config.Auth = login.methods()
+	config.Auth = login.keyMethods()
+	config.AuthCallback = login.passwordMethod
 	config.HostKeyCallback = verifier.verify
 	for {
 		config.HostKeyAlgorithms = slices.Clone(verifier.algorithms)
 		client, err := c.handshake(ctx, h, via, config)
 		if err == nil {
+			c.rememberLogin(h.account, login)
 			return client, nil
 		}
 		if again, err := verifier.explain(err); !again {
-			return nil, login.explain(explainAlgorithms(err))
+			return nil, noteBusy(ctx, login, login.explain(explainAlgorithms(err)))
 		}
 	}
 }
+
+// noteBusy tells the gate if a login has failed as it does on a server with too many connections. It returns the
+// error to report.
+func noteBusy(ctx context.Context, l *login, err error) error {
+	switch code := network.Describe(ctx, err, l.address).Code; {
+	case code == errcode.StatusRetry:
+		reportRefusal(ctx)
+	case code == errcode.Reset && l.allowed == nil:
+		reportRefusal(ctx)
+		return errcode.Errorf(code, "the connection to the server %s was lost before the login; the server may limit its connections", l.address)
+	}
+	return err
+}
+
+// reportRefusal tells the gate of the host that a connection or a channel was refused.
+func reportRefusal(ctx context.Context) { hostgate.Latest(ctx).Report(hostlimit.TooManyConnections) }
 
 func (c *Client) handshake(ctx context.Context, h hop, via *connection, config *ssh.ClientConfig) (*ssh.Client, error) {
 	wire, err := c.dial(ctx, h, via)

@@ -3,6 +3,8 @@ package sftp
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io/fs"
 	"net/url"
 
 	"godwit/internal/network"
@@ -22,6 +24,31 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 		return network.Describe(ctx, err, u.Host)
 	}
 	return nil
+}
+
+// mayLackFolder reports whether a file or a folder may have been refused because its parent is missing. The
+// protocol prescribes no status for that.
+func (s *session) mayLackFolder(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || (isRefusal(err) && !s.openSSH)
+}
+
+// makeFolder creates a folder and its parents, even on a server that refuses STAT.
+func (r caller) makeFolder(name string) error {
+	mkdir := func() error { return r.do(newPacket(packetMkdir, name).uint32(0)) }
+	refusal := mkdir()
+	parent := fileserver.Dir(name)
+	if parent == name || !r.mayLackFolder(refusal) {
+		return refusal
+	}
+	if !errors.Is(refusal, fs.ErrNotExist) { // the folder may exist
+		if _, err := r.stat(packetStat, name); !isRefusal(err) {
+			return cmp.Or(err, refusal)
+		}
+	}
+	if err := optional(r.makeFolder(parent)); err != nil {
+		return err
+	}
+	return mkdir()
 }
 
 // RealPath implements [backend.LinkResolver].

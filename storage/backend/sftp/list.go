@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"iter"
 	"net/url"
+	"path"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
@@ -18,6 +19,9 @@ import (
 const (
 	// maxEmptyResponses is how many responses in a row may have no entry.
 	maxEmptyResponses = 100
+	// blanksAtEnd is how many responses in a row without any name end a listing. Some servers never report another
+	// end, but one such response may also be a page of hidden files.
+	blanksAtEnd = 8
 	// listedAtATime is how many folders of a listing are read at a time.
 	listedAtATime = 32
 	// maxReaddirs is how many requests for the entries of one folder an ordered server gets at a time.
@@ -45,7 +49,7 @@ func (c *Client) listOne(ctx context.Context, to account, dir string, add func(b
 	var handle string
 	s, err := c.withLease(ctx, to, useList, func(r caller) (err error) {
 		handle, err = r.ownHandle(r.start(newPacket(packetOpendir, dir)))
-		return err
+		return r.explainFolder(dir, err)
 	})
 	if err != nil {
 		return err
@@ -83,13 +87,27 @@ func refusedListing(err error) error {
 func (r caller) readDir(dir string, add func(dirEntry) error) error {
 	handle, err := r.handle(r.start(newPacket(packetOpendir, dir)))
 	if err != nil {
-		return err
+		return r.explainFolder(dir, err)
 	}
 	err = r.readEntries(dir, handle, add)
 	if optional(err) != nil && !errors.Is(err, errCrowded) {
 		return err
 	}
 	return cmp.Or(r.dismiss(handle), err)
+}
+
+// explainFolder replaces a failure without a reason with the status for a missing folder, if a lookup shows that.
+func (r caller) explainFolder(dir string, refusal error) error {
+	if r.ordered || !isFailure(refusal) {
+		return refusal
+	}
+	if name := path.Base(dir); name == "/" || name == "." || name == ".." { // no listing has these
+		return refusal
+	}
+	if _, err := r.lookup(fileserver.Clean(dir), nil); optional(err) != nil || errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return refusal
 }
 
 // readEntries calls add for each entry of an open folder. For most folders the second response reports
@@ -101,14 +119,26 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 	if r.ordered {
 		request()
 	}
+	blanks := 0
 	for responses, empty := 1, 0; empty < maxEmptyResponses; responses++ {
 		in, err := r.wait(pending[0], packetName)
 		pending = pending[1:]
+		isFirst := responses == blanks+1
+		if err == nil && isBlank(in) {
+			blanks++
+		} else if err == nil {
+			blanks = 0
+		}
+		ended := isEnd(err) || blanks == blanksAtEnd
 		switch {
-		case isEnd(err) && responses == 1:
+		case ended && isFirst:
 			return r.confirmEmpty(dir)
-		case isEnd(err):
+		case ended:
 			return nil
+		case isFirst && !r.ordered && errors.Is(err, fs.ErrNotExist):
+			return r.confirmFolder(dir, err)
+		case isFirst && err != nil:
+			return r.explainFolder(dir, err) // some servers open any path
 		case err != nil:
 			return err
 		}
@@ -130,11 +160,26 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 	return errcode.Errorf(errcode.ListFailed, "the server does not end its listing of the folder")
 }
 
+// confirmFolder returns nil if an open folder exists. The server has then refused its entries as missing
+// because there are none.
+func (r caller) confirmFolder(dir string, refusal error) error {
+	found, err := r.stat(packetStat, dir)
+	if found.kind() != modeDir {
+		return cmp.Or(optional(err), refusal)
+	}
+	return r.confirmEmpty(dir)
+}
+
 // confirmEmpty returns an error if a folder has shown no entries, not even "." and "..", because the user may
 // read it but not enter it. OpenSSH leaves out each entry that it cannot describe. A server that describes
 // nothing at all proves nothing by its refusal.
 func (r caller) confirmEmpty(dir string) error {
 	outside := r.start(newPacket(packetStat, dir))
+	if !r.ordered { // the server may accept only one request at a time
+		if err := r.await(r.ctx, outside, r.timeout); err != nil {
+			return err
+		}
+	}
 	_, inside := r.stat(packetStat, dir+"/.")
 	if _, err := r.attributes(outside); err != nil {
 		return optional(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,35 +15,87 @@ import (
 	"godwit/transfer/errcode"
 )
 
+// The methods of SSH that send a password.
+const (
+	methodPassword    = "password"
+	methodInteractive = "keyboard-interactive"
+)
+
+// refusedUnasked is the library's error for a keyboard-interactive login that is refused without a question.
+const refusedUnasked = "unexpected message type 51"
+
 // login offers a password and keys to one server, and records what the server has asked for.
 type login struct {
+	address        string
 	user, password string
 	keys           *keyring
-	// tried lists the methods that were used. answered lists the questions that were answered with
-	// the password.
-	tried, answered []string
+	// preferred orders the methods that send the password. allowed is what the server last offered.
+	preferred, allowed []string
+	// tried describes the credentials that were used.
+	tried []string
+	// sentBy is the method that last sent the password, and refused means that the method has failed.
+	sentBy  string
+	refused bool
+	// unanswered is the question that has followed the password, if any.
+	unanswered string
 }
 
-// errAskedAgain ends a keyboard-interactive login whose server has refused the password.
+// errAskedAgain ends a keyboard-interactive login whose server is not content with the password.
 var errAskedAgain = errors.New("the server asks for the password again")
 
 func (c *Client) newLogin(ctx context.Context, h hop) (l *login, err error) {
-	l = &login{user: h.User}
-	if !h.jump {
+	l = &login{address: h.Address(), user: h.User, preferred: []string{methodPassword, methodInteractive}}
+	if h.PrefersInteractive {
+		slices.Reverse(l.preferred)
+	}
+	c.mu.Lock()
+	if !h.jump && !c.limitsOf(h.account).keyOnly {
 		l.password = h.account.password
 	}
+	c.mu.Unlock()
 	l.keys, err = c.findKeys(ctx, h)
 	return l, err
 }
 
-// methods returns the ways to log in, the password first.
-func (l *login) methods() (methods []ssh.AuthMethod) {
-	if l.password != "" {
-		methods = append(methods, ssh.PasswordCallback(func() (string, error) {
-			l.try("the password")
-			return l.password, nil
-		}), ssh.KeyboardInteractive(l.answer))
+// rememberLogin keeps further connections from sending a password that was refused in a successful login.
+func (c *Client) rememberLogin(to account, l *login) {
+	if !l.refused {
+		return
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lower(to, math.MaxInt, math.MaxInt)
+	known := c.limits[to]
+	known.keyOnly = true
+	c.limits[to] = known
+}
+
+// passwordMethod is an [ssh.ClientAuthCallback] that offers the password before the keys. No other method gets
+// a refused password, because each refusal counts towards locking the account.
+func (l *login) passwordMethod(state *ssh.ClientAuthContext) (ssh.AuthMethod, error) {
+	l.allowed = state.AllowedMethods
+	l.refused = slices.Contains(state.TriedMethods, l.sentBy)
+	i := slices.IndexFunc(l.preferred, func(method string) bool {
+		return slices.Contains(l.allowed, method) && !slices.Contains(state.TriedMethods, method)
+	})
+	switch {
+	case l.password == "", l.refused, i < 0:
+		return nil, nil
+	case l.preferred[i] == methodInteractive:
+		return ssh.KeyboardInteractive(l.answer), nil
+	}
+	return ssh.Password(l.passwordFor(methodPassword)), nil
+}
+
+// passwordFor returns the password, and records that a method sends it.
+func (l *login) passwordFor(method string) string {
+	l.try("the password")
+	l.sentBy = method
+	return l.password
+}
+
+// keyMethods returns the method that offers the keys, if there are any.
+func (l *login) keyMethods() (methods []ssh.AuthMethod) {
 	if n := len(l.keys.signers); n > 0 {
 		methods = append(methods, ssh.PublicKeysCallback(func() ([]ssh.Signer, error) {
 			if n == 1 {
@@ -60,14 +113,13 @@ func (l *login) try(method string) { l.tried = union(l.tried, []string{method}) 
 
 // answer is an [ssh.KeyboardInteractiveChallenge].
 func (l *login) answer(_, _ string, questions []string, _ []bool) (answers []string, err error) {
-	for _, question := range questions {
-		if slices.Contains(l.answered, question) {
-			return nil, errAskedAgain
-		}
-		l.try("the password")
-		answers = append(answers, l.password)
+	if len(questions) > 0 && l.sentBy == methodInteractive {
+		l.unanswered = questions[0]
+		return nil, errAskedAgain
 	}
-	l.answered = append(l.answered, questions...)
+	for range questions {
+		answers = append(answers, l.passwordFor(methodInteractive))
+	}
 	return answers, nil
 }
 
@@ -100,8 +152,12 @@ func (l *login) explain(err error) error {
 		details = append(details, fmt.Sprintf("it has closed the connection with %.200s", said[1]))
 	case strings.Contains(text, "agent: "):
 		details = []string{"the agent does not sign with the key that the server accepts"}
-	case !strings.Contains(text, "unable to authenticate") && !errors.Is(err, errAskedAgain):
+	case !strings.Contains(text, "unable to authenticate") && !strings.Contains(text, refusedUnasked) && !errors.Is(err, errAskedAgain):
 		return err
+	case l.unanswered != "":
+		details = append(details, fmt.Sprintf("after the password it asks %.100q", l.unanswered))
+	case l.refused && l.sentBy == methodPassword && l.preferred[0] == methodPassword && slices.Contains(l.allowed, methodInteractive):
+		details = append(details, "if the password is right, try --ssh-option PreferredAuthentications="+methodInteractive)
 	case len(l.tried) > 0:
 	case l.password != "":
 		details = append(details, "it accepts no password, and there is no key that it could accept")

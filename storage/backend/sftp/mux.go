@@ -35,7 +35,7 @@ var (
 // anybody waits for it, so that no goroutine holds up another. Callers bound the memory, by the number
 // of requests that they start.
 type mux struct {
-	// block is how many bytes are moved in one message. buffers has buffers for such messages.
+	// block is the most bytes that are moved in one message. buffers has buffers for such messages.
 	block   int
 	buffers sync.Pool
 	// maxSent is how many requests the server gets before it has responded.
@@ -83,32 +83,6 @@ func (c *call) isDone() bool {
 	default:
 		return false
 	}
-}
-
-// handshake agrees on the version of the protocol, and returns the extensions of the server.
-func handshake(requests *bufio.Writer, responses io.Reader) (map[string]bool, error) {
-	const version = 3
-	_, _ = requests.Write([]byte{0, 0, 0, 5, packetInit, 0, 0, 0, version}) // Flush repeats the error
-	if err := requests.Flush(); err != nil {
-		return nil, errLost
-	}
-	kind, offered, size, err := readHeader(responses)
-	if err != nil {
-		return nil, err
-	}
-	if kind != packetVersion || offered > version {
-		return nil, errMalformed
-	}
-	in := make(cryptobyte.String, size)
-	if _, err := io.ReadFull(responses, in); err != nil {
-		return nil, errLost
-	}
-	extensions := map[string]bool{}
-	var name, data string
-	for readString(&in, &name) && readString(&in, &data) {
-		extensions[name] = true
-	}
-	return extensions, nil
 }
 
 // readHeader reads the beginning of a packet. size is the number of bytes that follow.

@@ -142,11 +142,11 @@ func framed(kind byte, id uint32, content []byte) []byte {
 // FuzzResponses reads all that a server sends in a session, and parses each response in every way.
 func FuzzResponses(f *testing.F) {
 	version := framed(packetVersion, 3, appendString(appendString(nil, extensionSync), "1"))
-	for _, kind := range []byte{packetStatus, packetHandle, packetData, packetAttrs} {
+	for _, kind := range []byte{packetStatus, packetHandle, packetData, packetAttrs, packetExtendedReply} {
 		f.Add(slices.Concat(version, framed(kind, 2, appendString(nil, "text")), framed(packetName, 1, namePacket())))
 	}
 	f.Fuzz(func(t *testing.T, sent []byte) {
-		responses := bytes.NewReader(sent)
+		responses := bufio.NewReader(bytes.NewReader(sent))
 		if _, err := handshake(bufio.NewWriter(io.Discard), responses); err != nil {
 			return
 		}
@@ -164,6 +164,9 @@ func FuzzResponses(f *testing.F) {
 		for _, c := range calls {
 			_, _ = r.handle(c)
 			_, _ = r.attributes(c)
+			if block := parseLimits(c.content); block < 1 || block > largeBlock {
+				t.Errorf("the limits allow blocks of %d bytes", block)
+			}
 			const requested = 3
 			data, err := newReader(r, "handle", 0, requested, false).data(&read{call: c, size: requested})
 			if len(data) > requested || (err == nil) != (len(data) > 0) {

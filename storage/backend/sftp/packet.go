@@ -41,11 +41,16 @@ const (
 	packetAttrs    = 105
 	packetExtended = 200
 
+	packetExtendedReply = 201
+
 	statusOK         = 0
 	statusEOF        = 1
 	statusNoSuchFile = 2
 	statusDenied     = 3
 	statusFailure    = 4
+	// Servers also send these statuses of later versions.
+	statusNoSuchPath     = 10
+	statusWriteProtected = 12
 
 	openRead      = 0x1
 	openWrite     = 0x2
@@ -65,13 +70,27 @@ const (
 	modeLink    = 0o120000
 
 	extensionSync   = "fsync@openssh.com"
+	extensionLimits = "limits@openssh.com"
 	extensionRename = "posix-rename@openssh.com"
 )
 
 // headerSize is the size of the length, the type and the id with which a packet begins.
 const headerSize = 9
 
-var errMalformed = errors.New("the server's response is not valid SFTP")
+var errMalformed error = malformedError{}
+
+type malformedError struct{}
+
+func (malformedError) Error() string { return "the server's response is not valid SFTP" }
+
+// As supports [errors.As]. Each caller gets its own *errcode.Error, which it may change.
+func (e malformedError) As(target any) bool {
+	coded, ok := target.(**errcode.Error)
+	if ok {
+		*coded = errcode.Errorf(errcode.Protocol, "%s", e.Error())
+	}
+	return ok
+}
 
 // packet is a request. Its length and its id are filled in when it is sent.
 type packet []byte
@@ -130,7 +149,13 @@ func (e *statusError) Error() string { return fmt.Sprintf("SFTP status %d: %.200
 
 // Is supports [errors.Is].
 func (e *statusError) Is(target error) bool {
-	return (e.code == statusNoSuchFile && target == fs.ErrNotExist) || (e.code == statusDenied && target == fs.ErrPermission)
+	switch e.code {
+	case statusNoSuchFile, statusNoSuchPath:
+		return target == fs.ErrNotExist
+	case statusDenied, statusWriteProtected:
+		return target == fs.ErrPermission
+	}
+	return false
 }
 
 // serverText returns the text of a refusal for the end of a message, unless it only names the status.
@@ -209,6 +234,12 @@ func (e dirEntry) info() backend.Info {
 		info.Special = true
 	}
 	return info
+}
+
+// isBlank reports whether a NAME packet has no names at all.
+func isBlank(in cryptobyte.String) bool {
+	var count uint32
+	return in.ReadUint32(&count) && count == 0
 }
 
 // parseNames parses the entries of a NAME packet, without "." and "..".

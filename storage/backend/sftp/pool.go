@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/crypto/ssh"
-
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
@@ -57,8 +55,10 @@ type pool struct {
 	// which limits how many connections are being opened at a time.
 	groups map[account]*group
 	conns  map[account][]*sharedConn
-	turns  map[string]chan struct{}
+	turns  map[serverName]chan struct{}
 	limits map[account]limits
+	// cautions holds the hosts that have lately failed under the usual load.
+	cautions map[serverName]hostCaution
 	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads
 	// to them use one stream.
 	inOrder map[account]bool
@@ -74,6 +74,8 @@ type limits struct {
 	users, sessions int
 	files           int
 	until           time.Time
+	// keyOnly means that the server has refused the password and accepted a key.
+	keyOnly bool
 }
 
 // group holds the sessions of an account. It exists while it has sessions or callers.
@@ -203,9 +205,6 @@ func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time
 	c.sweep(to)
 	s, err := c.enter(ctx, to, u, timeout, suspected)
 	if err != nil {
-		if errors.As(err, new(*ssh.OpenChannelError)) { // even on a new connection
-			pass.Report(hostlimit.TooManyConnections)
-		}
 		pass.Leave()
 		return nil, err
 	}
@@ -217,6 +216,7 @@ func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time
 	s.awaitOthers(ctx, timeout)
 	if suspected != nil {
 		s.awaitCloses(ctx)
+		s.endOtherConnections(ctx)
 	}
 	if err := ctx.Err(); err != nil {
 		s.release(false)
@@ -358,7 +358,7 @@ func (s *sessionLease) release(broken bool) {
 	}
 	s.exclusive = s.exclusive && !s.alone
 	s.repeating = s.repeating && !s.repeats
-	s.retired = s.retired || broken
+	s.retired = s.retired || broken || c.isOutdated(s.session)
 	if s.users.Add(-1) == 0 {
 		s.retired = s.retired || g.count(func(s *session) bool { return s.users.Load() == 0 }) > maxIdle
 		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() {
@@ -371,7 +371,9 @@ func (s *sessionLease) release(broken bool) {
 }
 
 // sweep ends the sessions of an account that have no users and can get none.
-func (c *Client) sweep(to account) { c.endIdle(to, func(s *session) bool { return !s.takesUsers() }) }
+func (c *Client) sweep(to account) {
+	c.endIdle(to, func(s *session) bool { return !s.takesUsers() || c.isOutdated(s) })
+}
 
 // endIdle ends the sessions without users that ends selects.
 func (c *Client) endIdle(to account, ends func(*session) bool) {

@@ -30,6 +30,9 @@ type readBack struct {
 
 func (r *readBack) Read(p []byte) (int, error) {
 	n, err := r.file.Read(p)
+	if err != nil && !isRefusal(err) {
+		r.file.noteFailure(err, r.file.from, r.file.at)
+	}
 	switch {
 	case err == nil, isEnd(err):
 		return n, err

@@ -13,10 +13,15 @@ import (
 // maxPieces is how many requests a reader may hold before it stops completing short responses ahead.
 const maxPieces = 256
 
+// errNoData is a response to READ without any bytes.
+var errNoData = &statusError{code: statusFailure, text: "no data"}
+
 // reader reads an open file, starting at an offset, and keeps several requests in flight.
 type reader struct {
 	caller
 	file string
+	// from is the first byte of the range.
+	from int64
 	// at is the next byte to deliver, and next is the next byte to request. Requests stop at
 	// horizon, the end of the range. If toEnd is set, one more block is requested there to find the
 	// end of the file.
@@ -45,7 +50,7 @@ type read struct {
 
 // newReader returns a reader for the range [from, to) of an open file.
 func newReader(r caller, file string, from, to int64, toEnd bool) *reader {
-	return &reader{caller: r, file: file, at: from, next: from, horizon: to, toEnd: toEnd}
+	return &reader{caller: r, file: file, from: from, at: from, next: from, horizon: to, toEnd: toEnd}
 }
 
 // Read implements io.Reader. It returns io.EOF only if the server has reported the end of the file.
@@ -94,10 +99,10 @@ func (r *reader) advance() error {
 func (r *reader) fill() {
 	depth := r.depth()
 	if !r.alone { // the file may be larger than its listing says
-		depth = backend.SmallFile/r.block + 1
+		depth = min(depth, r.blocksIn(backend.SmallFile)+1)
 	}
 	for len(r.pending) < depth && (r.next < r.horizon || (r.next == r.horizon && r.toEnd)) {
-		size := int64(r.block)
+		size := int64(r.blockSize())
 		if r.next < r.horizon {
 			size = min(size, r.horizon-r.next)
 		}
@@ -139,8 +144,11 @@ func (r *reader) data(block *read) ([]byte, error) {
 	}
 	var size uint32
 	var data []byte
-	if !in.ReadUint32(&size) || size == 0 || !in.ReadBytes(&data, int(size)) {
+	if !in.ReadUint32(&size) || !in.ReadBytes(&data, int(size)) {
 		return nil, errMalformed
+	}
+	if size == 0 {
+		return nil, errNoData
 	}
 	return data[:min(int64(size), block.size)], nil
 }

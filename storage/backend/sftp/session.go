@@ -4,9 +4,9 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"math"
-	"net"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -25,11 +25,16 @@ const (
 	// connections when more than ten have not logged in yet.
 	maxLogins = 3
 	// window is how many bytes may be in flight in a channel. smallBlock is the message size that
-	// every server supports. largeBlock is a more efficient size that OpenSSH supports.
+	// every server should support. largeBlock is a more efficient size that OpenSSH supports.
 	window     = 2 << 20
 	smallBlock = 32 << 10
 	largeBlock = 128 << 10
+	// cautiousBlock is for servers whose limit of 32 KiB includes the header.
+	cautiousBlock = 16 << 10
 )
+
+// errOneChannel means that a session needs another connection.
+var errOneChannel = errors.New("the server allows one channel for each connection")
 
 // sharedConn is a connection to a server that sessions share.
 type sharedConn struct {
@@ -43,11 +48,17 @@ type sharedConn struct {
 	// opened.
 	sessions int
 	full     bool
+	// channels counts the channels that were ever requested.
+	channels atomic.Int32
 }
 
 // isSSHD reports whether the SSH server is OpenSSH, whichever program it runs for SFTP.
 func (conn *sharedConn) isSSHD() bool {
 	return bytes.HasPrefix(conn.client.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
+}
+
+func (conn *sharedConn) isProFTPD() bool {
+	return bytes.HasPrefix(conn.client.ServerVersion(), []byte("SSH-2.0-mod_sftp"))
 }
 
 // writerFor returns the writer for the requests of one of the connection's channels.
@@ -79,6 +90,10 @@ type session struct {
 	conn       *sharedConn
 	channel    *ssh.Session
 	extensions map[string]bool
+	// limits is the request for the limits of the server, or nil.
+	limits *call
+	// caution is that of the host when the session was opened.
+	caution caution
 	// openSSH is set if the server is known to be OpenSSH's SFTP server, 8.6 or later.
 	openSSH bool
 	// ordered is set if the server is known to execute one request after the other. A request may then
@@ -108,24 +123,24 @@ type session struct {
 // another program for SFTP.
 func (s *session) identify() {
 	sshd := s.conn.isSSHD()
-	proFTPD := bytes.HasPrefix(s.conn.client.ServerVersion(), []byte("SSH-2.0-mod_sftp"))
-	s.openSSH = sshd && s.extensions["limits@openssh.com"] && s.extensions["lsetstat@openssh.com"]
+	s.openSSH = sshd && s.extensions[extensionLimits] && s.extensions["lsetstat@openssh.com"]
 	olderOpenSSH := sshd && s.extensions["fstatvfs@openssh.com"] && s.extensions[extensionSync]
-	s.ordered = s.openSSH || olderOpenSSH || proFTPD
+	s.ordered = s.openSSH || olderOpenSSH || s.conn.isProFTPD()
 }
 
 // syncs reports whether the server supports syncing a file to disk.
 func (s *session) syncs() bool { return s.extensions[extensionSync] }
 
-// depth returns how many requests for one file to keep pending.
-func (s *session) depth() int { return depthFor(s.block) }
+// depth returns how many requests for one file to keep pending: those that fill the window, and a few that wait
+// for space in it.
+func (s *session) depth() int { return min(s.blocksIn(window), s.maxSent) + 2 }
 
-// depthFor returns how many blocks fill the window, plus a few that wait for space in it.
-func depthFor(block int) int { return window/block + 2 }
+// blocksIn returns how many requests move so many bytes, or fewer if the server allows only tiny blocks.
+func (s *session) blocksIn(size int) int { return size / max(s.blockSize(), cautiousBlock) }
 
 // openSession returns a lease in a new session, or in one that has become idle meanwhile.
 func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLease, error) {
-	turn := c.turn(net.JoinHostPort(to.host, to.port))
+	turn := c.turn(to.server())
 	hasTurn := false
 	defer func() {
 		if hasTurn {
@@ -141,7 +156,10 @@ func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLe
 			if err := c.logIn(ctx, conn); err != nil {
 				return nil, err
 			}
-			return c.begin(ctx, conn, u)
+			if s, err := c.begin(ctx, conn, u); !errors.Is(err, errOneChannel) {
+				return s, err
+			}
+			continue
 		case conn != nil:
 			if s, err := c.begin(ctx, conn, u); err == nil {
 				return s, nil
@@ -158,7 +176,7 @@ func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLe
 	return nil, ctx.Err()
 }
 
-func (c *Client) turn(address string) chan struct{} {
+func (c *Client) turn(address serverName) chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.turns[address] == nil {
@@ -177,7 +195,7 @@ func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn
 		return c.join(idle, u), nil, false
 	}
 	for _, conn := range c.conns[to] {
-		if !conn.full && conn.sessions < maxSessions {
+		if !conn.full && conn.sessions < maxSessions && c.cautionOf(to) < oneChannel {
 			conn.sessions++
 			return nil, conn, false
 		}
@@ -206,7 +224,7 @@ func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
 // begin opens a session that is already included in the connection's count.
 func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLease, error) {
 	s := &session{conn: conn}
-	opened := panics.Start(ctx, s.open)
+	opened := panics.Start(ctx, func() error { return c.openChannel(ctx, s) })
 	var err error
 	select {
 	case err = <-opened:
@@ -229,12 +247,49 @@ func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLe
 	return c.join(s, u), nil
 }
 
-// open opens the channel, and starts SFTP in it.
-func (s *session) open() (err error) {
-	<-s.conn.ready
-	if s.conn.client == nil {
+// openChannel opens a session after the login of its connection, and learns from a refusal. Some servers refuse
+// a second channel by ending the connection.
+func (c *Client) openChannel(ctx context.Context, s *session) error {
+	conn := s.conn
+	<-conn.ready
+	if conn.client == nil {
 		return errLost
 	}
+	c.mu.Lock()
+	s.caution = c.cautionOf(conn.account)
+	wasLost := c.hasLostSession(conn)
+	c.mu.Unlock()
+	if conn.channels.Add(1) > 1 && s.caution >= oneChannel {
+		return errOneChannel
+	}
+	err := s.open(ctx)
+	if err == nil || wasLost || ctx.Err() != nil || errcode.Has(err, errcode.Protocol) {
+		return err
+	}
+	if conn.channels.Load() > 1 && s.caution < oneChannel {
+		c.raiseCaution(conn.account, oneChannel)
+		reportRefusal(ctx)
+		return errOneChannel
+	}
+	if refusal, ok := errors.AsType[*ssh.OpenChannelError](err); ok {
+		reportRefusal(ctx)
+		return errcode.Errorf(errcode.StatusRetry, "the server lets the user in, but refuses a session (%.200q)", refusal.Message)
+	}
+	return err
+}
+
+// hasLostSession reports whether a session of a connection has ended, and so perhaps the connection. The caller
+// holds the lock.
+func (c *Client) hasLostSession(conn *sharedConn) bool {
+	g := c.groups[conn.account]
+	return g != nil && slices.ContainsFunc(g.sessions, func(s *session) bool {
+		_, alive := s.state()
+		return s.conn == conn && !alive
+	})
+}
+
+// open opens the channel, and starts SFTP in it.
+func (s *session) open(ctx context.Context) (err error) {
 	if s.channel, err = s.conn.client.NewSession(); err != nil {
 		return err
 	}
@@ -248,28 +303,28 @@ func (s *session) open() (err error) {
 		return err
 	}
 	requests := s.conn.writerFor(input, s.conn.isSSHD())
-	responses, err := s.channel.StdoutPipe()
+	output, err := s.channel.StdoutPipe()
 	if err != nil {
 		return err
 	}
 	if err := s.channel.RequestSubsystem("sftp"); err != nil {
 		return &errcode.Error{Code: errcode.StatusRetry, Message: "the server lets the user in, but offers no SFTP"}
 	}
+	responses := bufio.NewReader(output)
 	if s.extensions, err = handshake(requests, responses); err != nil {
 		return err
 	}
 	s.identify()
-	block := smallBlock
+	block, maxSent := s.caution.pace()
+	if s.ordered {
+		block = smallBlock
+		maxSent = math.MaxInt
+	}
 	if s.openSSH {
 		block = largeBlock
 	}
-	// An unknown server gets no more requests at a time than fill the window.
-	maxSent := depthFor(block)
-	if s.ordered {
-		maxSent = math.MaxInt
-	}
 	s.mux = newMux(requests, responses, block, maxSent)
-	return nil
+	return s.askLimits(ctx)
 }
 
 // close ends the channel. The server closes the files that are still open.
@@ -295,6 +350,9 @@ func (c *Client) leave(conn *sharedConn, full bool) {
 	}
 	// Nothing more will be written, so a failure does not matter.
 	_ = conn.client.Close()
+	if g := c.groups[conn.account]; g != nil {
+		g.disconnected = time.Now()
+	}
 	c.conns[conn.account] = slices.DeleteFunc(c.conns[conn.account], func(other *sharedConn) bool { return other == conn })
 	if len(c.conns[conn.account]) == 0 {
 		delete(c.conns, conn.account)

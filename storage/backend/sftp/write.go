@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
 	"sync/atomic"
 	"time"
 
@@ -181,7 +180,8 @@ func (w *writer) run(content io.Reader, closing func()) error {
 func (w *writer) open() error {
 	r := w.user.withTimeout(openTimeout)
 	stat, err := w.openFile(r)
-	if w.Offset == 0 && errors.Is(err, fs.ErrNotExist) {
+	if w.Offset == 0 && r.mayLackFolder(err) {
+		r.suspected = nil // the second response decides
 		if err := optional(r.makeFolder(fileserver.Dir(w.name))); err != nil {
 			return err
 		}
@@ -251,19 +251,6 @@ func (w *writer) close(closing func()) error {
 	err = r.status(closed)
 	if isRefusal(err) || w.closeFailed.Load() {
 		return fileserver.ErrNotStored
-	}
-	return err
-}
-
-// makeFolder creates a folder and its parents. It needs no stat.
-func (r caller) makeFolder(name string) error {
-	mkdir := func() error { return r.do(newPacket(packetMkdir, name).uint32(0)) }
-	err := mkdir()
-	if parent := fileserver.Dir(name); errors.Is(err, fs.ErrNotExist) && parent != name {
-		if err := optional(r.makeFolder(parent)); err != nil {
-			return err
-		}
-		return mkdir()
 	}
 	return err
 }
@@ -370,6 +357,7 @@ func (w *writer) await(most int) error {
 		p := w.pending[0]
 		w.pending = w.pending[1:]
 		if err := p.user.status(p.call); err != nil {
+			p.user.noteFailure(err, w.Offset, w.at)
 			return err
 		}
 		w.at += p.size
@@ -381,7 +369,7 @@ func (w *writer) await(most int) error {
 func (w *writer) writeBlock(content io.Reader, offset int64) (int64, error) {
 	w.turn++
 	l := w.streams[w.turn%len(w.streams)]
-	size := min(int64(l.user.block), w.upload.Size-offset)
+	size := min(int64(l.user.blockSize()), w.upload.Size-offset)
 	writing, err := l.user.startWrite(l.file, offset, content, int(size))
 	if err != nil {
 		return 0, err

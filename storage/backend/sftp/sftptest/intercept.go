@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"io"
+	"slices"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -33,6 +34,9 @@ const (
 	Denied      Status = 3
 	Failure     Status = 4
 	Unsupported Status = 8
+	NoSuchPath  Status = 10
+	// Blank stands for a response to read or readdir that has no bytes or names.
+	Blank Status = 1000
 )
 
 // An Interceptor handles a request, and may call serve to execute it. If it calls serve and returns
@@ -48,6 +52,7 @@ const (
 	typeInit, typeOpen, typeExtended = 1, 3, 200
 	typeStatus, typeHandle           = 101, 102
 	typeName, typeAttrs              = 104, 105
+	typeData, typeExtendedReply      = 103, 201
 	flagWrite                        = 2
 )
 
@@ -88,8 +93,9 @@ func (s *Server) relay(client, server io.ReadWriter) {
 		if packet[0] == typeInit {
 			forward()
 			response = append(response, s.extensions()...)
+		} else if r := parse(packet, handles); r.Type == "limits" {
+			response = s.limits(packet[1:5])
 		} else {
-			r := parse(packet, handles)
 			status := cmp.Or(Status(s.HandleRefusal.Load()), Failure)
 			if most := int(s.MaxHandles.Load()); most == 0 || len(handles) < most || (r.Type != "open" && r.Type != "opendir") {
 				status = mailbox.refusal(r)
@@ -105,8 +111,7 @@ func (s *Server) relay(client, server io.ReadWriter) {
 				delete(handles, handle)
 			}
 			if status != OK || response == nil {
-				response = binary.BigEndian.AppendUint32(append([]byte{typeStatus}, packet[1:5]...), uint32(status))
-				response = append(response, make([]byte, 8)...) // no message, no language
+				response = status.response(r, packet[1:5])
 			} else if response[0] == typeHandle {
 				handle, _ := cutString(response[5:])
 				handles[handle] = r
@@ -116,6 +121,23 @@ func (s *Server) relay(client, server io.ReadWriter) {
 			return
 		}
 	}
+}
+
+// response returns the packet that answers the request with an id.
+func (status Status) response(r Request, id []byte) []byte {
+	if status == Blank {
+		kind := map[string]byte{"read": typeData, "readdir": typeName}[r.Type]
+		return slices.Concat([]byte{kind}, id, make([]byte, 4))
+	}
+	code := binary.BigEndian.AppendUint32(nil, uint32(status))
+	return slices.Concat([]byte{typeStatus}, id, code, make([]byte, 8)) // no message, no language
+}
+
+// limits returns the response to the request for limits with an id.
+func (s *Server) limits(id []byte) []byte {
+	block := s.AnnouncedBlock.Load()
+	limits := struct{ Packet, Read, Write, Handles uint64 }{Read: block, Write: block}
+	return slices.Concat([]byte{typeExtendedReply}, id, ssh.Marshal(limits))
 }
 
 func (s *Server) decide(r Request, forward func()) Status {

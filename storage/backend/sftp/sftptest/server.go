@@ -47,11 +47,17 @@ type Server struct {
 	// LikeOpenSSH gives new connections the banner of OpenSSH. OpenSSHExtensions makes new sessions
 	// announce the extensions by which its SFTP server is recognized.
 	LikeOpenSSH, OpenSSHExtensions atomic.Bool
+	// LikeProFTPD gives new connections the banner of ProFTPD.
+	LikeProFTPD atomic.Bool
 	// MaxConnections and MaxHandles, if not 0, limit the open connections, and the open files and folders
 	// of a session.
 	MaxConnections, MaxHandles atomic.Int32
 	// HandleRefusal is the status for a handle beyond MaxHandles. The default is Failure.
 	HandleRefusal atomic.Uint32
+	// OneChannel makes a connection refuse its second session, and with DropsForChannel end instead.
+	OneChannel, DropsForChannel atomic.Bool
+	// AnnouncedBlock is the limit for reads and writes in the response to limits@openssh.com, or 0.
+	AnnouncedBlock atomic.Uint64
 
 	interceptor atomic.Pointer[Interceptor]
 	mailbox     atomic.Pointer[Mailbox]
@@ -147,6 +153,13 @@ func (s *Server) admit(c ssh.ConnMetadata, password string, refuse bool) (*ssh.P
 // KnownHost is the line for the server in a file of known hosts.
 func (s *Server) KnownHost() string { return knownhosts.Line([]string{s.Addr}, s.HostKey) + "\n" }
 
+// OpenConnections returns the number of open connections.
+func (s *Server) OpenConnections() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.open)
+}
+
 // Cut breaks all connections.
 func (s *Server) Cut() {
 	s.mu.Lock()
@@ -189,6 +202,9 @@ func (s *Server) serve(c net.Conn) {
 	if s.LikeOpenSSH.Load() {
 		config.ServerVersion = "SSH-2.0-OpenSSH_9.2"
 	}
+	if s.LikeProFTPD.Load() {
+		config.ServerVersion = "SSH-2.0-mod_sftp"
+	}
 	conn, channels, requests, err := ssh.NewServerConn(c, &config)
 	if err != nil {
 		return
@@ -196,9 +212,18 @@ func (s *Server) serve(c net.Conn) {
 	defer conn.Close()
 	s.Logins.Add(1)
 	s.served.Go(func() { ssh.DiscardRequests(requests) })
+	sessions := 0
 	for offered := range channels {
 		if offered.ChannelType() == "direct-tcpip" {
 			s.served.Go(func() { s.forward(offered) })
+			continue
+		}
+		sessions++
+		if sessions > 1 && s.OneChannel.Load() {
+			if s.DropsForChannel.Load() {
+				return
+			}
+			_ = offered.Reject(ssh.ResourceShortage, "one channel only")
 			continue
 		}
 		channel, requests, err := offered.Accept()

@@ -1,0 +1,44 @@
+package sftp
+
+import (
+	"bufio"
+	"io"
+	"strings"
+	"testing"
+
+	"godwit/internal/network"
+	"godwit/transfer/errcode"
+)
+
+func TestHandshakeNamesTheCause(t *testing.T) {
+	for _, tc := range []struct {
+		sent, says string
+		code       errcode.Code
+	}{
+		{"Welcome\r\n" + string(framed(packetVersion, 3, nil)), `prints "Welcome",`, errcode.Protocol},
+		{"no\n", `prints "no",`, errcode.Protocol},
+		{string(framed(packetVersion, 4, nil)), "version 4", errcode.Protocol},
+		{string(framed(packetData, 3, nil)), "not valid SFTP", errcode.Protocol},
+		{"", "was lost", errcode.Reset},
+	} {
+		_, err := handshake(bufio.NewWriter(io.Discard), bufio.NewReader(strings.NewReader(tc.sent)))
+		if e := network.Describe(t.Context(), err, "host"); e.Code != tc.code || !strings.Contains(e.Message, tc.says) {
+			t.Errorf("after %q: %v", tc.sent, e)
+		}
+	}
+}
+
+func TestParseLimits(t *testing.T) {
+	for limits, want := range map[[3]int64]int{
+		{262144, 261120, 261120}: largeBlock,
+		{0, 0, 0}:                largeBlock,
+		{34000, 32768, 32768}:    32768,
+		{32768, 0, 0}:            32768 - headroom,
+		{-1, 4096, -1}:           4096,
+	} {
+		response := packet{}.offset(limits[0]).offset(limits[1]).offset(limits[2])
+		if got := parseLimits([]byte(response)); got != want {
+			t.Errorf("%v allow %d bytes, want %d", limits, got, want)
+		}
+	}
+}
