@@ -50,9 +50,14 @@ func TestSuite(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
 			addr, root := start(t, folder)
-			relay := backendtest.NewRelay(t, addr)
-			root.Place = place.Of("sftp://" + relay.Addr + root.URL())
-			backendtest.Run(t, backendtest.Place{Backend: newClient(t, ""), Root: root, Files: backendtest.Folder(folder), Relay: relay})
+			runSuite(t, folder, addr, root)
 		})
 	}
+}
+
+// runSuite tests the server at an address, on which a folder has the location root.
+func runSuite(t *testing.T, folder, addr string, root backend.Location) {
+	relay := backendtest.NewRelay(t, addr)
+	root.Place = place.Of("sftp://" + relay.Addr + root.URL())
+	backendtest.Run(t, backendtest.Place{Backend: newClient(t, ""), Root: root, Files: backendtest.Folder(folder), Relay: relay})
 }
