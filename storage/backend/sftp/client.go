@@ -15,6 +15,7 @@
 package sftp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -132,11 +133,16 @@ func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
 // only once.
 func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
 	var info fileserver.File
+	var notAFile error
 	err := c.inSession(ctx, file.account, func(r caller) (err error) {
 		info, err = r.describePath(file.path)
+		if errcode.Has(err, errcode.Status) { // the session stays usable
+			notAFile = err
+			return nil
+		}
 		return err
 	})
-	if err != nil {
+	if err := cmp.Or(err, notAFile); err != nil {
 		return nil, err
 	}
 	r, e := info.Answer(req)

@@ -192,6 +192,19 @@ func TestCostOfListing(t *testing.T) {
 	})
 }
 
+func TestDescribingAFolderKeepsTheSession(t *testing.T) {
+	withDistant(t, true, func(d *distant) {
+		d.put("sub/f%d", 1)
+		for range 2 {
+			d.costs(1, 1, func() {
+				if _, err := d.client.Stat(d.t.Context(), d.at("sub")); !errcode.Has(err, errcode.Status) {
+					d.t.Errorf("got %v", err)
+				}
+			})
+		}
+	})
+}
+
 func TestListedSizeIsOnlyAHint(t *testing.T) {
 	for _, openSSH := range []bool{false, true} {
 		withDistant(t, openSSH, func(d *distant) {
