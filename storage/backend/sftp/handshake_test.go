@@ -2,6 +2,7 @@ package sftp
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -24,6 +25,21 @@ func TestHandshakeNamesTheCause(t *testing.T) {
 		_, err := handshake(bufio.NewWriter(io.Discard), bufio.NewReader(strings.NewReader(tc.sent)))
 		if e := network.Describe(t.Context(), err, "host"); e.Code != tc.code || !strings.Contains(e.Message, tc.says) {
 			t.Errorf("after %q: %v", tc.sent, e)
+		}
+	}
+}
+
+func TestLockoutIsNotRetried(t *testing.T) {
+	for said, want := range map[string]errcode.Code{
+		"Account locked, try again later":           errcode.Login,
+		"Maximum number of login attempts exceeded": errcode.Login,
+		"Invalid password, please try again":        errcode.Login,
+		"Maximum number of sessions exceeded":       errcode.StatusRetry,
+		"Blocked: too many connections":             errcode.StatusRetry,
+	} {
+		l := login{tried: []string{thePassword}, keys: &keyring{}}
+		if err := l.explain(fmt.Errorf("ssh: disconnect, reason 11: %q", said)); !errcode.Has(err, want) {
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 }

@@ -15,11 +15,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The methods of SSH that send a password.
+// The methods of SSH for a login. The first two send a password.
 const (
 	methodPassword    = "password"
 	methodInteractive = "keyboard-interactive"
+	methodKey         = "publickey"
 )
+
+// thePassword is the entry of login.tried for the password.
+const thePassword = "the password"
 
 // refusedUnasked is the library's error for a keyboard-interactive login that is refused without a question.
 const refusedUnasked = "unexpected message type 51"
@@ -36,6 +40,8 @@ type login struct {
 	// sentBy is the method that last sent the password, and refused means that the method has failed.
 	sentBy  string
 	refused bool
+	// accepted means that the server has accepted the password as one of several steps.
+	accepted bool
 	// unanswered is the question that has followed the password, if any.
 	unanswered string
 }
@@ -59,7 +65,7 @@ func (c *Client) newLogin(ctx context.Context, h hop) (l *login, err error) {
 
 // rememberLogin keeps further connections from sending a password that was refused in a successful login.
 func (c *Client) rememberLogin(to account, l *login) {
-	if !l.refused {
+	if !l.refused || l.accepted {
 		return
 	}
 	c.mu.Lock()
@@ -75,11 +81,13 @@ func (c *Client) rememberLogin(to account, l *login) {
 func (l *login) passwordMethod(state *ssh.ClientAuthContext) (ssh.AuthMethod, error) {
 	l.allowed = state.AllowedMethods
 	l.refused = slices.Contains(state.TriedMethods, l.sentBy)
-	i := slices.IndexFunc(l.preferred, func(method string) bool {
-		return slices.Contains(l.allowed, method) && !slices.Contains(state.TriedMethods, method)
-	})
+	l.accepted = l.accepted || slices.Contains(state.PartialSuccessMethods, l.sentBy)
+	used := slices.Concat(state.TriedMethods, state.PartialSuccessMethods)
+	isOpen := func(method string) bool { return slices.Contains(l.allowed, method) && !slices.Contains(used, method) }
+	keyIsNext := l.accepted && len(l.keys.signers) > 0 && isOpen(methodKey)
+	i := slices.IndexFunc(l.preferred, isOpen)
 	switch {
-	case l.password == "", l.refused, i < 0:
+	case l.password == "", l.refused, keyIsNext, i < 0:
 		return nil, nil
 	case l.preferred[i] == methodInteractive:
 		return ssh.KeyboardInteractive(l.answer), nil
@@ -89,7 +97,7 @@ func (l *login) passwordMethod(state *ssh.ClientAuthContext) (ssh.AuthMethod, er
 
 // passwordFor returns the password, and records that a method sends it.
 func (l *login) passwordFor(method string) string {
-	l.try("the password")
+	l.try(thePassword)
 	l.sentBy = method
 	return l.password
 }
@@ -131,19 +139,36 @@ var disconnects = sync.OnceValues(func() (disconnect, temporary *regexp.Regexp) 
 		regexp.MustCompile(`(?i)reason 12:|connections|sessions|clients|users|maximum number|time.?out|timed out|try again|later|busy|shut`)
 })
 
+// lockout returns a pattern for disconnects that blame the login, even if they also ask to try again later.
+var lockout = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\blocked\b|failed (log[io]n|attempt)|(log[io]n|authentication|password) (attempts|failures)|` +
+		`(wrong|invalid|incorrect) password`)
+})
+
+// outcomes describes what the server has accepted and refused.
+func (l *login) outcomes() (details []string) {
+	refused := slices.Clone(l.tried)
+	if l.accepted {
+		details = append(details, fmt.Sprintf("it accepts the password, but also requires %.100q", strings.Join(l.allowed, " or ")))
+		refused = slices.DeleteFunc(refused, func(tried string) bool { return tried == thePassword })
+	}
+	if len(refused) > 0 {
+		details = append(details, "it has refused "+strings.Join(refused, " and "))
+	}
+	return details
+}
+
 // explain describes a refused login, and returns any other error as it is.
 func (l *login) explain(err error) error {
 	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e
 	}
-	var details []string
-	if len(l.tried) > 0 {
-		details = append(details, "it has refused "+strings.Join(l.tried, " and "))
-	}
+	details := l.outcomes()
 	disconnect, temporary := disconnects()
 	text := err.Error()
+	isBusy := temporary.MatchString(text) && !lockout().MatchString(text)
 	switch said := disconnect.FindStringSubmatch(text); {
-	case said != nil && (len(l.tried) == 0 || temporary.MatchString(text)):
+	case said != nil && (len(l.tried) == 0 || isBusy):
 		return errcode.Errorf(errcode.StatusRetry, "the server has closed the connection: %.200s", said[1])
 	case said != nil && len(l.keys.signers) > 1:
 		details = []string{fmt.Sprintf("it has closed the connection with %.200s, perhaps before all %d keys were offered; "+

@@ -96,6 +96,31 @@ func TestPasswordMethods(t *testing.T) {
 	both.try(t, "a key and then a password", s.Addr)
 }
 
+// Some servers keep offering all methods after one has succeeded.
+func TestPasswordAndThenKey(t *testing.T) {
+	var sent atomic.Int32
+	key := newIdentity(nil)
+	s := sftptest.New(t, t.TempDir(), key.PublicKey(), refusePasswords(&sent, false, "Password:"), func(c *ssh.ServerConfig) {
+		partial := &ssh.PartialSuccessError{}
+		c.PasswordCallback = func(ssh.ConnMetadata, []byte) (*ssh.Permissions, error) {
+			sent.Add(1)
+			return nil, partial
+		}
+		partial.Next.PasswordCallback = c.PasswordCallback
+		partial.Next.KeyboardInteractiveCallback = c.KeyboardInteractiveCallback
+		partial.Next.PublicKeyCallback = c.PublicKeyCallback
+		c.PublicKeyCallback = nil
+	})
+	both := connection{config: personal, network: pinOf(s, "")}
+	both.network.Key = key.text
+	both.try(t, "with the key", s.Addr)
+	if sent.Load() != 1 {
+		t.Errorf("the password was sent %d times", sent.Load())
+	}
+	says := []string{"accepts the password", "publickey"}
+	connection{config: personal, network: pinOf(s, ""), code: errcode.Login, says: says}.try(t, "without the key", s.Addr)
+}
+
 func TestLostLoginIsNoRefusal(t *testing.T) {
 	var s atomic.Pointer[sftptest.Server]
 	s.Store(sftptest.New(t, t.TempDir(), nil, func(c *ssh.ServerConfig) {
