@@ -75,7 +75,7 @@ func TestEndsOfListings(t *testing.T) {
 		"no names at the end":       {responses{sftptest.OK, sftptest.Blank}, 2, ""},
 		"no names before the files": {responses{sftptest.Blank, sftptest.OK}, 2, ""},
 		"no names at all":           {responses{sftptest.Blank}, 0, ""},
-		"no such file":              {responses{sftptest.NoSuchFile}, 0, ""},
+		"no such file":              {responses{sftptest.NoSuchFile}, 0, errcode.SourceMissing}, // a broken link may cause it
 		"a failure":                 {responses{sftptest.Failure}, 0, errcode.ListFailed},
 		"a failure after files":     {responses{sftptest.OK, sftptest.Failure}, 0, errcode.ListFailed},
 	} {

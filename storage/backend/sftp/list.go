@@ -135,8 +135,6 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 			return r.confirmEmpty(dir)
 		case ended:
 			return nil
-		case isFirst && !r.ordered && errors.Is(err, fs.ErrNotExist):
-			return r.confirmFolder(dir, err)
 		case isFirst && err != nil:
 			return r.explainFolder(dir, err) // some servers open any path
 		case err != nil:
@@ -158,16 +156,6 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 		}
 	}
 	return errcode.Errorf(errcode.ListFailed, "the server does not end its listing of the folder")
-}
-
-// confirmFolder returns nil if an open folder exists. The server has then refused its entries as missing
-// because there are none.
-func (r caller) confirmFolder(dir string, refusal error) error {
-	found, err := r.stat(packetStat, dir)
-	if found.kind() != modeDir {
-		return cmp.Or(optional(err), refusal)
-	}
-	return r.confirmEmpty(dir)
 }
 
 // confirmEmpty returns an error if a folder has shown no entries, not even "." and "..", because the user may
