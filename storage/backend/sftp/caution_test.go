@@ -108,7 +108,7 @@ func (d *distant) limitWrites(size int) {
 
 func TestSmallerRequestsAreRemembered(t *testing.T) {
 	withDistant(t, false, func(d *distant) {
-		d.limitWrites(32_700)
+		d.limitWrites(16_350) // packets of 16 KiB
 		for range 2 {
 			d.retryable(d.upload(pattern(40_000)))
 			d.succeed(d.upload(pattern(40_000)))

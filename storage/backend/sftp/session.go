@@ -29,8 +29,8 @@ const (
 	window     = 2 << 20
 	smallBlock = 32 << 10
 	largeBlock = 128 << 10
-	// cautiousBlock is for servers whose limit of 32 KiB includes the header.
-	cautiousBlock = 16 << 10
+	// cautiousBlock is for servers whose packets may have only 16 or 32 KiB, including the header.
+	cautiousBlock = 15 << 10
 )
 
 // errOneChannel means that a session needs another connection.
@@ -273,7 +273,8 @@ func (c *Client) openChannel(ctx context.Context, s *session) error {
 	}
 	if refusal, ok := errors.AsType[*ssh.OpenChannelError](err); ok {
 		reportRefusal(ctx)
-		return errcode.Errorf(errcode.StatusRetry, "the server lets the user in, but refuses a session (%.200q)", refusal.Message)
+		return errcode.Errorf(errcode.StatusRetry, "the server lets the user in, but refuses a session (%.200q); "+
+			"if that repeats, ask the server's operator how many sessions this user may have", refusal.Message)
 	}
 	return err
 }
