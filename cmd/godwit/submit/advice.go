@@ -105,10 +105,16 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return adviceForStatus(t)
 	case code == errcode.StatusRetry && isWithinFileServer(t):
 		return "A copy within one server needs two connections. If the server allows only one, copy through a local folder; otherwise retry later."
-	case code.Retryable() && t.GetAttempts() > 1:
-		return fmt.Sprintf("Gave up after %d attempts. %s", t.GetAttempts(), code.AdviceFor(e.Message))
+	case code.Retryable() && hasRetried(t):
+		return fmt.Sprintf("Gave up after %d attempts since the transfer was created. %s", t.GetAttempts(), code.AdviceFor(e.Message))
 	}
 	return ""
+}
+
+// hasRetried reports whether a transfer may retry and has had several attempts. Those of earlier commands count too.
+func hasRetried(t *pb.Transfer) bool {
+	mayRetry := t != nil && (t.Retries == nil || t.GetRetries() > 0)
+	return mayRetry && t.GetAttempts() > 1
 }
 
 // isWithinFileServer reports whether both ends of a transfer are on one FTP or SFTP server.

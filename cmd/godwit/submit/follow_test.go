@@ -20,3 +20,11 @@ func TestRepairAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlierCommandsAreNoRetries(t *testing.T) {
+	for retries, want := range map[*int32]bool{nil: true, new(int32(2)): true, new(int32(0)): false} {
+		if transfer := (&pb.Transfer{Attempts: 3, Retries: retries}); hasRetried(transfer) != want {
+			t.Errorf("%v: want %t", transfer, want)
+		}
+	}
+}
