@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"sync"
+	"sync/atomic"
 
 	"github.com/minio/crc64nvme"
 
@@ -32,6 +33,9 @@ type Content struct {
 	// run counts and limits the sent bytes; onSent is called with their number too.
 	run    *fetch.Run
 	onSent func(n int64)
+
+	// latest is the reader that was opened last, or nil.
+	latest atomic.Pointer[reader]
 
 	mu   sync.Mutex
 	sums sums
@@ -111,7 +115,11 @@ func (c *Content) Open(ctx context.Context, offset, length int64) (io.ReadCloser
 		cancel()
 		return nil, err
 	}
-	return &reader{raw: raw, cancel: cancel, content: c, at: offset}, nil
+	r := &reader{raw: raw, cancel: cancel, content: c, start: offset, at: offset}
+	if refused := c.latest.Swap(r); refused != nil && refused.start == offset { // a repeated request is no progress
+		c.run.RemoveInFlight(min(refused.sent.Load(), c.run.InFlight()))
+	}
+	return r, nil
 }
 
 // openQuietly is like Open, for bytes that are not sent.
@@ -213,6 +221,9 @@ func (r *rawReader) close() {
 type reader struct {
 	content *Content
 	cancel  context.CancelFunc
+	// sent counts the bytes from the offset start.
+	start int64
+	sent  atomic.Int64
 
 	mu     sync.Mutex
 	raw    *rawReader
@@ -250,6 +261,7 @@ func (r *reader) Read(p []byte) (int, error) {
 				return 0, r.failed
 			}
 		}
+		r.sent.Add(int64(n))
 		r.content.onSent(int64(n))
 		if waitErr := r.content.run.Sent(n); waitErr != nil && err == nil {
 			err = waitErr

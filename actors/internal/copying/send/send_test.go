@@ -413,3 +413,19 @@ func TestLongNames(t *testing.T) {
 }
 
 func digest(s *Sender, ctx context.Context) transfer.Event { return s.Digest(ctx, nil) }
+
+func TestRepeatedRequestIsNoProgress(t *testing.T) {
+	r := newRig(t, outgoing.ProtocolPut)
+	c := r.content()
+	for range 3 {
+		body, err := c.Open(t.Context(), 0, c.Size())
+		if err != nil {
+			t.Fatal(err)
+		}
+		io.Copy(io.Discard, body)
+		body.Close()
+	}
+	if got := r.run.InFlight(); got != c.Size() {
+		t.Errorf("%d bytes are in flight, want %d", got, c.Size())
+	}
+}
