@@ -209,7 +209,8 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case syncs.Call:
 		w := l.currentWorker()
-		l.Go(ctx, func(context.Context) any { return w.execute(w.ctx, e) })
+		report := l.Reporter(ctx)
+		l.Go(ctx, func(context.Context) any { return w.execute(w.ctx, e, report) })
 	case syncs.StartPlan:
 		w := l.currentWorker()
 		report := l.Reporter(ctx)

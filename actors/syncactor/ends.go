@@ -82,13 +82,14 @@ func (w *worker) sampleIndex(ctx context.Context, index syncs.Table, folder stri
 	return sample
 }
 
-func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders) syncs.FoldersFinished {
+func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders, report func(any)) syncs.FoldersFinished {
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil {
 		return syncs.FoldersFinished{FolderErrors: []syncs.FolderError{{AtDestination: true, Err: backend.AsError(err)}}}
 	}
 	syncer.Emptied = true
 	folders := syncer.Folders(w.cfg.Guard)
+	folders.Waiting = func(_ string, err *errcode.Error) { report(syncs.FoldersDelayed{Err: err}) }
 	folderErrs := folders.Copy(ctx, c.Prune)
 	folderErrs = append(folderErrs, folders.Finish(ctx)...)
 	finished := syncs.FoldersFinished{FolderErrors: folderErrs}

@@ -42,8 +42,8 @@ func newWorker(ctx context.Context, cfg *Config, name string, created time.Time)
 	return w
 }
 
-// execute executes a call and returns its result.
-func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
+// execute executes a call and returns its result. It passes earlier events to report.
+func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any)) syncs.Result {
 	var result syncs.Result = syncs.CallEnded{}
 	var err *errcode.Error
 	switch c := call.(type) {
@@ -56,7 +56,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call) syncs.Result {
 	case syncs.RenameFolders:
 		result, err = w.renameFolders(ctx, &c)
 	case syncs.FinishFolders:
-		result = w.finishFolders(ctx, &c)
+		result = w.finishFolders(ctx, &c, report)
 	case syncs.PollBatches:
 		result = w.pollBatches(ctx, &c)
 	case syncs.PauseBatches:

@@ -3,6 +3,8 @@ package filework
 import (
 	"context"
 
+	"golang.org/x/sync/semaphore"
+
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
@@ -20,6 +22,8 @@ type Item struct {
 	failure *errcode.Error
 	// release releases the item's connections. It is nil if the item has none.
 	release func()
+	// waitsIn counts the item while it waits for a disk, and is nil otherwise.
+	waitsIn *semaphore.Weighted
 	// mailbox is the tree that has opened the file and may not deliver it again, and held is the content.
 	// Both may be nil.
 	mailbox *filetree.Tree
@@ -42,9 +46,25 @@ func (it *Item) Connect(ctx context.Context) error {
 
 // Disconnect releases the item's connections, if it has any. The pool calls it after each attempt.
 func (it *Item) Disconnect() {
+	if it.waitsIn != nil {
+		it.waitsIn.Release(1)
+		it.waitsIn = nil
+	}
 	if it.release != nil {
 		it.release()
 		it.release = nil
+	}
+}
+
+// AwaitDisk releases the connections of an item that needs only a local disk from now on. If too many files are
+// waiting, the item keeps its connections, which bounds the open files.
+func (it *Item) AwaitDisk() {
+	for _, waiters := range []*semaphore.Weighted{it.run.waiters, spareWaiters} {
+		if waiters.TryAcquire(1) {
+			it.Disconnect()
+			it.waitsIn = waiters
+			return
+		}
 	}
 }
 

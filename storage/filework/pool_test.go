@@ -1,9 +1,14 @@
 package filework
 
 import (
+	"context"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
+	"godwit/storage/backend"
 	"godwit/storage/filetree"
+	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 )
@@ -30,4 +35,32 @@ func TestConcurrencyFollowsTheHosts(t *testing.T) {
 			t.Errorf("%v: %d files at a time, want %d", urls, got, want)
 		}
 	}
+}
+
+func TestRunUsesAllConnectionsWhileOtherRunsWaitForADisk(t *testing.T) {
+	const connections = 256
+	for spareWaiters.TryAcquire(1) {
+		defer spareWaiters.Release(1)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		pool := &Pool{Trees: []*filetree.Tree{{Scheme: place.SchemeOf("file:///"), Local: struct{ backend.FileSystem }{}}}}
+		flushed := make(chan struct{})
+		defer close(flushed)
+		var open atomic.Int32
+		go pool.Run(t.Context(), make([]string, 1000), Work{
+			Concurrency: connections,
+			Done:        func(*Item, *errcode.Error) {},
+			Attempt: func(ctx context.Context, it *Item) error {
+				err := it.Connect(ctx)
+				it.AwaitDisk()
+				open.Add(1)
+				<-flushed
+				return err
+			},
+		})
+		synctest.Wait()
+		if got, want := open.Load(), int32(connections+defaultConcurrency); got != want {
+			t.Errorf("%d files are open, want %d", got, want)
+		}
+	})
 }

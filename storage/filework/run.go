@@ -19,17 +19,9 @@ import (
 // extraWorkers is how many more files may wait for a local disk, so that many share each flush.
 const extraWorkers = 128
 
-// spareWorkers bounds the extra workers of all pools. Each may have three files open, and the limit of
-// open files is one for the whole process. No pool waits for them.
-var spareWorkers = semaphore.NewWeighted(min(16*extraWorkers, disk.OpenFileLimit()/16))
-
-// borrowWorkers acquires up to n spare workers, and returns their number.
-func borrowWorkers(n int) (borrowed int) {
-	for borrowed < n && spareWorkers.TryAcquire(1) {
-		borrowed++
-	}
-	return borrowed
-}
+// spareWaiters bounds the files of all pools that wait for a disk beyond those that each run may have. Each may have
+// three files open, and the limit of open files is one for the whole process.
+var spareWaiters = semaphore.NewWeighted(min(16*extraWorkers, disk.OpenFileLimit()/16))
 
 // Work says what to do with each file. Attempt and Done are required.
 type Work struct {
@@ -59,6 +51,8 @@ type run struct {
 	slots chan struct{}
 	// shares divides slots among small files.
 	shares shares
+	// waiters bounds the files that wait for a disk, apart from spareWaiters.
+	waiters *semaphore.Weighted
 	// streak counts the files in a row that have failed with a temporary error.
 	streak atomic.Int32
 	// stranded keeps further files on a mailbox unopened.
@@ -73,6 +67,7 @@ func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
 		work.Concurrency = p.Concurrency()
 	}
 	r := &run{Work: work, pool: p, slots: make(chan struct{}, work.Concurrency), shares: shares{turn: make(chan struct{}, 1)}}
+	r.waiters = semaphore.NewWeighted(int64(r.ownWaiters()))
 	items := make([]*Item, len(paths))
 	for i, path := range paths {
 		items[i] = &Item{Index: i, path: path, run: r}
@@ -85,6 +80,9 @@ func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
 	}
 	return nil
 }
+
+// ownWaiters returns how many files may always wait for a disk without a connection.
+func (r *run) ownWaiters() int { return min(r.Concurrency, defaultConcurrency) * r.pool.sharing() }
 
 // round attempts each item once.
 func (r *run) round(ctx context.Context, items []*Item) error {
@@ -110,11 +108,7 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 	}
 	workers := r.Concurrency * r.pool.sharing()
 	if trees[len(trees)-1].Local != nil {
-		own := 2 * min(r.Concurrency, defaultConcurrency) * r.pool.sharing()
-		wanted := max(own, workers) + extraWorkers
-		borrowed := borrowWorkers(min(wanted, len(items)) - own)
-		defer spareWorkers.Release(int64(borrowed))
-		workers = own + borrowed
+		workers = max(workers, 2*r.ownWaiters()) + extraWorkers
 	}
 	// After an error in one item the other items still finish, so that they leave nothing behind.
 	var group errgroup.Group

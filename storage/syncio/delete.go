@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/internal/retry"
 	"godwit/storage"
@@ -37,6 +38,12 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 	if err != nil {
 		return err
 	}
+	return s.removeEmptied(ctx, entries, hooks)
+}
+
+// removeEmptied removes the folders that deletions have left empty. A folder for which the server stays busy is
+// kept, and is an error only if the server refuses other requests too.
+func (s *Syncer) removeEmptied(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
 	folders := map[string]bool{}
 	for _, e := range entries {
 		for folder := path.Dir(e.Path); e.Outcome == syncs.Deleted && folder != "." && folder != "/"; folder = path.Dir(folder) {
@@ -48,7 +55,8 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 		if err := hooks.Guard.check(ctx); err != nil {
 			return err
 		}
-		if err := s.removeIfEmpty(hooks.Guard.fence(ctx), folder); backend.IsBusy(err) {
+		err := s.removeIfEmpty(hooks.Guard.fence(ctx), folder, hooks.Waiting)
+		if backend.IsBusy(err) && s.pool.IsOutage(ctx) {
 			return err
 		}
 	}
@@ -57,26 +65,30 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 
 // removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
 // harm, so only the error of a server that stays busy matters.
-func (p *pair) removeIfEmpty(ctx context.Context, folder string) error {
+func (p *pair) removeIfEmpty(ctx context.Context, folder string, waiting WaitFunc) error {
 	if p.source.Local != nil && !p.rules.Filter.SkipsFolder(folder+"/") {
 		if info, err := p.source.Describe(ctx, folder); err == nil && info.Dir {
 			return nil
 		}
 	}
 	if x := p.destination; !x.Scheme.HasBuckets() || x.keepsFolders(ctx) {
-		return p.removeEmpty(ctx, x, folder+"/")
+		return p.removeEmpty(ctx, x, folder+"/", waiting)
 	}
 	return nil
 }
 
-// whileBusy returns the policy for the requests that remove folders.
-func (p *pair) whileBusy() retry.Policy {
-	return retry.Policy{Retries: p.spec.Template.Retries, Retryable: backend.IsBusy}
+// whileBusy returns the policy for the requests that remove a folder. The function waiting may be nil.
+func (p *pair) whileBusy(folder string, waiting WaitFunc) retry.Policy {
+	policy := retry.Policy{Retries: p.spec.Template.Retries, Retryable: backend.IsBusy}
+	if waiting != nil {
+		policy.Waiting = func(cause error, _ time.Duration) { waiting(folder, backend.AsError(cause)) }
+	}
+	return policy
 }
 
 // removeEmpty repeats [side.removeEmptyOnce] while the server is busy.
-func (p *pair) removeEmpty(ctx context.Context, x *side, folder string) error {
-	return retry.Do(ctx, p.whileBusy(), func() error { return x.removeEmptyOnce(ctx, folder) })
+func (p *pair) removeEmpty(ctx context.Context, x *side, folder string, waiting WaitFunc) error {
+	return retry.Do(ctx, p.whileBusy(folder, waiting), func() error { return x.removeEmptyOnce(ctx, folder) })
 }
 
 // keepsFolders reports whether the side is a bucket with real folders.
@@ -169,7 +181,7 @@ func (d *deleter) delete(ctx context.Context) error {
 		}
 	}
 	if x.Local != nil {
-		d.item.Disconnect()
+		d.item.AwaitDisk()
 	}
 	switch err := x.Remove(ctx, d.Path, now); {
 	case storage.KindOf(err) == storage.ErrMismatch:

@@ -33,7 +33,7 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []syncs.FolderError {
 	if prune && len(folderErrs) == 0 {
 		for _, folder := range slices.Backward(slices.Sorted(maps.Keys(have.folders))) {
 			if !want.folders[folder] && folder != "" && f.guard.check(ctx) == nil {
-				if err := f.removeIfEmpty(ctx, strings.TrimSuffix(folder, "/")); backend.IsBusy(err) {
+				if err := f.removeIfEmpty(ctx, strings.TrimSuffix(folder, "/"), f.Waiting); backend.IsBusy(err) {
 					return []syncs.FolderError{{Folder: folder, AtDestination: true, Err: backend.AsError(err)}}
 				}
 			}

@@ -28,11 +28,14 @@ type Hooks struct {
 	// Transferred is called concurrently after each read of content. It may block to limit the rate.
 	Transferred func(ctx context.Context, n int) error
 	// Waiting is called before the page waits to retry entries, with one of them.
-	Waiting func(path string, err *errcode.Error)
+	Waiting WaitFunc
 	// Done is called when entry number i has ended and its result is durable. Large is called instead
 	// for an entry that the caller must copy; see [Syncer.Finish]. These calls never overlap.
 	Done, Large func(i int, e syncs.Entry)
 }
+
+// A WaitFunc receives the path of a file or folder that will be retried, and the cause.
+type WaitFunc = func(path string, err *errcode.Error)
 
 // attempt is one attempt at an entry.
 type attempt func(ctx context.Context) error

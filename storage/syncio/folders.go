@@ -14,6 +14,9 @@ import (
 
 // Folders creates, adjusts and removes folders when a run writes no more files.
 type Folders struct {
+	// Waiting is called before each wait for a busy server. It may be nil.
+	Waiting WaitFunc
+
 	*pair
 	lister *Lister
 	guard  Guard

@@ -76,7 +76,7 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		if cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
 			break
 		}
-		switch err := f.removeEmpty(ctx, x, folder); {
+		switch err := f.removeEmpty(ctx, x, folder, f.Waiting); {
 		case backend.IsBusy(err):
 			return false, []syncs.FolderError{{Folder: folder, Err: backend.AsError(err)}}
 		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
@@ -88,7 +88,7 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 
 // listSource returns the folders of the source that can be listed. It fails only if the server stays busy.
 func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
-	return retry.Get(ctx, f.whileBusy(), func() (map[string]bool, error) {
+	return retry.Get(ctx, f.whileBusy("", f.Waiting), func() (map[string]bool, error) {
 		tree := f.lister.listTree(ctx, f.source.Tree)
 		for _, failed := range tree.folderErrs {
 			if backend.IsBusy(failed.Err) {

@@ -95,6 +95,6 @@ func (p *preparer) removeEmptyFolders(ctx context.Context, folder string) {
 		p.removeEmptyFolders(ctx, below)
 	}
 	if p.guard.check(ctx) == nil {
-		_ = p.removeIfEmpty(ctx, folder) // the copy reports a folder that stays
+		_ = p.removeIfEmpty(ctx, folder, nil) // the copy reports a folder that stays
 	}
 }

@@ -73,6 +73,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onPagePlanned(ev)
 	case PlanDelayed:
 		m.onPlanDelayed(ev)
+	case FoldersDelayed:
+		m.onFoldersDelayed(ev)
 	case PlanEnded:
 		m.onPlanEnded(ev)
 	case BatchesDeleted:

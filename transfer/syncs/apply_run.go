@@ -319,6 +319,13 @@ func (m *machine) endStep() {
 	}
 }
 
+// onFoldersDelayed shows the reason for a wait until the run ends.
+func (m *machine) onFoldersDelayed(ev FoldersDelayed) {
+	if a := m.activity; a != nil && a.calling && !a.ended {
+		m.run().Reason = RetryReason("the removal of a folder", ev.Err)
+	}
+}
+
 func (m *machine) onFoldersFinished(folderErrs []FolderError) {
 	m.run().AddFolderErrors(folderErrs)
 	if !m.confirmArrivals() {

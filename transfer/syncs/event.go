@@ -87,6 +87,8 @@ type (
 		Plan int64
 		Err  *errcode.Error
 	}
+	// FoldersDelayed reports that the call [FinishFolders] waits to repeat a request.
+	FoldersDelayed struct{ Err *errcode.Error }
 	// PlanEnded reports the end of the planner. Err is nil if the plan is complete.
 	PlanEnded struct {
 		Plan int64
@@ -200,6 +202,7 @@ func (Tick) event()              {}
 func (Forgotten) event()         {}
 func (PagePlanned) event()       {}
 func (PlanDelayed) event()       {}
+func (FoldersDelayed) event()    {}
 func (PlanEnded) event()         {}
 func (BatchesDeleted) event()    {}
 func (CallEnded) event()         {}
