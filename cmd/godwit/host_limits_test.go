@@ -7,11 +7,11 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"golang.org/x/net/webdav"
 
@@ -20,7 +20,7 @@ import (
 
 // serveSerially starts a WebDAV server, and counts the requests that arrive during another one.
 func serveSerially(t *testing.T) (url string, overlaps *atomic.Int32) {
-	const latency = 2 * time.Millisecond
+	const yields = 2000
 	handler := &webdav.Handler{FileSystem: webdav.NewMemFS(), LockSystem: webdav.NewMemLS()}
 	overlaps = &atomic.Int32{}
 	var active atomic.Int32
@@ -28,7 +28,9 @@ func serveSerially(t *testing.T) (url string, overlaps *atomic.Int32) {
 		if active.Add(1) > 1 {
 			overlaps.Add(1)
 		}
-		time.Sleep(latency)
+		for range yields { // lets a request that was sent at the same time arrive
+			runtime.Gosched()
+		}
 		response := httptest.NewRecorder()
 		handler.ServeHTTP(response, r)
 		active.Add(-1) // before the client can send its next request

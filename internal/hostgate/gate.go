@@ -42,11 +42,9 @@ type gate struct {
 // login is the limiter whose limits are learned.
 type login struct {
 	limiter
-	learner hostlimit.Learner
-	spacing hostlimit.Spacing
-	denials hostlimit.Denials
-	// accepted is set once [Pass.AwaitRepeat] has seen a request succeed.
-	accepted bool
+	learner     hostlimit.Learner
+	spacing     hostlimit.Spacing
+	permissions [accesses]permission
 	// peak is the most connections that were in use at a time.
 	peak int
 	// spare has the holders with Request.Spare.
@@ -178,6 +176,7 @@ func nextCheck(now time.Time) time.Time {
 func (g *gate) admit(p *Pass, now time.Time) {
 	p.state = admitted
 	p.began = now
+	p.countInUse(1)
 	p.call.latest.Store(p)
 	for _, l := range p.limiters {
 		l.admit(p, now)

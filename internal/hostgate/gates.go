@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/transfer/hostlimit"
@@ -29,6 +30,8 @@ type Login struct{ Namespace, Account string }
 // Gates has the gates of one node. It is safe for concurrent use, and none of its methods waits.
 type Gates struct {
 	wanted chan struct{}
+	// inUse counts the admitted requests that have a connection of their own.
+	inUse atomic.Int64
 
 	mu    sync.Mutex // guards the fields below, and all gates and passes
 	gates map[hostlimit.Key]*gate
@@ -121,6 +124,9 @@ func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits) 
 
 // Wanted returns a channel that receives when a host comes into use, a queue begins, or a refusal lowers limits.
 func (gs *Gates) Wanted() <-chan struct{} { return gs.wanted }
+
+// InUse returns the number of connections that requests are using, to all hosts.
+func (gs *Gates) InUse() int64 { return gs.inUse.Load() }
 
 func (gs *Gates) notify() {
 	select {

@@ -33,12 +33,16 @@ type server struct {
 }
 
 func (s *server) get(ctx context.Context, file int) bool {
-	for repeats := 0; ; repeats++ {
+	served := false
+	RepeatForbidden(ctx, Reading, func() (*Pass, int) {
 		pass, status := s.send(ctx, file)
-		if !s.mayRepeat || !pass.AwaitRepeat(ctx, status, repeats) {
-			return status == http.StatusOK
+		served = status == http.StatusOK
+		if !s.mayRepeat {
+			return nil, status
 		}
-	}
+		return pass, status
+	})
+	return served
 }
 
 func (s *server) send(ctx context.Context, file int) (*Pass, int) {

@@ -110,6 +110,12 @@ func (p *Pass) countWaiting(change int) {
 	}
 }
 
+func (p *Pass) countInUse(change int64) {
+	if !p.request.Multiplexed {
+		p.gate.all.inUse.Add(change)
+	}
+}
+
 // Waited returns how long the request has waited at the gate.
 func (p *Pass) Waited() time.Duration {
 	if p == nil {
@@ -172,6 +178,7 @@ func (p *Pass) Leave() {
 	case queued:
 		g.dequeue(slices.Index(g.queue, p))
 	case admitted:
+		p.countInUse(-1)
 		p.login.spare = slices.DeleteFunc(p.login.spare, func(other *Pass) bool { return other == p })
 		for _, l := range p.limiters {
 			l.release(p, now)

@@ -100,13 +100,14 @@ func (x *Exchange) Enter(u *url.URL) error {
 	return nil
 }
 
-// AwaitRepeat is [hostgate.Pass.AwaitRepeat] for the response. It never repeats a password that the server has yet to accept.
-func (x *Exchange) AwaitRepeat(repeats int) bool {
-	status := x.Response.StatusCode
+// Result returns what [hostgate.RepeatForbidden] needs to know of the response. A 403 is final if the server has yet
+// to accept the password.
+func (x *Exchange) Result() (_ *hostgate.Pass, status int) {
+	status = x.Response.StatusCode
 	if status == http.StatusForbidden && isOnTrial(x.Context) {
-		return false
+		return nil, status
 	}
-	return x.pass.Load().AwaitRepeat(x.Context, status, repeats)
+	return x.pass.Load(), status
 }
 
 // Expect sets a response timeout. The exchange is canceled if the server, after receiving the whole

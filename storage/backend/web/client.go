@@ -8,10 +8,12 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
 	"godwit/storage/backend"
@@ -194,15 +196,28 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 
 // send sends the request of a hop, and repeats a read whose 403 may be due to the load. Its error may be
 // of any type.
-func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
-	reads := h.method == http.MethodGet || h.method == http.MethodHead
-	for repeats := 0; ; repeats++ {
-		x, err := c.sendWithLogin(ctx, req, h)
-		if err != nil || !reads || !x.AwaitRepeat(repeats) {
-			return x, err
-		}
-		x.Discard()
+func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (x *network.Exchange, err error) {
+	if !readsOneFile(h.method, req.Headers) {
+		return c.sendWithLogin(ctx, req, h)
 	}
+	hostgate.RepeatForbidden(ctx, hostgate.Reading, func() (*hostgate.Pass, int) {
+		if x, err = c.sendWithLogin(ctx, req, h); err != nil {
+			return nil, 0
+		}
+		if x.Response.StatusCode == http.StatusForbidden {
+			x.Discard() // only the header is needed
+		}
+		return x.Result()
+	})
+	return x, err
+}
+
+// readsOneFile reports whether a request reads a file or its properties. Listings have their own test for throttling.
+func readsOneFile(method string, headers []place.Header) bool {
+	if method == "PROPFIND" {
+		return slices.Contains(headers, place.Header{Name: "Depth", Value: "0"})
+	}
+	return method == http.MethodGet || method == http.MethodHead
 }
 
 // sendWithLogin repeats a request for authentication challenges.

@@ -1,9 +1,11 @@
 package webdav_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,6 +76,50 @@ func TestRequestsAtTheGateDoNotRepeatAWrongPassword(t *testing.T) {
 		all.Wait()
 		if methods, _ := s.seen(); methods["HEAD"] != 1 {
 			t.Errorf("got %v, want one request", methods)
+		}
+	})
+}
+
+// publishBurst uploads files at the same time, and returns how many have failed.
+func (s *farServer) publishBurst(t *testing.T, files int) int {
+	var failed atomic.Int32
+	var all sync.WaitGroup
+	for i := range files {
+		all.Go(func() {
+			if s.publish(t, fmt.Sprint("f", i)) != "" {
+				failed.Add(1)
+			}
+		})
+	}
+	all.Wait()
+	return int(failed.Load())
+}
+
+func TestForbiddenInABurstOfUploadsIsRepeated(t *testing.T) {
+	const files = 8
+	for _, method := range []string{"PROPFIND", "PUT", "MOVE"} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newFarServer(t, 40*time.Millisecond)
+			s.refusal = http.StatusForbidden
+			var requests atomic.Int32
+			s.refuses = func(r *http.Request) bool { return r.Method == method && requests.Add(1)/2 == 2 }
+			if failed := s.publishBurst(t, files); failed > 0 {
+				t.Errorf("%d uploads have failed after 403 for %s", failed, method)
+			}
+			s.expectListing(t, files)
+		})
+	}
+}
+
+func TestLoginThatMayOnlyReadRepeatsNoUpload(t *testing.T) {
+	const files = 8
+	synctest.Test(t, func(t *testing.T) {
+		s := newFarServer(t, 40*time.Millisecond)
+		s.refusal = http.StatusForbidden
+		s.refuses = func(r *http.Request) bool { return r.Method != "PROPFIND" }
+		failed := s.publishBurst(t, files)
+		if got, _ := s.seen(); failed != files || got["PUT"] > 2*files { // the second follows a check of the folder
+			t.Errorf("%d uploads have failed after %v, want all after two PUTs each", failed, got)
 		}
 	})
 }

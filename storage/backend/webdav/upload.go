@@ -279,12 +279,8 @@ func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) err
 	repeated := false
 	return repeatIfBusy(c.ctx, func() error {
 		if repeated {
-			there, err := c.lookupOnce(to)
-			if err != nil {
+			if err := c.checkDestination(to, overwrite); err != nil {
 				return err
-			}
-			if there.Dir || (there.Exists && overwrite == fileserver.OverwriteNever) {
-				return fileserver.Exists()
 			}
 		}
 		repeated = true
@@ -292,13 +288,23 @@ func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) err
 	})
 }
 
+// checkDestination fails if a MOVE would replace what it must not.
+func (c *uploadConn) checkDestination(url string, overwrite fileserver.Overwrite) error {
+	there, err := c.lookupOnce(url)
+	if there.Dir || (there.Exists && overwrite == fileserver.OverwriteNever) {
+		return fileserver.Exists()
+	}
+	return err
+}
+
 func (c *uploadConn) renameOnce(from, to string, overwrite fileserver.Overwrite) error {
+	stillSafe := func() bool { return c.checkDestination(to, overwrite) == nil }
 	move := func(destination string) (*httpupload.Reply, *upload.Failure) {
 		header := http.Header{"Destination": {destination}, "Overwrite": {"T"}}
 		if overwrite == fileserver.OverwriteNever {
 			header.Set("Overwrite", "F")
 		}
-		return c.client.change(c.ctx, c.locate(from), httpupload.Message{Method: "MOVE", Header: header, Once: true})
+		return c.client.change(c.ctx, c.locate(from), httpupload.Message{Method: "MOVE", Header: header, Once: true, StillSafe: stillSafe})
 	}
 	destination := httpURL(to)
 	r, f := move(destination)

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -50,6 +51,9 @@ type Message struct {
 	// Once means that the request must not be sent twice. Many servers respond with 301 or 302
 	// after executing it, so these redirects are not followed.
 	Once bool
+	// StillSafe, if not nil, allows repeating such a request after a 403 and a pause. It reports whether what was
+	// checked before the request still holds.
+	StillSafe func() bool
 	// Keyless omits the Idempotency-Key, because the request is one of several that must not share
 	// a key.
 	Keyless bool
@@ -87,11 +91,7 @@ func (c *Sender) follow(ctx context.Context, d *upload.Upload, m Message, home, 
 	sent := false
 	target := first
 	for redirects := 0; ; redirects++ {
-		var auth network.Auth
-		r, f := c.once(ctx, d, m, home, target, &auth)
-		for f == nil && auth.Repeat { // a refused request was not carried out
-			r, f = c.once(ctx, d, m, home, target, &auth)
-		}
+		r, f := c.send(ctx, d, m, home, target)
 		if f != nil {
 			f.Sent = f.Sent || sent
 			return nil, f
@@ -146,6 +146,37 @@ func (m *Message) endpoints(d *upload.Upload) (home, target *url.URL, e *errcode
 	return home, target, nil
 }
 
+// send sends a request, and repeats it after a 403 that may be due to the load.
+func (c *Sender) send(ctx context.Context, d *upload.Upload, m Message, home, target *url.URL) (r *Reply, f *upload.Failure) {
+	if m.Once && m.StillSafe == nil {
+		return c.sendWithLogin(ctx, d, m, home, target)
+	}
+	access := hostgate.Writing
+	if m.Method == http.MethodHead || m.Method == http.MethodOptions {
+		access = hostgate.Reading
+	}
+	hostgate.RepeatForbidden(ctx, access, func() (*hostgate.Pass, int) {
+		if r != nil && m.Once && !m.StillSafe() {
+			return nil, 0
+		}
+		if r, f = c.sendWithLogin(ctx, d, m, home, target); f != nil {
+			return nil, 0
+		}
+		return r.exchange.Result()
+	})
+	return r, f
+}
+
+// sendWithLogin repeats a request for authentication challenges, after which it was not executed.
+func (c *Sender) sendWithLogin(ctx context.Context, d *upload.Upload, m Message, home, target *url.URL) (*Reply, *upload.Failure) {
+	var auth network.Auth
+	r, f := c.once(ctx, d, m, home, target, &auth)
+	for f == nil && auth.Repeat {
+		r, f = c.once(ctx, d, m, home, target, &auth)
+	}
+	return r, f
+}
+
 // once sends one request and follows no redirects.
 func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, target *url.URL, auth *network.Auth) (*Reply, *upload.Failure) {
 	if e := upload.MayChange(ctx); e != nil {
@@ -182,7 +213,7 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 		return nil, f
 	}
 	x.Response = resp
-	r := &Reply{URL: target, Status: resp.StatusCode, Header: resp.Header}
+	r := &Reply{URL: target, Status: resp.StatusCode, Header: resp.Header, exchange: x}
 	r.read(x, c.config.StallTimeout)
 	_ = resp.Body.Close()
 	read, left, _ := s.state()

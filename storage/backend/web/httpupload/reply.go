@@ -34,6 +34,8 @@ type Reply struct {
 	// before the response arrived. Left is the number of bytes that were not sent.
 	Broken, sent bool
 	Left         int64
+	// exchange has ended.
+	exchange *network.Exchange
 }
 
 // OK reports whether the status is 2xx.
