@@ -235,6 +235,7 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Gates == nil {
 		c.Gates = hostgate.New()
 	}
+	admission.ChargeConnections(c.Gates, c.Buffers)
 	if c.HostRules == nil {
 		c.HostRules = func() *hostlimit.Rules { return nil }
 	}

@@ -202,6 +202,9 @@ func (l *logic) HandleResult(ctx actor.Context, msg any) {
 		}
 	case *connectionsTaken:
 		l.onAdmission(ctx, msg)
+	case batch.SmallDone:
+		l.onSmallDone(ctx)
+		l.report(msg)
 	case batch.PlanRead:
 		msg.Restriction = l.restriction()
 		l.report(msg)

@@ -32,11 +32,14 @@ type slot struct {
 	// granted means that admission has granted the slot.
 	granted bool
 	// change is the latest connection limit that has not been applied yet. reducing means that a
-	// goroutine is taking back connections to meet a lower limit.
+	// goroutine waits for connections to close, to meet a lower limit.
 	change   *admission.ConnectionsChanged
 	reducing bool
-	// surrendered passes a freed connection to the goroutine that is taking back connections.
-	surrendered chan struct{}
+	// excess counts the open connections above the limit. The file that closes the last one sends to reduced.
+	excess  atomic.Int64
+	reduced chan struct{}
+	// unfinished counts the files of the attempt, and usable is how many connections admission assumes they can use.
+	unfinished, usable int
 }
 
 // connectionsTaken reports that the connections above a limit are closed.
@@ -67,18 +70,26 @@ func (s *slot) connect(ctx context.Context) (release func(), err error) {
 
 // disconnect frees a connection. A lowered limit takes precedence over waiting files.
 func (s *slot) disconnect() {
-	select {
-	case s.surrendered <- struct{}{}:
-	default:
+	if !s.reduce() {
 		s.connections <- struct{}{}
 	}
+}
+
+// reduce subtracts a closed connection from the excess, and reports whether there was any.
+func (s *slot) reduce() bool {
+	left := s.excess.Add(-1) // it is set anew for each change, so it may fall below 0
+	if left == 0 {
+		s.reduced <- struct{}{}
+	}
+	return left >= 0
 }
 
 // host returns the host whose links the batch uses, and for which its traffic is counted.
 func (l *logic) host() string { return l.state.Spec.Template.Server().Host() }
 
 func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
-	l.slot = &slot{connections: make(chan struct{}, maxConnections), surrendered: make(chan struct{})}
+	l.slot = &slot{connections: make(chan struct{}, maxConnections), reduced: make(chan struct{}, 1)}
+	l.slot.usable = min(l.state.MaxConnections(), maxConnections)
 	t := &l.state.Spec.Template
 	ctx.Send(l.cfg.Admission, &admission.Request{
 		ID:        l.At.ID,
@@ -91,7 +102,22 @@ func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 		Started:   e.Started,
 		NotBefore: e.NotBefore,
 		Size:      e.Size,
+
+		MaxConnections: l.slot.usable,
 	})
+}
+
+// onSmallDone leaves to other jobs the connections that the last files cannot use. It reports them in steps of an eighth.
+func (l *logic) onSmallDone(ctx actor.Context) {
+	s := l.slot
+	if s == nil {
+		return
+	}
+	s.unfinished--
+	if s.unfinished > 0 && s.unfinished <= s.usable*7/8 {
+		s.usable = s.unfinished
+		ctx.Send(l.cfg.Admission, &admission.NeedsFewer{ID: l.At.ID, MaxConnections: s.usable})
+	}
 }
 
 // releaseSlot frees the slot, or withdraws the request for one.
@@ -161,11 +187,14 @@ func (l *logic) changeConnections(ctx actor.Context, s *slot) {
 	s.allowed = limit
 	s.change = nil
 	s.reducing = true
+	s.excess.Store(int64(excess))
 	l.Go(ctx, func(c context.Context) any {
-		for range excess {
+		for waiting := excess > 0; waiting; {
 			select {
-			case <-s.surrendered:
+			case <-s.reduced:
+				waiting = false
 			case <-s.connections:
+				s.disconnect()
 			case <-c.Done():
 				return nil
 			}

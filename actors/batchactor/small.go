@@ -37,10 +37,8 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 	}
 	open := l.boundOpener(e.Entries...)
 	deletes := l.state.Deletes
-	rate := l.state.Spec.Template.RateLimit
-	if l.state.Spec.Template.RateSchedule != "" { // it may lift the limit at any time
-		rate = 0
-	}
+	l.slot.unfinished = len(e.Entries)
+	most := l.state.MaxConnections()
 	l.slot.stop = l.start(ctx, func(c context.Context) batch.Event {
 		syncer, err := open(c)
 		switch {
@@ -48,7 +46,7 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 		case deletes:
 			err = syncer.Delete(c, e.Entries, hooks)
 		default:
-			hooks.Concurrency = batch.Concurrency(e.Entries, rate, syncer.Concurrency())
+			hooks.Concurrency = min(most, syncer.Concurrency())
 			err = syncer.Apply(c, e.Entries, hooks)
 		}
 		panics.Raise(err)

@@ -25,6 +25,9 @@ type BufferPool struct {
 	inUse, idle int64
 	// free holds the idle buffers by their capacity, guarded by mu.
 	free map[int][][]byte
+	// overhead is nil or the argument of SetOverhead, and withheld the part of sem that it has; guarded by mu.
+	overhead func() int64
+	withheld int64
 }
 
 // NewBufferPool returns a pool that lends at most budgetBytes at a time.
@@ -38,6 +41,33 @@ func NewBufferPool(budgetBytes int64) *BufferPool {
 
 // Budget is the number of bytes the pool lends at most.
 func (p *BufferPool) Budget() int64 { return p.budget }
+
+// SetOverhead makes memory outside the pool count against the budget. The function returns its current size in
+// bytes, and must not block. Buffers are never taken back, and a single buffer may have the whole budget.
+func (p *BufferPool) SetOverhead(size func() int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.overhead = size
+}
+
+// release returns bytes to the budget, except those that the overhead needs.
+func (p *BufferPool) release(freed int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var needed int64
+	if p.overhead != nil && p.inUse > 0 { // otherwise no Put would end a wait
+		needed = p.overhead()
+	}
+	p.withheld += freed
+	if p.withheld >= needed {
+		p.sem.Release(p.withheld - needed)
+		p.withheld = needed
+		return
+	}
+	if more := min(needed, p.budget-p.inUse) - p.withheld; more > 0 && p.sem.TryAcquire(more) {
+		p.withheld += more
+	}
+}
 
 // InUse returns the number of bytes in use.
 func (p *BufferPool) InUse() int64 {
@@ -62,6 +92,7 @@ func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 		return nil, nil
 	}
 	size := min(BufferSize(n), int(p.budget))
+	p.release(0) // the overhead may have changed
 	if err := p.sem.Acquire(ctx, int64(size)); err != nil {
 		return nil, &storage.Error{Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrUnavailable, Err: err}
 	}
@@ -83,7 +114,7 @@ func (p *BufferPool) Put(buf []byte) {
 	p.idle += int64(size)
 	p.free[size] = append(p.free[size], buf[:0])
 	p.mu.Unlock()
-	p.sem.Release(int64(size))
+	p.release(int64(size))
 }
 
 // take adds size to the bytes in use and returns an idle buffer of that size. If there is none, it
@@ -97,7 +128,7 @@ func (p *BufferPool) take(size int) []byte {
 		return p.pop(size)
 	}
 	for class := range p.free {
-		for len(p.free[class]) > 0 && p.inUse+p.idle > p.budget {
+		for len(p.free[class]) > 0 && p.inUse+p.idle+p.withheld > p.budget {
 			p.pop(class)
 			p.idle -= int64(class)
 		}

@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -39,6 +40,18 @@ func Concurrency(entries []syncs.Entry, rate int64, limit int) int {
 	}
 	inTwoSeconds := 2 * float64(rate) * float64(files) / float64(bytes)
 	return int(min(max(inTwoSeconds, 2), float64(limit)))
+}
+
+// MaxConnections returns how many connections the pending small files can use, at least 1.
+func (s *State) MaxConnections() int {
+	t := &s.Spec.Template
+	most := max(1, int(s.remainingSmall()))
+	most = min(most, cmp.Or(t.Connections, most))
+	if t.RateLimit == 0 || t.RateSchedule != "" { // a schedule may lift the limit at any time
+		return most
+	}
+	entries, _ := s.pendingSmall()
+	return Concurrency(entries, t.RateLimit, most)
 }
 
 // attempt is one attempt to execute the entries that need no transfer. It uses one slot of the node.
@@ -112,10 +125,10 @@ func (m *machine) onSlotGranted() {
 }
 
 // pendingSmall returns copies of the pending entries without a transfer, and their indexes.
-func (m *machine) pendingSmall() (entries []syncs.Entry, indexes []int) {
-	for i := range m.entries {
-		e := &m.entries[i]
-		if e.Action != syncs.NoAction && (e.Action == syncs.Delete) == m.Deletes && m.large[i] == nil {
+func (s *State) pendingSmall() (entries []syncs.Entry, indexes []int) {
+	for i := range s.entries {
+		e := &s.entries[i]
+		if e.Action != syncs.NoAction && (e.Action == syncs.Delete) == s.Deletes && s.large[i] == nil {
 			entries = append(entries, e.Clone())
 			indexes = append(indexes, i)
 		}

@@ -51,7 +51,7 @@ func NewTransport(dial Dialer, proxy func(*http.Request) (*url.URL, error), root
 		IdleConnTimeout:        idleTimeout,
 		MaxResponseHeaderBytes: maxResponseHeader,
 		DisableCompression:     true,
-		ReadBufferSize:         64 << 10,
+		ReadBufferSize:         8 << 10, // larger reads bypass it
 		WriteBufferSize:        8 << 10,
 	}
 }

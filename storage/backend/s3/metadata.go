@@ -38,10 +38,10 @@ func parseMetadata(header http.Header) (m content.Metadata, token string) {
 	}
 	m.ContentEncoding = withoutChunking(m.ContentEncoding)
 	for name, values := range header {
-		key, isUser := strings.CutPrefix(strings.ToLower(name), userPrefix)
-		if !isUser {
+		if len(name) < len(userPrefix) || !strings.EqualFold(name[:len(userPrefix)], userPrefix) {
 			continue
 		}
+		key := strings.ToLower(name[len(userPrefix):])
 		value := strings.Join(values, ",")
 		if key == tokenKey {
 			token = value

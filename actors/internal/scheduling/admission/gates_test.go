@@ -299,7 +299,7 @@ func TestConnectionsOfANode(t *testing.T) {
 		{[]string{"example.org"}, 256 << 20, 4096, 8},
 		{[]string{"s3://lake"}, 256 << 20, 4096, 256},
 		{[]string{localDisks}, 256 << 20, 0, 256},
-		{[]string{"s3://lake"}, 16 << 20, 4096, 128},
+		{[]string{"s3://lake"}, 16 << 20, 4096, 64},
 		{[]string{"s3://lake"}, 256 << 20, 256, 32},
 		{[]string{"s3://a", "s3://b", "gs://c", "az://d"}, 256 << 20, 4096, 128},
 	} {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"godwit/internal/hostgate"
+	"godwit/storage/backend"
 	"godwit/transfer/hostlimit"
 )
 
@@ -11,20 +12,26 @@ import (
 const localDisks = ""
 
 // The cost of a connection. It has buffers of its own, and a socket beside up to three local files. Half of the
-// open files are left to everything else.
+// open files are left to everything else, and so are all but one of memoryParts of the memory budget.
 const (
-	connectionMemory = 128 << 10
+	connectionMemory = 64 << 10
 	connectionFiles  = 8
+	memoryParts      = 4
 )
 
 // NodeConnections returns how many connections a node can afford with a memory budget in bytes and a limit on
 // open files, which is 0 if it is unknown.
 func NodeConnections(memory, openFiles int64) int {
-	affordable := memory / connectionMemory
+	affordable := memory / memoryParts / connectionMemory
 	if openFiles > 0 {
 		affordable = min(affordable, openFiles/connectionFiles)
 	}
 	return int(affordable)
+}
+
+// ChargeConnections makes the connections in use count against the budget of a pool.
+func ChargeConnections(gates *hostgate.Gates, pool *backend.BufferPool) {
+	pool.SetOverhead(func() int64 { return min(gates.InUse()*connectionMemory, pool.Budget()/memoryParts) })
 }
 
 // policy has the limits of hosts as they follow from the settings and the size of the cluster. It is a value that

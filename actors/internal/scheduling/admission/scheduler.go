@@ -57,13 +57,19 @@ type scheduler struct {
 	// busy has the pauses that each host has asked for, and loginKey is the key of their pseudonyms.
 	busy     map[string]pauses
 	loginKey func() []byte
-	// pending counts, by host, the running jobs that have no response yet. silent is how many of
-	// these jobs have waited so long that their slots are lent to other jobs. overdrawn has the
+	// pending counts, by host, the running jobs that have no response yet. silent has the slots of those
+	// that have waited so long that their slots are lent to other jobs, in parts. overdrawn has the
 	// hosts whose jobs are blocked because they may not borrow such a slot.
 	pending   map[string]int
 	silent    int
 	overdrawn map[string]bool
 	freed     freedSlots
+	// taken has the slots of all running jobs, in parts; see slotParts.
+	taken int
+	// quick counts, by bucket, the transfers in a row that were small and quick, and light its light jobs.
+	quick, light map[string]int
+	// ceilings counts the running jobs that cannot use any number of connections.
+	ceilings map[ceiling]int
 	// meanSize is the average size of recent jobs in bytes, and sized is the number of those jobs.
 	meanSize, sized int64
 }
@@ -117,6 +123,9 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		queuedIn:    map[int]int{},
 		queuedSizes: map[*waiter]int{},
 		pending:     map[string]int{},
+		quick:       map[string]int{},
+		light:       map[string]int{},
+		ceilings:    map[ceiling]int{},
 		overdrawn:   map[string]bool{},
 		leases:      map[string]hostLease{},
 		asked:       map[string]time.Time{},
@@ -155,6 +164,7 @@ func (s *scheduler) remove(id string) bool {
 		// This job was unblocked to use a free connection. Offer that connection to another job.
 		s.unblock(e.request.Host, time.Now())
 		s.unneeded = append(s.unneeded, e.request.Host)
+		s.forgetIfUnused(e.request.Host)
 		s.leave(e.tenant)
 	}
 	w, ok := s.running[id]
@@ -165,6 +175,7 @@ func (s *scheduler) remove(id string) bool {
 	s.endPending(w)
 	s.countSlot(w, -1)
 	s.leaveHost(w)
+	s.noteEnd(w, time.Now())
 	s.unblockAll(time.Now())
 	s.leave(w.tenant)
 	if w.high() {
@@ -179,6 +190,7 @@ func (s *scheduler) remove(id string) bool {
 func (s *scheduler) countSlot(g *grant, n int) {
 	t := g.tenant
 	t.running += n
+	s.countParts(g, n)
 	if g.high() {
 		t.runningHigh += n
 	}
@@ -326,6 +338,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 		since:     now,
 		announced: &ConnectionsChanged{},
 		wanted:    1,
+		light:     s.isLight(&e.request),
 	}
 	s.running[g.ID] = g
 	s.countHost(g, 1)

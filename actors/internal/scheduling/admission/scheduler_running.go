@@ -18,13 +18,13 @@ const (
 
 // hasSlot reports whether a slot is free or can be borrowed.
 func (s *scheduler) hasSlot() bool {
-	return len(s.running)-s.silent < s.slots && len(s.running) < s.slots+max(s.slots, minLendable)
+	return s.freeSlots() > 0 && s.usedSlots() < s.slots+max(s.slots, minLendable)
 }
 
 // mayUseSlot reports whether a job for a host may use the slot that hasSlot has found. No host ever
-// has more jobs than the node has slots.
+// has more slots than the node.
 func (s *scheduler) mayUseSlot(host string) bool {
-	return len(s.running) < s.slots || (s.perHost[host] < s.slots && s.pending[host] < maxPending)
+	return s.usedSlots() < s.slots || (s.perHost[host] < s.slots && s.pending[host] < maxPending)
 }
 
 // markSilent lends the slots of jobs that have waited too long for a response.
@@ -32,7 +32,7 @@ func (s *scheduler) markSilent(now time.Time) {
 	for _, g := range s.running {
 		if !g.responded && !g.silent && now.Sub(g.since) >= silentAfter {
 			g.silent = true
-			s.silent++
+			s.silent += g.parts()
 		}
 	}
 }
@@ -51,6 +51,7 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	g.setWanted(max(1, p.Connections))
 	first := !g.responded
 	s.endPending(g)
+	s.noteSize(g)
 	return first
 }
 
@@ -60,7 +61,7 @@ func (s *scheduler) endPending(g *grant) {
 		addCount(s.pending, g.Host, -1)
 	}
 	if g.silent {
-		s.silent--
+		s.silent -= g.parts()
 	}
 	g.responded = true
 	g.silent = false

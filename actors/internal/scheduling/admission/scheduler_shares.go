@@ -1,6 +1,9 @@
 package admission
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Running jobs share the connections to a host. When a job must reduce its connections, other jobs
 // can use them only after the job has closed them.
@@ -26,6 +29,23 @@ type grant struct {
 	preempted time.Time
 	// idle means that the job has a slot, but needs no connection to its host at the moment.
 	idle bool
+	// light means that the job takes only a part of a slot, and one connection.
+	light bool
+}
+
+// maxConnections returns how many connections a job can use, 0 for any number.
+func (g *grant) maxConnections() int {
+	if g.light {
+		return 1
+	}
+	return g.MaxConnections
+}
+
+// ceiling stands for the jobs of a namespace that can use only so many connections to a host.
+type ceiling struct {
+	tenant      *tenant
+	host        string
+	connections int
 }
 
 // setIdle sets whether a running job needs connections. A job that needs a connection again gets
@@ -47,14 +67,27 @@ func (s *scheduler) setIdle(id string, idle bool) {
 	s.toAsk = append(s.toAsk, g.Host)
 }
 
+// setMaxConnections sets how many connections a running job can use.
+func (s *scheduler) setMaxConnections(id string, n int) {
+	if g := s.running[id]; g != nil && !g.idle {
+		s.countHost(g, -1)
+		g.MaxConnections = n
+		s.countHost(g, 1)
+	}
+}
+
 // countHost counts a running job that begins (1) or ceases (-1) to need its host.
 func (s *scheduler) countHost(g *grant, n int) {
 	addCount(s.perHost, g.Host, n)
+	if most := g.maxConnections(); most > 0 {
+		addCount(s.ceilings, ceiling{g.tenant, g.Host, most}, n)
+	}
 	g.tenant.countHost(g.Host, hostUse{jobs: n, wanted: n * g.wanted})
 }
 
 // setWanted sets how many connections a running job could use.
 func (g *grant) setWanted(n int) {
+	n = min(n, cmp.Or(g.MaxConnections, n))
 	if !g.idle {
 		g.tenant.countHost(g.Host, hostUse{wanted: n - g.wanted})
 	}
@@ -84,7 +117,7 @@ func (s *scheduler) usable(host string, now time.Time) int {
 }
 
 // freeSlots returns how many more jobs may get a slot.
-func (s *scheduler) freeSlots() int { return max(0, s.slots-len(s.running)+s.silent) }
+func (s *scheduler) freeSlots() int { return max(0, s.slots-(s.taken-s.silent)/slotParts) }
 
 // share returns how many connections each job of a namespace may open to a host. The namespace's
 // part of the connections is divided among its running jobs and its jobs that wait only for a
@@ -98,7 +131,26 @@ func (s *scheduler) share(t *tenant, host string, now time.Time) int {
 	if s.contested(t, host) {
 		part = s.partOf(t, host, part)
 	}
-	return max(1, part/max(1, jobs))
+	return s.level(t, host, part, jobs)
+}
+
+// level divides connections equally among a number of jobs, and gives what some cannot use to the others.
+func (s *scheduler) level(t *tenant, host string, connections, jobs int) int {
+	level := max(1, connections/max(1, jobs))
+	for {
+		rest := connections
+		others := jobs
+		for c, n := range s.ceilings {
+			if c.tenant == t && c.host == host && c.connections <= level {
+				rest -= n * c.connections
+				others -= n
+			}
+		}
+		if others <= 0 || rest/others <= level {
+			return level
+		}
+		level = rest / others
+	}
 }
 
 // contested reports whether a host has jobs of namespaces other than t.
@@ -168,6 +220,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 	}
 	free := max(0, s.limit(g.Host, now)-s.connections[g.Host])
 	n := min(s.share(g.tenant, g.Host, now), g.open+free)
+	n = min(n, cmp.Or(g.maxConnections(), n))
 	if n == g.announced.Connections {
 		return nil
 	}
@@ -178,7 +231,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 
 // sharesLike reports whether two jobs are equal in all that [scheduler.connectionsChanged] looks at.
 func (g *grant) sharesLike(o *grant) bool {
-	return g.tenant == o.tenant && g.Host == o.Host && g.idle == o.idle &&
+	return g.tenant == o.tenant && g.Host == o.Host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
 		g.open == o.open && g.announced.Connections == o.announced.Connections
 }
 

@@ -82,6 +82,8 @@ type (
 		NotBefore time.Time
 		// Size is the number of bytes that the job has left, 0 if that is not known.
 		Size int64
+		// MaxConnections is how many connections a batch can use. It is 0 for a transfer.
+		MaxConnections int
 	}
 	// Release withdraws a request, and frees its slot.
 	Release struct{ ID string }
@@ -108,6 +110,11 @@ type (
 	NeedsHost struct {
 		ID    string
 		Needs bool
+	}
+	// NeedsFewer lowers [Request.MaxConnections] for a running job.
+	NeedsFewer struct {
+		ID             string
+		MaxConnections int
 	}
 	// Progress is the regular report of a running job whose host has responded.
 	Progress struct {
@@ -222,6 +229,9 @@ func (s *slots) Receive(ctx actor.Context) {
 	case *NeedsHost:
 		s.scheduler.setIdle(msg.ID, !msg.Needs)
 		s.admit(ctx)
+	case *NeedsFewer:
+		s.scheduler.setMaxConnections(msg.ID, msg.MaxConnections)
+		s.announceShares(ctx)
 	case *HostBusy:
 		s.scheduler.hostBusy(msg, time.Now())
 	case *slotDue:

@@ -145,6 +145,9 @@ var regionalHost = sync.OnceValue(func() *regexp.Regexp {
 // hostIn returns the equivalent of host in the given region. minio-go does not know the newest
 // regions.
 func hostIn(region, host string) string {
+	if !strings.Contains(host, ".amazonaws.com") {
+		return host
+	}
 	return regionalHost().ReplaceAllString(host, "${1}"+region+"${2}")
 }
 
