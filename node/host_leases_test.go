@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -135,8 +136,10 @@ func TestClusterShowsTheRateThatLimitsIt(t *testing.T) {
 	})
 }
 
-// syncDistantBucket returns how long a cluster takes for small files in a bucket that is 200 ms away.
-func (s *simulation) syncDistantBucket(nodes, files int) time.Duration {
+const bucketRoundTrip = 200 * time.Millisecond
+
+// fillDistantBucket puts small files into the bucket lake, whose requests take bucketRoundTrip.
+func (s *simulation) fillDistantBucket(files int) {
 	for i := range files {
 		put := httptest.NewRequest(http.MethodPut, fmt.Sprintf("/lake/%05d", i), strings.NewReader("content"))
 		s.store.ServeHTTP(httptest.NewRecorder(), put)
@@ -146,10 +149,14 @@ func (s *simulation) syncDistantBucket(nodes, files int) time.Duration {
 			return s3test.Fault{}
 		}
 		arrived := make(chan struct{})
-		time.AfterFunc(200*time.Millisecond, func() { close(arrived) })
+		time.AfterFunc(bucketRoundTrip, func() { close(arrived) })
 		return s3test.Fault{Wait: arrived}
 	})
-	c := s.startNodes(nodes)
+}
+
+// syncDistantBucket returns how long a cluster takes for the files of a distant bucket.
+func (s *simulation) syncDistantBucket(c *client.Client, files int) time.Duration {
+	s.fillDistantBucket(files)
 	began := time.Now()
 	last := &pb.Sync{Name: "lake", Template: between("", "s3://lake/", "file://"+s.shared.root+"/copy/")}
 	if _, err := c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: last, Run: true}); err != nil {
@@ -167,18 +174,52 @@ func (s *simulation) syncDistantBucket(nodes, files int) time.Duration {
 	return time.Since(began)
 }
 
+// timeOnNodes returns how long a sync of a distant bucket takes.
+func timeOnNodes(t *testing.T, nodes, files int, change ...func(*config.Config)) (took time.Duration) {
+	t.Run(fmt.Sprint(nodes), func(t *testing.T) { // returns when its parallel subtest has ended
+		t.Run("nodes", func(t *testing.T) {
+			simulate(t, func(s *simulation) { took = s.syncDistantBucket(s.startNodes(nodes, change...), files) })
+		})
+	})
+	t.Logf("%d files on %d nodes took %v", files, nodes, took)
+	return took
+}
+
+// Two pages are listed before the first copy, so one node needs 2 + 16 round trips at least, and four need 2 + 4.
 func TestEachNodeHasItsOwnConnectionsToABucket(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	for nodes, limit := range map[int]time.Duration{1: 6 * time.Second, 4: 3 * time.Second} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
-			simulate(t, func(s *simulation) {
-				took := s.syncDistantBucket(nodes, speedtest.Size(4000, 400))
-				s.Logf("the sync took %v", took)
-				if took > limit {
-					s.Errorf("the sync took %v, want at most %v", took, limit)
-				}
-			})
-		})
+	for nodes, roundTrips := range map[int]time.Duration{1: 20, 4: 8} {
+		if took := timeOnNodes(t, nodes, speedtest.Size(4000, 400)); took > roundTrips*bucketRoundTrip {
+			t.Errorf("%d nodes took %v, want at most %d round trips", nodes, took, roundTrips)
+		}
 	}
+}
+
+func TestFourNodesWithFewConnectionsAreThreeTimesAsFast(t *testing.T) {
+	speedtest.Long(t)
+	leastMemory := func(cfg *config.Config) { cfg.MemoryBudget = config.MinMemoryBudget }
+	one := timeOnNodes(t, 1, 4000, leastMemory)
+	if four := timeOnNodes(t, 4, 4000, leastMemory); 3*four > one {
+		t.Errorf("four nodes took %v, want at most a third of %v", four, one)
+	}
+}
+
+func TestSlotsDoNotLimitSmallDownloadsFromABucket(t *testing.T) {
+	speedtest.Full(t)
+	files := speedtest.Size(640, 320)
+	simulate(t, func(s *simulation) {
+		s.fillDistantBucket(files)
+		c := s.startNodes(1)
+		var all sync.WaitGroup
+		for i := range files {
+			name := fmt.Sprintf("%05d", i)
+			all.Go(func() { s.after(c, 0, between("t"+name, "s3://lake/"+name, "file://"+s.shared.root+"/"+name)) })
+		}
+		all.Wait()
+		time.Sleep(7 * bucketRoundTrip) // in which 32 slots would copy 224 files
+		if copied, _ := filepath.Glob(s.shared.root + "/0*"); len(copied) != files {
+			s.Errorf("%d files were copied, want %d", len(copied), files)
+		}
+	})
 }

@@ -9,7 +9,7 @@ import (
 const (
 	// The connections of the first requests. Each response that is served adds one.
 	firstServerConnections = 8
-	firstBucketConnections = 64
+	firstBucketConnections = BucketConnections
 
 	// Limits are lowered when refusalsToLower different requests were refused, and refusals are more than
 	// toleratedShare of the recent responses. So neither a broken file nor a rare failure slows the rest.

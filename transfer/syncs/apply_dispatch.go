@@ -339,16 +339,30 @@ func (m *machine) newBatchID() (best string) {
 	for _, node := range m.saturatedNodes(nodes) {
 		byNode[node] += open
 	}
+	unstarted := m.unstartedBatches()
 	least := 0
 	for salt := range 8 * nodes {
 		id := m.deriveID("batch", run.Number, run.Step, m.activity.dispatcher.position, salt)
 		node, _ := m.Place(id)
-		if best == "" || (node != "" && byNode[node] < least) {
+		busy := byNode[node]*maxWindow + unstarted[node] // a batch that has started ends sooner
+		if best == "" || (node != "" && busy < least) {
 			best = id
-			least = byNode[node]
+			least = busy
 		}
 	}
 	return best
+}
+
+// unstartedBatches counts the batches of each node that are not created yet.
+func (m *machine) unstartedBatches() map[string]int {
+	byNode := map[string]int{}
+	for _, p := range m.activity.dispatcher.window {
+		if p.batch != "" && p.status == nil {
+			node, _ := m.Place(p.batch)
+			byNode[node]++
+		}
+	}
+	return byNode
 }
 
 // saturatedNodes returns the nodes at which one batch alone has more than a node's share of the remaining

@@ -18,6 +18,10 @@ const (
 	// To see the end coming, up to maxLookahead pages are held back until a page arrives after lookaheadTime.
 	maxLookahead  = 64
 	lookaheadTime = slowPage
+	// A full page of files below tinyFile bytes on average takes a few round trips, hardly longer than its listing.
+	// Such pages are not held back, and the first openingPages of them have one part for each node.
+	tinyFile     = 8 << 10
+	openingPages = 16
 )
 
 // Split sets the parts of the pages of a plan for a number of nodes; see [Page.Parts].
@@ -59,6 +63,8 @@ type splitter struct {
 	held  []heldPage
 	// planned is the work of all pages so far, and remaining that of the held pages.
 	planned, remaining int64
+	// released counts the pages.
+	released int
 	// ended means that no further page follows.
 	ended bool
 }
@@ -83,17 +89,18 @@ func (s *splitter) mustRelease(now time.Time) bool {
 		return false
 	}
 	full := int64(len(s.held)) > min(partsPerNode*s.nodes, maxLookahead)
-	return full || s.remaining == 0 || now.Sub(s.held[0].began) >= lookaheadTime
+	return full || s.remaining == 0 || s.held[0].isTiny() || now.Sub(s.held[0].began) >= lookaheadTime
 }
 
 // release splits and returns the first held page.
 func (s *splitter) release() *Page {
 	page := s.held[0].Page
 	s.held = s.held[1:]
+	s.released++
 	var part int64
 	for i := range page.Entries {
 		work := page.Entries[i].work()
-		if work > 0 && part > 0 && part+work/2 > s.batchWork() {
+		if work > 0 && part > 0 && part+work/2 > s.batchWork(page) {
 			page.cuts = append(page.cuts, i)
 			s.remaining -= part
 			part = 0
@@ -104,14 +111,25 @@ func (s *splitter) release() *Page {
 	return page
 }
 
-// batchWork returns how much work the next batch should have. Until the end is in sight, as much work is
+// batchWork returns how much work the next batch of a page should have. Until the end is in sight, as much work is
 // assumed to follow as has been planned.
-func (s *splitter) batchWork() int64 {
+func (s *splitter) batchWork(page *Page) int64 {
+	if page.isTiny() && s.released <= openingPages {
+		pending := page.Counts.Pending
+		files := (pending.Files + s.nodes - 1) / s.nodes
+		return max(files*fileWork+pending.Bytes/s.nodes, minBatchWork)
+	}
 	remaining := s.planned
 	if s.ended {
 		remaining = s.remaining
 	}
 	return max(remaining/(partsPerNode*s.nodes), s.planned/(maxPartsPerNode*s.nodes), minBatchWork)
+}
+
+// isTiny reports whether the page is full of files whose time is that of their round trips.
+func (p *Page) isTiny() bool {
+	pending := p.Counts.Pending
+	return pending.Files >= pageEntries && pending.Bytes < pending.Files*tinyFile
 }
 
 // work returns the work that an entry causes for its batch. The transfer of a large file finds its own node.

@@ -83,3 +83,22 @@ func TestSplitHoldsBackNeitherSlowPagesNorErrors(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestPageOfTinyFilesGoesToAllNodesAtOnce(t *testing.T) {
+	var got []int
+	plan := func(yield func(*Page, error) bool) {
+		page := pageToCopy(pageEntries, 4<<10)
+		for i := range page.Entries {
+			page.Counts.Count(&page.Entries[i], 0)
+		}
+		yield(page, nil)
+		if want := []int{334, 334, 332}; !slices.Equal(got, want) {
+			t.Errorf("got batches of %v files before the next page, want %v", got, want)
+		}
+	}
+	for page := range Split(plan, 3, func() time.Time { return time.Time{} }) {
+		for _, part := range page.Parts() {
+			got = append(got, len(part))
+		}
+	}
+}
