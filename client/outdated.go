@@ -82,23 +82,27 @@ type outline map[string]any
 // list are merged.
 func (o outline) with(m protoreflect.Message) outline {
 	newer := newerOptions[m.Descriptor().Name()]
-	for field, value := range m.Range {
+	fields := m.Descriptor().Fields() // m.Range would allocate
+	for n := range fields.Len() {
+		field := fields.Get(n)
 		name := field.JSONName()
 		switch {
+		case !m.Has(field):
 		case slices.Contains(newer, field.Name()):
 			o = o.set(name, nil)
 		case field.Message() == nil, field.IsMap():
 		case field.IsList():
 			list, _ := o[name].([1]outline)
-			for i := range value.List().Len() {
-				list[0] = list[0].with(value.List().Get(i).Message())
+			items := m.Get(field).List()
+			for i := range items.Len() {
+				list[0] = list[0].with(items.Get(i).Message())
 			}
 			if list[0] != nil {
 				o = o.set(name, list)
 			}
 		default:
 			inner, _ := o[name].(outline)
-			if inner = inner.with(value.Message()); inner != nil {
+			if inner = inner.with(m.Get(field).Message()); inner != nil {
 				o = o.set(name, inner)
 			}
 		}
