@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"godwit/internal/speedtest"
 )
 
 // contentServer serves ranges of the content, and aborts each response after some bytes.
@@ -76,6 +78,7 @@ func randomBytes(n int) []byte {
 // TestContentReads runs the standard library's reader tests while connections break and the first
 // server is down.
 func TestContentReads(t *testing.T) {
+	speedtest.Slow(t)
 	body := randomBytes(2000)
 	content := openTestContent(t, &contentServer{most: 1200}, body)
 	if content.Size() != int64(len(body)) {

@@ -251,6 +251,7 @@ func seenAs(nodes []*process, name, incarnation string) bool {
 }
 
 func TestRestart(t *testing.T) {
+	speedtest.Slow(t)
 	for _, tc := range []struct{ name, where string }{
 		{"at the same address", "n3"},
 		{"at another address", "n3/33"},
@@ -361,6 +362,7 @@ func TestUpdateWhileLeaving(t *testing.T) {
 
 // TestLeavingWhileAnotherJoins checks that a joining node also learns that a node leaves.
 func TestLeavingWhileAnotherJoins(t *testing.T) {
+	speedtest.Slow(t)
 	for after := time.Duration(0); after <= 20*time.Millisecond; after += time.Millisecond {
 		t.Run(after.String(), func(t *testing.T) {
 			inBubble(t, 17, func(t *testing.T, w *world) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"godwit/cluster"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -113,6 +114,7 @@ func until(t *testing.T, topologies <-chan cluster.Topology, want string) cluste
 func seedOf(c *cluster.Cluster) string { return c.Topology().Members[0].GossipAddr }
 
 func TestOnSocketsAKillIsSeen(t *testing.T) {
+	speedtest.Slow(t)
 	key := secured(strings.Repeat("k", 32))
 	n1, _, seen1 := onSockets(t, "n1", nil, key)
 	n2, listener2, seen2 := onSockets(t, "n2", []string{seedOf(n1)}, key)
@@ -132,6 +134,7 @@ func TestOnSocketsAKillIsSeen(t *testing.T) {
 // TestOnSocketsTheListenerIsTheProof checks that a closed listener marks a node as dead while
 // gossip still considers it alive.
 func TestOnSocketsTheListenerIsTheProof(t *testing.T) {
+	speedtest.Slow(t)
 	n1, _, seen1 := onSockets(t, "n1", nil)
 	_, listener2, seen2 := onSockets(t, "n2", []string{seedOf(n1)})
 	until(t, seen1, "n1 n2")
@@ -168,6 +171,7 @@ func TestOnSocketsByNameAndLeave(t *testing.T) {
 }
 
 func TestOnSocketsRefusals(t *testing.T) {
+	speedtest.Slow(t)
 	n1, _, _ := onSockets(t, "n1", nil, secured(strings.Repeat("k", 32)))
 	for name, change := range map[string]func(*cluster.Config){
 		"another key": secured(strings.Repeat("x", 32)),

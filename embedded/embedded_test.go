@@ -236,6 +236,7 @@ func TestFolderInUse(t *testing.T) {
 }
 
 func TestCloseEndsCallsAndGoroutines(t *testing.T) {
+	speedtest.Slow(t)
 	folder := t.TempDir()
 	o := startOrigin(t)
 	before := goleak.IgnoreCurrent()

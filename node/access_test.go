@@ -67,6 +67,7 @@ func TestStateInS3IsOutOfReach(t *testing.T) {
 }
 
 func TestStateBelowAFileRootIsOutOfReach(t *testing.T) {
+	speedtest.Slow(t)
 	server := newOrigin(t).URL("/f")
 	p := newParity(t, func(c *config.Config) { c.FileRoots = append(c.FileRoots, c.DataDir) })
 	data := p.cfg.DataDir

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/secret"
 )
@@ -70,6 +71,7 @@ func TestDoctorFindsFaults(t *testing.T) {
 
 // A store that does not respond gives one finding, not one per guarantee.
 func TestDoctorSaysOnceThatAStoreDoesNotAnswer(t *testing.T) {
+	speedtest.Slow(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "id")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "key")
 	// Nothing listens on port 1.

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 )
 
@@ -46,6 +47,7 @@ func TestGRPCHealthFollowsReadiness(t *testing.T) {
 }
 
 func TestGRPCReflection(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	n := startNode(t, withRootToken(t, config.Config{}))
 	c := grpcreflect.NewClient(grpcClient(t), "http://"+n.Addr(), connect.WithGRPC())

@@ -186,6 +186,7 @@ func TestSimulatedClusterOutlivesAKilledNode(t *testing.T) {
 }
 
 func TestSimulatedNodeObeysEgressRules(t *testing.T) {
+	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.2.1"
 		origin := webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.network.Host(ip).Listen})
@@ -199,6 +200,7 @@ func TestSimulatedNodeObeysEgressRules(t *testing.T) {
 }
 
 func TestSimulatedNodeWaitsForDiskSpace(t *testing.T) {
+	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {
 		const ip = "10.0.0.1"
 		origin := webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})

@@ -47,6 +47,7 @@ func (p *parity) synced(s *pb.Sync) (last *pb.Sync) {
 }
 
 func TestFilesOfANamespaceAreItsOwn(t *testing.T) {
+	speedtest.Slow(t)
 	p := newParity(t)
 	ml := p.team("ml")
 	web := p.team("web")
@@ -111,6 +112,7 @@ func TestSyncAboveTheRootOfANamespaceLeavesItAlone(t *testing.T) {
 }
 
 func TestSyncKeepsItsCopyOfAFolderThatANamespaceGets(t *testing.T) {
+	speedtest.Slow(t)
 	backup := t.TempDir()
 	p := newParity(t, func(c *config.Config) { c.FileRoots = append(c.FileRoots, backup) })
 	p.local("own", "content")
@@ -329,6 +331,7 @@ func TestMadeSecretsDifferBetweenNamespaces(t *testing.T) {
 }
 
 func TestExportAndImportKeepNamespaces(t *testing.T) {
+	speedtest.Slow(t)
 	p := newParity(t)
 	ml := p.team("ml")
 	if err := os.Mkdir(ml.file("tree"), 0o700); err != nil {

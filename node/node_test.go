@@ -449,6 +449,7 @@ func TestTLSAndTokens(t *testing.T) {
 }
 
 func TestStopLeavesNothingOwned(t *testing.T) {
+	speedtest.Slow(t)
 	inVirtualTime(t, func(t *testing.T) {
 		origin := startOrigin(t, webtest.Options{Seed: 2, Size: 16 << 20, Behavior: webtest.Behavior{Rate: 1 << 20}})
 		root := t.TempDir()

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/speedtest"
 	"godwit/node/config"
 	"godwit/node/secret"
 	"godwit/node/statestore"
@@ -150,6 +151,7 @@ func TestNewAccessKeyReachesARunningTransfer(t *testing.T) {
 
 // A node may have the old login in its cache when the server begins to refuse it.
 func TestNewPasswordIsUsedAfterARefusal(t *testing.T) {
+	speedtest.Slow(t)
 	p := newParity(t)
 	var password, received atomic.Value
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

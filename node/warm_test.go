@@ -214,6 +214,7 @@ func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
 // transfers no content. When run as a long test, it uses a set's default number of URLs, and spends
 // most of its time on their first downloads.
 func TestWarmSetUnchanged(t *testing.T) {
+	speedtest.Slow(t)
 	n := 100
 	if speedtest.Current() == speedtest.TierLong {
 		n = 1000
@@ -355,6 +356,7 @@ func TestWarmSetGoesOnAfterARestart(t *testing.T) {
 }
 
 func TestWarmSetRefuses(t *testing.T) {
+	speedtest.Slow(t)
 	lists := newShelf(t, nil)
 	p := newParity(t)
 	for field, change := range map[string]func(*pb.WarmSet){

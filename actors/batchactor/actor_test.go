@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/pages"
@@ -19,6 +20,7 @@ import (
 )
 
 func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {
+	speedtest.Slow(t)
 	inBubble(t, 0, func(f *fixture) {
 		var writes atomic.Int32
 		f.hook = func(c storagetest.Call) storagetest.Fault {
@@ -41,6 +43,7 @@ func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {
 
 // The node is killed during each write in turn, both before and after the write takes effect.
 func TestBatchSurvivesCrashAtEveryWrite(t *testing.T) {
+	speedtest.Slow(t)
 	for crashed, n := true, 0; crashed; n++ {
 		inBubble(t, 1024, func(f *fixture) {
 			var writes int

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer"
@@ -23,6 +24,7 @@ func (openSealer) Open(_ string, sealed []byte) ([]byte, error) { return sealed,
 // TestLargestCompletionGroup writes a group with the maximum number of members, all of which have
 // failed.
 func TestLargestCompletionGroup(t *testing.T) {
+	speedtest.Slow(t)
 	s := completion.State{
 		Spec: completion.Spec{
 			ID: "g", Policy: completion.AllFinished, Labels: map[string]string{"a": "b"}, AutoEnableAfter: time.Minute,

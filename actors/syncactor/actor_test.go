@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -110,6 +111,7 @@ func TestSyncDryRunChangesNothing(t *testing.T) {
 }
 
 func TestSyncPausesAndKeepsWhatACanceledRunCopied(t *testing.T) {
+	speedtest.Slow(t)
 	inBubble(t, func(f *fixture) {
 		f.settings.Template.RateLimit = 1024
 		f.connections = 1

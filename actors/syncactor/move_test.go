@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -138,6 +139,7 @@ func TestReusedNameKeepsEveryFile(t *testing.T) {
 }
 
 func TestAfterARefusedRemoval(t *testing.T) {
+	speedtest.Slow(t)
 	take := func(f *fixture) { f.must(os.Remove(f.to + "/d/a")) }
 	write := func(text string) func(*fixture) { return func(f *fixture) { f.put(f.from, tree{"d/a": text}) } }
 	setAside := func(f *fixture) { f.must(os.Rename(f.from+"/d/a", f.from+"/d/a.godwit-00000000.moving")) }

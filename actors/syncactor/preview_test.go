@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/internal/speedtest"
 	"godwit/transfer/syncs"
 )
 
@@ -52,6 +53,7 @@ func (f *fixture) withoutPreview() *syncs.State {
 }
 
 func TestSyncPreviewLeavesTheSyncAsItIs(t *testing.T) {
+	speedtest.Slow(t)
 	for name, prepare := range map[string]func(*fixture){
 		"paused schedule": func(f *fixture) {
 			f.settings.Every = time.Minute

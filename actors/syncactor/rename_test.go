@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/transfer/syncs"
@@ -23,6 +24,7 @@ func (f *fixture) startRename() {
 }
 
 func TestRenameSurvivesCrashAtEveryWrite(t *testing.T) {
+	speedtest.Slow(t)
 	for name, files := range map[string]int64{"new destination": 0, "existing destination": 1} {
 		for crashed, n := true, 0; crashed && !t.Failed(); n++ {
 			inBubble(t, func(f *fixture) {
@@ -58,6 +60,7 @@ func TestRenameSurvivesCrashAtEveryWrite(t *testing.T) {
 }
 
 func TestRenameOfManyFolders(t *testing.T) {
+	speedtest.Slow(t)
 	inBubble(t, func(f *fixture) {
 		const folders = 210 // more than one record holds
 		f.must(os.Mkdir(f.to+"/shared", 0o755))

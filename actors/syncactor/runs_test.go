@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
@@ -25,6 +26,7 @@ func (f *fixture) duringRun(onDemand bool) {
 }
 
 func TestSyncFollowsAnEarlierRunWithOneForAllCallers(t *testing.T) {
+	speedtest.Slow(t)
 	for name, request := range map[string]func(*fixture) (*syncs.State, error){
 		"create": (*fixture).startSync,
 		"run": func(f *fixture) (*syncs.State, error) {
@@ -105,6 +107,7 @@ func TestSyncReportsAnApprovalWithTheRunThatFollows(t *testing.T) {
 
 // A job that is chained to a sync must not start on the files of a run that was paused for a day.
 func TestSyncAnnouncesAResumedRunWithTheRunThatFollows(t *testing.T) {
+	speedtest.Slow(t)
 	for name, c := range map[string]struct {
 		paused bool
 		tasks  int

@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -81,6 +82,7 @@ func TestWhileAttached(t *testing.T) {
 // TestClusterWhileAttached follows a transfer from a node that does not own it, and kills the
 // owner.
 func TestClusterWhileAttached(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 200, 3, func(c *testCluster) {
 		c.slow()

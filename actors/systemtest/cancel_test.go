@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -16,6 +17,7 @@ import (
 // succeeds, the transfer stays completed. If it fails, it is not retried, even after a crash of the
 // node.
 func TestCancelWhilePublishing(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		parts         int

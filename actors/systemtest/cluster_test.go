@@ -253,6 +253,7 @@ func (c *testCluster) owners(ids []string) map[string]int {
 }
 
 func TestClusterRunsWhatAnyNodeAccepts(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 3, 3, func(c *testCluster) {
 		ids := c.createMany(60)
@@ -362,6 +363,7 @@ func TestClusterLostSight(t *testing.T) {
 // TestClusterDrain drains a node under load: no request fails, and only parts in flight are
 // fetched twice.
 func TestClusterDrain(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.slow()

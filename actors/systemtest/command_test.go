@@ -13,6 +13,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/requests/watch"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -85,6 +86,7 @@ func inPhase(t *testing.T, phase transfer.Phase, test func(b *bubble, sys *actor
 // TestCommandsInEachPhase sends every command in every phase. A command is executed, changes
 // nothing, or is rejected as a conflict.
 func TestCommandsInEachPhase(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	const conflict = "conflict"
 	rate := int64(4096)

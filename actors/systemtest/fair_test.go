@@ -165,6 +165,7 @@ func TestWeightsHoldInACluster(t *testing.T) {
 }
 
 func TestMaxRunningHoldsInACluster(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inShared(t, 3, 32, 20*time.Second, func(c *sharedCluster) {
 		c.set(namespace.Settings{Name: "a", MaxRunning: 2})
@@ -242,6 +243,7 @@ func TestMaxQueuedHoldsInACluster(t *testing.T) {
 }
 
 func TestTotalRateHoldsInACluster(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inShared(t, 3, 32, time.Millisecond, func(c *sharedCluster) {
 		began := time.Now()

@@ -10,6 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/requests/watch"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -30,6 +31,7 @@ func (b *bubble) readAll(sys *actors.System, offset int64) ([]byte, error) {
 // TestFollow opens a growing result at several offsets, both in stores that can be read before
 // publishing and in stores that cannot.
 func TestFollow(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for name, limits := range map[string]backend.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		for _, offset := range []int64{0, 1, partSize, 3*partSize - 1, 8 * partSize} {

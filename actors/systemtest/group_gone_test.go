@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
@@ -13,6 +14,7 @@ import (
 // TestGroupStaysDeleted deletes a group before it learns that its last member has ended. The late
 // report does not bring the group back.
 func TestGroupStaysDeleted(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for i := range 6 {
 		name := fmt.Sprint("q", i)

@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
@@ -18,6 +19,7 @@ import (
 // TestGroupMemberGoesOn kills a node that owns groups and runs some of their members, while members
 // cannot be counted, as when shards move. The members that ran on that node still resume.
 func TestGroupMemberGoesOn(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.HostRules = actorstest.HostConnections(300) }

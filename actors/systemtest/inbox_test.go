@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
@@ -323,6 +324,7 @@ func TestInboxStopsAfterTheLastAttemptOfAnEvent(t *testing.T) {
 
 // One event names at most 1,000 files, and its recipient removes the copies of the others.
 func TestRecipientClearsTheDestinationOfALargeRun(t *testing.T) {
+	speedtest.Slow(t)
 	const count = 1100
 	inInbox(t, func(in *inbox) {
 		for i := range count {

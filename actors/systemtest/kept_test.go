@@ -52,6 +52,7 @@ func TestClusterMeets(t *testing.T) {
 // another node, which it considers dead. The other node does not also run these transfers when it
 // gets a request for them.
 func TestClusterOverlookedRunsOnce(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 20, 0, func(c *testCluster) {
 		c.start("n2")

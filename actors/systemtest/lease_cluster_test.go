@@ -160,6 +160,7 @@ func TestOutageForAllNodes(t *testing.T) {
 // TestStoreErrorsAreNoFailures has the store reject reads while a node takes over: the records are
 // read when it accepts them again.
 func TestStoreErrorsAreNoFailures(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, kind := range []storage.Kind{storage.ErrDenied, storage.ErrInvalid, storage.ErrUnsupported} {
 		t.Run(string(kind), func(t *testing.T) {

@@ -346,6 +346,7 @@ func shareALink(t *testing.T, killed string) {
 
 // TestGroupWindow has the members of a group run from 2 to 3 o'clock only.
 func TestGroupWindow(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBubble(t, 4, func(b *bubble) { // from midnight
 		b.config = rareRenewals

@@ -501,6 +501,7 @@ func (c *moveCase) deliver(ctx context.Context, l *life, d webhook.Delivery) (we
 // A source is set aside when its name is reused and the run fails. In two cases its arrival is left to the
 // next run, and in the third its copy is destroyed before the event.
 func TestMoveModelWithSourceLeftAside(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, seed := range []uint64{253, 12724, 7289} {
 		playSeed(t, seed, func(r *randomCase) { newMoveCase(r).play() })

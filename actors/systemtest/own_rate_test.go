@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/base/message"
+	"godwit/internal/speedtest"
 	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -25,6 +26,7 @@ func byMinute(rates ...string) (schedule string) {
 }
 
 func TestTransferFollowsItsSchedule(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inBubble(t, 512, func(b *bubble) {
 		sys := b.node()

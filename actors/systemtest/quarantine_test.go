@@ -10,6 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -141,6 +142,7 @@ func TestKillerKeepsItsData(t *testing.T) {
 // TestKilledNodesQuarantineNothing checks that transfers without progress still finish, no matter
 // how often or at what interval their node is killed.
 func TestKilledNodesQuarantineNothing(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, interval := range []time.Duration{time.Millisecond, 4 * time.Second, 9900 * time.Millisecond, 13 * time.Second} {
 		t.Run(interval.String(), func(t *testing.T) {

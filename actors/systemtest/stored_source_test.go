@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -43,6 +44,7 @@ func newStoredWorld(t *testing.T, size int) (w *world, file string, content []by
 // TestFileToObjectAndBack sends a file to a bucket, copies the object and fetches the copy. The
 // file's content repeats from part to part.
 func TestFileToObjectAndBack(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	w, file, content := newStoredWorld(t, 6<<20)
 	copy(content[5<<20:], content[:1<<20])

@@ -14,6 +14,7 @@ import (
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -138,6 +139,7 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 // records and then crash. The next node must find the records that have become unfinished again,
 // despite their outdated summaries.
 func TestOutdatedSummaries(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, versions := range []bool{true, false} {
 		t.Run(fmt.Sprint("versions listed ", versions), func(t *testing.T) {
@@ -220,6 +222,7 @@ func TestDamagedSummaries(t *testing.T) {
 // TestTakeoverReadsNoEndedRecords checks that a node that takes over shards reads no ended records,
 // including those of completion groups and tasks.
 func TestTakeoverReadsNoEndedRecords(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()
@@ -265,6 +268,7 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 
 // TestListOfLostNodeUsesSummaries pages through transfers for which no node responds.
 func TestListOfLostNodeUsesSummaries(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		counts := countRequests(c.bubble)

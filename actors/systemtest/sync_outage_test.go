@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/transfer/errcode"
@@ -14,6 +15,7 @@ import (
 )
 
 func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, size := range []int{10, syncs.LargeFile + 1} {
 		inBubble(t, 1, func(b *bubble) {

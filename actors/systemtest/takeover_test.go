@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/transfer"
 )
 
@@ -11,6 +12,7 @@ import (
 // its transfers, just as the first node restarts. No transfer may wait for a connection while other
 // transfers hold extra ones.
 func TestClusterSecondDeath(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 20, 3, func(c *testCluster) {
 		c.slow()

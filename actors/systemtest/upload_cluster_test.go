@@ -92,6 +92,7 @@ func TestUploadsOfAKilledNode(t *testing.T) {
 // must wait even if the store of the source rejects stale owners, because the upload server does
 // not reject them.
 func TestUploadsOfALostNode(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())

@@ -2,10 +2,12 @@ package proxy_test
 
 import (
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -15,7 +17,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/chaos/history"
-	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
 	recordv1 "godwit/protos/godwit/record/v1"
 )
@@ -49,7 +50,7 @@ func newStage(t *testing.T) *stage {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
-	if s.endpoint, err = s.Listen("n1", nodes.Loopback{}.Listen); err != nil {
+	if s.endpoint, err = s.Listen("n1", listenOnLoopback); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -181,4 +182,8 @@ func TestEvents(t *testing.T) {
 	if got := *(<-s.events).Store; !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
+}
+
+func listenOnLoopback(port int) (net.Listener, error) {
+	return net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 }

@@ -174,6 +174,7 @@ func TestGetComparesVersionsOfOneResource(t *testing.T) {
 }
 
 func TestGetNoticesWebPage(t *testing.T) {
+	speedtest.Slow(t)
 	t.Chdir(t.TempDir())
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	const table, page = "id,name\n", "<!DOCTYPE html><title>Sign in</title>"

@@ -91,6 +91,7 @@ func TestGetCarriesCookies(t *testing.T) {
 }
 
 func TestGetFollowsRedirectsWithLogins(t *testing.T) {
+	speedtest.Slow(t)
 	dir := t.TempDir()
 	content := strings.Repeat("0123456789abcde\n", 1<<20)
 	file := filepath.Join(dir, "big.txt")

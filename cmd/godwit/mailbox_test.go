@@ -171,6 +171,7 @@ func TestMoveToAMailboxKeepsOneCopy(t *testing.T) {
 
 // A sync looks at the first bytes of a large file on a web server, which may count as its delivery.
 func TestLargeFileThatAWebServerSendsOnceFails(t *testing.T) {
+	speedtest.Slow(t)
 	root := speedtest.MemoryDir(t)
 	writeDated(t, filepath.Join(root, "once"), strings.Repeat("x", syncs.LargeFile+1), time.Now().Add(-time.Hour))
 	writeDated(t, filepath.Join(root, "stays"), "x", time.Now().Add(-time.Hour))

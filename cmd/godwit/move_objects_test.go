@@ -170,6 +170,7 @@ func TestMoveKeepsBlobOfAnotherType(t *testing.T) {
 }
 
 func TestMoveKeepsSourceOfPoorerCopy(t *testing.T) {
+	speedtest.Slow(t)
 	for code, move := range fileAndFolder {
 		w := newCopyWorld(t)
 		w.putObject("bucket/from/file", []byte("same"), http.Header{"X-Amz-Tagging": {"retain=forever"}})
@@ -215,6 +216,7 @@ func TestMoveWhoseTagsAreRefused(t *testing.T) {
 }
 
 func TestMoveToAnotherKindOfPlaceWarns(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	useGoogle(t)
 	for _, to := range []string{"gs://bucket/", t.TempDir() + "/"} {
@@ -238,6 +240,7 @@ func TestArchivedSourceKeepsAttributes(t *testing.T) {
 }
 
 func TestMoveBetweenBucketsKeepsEmptyFolders(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	azure := useAzure(t)
 	azure.Hierarchical = true

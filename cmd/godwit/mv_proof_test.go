@@ -259,6 +259,7 @@ func TestFileThatReplacesANewCopyIsKept(t *testing.T) {
 }
 
 func TestUnreadableCopyKeepsTheSource(t *testing.T) {
+	speedtest.Slow(t)
 	for name, code := range map[string]int{"mv": 1, "mv -r": 7, "webhook": 7} {
 		w := newCopyWorld(t)
 		var readable atomic.Bool
@@ -375,6 +376,7 @@ func TestMoveOntoALinkToTheSource(t *testing.T) {
 
 // Another mover takes the source, or gives it its name back, while it is set aside.
 func TestSourceThatAnotherMoverTakes(t *testing.T) {
+	speedtest.Slow(t)
 	for _, c := range []struct {
 		name, before string
 		restores     bool

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 )
 
@@ -26,6 +27,7 @@ func playOnFTP(t *testing.T, s situation) {
 }
 
 func TestFoldersThatOverlapOnAServer(t *testing.T) {
+	speedtest.Slow(t)
 	const files = "p/a=1 p/sub/a=22 other/a=333 inner->p/sub outer->p apart->other"
 	for _, commands := range []string{
 		"sync @p @inner",

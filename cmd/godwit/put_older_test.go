@@ -12,11 +12,13 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/cmd/godwit/apitest"
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 )
 
 // TestRepeatedUploadThroughOlderServer uses a server that lacks FindResult.
 func TestRepeatedUploadThroughOlderServer(t *testing.T) {
+	speedtest.Slow(t)
 	r := repetition{route: route{command: "put", backend: "folder", size: 100, destination: "sftp", byService: true}, form: "one"}
 	p := newRouteWorld(t).trip(t, &fault{sameSecond: true}, r.route)
 	target, err := url.Parse(p.server)

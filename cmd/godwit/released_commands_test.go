@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/internal/speedtest"
 )
 
 // TestReleasedSurfaceOfVariables checks that a released variable applies to the same released commands as before.
@@ -36,6 +37,7 @@ func TestVersionIgnoresAnArgument(t *testing.T) {
 }
 
 func TestReleasedCommandLines(t *testing.T) {
+	speedtest.Slow(t)
 	t.Setenv("GODWIT_DRY_RUN", "1")
 	t.Setenv("GODWIT_EXCLUDE", "x")
 	playSituations(t, []situation{

@@ -4,10 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 )
 
 func TestRemovalsDoNotGuessPatterns(t *testing.T) {
+	speedtest.Slow(t)
 	playSituations(t, []situation{
 		{
 			name:     "rm again",

@@ -26,6 +26,7 @@ func largeFolder(t *testing.T) (folder string, content []byte) {
 }
 
 func TestRequestsForLargeFileOfSync(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	from, content := largeFolder(t)
 	var mu sync.Mutex

@@ -34,6 +34,7 @@ func TestValueThatLooksLikeAFlag(t *testing.T) {
 }
 
 func TestPatternThatCannotMatch(t *testing.T) {
+	speedtest.Slow(t)
 	const before = "logs/old=1 logs/keep/a=2 b/keep/c=3 list=logs/keep s3://one/logs/keep/a=4"
 	playSituations(t, slices.Concat(
 		refused(before, `write "/keep"`,
@@ -179,6 +180,7 @@ func TestListWithUntidyPaths(t *testing.T) {
 }
 
 func TestListWhosePathsAllMiss(t *testing.T) {
+	speedtest.Slow(t)
 	const before = "a/x=1 b/ list=y"
 	const move = "sync a b --remove-source --files-from list"
 	playSituations(t, []situation{

@@ -157,6 +157,7 @@ func TestFileThatGrows(t *testing.T) {
 }
 
 func TestWrongPasswordIsSentOnce(t *testing.T) {
+	speedtest.Slow(t)
 	h := newSSHHome(t)
 	server := sftptest.New(t, h.dir, nil)
 	h.write(".ssh/known_hosts", server.KnownHost())

@@ -154,6 +154,7 @@ func TestStaleMD5OfABlob(t *testing.T) {
 }
 
 func TestCommandsInEachStore(t *testing.T) {
+	speedtest.Slow(t)
 	inEachStore(t, func(t *testing.T, w *copyWorld, scheme, bucket string) {
 		store := serveStore(t, scheme).use(t)
 		file := fileWith(t, "text")

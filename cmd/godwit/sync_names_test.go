@@ -132,6 +132,7 @@ func TestOddNamesThereAndBack(t *testing.T) {
 }
 
 func TestCopyKeepsOddNames(t *testing.T) {
+	speedtest.Slow(t)
 	w := newCopyWorld(t)
 	source := t.TempDir()
 	for _, to := range placetest.Destinations(t, t.TempDir(), w.s3) {

@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/speedtest"
 )
 
 func TestUnlock(t *testing.T) {
+	speedtest.Slow(t)
 	block, err := ssh.MarshalPrivateKeyWithPassphrase(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), "", []byte("open"))
 	if err != nil {
 		t.Fatal(err)

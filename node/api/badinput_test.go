@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 )
 
@@ -28,6 +29,7 @@ func header(name, value string) string {
 // TestBadInput sends invalid requests. Each row names the code, the field and the status of the
 // response. No request may reach the engine, and no response may repeat a value.
 func TestBadInput(t *testing.T) {
+	speedtest.Slow(t)
 	long := strings.Repeat("a", 300)
 	many := strings.TrimSuffix(strings.Repeat(`{"name":"X-A","value":"CANARY"},`, 101), ",")
 	rows := []struct {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"godwit/internal/speedtest"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -17,6 +18,7 @@ import (
 // TestBadSets sends invalid requests about groups and tasks. No request may reach the sets, and no
 // response may repeat a value.
 func TestBadSets(t *testing.T) {
+	speedtest.Slow(t)
 	completion := func(fields string) string { return `{"completionGroup":{` + fields + `}}` }
 	submit := func(fields string) string {
 		return completion(`"id":"c1","submit":{"transfer":{"source":{"url":"https://h/{name}"},"destination":{"url":"file:///srv/{name}"},` + fields + `}}`)

@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/speedtest"
 	"godwit/node/apigate"
 	"godwit/node/auth"
 	pb "godwit/protos/godwit/v1"
@@ -43,6 +44,7 @@ var ways = map[string][]connect.ClientOption{
 }
 
 func TestSpoolSource(t *testing.T) {
+	speedtest.Slow(t)
 	a := startAPI(t, nil)
 	content := bytes.Repeat([]byte("godwit "), 5*apigate.MaxRequest/7)
 	for name, options := range ways {

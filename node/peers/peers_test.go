@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -111,6 +112,7 @@ func TestNodesAskEachOther(t *testing.T) {
 }
 
 func TestManyRequestsAtOnce(t *testing.T) {
+	speedtest.Slow(t)
 	a := start(t, "a", echo)
 	b := start(t, "b", echo)
 	// Open the connections first. Otherwise each request would open its own.
@@ -136,6 +138,7 @@ func TestManyRequestsAtOnce(t *testing.T) {
 }
 
 func TestSizes(t *testing.T) {
+	speedtest.Slow(t)
 	a := start(t, "a", echo)
 	b := start(t, "b", func(_ context.Context, _, kind string, body []byte) ([]byte, error) {
 		if kind == "more" {

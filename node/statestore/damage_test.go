@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"godwit/actors/record"
+	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/recordlog"
@@ -52,6 +53,7 @@ func (w *testStore) damagedLog(key string, offset int) storage.RecordStore {
 }
 
 func TestImportReplacesDamagedRecords(t *testing.T) {
+	speedtest.Slow(t)
 	w := newTestStore(t)
 	w.changeTeams(addTeam)
 	w.put(kindTransfer, "a", &recordpb.Transfer{Id: "a"})

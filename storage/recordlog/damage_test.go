@@ -62,6 +62,7 @@ func damagedStore(t *testing.T, root, log string) *recordlog.Log {
 // After a flipped bit anywhere in the log at most one key is reported as damaged, and all others
 // are unchanged. No older record is ever returned.
 func TestFlippedBits(t *testing.T) {
+	speedtest.Slow(t)
 	root := speedtest.MemoryDir(t)
 	want, path := small(t, root)
 	log := readFile(t, path)

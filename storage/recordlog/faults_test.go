@@ -191,6 +191,7 @@ func TestReadsWaitForTheSync(t *testing.T) {
 // The disk fills up in the middle of an append with several entries. The complete entries count as
 // written, the others do not, and no partial entry is left.
 func TestShortAppend(t *testing.T) {
+	speedtest.Slow(t)
 	bodies := []string{"first", "second", "third"}
 	for room := range 3*(entryFixed+1+6) + 1 {
 		root := speedtest.MemoryDir(t)

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/recordlog"
 	"godwit/storage/storagetest"
@@ -66,6 +67,7 @@ func incrementRecord(t *testing.T, records storage.RecordStore) error {
 
 // Four processes increment one number without compactions and with them: no increment is lost.
 func TestRecordsOfSeveralProcesses(t *testing.T) {
+	speedtest.Slow(t)
 	for _, role := range []string{"count", "count and compact"} {
 		t.Run(role, func(t *testing.T) { countTogether(t, role) })
 	}
@@ -116,6 +118,7 @@ func compactAndDie(t *testing.T, records *recordlog.Log, step string) {
 // A process is killed after each step of a compaction. All acknowledged records are there, the
 // next writer continues, and no files are left.
 func TestKilledCompaction(t *testing.T) {
+	speedtest.Slow(t)
 	for _, step := range []string{"copied", "synced", "renamed"} {
 		root := t.TempDir()
 		before := openRecords(t, root)
@@ -171,6 +174,7 @@ func swapForever(t *testing.T, records storage.RecordStore) {
 // A process is killed while it writes. The last acknowledged record is there, or the one after it;
 // no partial write and no lock is left.
 func TestRecordsAfterAKill(t *testing.T) {
+	speedtest.Slow(t)
 	for _, acks := range []int{1, 7, 40} {
 		root := t.TempDir()
 		acked, err := strconv.Atoi(storagetest.KillAfter(t, storagetest.Process("swap until killed", root), acks))

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/syncio"
 	"godwit/transfer/place"
 )
@@ -43,6 +44,7 @@ func (s *busySite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestFailingFilesShareTheirWaits(t *testing.T) {
+	speedtest.Slow(t)
 	for _, c := range []struct {
 		retries, failures int
 		outcome           string

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/file"
@@ -24,6 +25,7 @@ import (
 )
 
 func TestSmallFilesShareConnections(t *testing.T) {
+	speedtest.Slow(t)
 	const (
 		rtt         = 100 * time.Millisecond
 		files       = 1 + 32 // the first is copied alone

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/syncio"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
@@ -46,6 +47,7 @@ func (s *site) start(t *testing.T, destination string) *pair {
 }
 
 func TestWebPageNeverTakesThePlaceOfAFile(t *testing.T) {
+	speedtest.Slow(t)
 	old := time.Now().Add(-time.Hour)
 	pages := map[string]http.HandlerFunc{
 		"static": func(w http.ResponseWriter, r *http.Request) {

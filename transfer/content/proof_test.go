@@ -7,10 +7,12 @@ import (
 	"slices"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/transfer/content"
 )
 
 func TestProofOfAnUploadInParts(t *testing.T) {
+	speedtest.Slow(t)
 	const mebibyte = 1 << 20
 	data := make([]byte, 14*mebibyte)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(data)

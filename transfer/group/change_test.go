@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -68,6 +69,7 @@ func TestARefusedChangeChangesNothing(t *testing.T) {
 
 // Any member of the largest group can be moved to the front, and its positions fit into a record.
 func TestPositionsAreBounded(t *testing.T) {
+	speedtest.Slow(t)
 	now := time.Unix(1_800_000_000, 0)
 	m := NewMembers()
 	const n = 2 * maxPositions

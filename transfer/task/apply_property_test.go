@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "godwit/internal/seedtest"
+	"godwit/internal/speedtest"
 	"godwit/transfer/errcode"
 )
 
@@ -180,6 +181,7 @@ func (w *simulation) deliver(a Attempt) {
 // Under any failures and owner crashes, a task follows its plan, limits its writes and reports its
 // end.
 func TestRandomEvents(t *testing.T) {
+	speedtest.Slow(t)
 	for range 8 {
 		rapid.Check(t, func(t *rapid.T) {
 			now := time.Unix(1_800_000_000, 0).UTC()

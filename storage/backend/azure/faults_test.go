@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
 	"godwit/storage/backend/azure/azuretest"
@@ -143,6 +144,7 @@ func TestOtherDocumentIsNoListing(t *testing.T) {
 
 // Package walk repairs only disorder among the first 2,000 keys.
 func TestLongListingsAreInByteOrder(t *testing.T) {
+	speedtest.Slow(t)
 	for _, isHierarchical := range []bool{false, true} {
 		fake, s := newScene(t)
 		fake.Hierarchical = isHierarchical

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
@@ -31,6 +32,7 @@ func TestSecretNamesNothingToRun(t *testing.T) {
 }
 
 func TestDefaultCredentials(t *testing.T) {
+	speedtest.Slow(t)
 	fake := gcstest.Start(t)
 	fake.SetBucket("bucket", gcstest.Policy{Private: true, RequesterPays: true})
 	file := filepath.Join(t.TempDir(), "key.json")

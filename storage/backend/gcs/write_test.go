@@ -192,6 +192,7 @@ func TestFailedSessionIsNotResumed(t *testing.T) {
 }
 
 func TestLostResponses(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	var writes atomic.Int32
 	_, settings := behind(t, func(fake *gcstest.Fake, w http.ResponseWriter, r *http.Request) {
@@ -214,6 +215,7 @@ func TestLostResponses(t *testing.T) {
 }
 
 func TestDamagedOrWithheldContentIsNotPublished(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	fake, settings := behind(t, func(fake *gcstest.Fake, w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

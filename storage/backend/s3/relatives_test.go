@@ -12,6 +12,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/placetest"
@@ -124,6 +125,7 @@ func TestBucketThatIsNoHostNameIsInThePath(t *testing.T) {
 }
 
 func TestKeyBehindDeleteMarker(t *testing.T) {
+	speedtest.Slow(t)
 	f := s3test.NewFake(t)
 	store := openObjects(t, s3.Config{Endpoint: f.Endpoint})
 	placetest.PutObject(t, f, "bucket/listed", []byte("other"))

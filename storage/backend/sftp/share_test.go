@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
@@ -253,6 +254,7 @@ func TestPipelinedUploadKeepsItsChecks(t *testing.T) {
 }
 
 func TestLimitsOfServer(t *testing.T) {
+	speedtest.Slow(t)
 	for name, c := range map[string]struct {
 		openSSH              bool
 		connections, handles int32
@@ -385,6 +387,7 @@ func testMailbox(t *testing.T, stat sftptest.Status) {
 }
 
 func TestOneFileInASession(t *testing.T) {
+	speedtest.Slow(t)
 	for _, openSSH := range []bool{false, true} {
 		for _, status := range []sftptest.Status{sftptest.Denied, sftptest.NoSuchFile, sftptest.Failure} {
 			for _, uploads := range []bool{false, true} {
@@ -458,6 +461,7 @@ func (d *distant) limitOpenFiles(most int32) {
 }
 
 func TestOpenFilesOfAnAccount(t *testing.T) {
+	speedtest.Slow(t)
 	for _, openSSH := range []bool{false, true} {
 		for _, most := range []int32{1, 3} {
 			for _, uploads := range []bool{false, true} {

@@ -171,6 +171,7 @@ func (b *inbox) takeOnClose() (taken func() map[string][]byte) {
 }
 
 func TestUploadWritesInOrder(t *testing.T) {
+	speedtest.Slow(t)
 	const large = 17 << 20 // worth two streams
 	for name, tc := range map[string]struct {
 		banner, extensions bool

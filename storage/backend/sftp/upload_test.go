@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/backend/upload"
@@ -124,6 +125,7 @@ func TestUpload(t *testing.T) {
 }
 
 func TestUploadGoesOn(t *testing.T) {
+	speedtest.Slow(t)
 	s := newSite(t)
 	content := bytes.Repeat(s.content, 4)
 	up := newSending(s.client, "sftp://"+s.Addr+"/~/up", content)

@@ -16,6 +16,7 @@ import (
 	"godwit/internal/hostgate"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
@@ -184,6 +185,7 @@ func TestReadingAheadDoesNotChangeTheListing(t *testing.T) {
 }
 
 func TestRoundTripsOfAListing(t *testing.T) {
+	speedtest.Slow(t)
 	const concurrency = 16
 	for name, tc := range map[string]struct {
 		server         *distant
@@ -307,6 +309,7 @@ func TestFarResultsMakeRoomForNearOnes(t *testing.T) {
 }
 
 func TestHugeFolderWaitsForItsTurn(t *testing.T) {
+	speedtest.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		huge := numbered("%03d"+strings.Repeat("x", minSortMemory/2), 2*maxAheadRuns+2)
 		s := &distant{

@@ -21,6 +21,7 @@ import (
 
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/webdav"
@@ -215,6 +216,7 @@ func TestListingUsesOnlySpareConnections(t *testing.T) {
 }
 
 func TestDownloadsTakeOverTheConnectionsOfAListing(t *testing.T) {
+	speedtest.Slow(t)
 	const folders, roundTrip = 400, 40 * time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
 		s := newFarServer(t, roundTrip)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 )
@@ -47,6 +48,7 @@ func TestEncodingsOfResponses(t *testing.T) {
 }
 
 func TestEndlessResponses(t *testing.T) {
+	speedtest.Slow(t)
 	for start, repeated := range map[string]string{"": folderItself, "<response><href>": "x", folderItself: " "} {
 		addr := serve(t, t.TempDir(), func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 			w.WriteHeader(http.StatusMultiStatus)

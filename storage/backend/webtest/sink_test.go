@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+
+	"godwit/internal/speedtest"
 )
 
 // do sends a request to a sink. It returns nil if there was no response.
@@ -71,6 +73,7 @@ func TestSinkTakesWhole(t *testing.T) {
 
 // An object that is too large to keep in memory still has its digest.
 func TestSinkTakesLarge(t *testing.T) {
+	speedtest.Slow(t)
 	s := NewSink(t, SinkOptions{})
 	body := make([]byte, maxStored+1)
 	if got := status(t, s, "PUT", "/f", body); got != 201 {

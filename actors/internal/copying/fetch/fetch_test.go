@@ -14,6 +14,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/internal/panics"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -217,6 +218,7 @@ func TestAnyShapeOfSource(t *testing.T) {
 // Their number must never exceed the requested limit or the host's share, which may change during
 // the test.
 func TestShareBoundsConnections(t *testing.T) {
+	speedtest.Slow(t)
 	tests := map[string]struct{ connections, share, least, most int }{
 		"automatic":       {0, 0, 6, 16},
 		"asked for":       {3, 0, 3, 3},
@@ -407,6 +409,7 @@ func TestStop(t *testing.T) {
 // twice. It also checks what a kill would lose: at any moment, the store lags behind the received
 // bytes by half a second's worth of data per connection.
 func TestInterruptionsCostNoBytes(t *testing.T) {
+	speedtest.Slow(t)
 	for _, connections := range []int{1, 4} {
 		t.Run(fmt.Sprint(connections), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

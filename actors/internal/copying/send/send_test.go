@@ -17,6 +17,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/copying/fetch"
+	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
@@ -134,6 +135,7 @@ func (r *rig) checkEvents() {
 var allProtocols = []outgoing.Protocol{outgoing.ProtocolPut, outgoing.ProtocolTus, outgoing.ProtocolRange, outgoing.ProtocolS3}
 
 func TestSendsAll(t *testing.T) {
+	speedtest.Slow(t)
 	for _, protocol := range allProtocols {
 		t.Run(string(protocol), func(t *testing.T) {
 			r := newRig(t, protocol)
@@ -154,6 +156,7 @@ func TestSendsAll(t *testing.T) {
 // TestGoesOn interrupts an upload at many points and resumes it from the reported progress. Bytes
 // that the server has beyond that point are read again for their checksum, but not sent.
 func TestGoesOn(t *testing.T) {
+	speedtest.Slow(t)
 	for _, cut := range []int64{1, chunk - 1, 2 << 20, 100_000} {
 		r := newRig(t, outgoing.ProtocolRange)
 		sends := 0

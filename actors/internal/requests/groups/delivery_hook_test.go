@@ -16,6 +16,7 @@ import (
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/actors/taskactor"
+	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -96,6 +97,7 @@ func TestLargeEvent(t *testing.T) {
 // TestLargeInput checks that a command gets all members, which are rendered while it reads them.
 // The command is stopped if a member cannot be rendered, and it need not read them all.
 func TestLargeInput(t *testing.T) {
+	speedtest.Slow(t)
 	const members, size = 5, 9 << 20
 	for name, tt := range map[string]struct {
 		read, failAt int64

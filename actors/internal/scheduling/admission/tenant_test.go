@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/cluster/placement"
+	"godwit/internal/speedtest"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
@@ -126,6 +127,7 @@ var limits = map[string]func(n int) (slots, connections int){
 }
 
 func TestWeightsHoldOverAMinute(t *testing.T) {
+	speedtest.Slow(t)
 	for name, limit := range limits {
 		for _, n := range []int{1, 2, 5, 10, 32} {
 			slots, connections := limit(n)
@@ -146,6 +148,7 @@ func TestWeightsHoldOverAMinute(t *testing.T) {
 }
 
 func TestOneJobPassesABacklogOfAnyPriorityAndWeight(t *testing.T) {
+	speedtest.Slow(t)
 	s := simulate(32, 32, namespace.Settings{Name: "a", Weight: 100})
 	s.submit("a", 100_000, simulatedJob{host: "h", duration: time.Second, priority: request.PriorityHigh})
 	s.run(2 * time.Second)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 )
 
@@ -146,6 +147,7 @@ func (e *endless) Read(p []byte) (int, error) {
 }
 
 func TestEndlessPages(t *testing.T) {
+	speedtest.Slow(t)
 	const title = "<html><title>Index of /</title>"
 	for _, c := range []struct{ start, repeated, want string }{
 		{title, "<!--" + strings.Repeat("-x", 2000) + "-->", "without an entry"},

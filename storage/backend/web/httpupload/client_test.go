@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
@@ -178,6 +179,7 @@ func has(t testing.TB, sink *webtest.Sink, path string, s *source) webtest.SinkO
 }
 
 func TestWholeDeliversExactly(t *testing.T) {
+	speedtest.Slow(t)
 	for _, tls := range []bool{false, true} {
 		sink := webtest.NewSink(t, webtest.SinkOptions{TLS: tls})
 		c := sinkClient(t, sink)
@@ -293,6 +295,7 @@ func TestSeeOtherIsTaken(t *testing.T) {
 }
 
 func TestRedirectsOfUploads(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	other := webtest.NewSink(t, webtest.SinkOptions{})
 	plain := webtest.NewSink(t, webtest.SinkOptions{})

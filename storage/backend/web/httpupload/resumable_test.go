@@ -181,6 +181,7 @@ func (u *sender) check(t testing.TB, s *resumabletest.Server) {
 }
 
 func TestResumableUploadOfAnySize(t *testing.T) {
+	speedtest.Slow(t)
 	everySpeech(t, func(t *testing.T, p speech) {
 		for _, size := range []int64{0, 1, 1<<20 - 1, 1 << 20, 1<<20 + 1, 3<<20 + 17} {
 			for _, digests := range []bool{false, true} {

@@ -118,6 +118,7 @@ func TestTusChecksumsAndCuts(t *testing.T) {
 }
 
 func TestTusWithoutPatch(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	s := resumabletest.NewTus(t, resumabletest.Options{Faults: resumabletest.Faults{NoPatch: true}})
 	u := newTusSender(t, s, 3<<20)
@@ -327,6 +328,7 @@ func TestTusPartsAreForgotten(t *testing.T) {
 
 // A failed part is not recorded anywhere, so it is removed from the server.
 func TestTusPartsThatFailAreRemoved(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	s := resumabletest.NewTus(t, resumabletest.Options{Faults: resumabletest.Faults{
 		Status: http.StatusForbidden, StatusTimes: 1, StatusAfter: 3, Method: http.MethodPatch,
@@ -357,6 +359,7 @@ func TestTusPartsStopWhenFinishing(t *testing.T) {
 }
 
 func TestTusPartsAreRefused(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	for _, tc := range []struct {
 		method string

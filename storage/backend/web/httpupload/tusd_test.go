@@ -143,6 +143,7 @@ func TestTusdTakesUploads(t *testing.T) {
 }
 
 func TestTusdForgets(t *testing.T) {
+	speedtest.Slow(t)
 	url, dir := startTusd(t)
 	u := sendToTusd(t, url, 3<<20, 1<<20+200_000, func(*upload.Upload) {})
 	if _, f := u.once(t.Context()); f == nil || f.Lost {

@@ -1,0 +1,13 @@
+package syncio_test
+
+import (
+	"os"
+	"testing"
+
+	"godwit/internal/speedtest"
+)
+
+func TestMain(m *testing.M) {
+	speedtest.CollectLess()
+	os.Exit(speedtest.RunInMemory(m))
+}
