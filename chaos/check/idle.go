@@ -65,5 +65,5 @@ func (v *view) idlesBeside(node, slow string, phase *history.Event) (since time.
 			delete(owners, e.Transfer.ID)
 		}
 	}
-	return 0, false
+	return since, !has(node) && has(slow) && phase.End-since > maxIdle
 }

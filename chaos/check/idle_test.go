@@ -19,6 +19,8 @@ func TestNobodyIdles(t *testing.T) {
 	}{
 		{"the work moves", history.FaultStraggler, Held, events{seen(25, "t", "a", false), seen(90, "t", "a", true)}},
 		{"the work stays", history.FaultStraggler, Violated, events{seen(35, "t", "b", true)}},
+		{"the work stays beyond the phase", history.FaultStraggler, Violated, events{seen(4000, "t", "b", true)}},
+		{"the phase ends soon", history.FaultStraggler, Held, events{seen(11, "u", "a", false), seen(3590, "u", "a", true)}},
 		{"the other node is busy", history.FaultStraggler, Held, events{seen(11, "u", "a", false), seen(90, "t", "b", true)}},
 		{"among other faults", history.FaultSlow, NotJudged, events{seen(35, "t", "b", true)}},
 	} {
