@@ -134,7 +134,7 @@ func (s *mixSync) change(c *history.Change) {
 }
 
 // interrupt makes a change with a fleeting file, and starts a run. Once that file has been copied, it
-// returns the change that removes it. The run has not ended by then.
+// returns the change that removes it and rewrites other new files. The run has not ended by then.
 func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*history.Change, error) {
 	fleeting := fmt.Sprint(fleetingFile, first.Version)
 	first.Written = append(first.Written, fleeting)
@@ -151,6 +151,7 @@ func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*histor
 	}
 	second := s.next()
 	second.Removed = []string{fleeting}
+	second.Written = append(second.Written, s.newFiles()...)
 	return second, nil
 }
 

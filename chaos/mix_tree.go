@@ -31,6 +31,9 @@ const (
 	steadyFile  = "4-steady"
 )
 
+// minGrowth is how many files a change adds at least.
+const minGrowth = 2
+
 // mixTree changes the source of a sync, and reads its destination. Only one goroutine may use it.
 type mixTree struct {
 	// id is the qualified name of the sync.
@@ -106,7 +109,7 @@ func (t *mixTree) plant(files int) *history.Change {
 func (t *mixTree) grow() *history.Change {
 	c := t.next()
 	t.dice.Shuffle(len(t.files), func(i, j int) { t.files[i], t.files[j] = t.files[j], t.files[i] })
-	n := 2 + t.dice.IntN(2)
+	n := minGrowth + t.dice.IntN(2)
 	c.Written = append(c.Written, t.files[n:2*n]...)
 	c.Removed = slices.Clone(t.files[:n])
 	for i := range n {
@@ -129,6 +132,9 @@ func (t *mixTree) grow() *history.Change {
 	}
 	return c
 }
+
+// newFiles returns some of the files that the last call of grow has added.
+func (t *mixTree) newFiles() []string { return t.files[:minGrowth] }
 
 // addFailingFile adds the file that fails to a change.
 func (t *mixTree) addFailingFile(c *history.Change) {

@@ -35,6 +35,13 @@ var syncNemeses = []Nemesis{
 		Strike: strikeLease,
 	},
 	{
+		Kind:   "store.unconfirmed",
+		About:  "writes of a sync are done, but neither a response nor a look at the object confirms them",
+		Needs:  needSimulation | needSyncs,
+		Weight: 3,
+		Strike: strikeUnconfirmed,
+	},
+	{
 		Kind:   "store.replay",
 		About:  "writes of a sync arrive again after later ones",
 		Needs:  needObjects | needSyncs,
@@ -53,6 +60,15 @@ func strikeBatch(op string) func(*mix, *mathrand.Rand) *strike {
 		}
 		return s
 	}
+}
+
+// strikeUnconfirmed makes a sync repeat writes that have succeeded, while their sources change.
+func strikeUnconfirmed(m *mix, dice *mathrand.Rand) *strike {
+	s := strikeStore(proxy.Rule{Ops: []string{"put", "head"}, Key: copyFolder, Do: proxy.Lose})(m, dice)
+	if s != nil {
+		m.load.hurrySyncs()
+	}
+	return s
 }
 
 // strikeLease refuses a write of a node to a destination, and from then on its requests to the state

@@ -67,7 +67,7 @@ var simulatedBugs = map[string]simulatedBug{
 	"unstored_role":          {".* does not become ready", only(50, "drain", "kill.fresh", "store.outage")},
 	"forgotten_files":        {"S11", only(30, "kill.copy")},
 	"joined_run":             {"S11", only(20)},
-	"shared_token":           {"S11", only(150, "kill.copy", "store.before", "store.lost", "store.after")},
+	"shared_token":           {"S11", only(10, "store.unconfirmed")},
 	"refused_page":           {"S11|S14|L6", only(30, "store.lostrace")},
 	"uncounted_replacement":  {"S14", only(50, "kill.call")},
 	"deletion_after_failure": {"S12", only(30)},
