@@ -39,9 +39,11 @@ type Case struct {
 // EqualNodes returns cases that ideally take about 50 s on an even number of nodes.
 func EqualNodes(nodes int) []Case {
 	rates := repeat(nodes, mib/2)
+	mixedSizes := mixed(375*nodes, 68<<10)
+	mixedSizes[len(mixedSizes)-3] = 6 * mib // it takes 12 s, so it must not begin in the order of the paths
 	return []Case{
 		{"equal downloads", rates, Work{Sizes: repeat(25*nodes, mib)}},
-		{"sync of mixed files", rates, Work{Sizes: mixed(375*nodes, 68<<10), Sync: true}},
+		{"sync of mixed files", rates, Work{Sizes: mixedSizes, Sync: true}},
 		{"sync of large files", rates, Work{Sizes: repeat(3*nodes/2, 17*mib), Sync: true}},
 		{"sync of few files", rates, Work{Sizes: repeat(2*nodes, 13*mib), Sync: true}},
 	}

@@ -45,6 +45,8 @@ type dispatcher struct {
 	rearmed *PageRef
 	// window has the pages that were taken and are not yet in Work.Done.
 	window []*dispatchedPage
+	// batches has those of them that have a batch, in the order in which the batches are created.
+	batches []*dispatchedPage
 	// spent has the ended batches that are deleted after the next checkpoint.
 	spent []string
 	// named means that this round has assigned a new batch id, and again that the next round begins
@@ -59,14 +61,18 @@ type dispatchedPage struct {
 	// ref refers to the page with the batch's plan until the batch ends, and to the page with its
 	// result afterwards.
 	ref PageRef
+	// position is that of the page in the table.
+	position int64
 	// batch is the id of the batch; "" if the batch has ended or the page has no work.
 	batch string
+	// deferred means that the page belongs to the tail of the run, and has no batch yet.
+	deferred bool
 	// status is nil until the batch is known to exist. err is why it has not responded.
 	status *BatchStatus
 	err    *errcode.Error
 }
 
-func (p *dispatchedPage) open() bool { return p.batch != "" }
+func (p *dispatchedPage) open() bool { return p.batch != "" || p.deferred }
 
 // remaining returns the number of bytes that the batch of the page has yet to copy.
 func (p *dispatchedPage) remaining() int64 {
@@ -128,10 +134,7 @@ func (m *machine) startRound() {
 	}
 	var requests []BatchRequest
 	byNode := map[string]int{}
-	for _, p := range d.window {
-		if !p.open() {
-			continue
-		}
+	for _, p := range d.batches {
 		node, _ := m.Place(p.batch)
 		byNode[node]++
 		request := BatchRequest{ID: p.batch, Op: GetBatch, Plan: p.ref}
@@ -158,7 +161,7 @@ func (m *machine) onBatchesPolled(reports []BatchReport) {
 	aborting := m.activity.kind == abortActivity
 	var problem *errcode.Error
 	for _, r := range reports {
-		p := d.window[slices.IndexFunc(d.window, func(p *dispatchedPage) bool { return p.batch == r.ID })]
+		p := d.batches[slices.IndexFunc(d.batches, func(p *dispatchedPage) bool { return p.batch == r.ID })]
 		p.err = r.Err
 		if r.Err == nil {
 			p.status = r.Status
@@ -188,6 +191,7 @@ func (m *machine) endBatch(p *dispatchedPage, result PageRef) {
 	m.Work.Open[i].Result = &result
 	m.Work.Spent = append(m.Work.Spent, p.batch)
 	d.spent = append(d.spent, p.batch)
+	d.batches = slices.DeleteFunc(d.batches, func(other *dispatchedPage) bool { return other == p })
 	d.again = true // the next round creates a batch that has waited
 	m.activity.dirty = true
 	*p = dispatchedPage{ref: result}
@@ -214,12 +218,16 @@ func (m *machine) fill() {
 				return
 			}
 			d.window = append(d.window, p)
+			if p.batch != "" {
+				d.batches = append(d.batches, p)
+			}
 		}
 		d.taken.Add(d.queue[0].Counts)
 		d.queue = d.queue[1:]
 		d.rearmed = nil
 		d.position++
 	}
+	m.assignTail()
 	m.retire()
 }
 
@@ -233,9 +241,9 @@ func (m *machine) onRefsRead(refs []PageRef) {
 	m.fill()
 }
 
-// findOpen returns where the batch of the next page is, or belongs, in Work.Open.
-func (m *machine) findOpen() (i int, found bool) {
-	return slices.BinarySearchFunc(m.Work.Open, m.activity.dispatcher.position, func(b OpenBatch, page int64) int {
+// findOpen returns where the batch of a page is, or belongs, in Work.Open.
+func (m *machine) findOpen(position int64) (i int, found bool) {
+	return slices.BinarySearchFunc(m.Work.Open, position, func(b OpenBatch, page int64) int {
 		return cmp.Compare(b.Page, page)
 	})
 }
@@ -260,21 +268,33 @@ func (m *machine) needsBatch(ref PageRef) bool {
 	return ref.Counts.Pending.Files > 0
 }
 
-// windowIsFull reports whether the next page must wait. Extra batches are assigned in advance if the
-// record must be written anyway, and if enough pages remain to balance the nodes afterwards.
+// windowIsFull reports whether the next page must wait.
 func (m *machine) windowIsFull() bool {
 	d := m.activity.dispatcher
-	if i, _ := m.findOpen(); i < len(m.Work.Open) {
+	if i, _ := m.findOpen(d.position); i < len(m.Work.Open) {
 		return false
 	}
-	if _, nodes := m.Place(""); len(d.window) >= min(max(windowPerNode*nodes, minWindow), maxWindow) {
+	if m.windowRoom() <= 0 {
 		return true
 	}
-	if !m.needsBatch(d.queue[0]) {
+	if !m.needsBatch(d.queue[0]) || m.isTail() {
 		return false
 	}
-	_, open, nodes := m.load()
-	remaining := m.run().Table.Len() - d.position
+	return m.hasEnoughBatches(m.run().Table.Len() - d.position)
+}
+
+// windowRoom returns how many more pages the window may have.
+func (m *machine) windowRoom() int {
+	_, nodes := m.Place("")
+	return min(max(windowPerNode*nodes, minWindow), maxWindow) - len(m.activity.dispatcher.window)
+}
+
+// hasEnoughBatches reports whether the remaining pages must wait. Extra batches are assigned in advance if the
+// record must be written anyway, and if enough pages remain to balance the nodes afterwards.
+func (m *machine) hasEnoughBatches(remaining int64) bool {
+	d := m.activity.dispatcher
+	open := len(d.batches)
+	_, nodes := m.Place("")
 	switch {
 	case m.activity.spec.HasRunLimit(): // each batch applies the whole limit
 		return open > 0
@@ -287,23 +307,21 @@ func (m *machine) windowIsFull() bool {
 // load returns the number of open batches on each node and on all, and the number of nodes.
 func (m *machine) load() (byNode map[string]int, open, nodes int) {
 	byNode = map[string]int{}
-	for _, p := range m.activity.dispatcher.window {
-		if p.open() {
-			node, _ := m.Place(p.batch)
-			byNode[node]++
-			open++
-		}
+	for _, p := range m.activity.dispatcher.batches {
+		node, _ := m.Place(p.batch)
+		byNode[node]++
+		open++
 	}
 	_, nodes = m.Place("")
 	return byNode, open, nodes
 }
 
 // assign returns the next page with the batch that is recorded for it, or else with a new batch if it
-// has work. It returns nil if the page must be rearmed first.
+// has work and is not deferred. It returns nil if the page must be rearmed first.
 func (m *machine) assign() *dispatchedPage {
 	d := m.activity.dispatcher
-	p := &dispatchedPage{ref: d.queue[0]}
-	i, recorded := m.findOpen()
+	p := &dispatchedPage{ref: d.queue[0], position: d.position}
+	i, recorded := m.findOpen(d.position)
 	if recorded {
 		if result := m.Work.Open[i].Result; result != nil {
 			return &dispatchedPage{ref: *result}
@@ -322,18 +340,29 @@ func (m *machine) assign() *dispatchedPage {
 			return p
 		}
 	}
-	if !recorded {
-		p.batch = m.newBatchID()
-		m.Work.Open = slices.Insert(m.Work.Open, i, OpenBatch{ID: p.batch, Page: d.position})
-		d.named = true
-		m.activity.hadBatches = true
+	switch {
+	case recorded:
+	case m.isTail():
+		p.deferred = true
+	default:
+		m.nameBatch(p)
 	}
 	return p
 }
 
+// nameBatch gives a page a new batch, which the end of the round records.
+func (m *machine) nameBatch(p *dispatchedPage) {
+	p.batch = m.newBatchID(p.position)
+	p.deferred = false
+	i, _ := m.findOpen(p.position)
+	m.Work.Open = slices.Insert(m.Work.Open, i, OpenBatch{ID: p.batch, Page: p.position})
+	m.activity.dispatcher.named = true
+	m.activity.hadBatches = true
+}
+
 // newBatchID returns an id whose shard belongs to the node with the fewest open batches of the run. Nodes
 // that have enough work for the rest of the run come last.
-func (m *machine) newBatchID() (best string) {
+func (m *machine) newBatchID(position int64) (best string) {
 	run := m.run()
 	byNode, open, nodes := m.load()
 	for _, node := range m.saturatedNodes(nodes) {
@@ -342,7 +371,7 @@ func (m *machine) newBatchID() (best string) {
 	unstarted := m.unstartedBatches()
 	least := 0
 	for salt := range 8 * nodes {
-		id := m.deriveID("batch", run.Number, run.Step, m.activity.dispatcher.position, salt)
+		id := m.deriveID("batch", run.Number, run.Step, position, salt)
 		node, _ := m.Place(id)
 		busy := byNode[node]*maxWindow + unstarted[node] // a batch that has started ends sooner
 		if best == "" || (node != "" && busy < least) {
@@ -376,7 +405,7 @@ func (m *machine) saturatedNodes(nodes int) (saturated []string) {
 	for _, p := range d.window {
 		remaining += p.remaining()
 	}
-	for _, p := range d.window {
+	for _, p := range d.batches {
 		// A larger page may have transfers, which run on other nodes.
 		if p.ref.Counts.Pending.Bytes <= LargeFile && p.remaining() > remaining/int64(nodes) {
 			node, _ := m.Place(p.batch)

@@ -18,7 +18,8 @@ func TestNodeWithTheLastLongBatchGetsNoOther(t *testing.T) {
 			{batch: "1", ref: pending(10)},
 			{batch: "3", ref: pending(10)},
 		}}}
-		if got, _ := m.Place(m.newBatchID()); got != want {
+		m.activity.dispatcher.batches = m.activity.dispatcher.window
+		if got, _ := m.Place(m.newBatchID(0)); got != want {
 			t.Errorf("with %d more bytes the next batch goes to %q, want %q", undispatched, got, want)
 		}
 	}

@@ -1,0 +1,43 @@
+package syncs
+
+import (
+	"cmp"
+	"slices"
+)
+
+// The tail of a run is its last pages, as many as the window holds. In a cluster they get their batches
+// largest first, because a long batch that began last would keep one node busy after all others.
+
+// isTail reports whether the next page belongs to the tail.
+func (m *machine) isTail() bool {
+	run := m.run()
+	_, nodes := m.Place("")
+	parallel := nodes > 1 && !m.activity.spec.HasRunLimit()
+	remaining := run.Table.Len() - m.activity.dispatcher.position
+	return parallel && run.Step == StepCopy && run.Planned && remaining <= int64(m.windowRoom())
+}
+
+// assignTail gives batches to the largest deferred pages while there is capacity.
+func (m *machine) assignTail() {
+	d := m.activity.dispatcher
+	var deferred []*dispatchedPage
+	for _, p := range d.window {
+		if p.deferred {
+			deferred = append(deferred, p)
+		}
+	}
+	slices.SortStableFunc(deferred, func(a, b *dispatchedPage) int { return cmp.Compare(b.work(), a.work()) })
+	for i, p := range deferred {
+		if m.hasEnoughBatches(int64(len(deferred) - i)) {
+			return
+		}
+		m.nameBatch(p)
+		d.batches = append(d.batches, p)
+	}
+}
+
+// work returns the work of the page's plan, in bytes.
+func (p *dispatchedPage) work() int64 {
+	pending := p.ref.Counts.Pending
+	return pending.Bytes + fileWork*pending.Files
+}
