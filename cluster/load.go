@@ -18,8 +18,8 @@ import (
 // directly to the members, in one datagram each. The load is also part of every response to a
 // probe, which makes up for lost datagrams. Earlier versions ignore the load in both places.
 
-// loadFanout is how many members get a load at a time. In a larger cluster they take turns.
-const loadFanout = 8
+// loadFanout is how many members get a load at a time. In a cluster of more than eight they take turns.
+const loadFanout = 7
 
 // loadTable has the latest load of each instance.
 type loadTable struct {
