@@ -11,9 +11,11 @@ import (
 type Config struct {
 	*batchactor.Config
 	// Place returns the node that has an id, "" for none, and the number of nodes that accept work.
-	Place   func(id string) (node string, nodes int)
-	Meter   Meter
-	Endings *Endings
+	Place func(id string) (node string, nodes int)
+	// HasOlderNodes reports whether a node of an earlier release is a member of the cluster.
+	HasOlderNodes func() bool
+	Meter         Meter
+	Endings       *Endings
 	// Tracer creates the spans of runs; nil for none.
 	Tracer trace.Tracer
 	// Deleted, unless it is nil, is called for each ended run that has deleted files or removed sources.

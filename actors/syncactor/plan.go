@@ -76,6 +76,9 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	if c.Run.Partial {
 		planned = p.named(ctx, c.Index, c.Run.Files)
 	}
+	if !c.Run.DryRun {
+		planned = w.withVariants(ctx, planned)
+	}
 	if !c.Run.DryRun && !c.Spec.HasRunLimit() { // otherwise no two batches run at a time
 		_, nodes := w.cfg.Place("")
 		planned = syncs.Split(planned, nodes, time.Now)

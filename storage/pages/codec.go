@@ -64,6 +64,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			Renamed:     e.Renamed,
 			Differed:    e.Differed,
 			Opened:      e.Opened,
+			Variant:     uint32(e.Variant),
 		}
 		if s := e.Sighting; s != nil {
 			p.Sighted = versionProto(&s.Version)
@@ -113,6 +114,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 			Renamed:     p.GetRenamed(),
 			Differed:    p.GetDiffered(),
 			Opened:      p.GetOpened(),
+			Variant:     uint8(p.GetVariant()),
 		}
 		if p.GetSighted() != nil {
 			e.Sighting = &syncs.Sighting{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}

@@ -151,3 +151,20 @@ func TestBatchWithoutSyncDeletesItself(t *testing.T) {
 		t.Errorf("after the deletion: %v, record %v", err, w.stored)
 	}
 }
+
+func TestRecordedTransferOverridesThePlannedVariant(t *testing.T) {
+	for _, recorded := range []bool{false, true} {
+		w := copyingBatch(t, 1)
+		index, e := w.takeSmall(0)
+		e.Variant = 3
+		want := syncs.TransferVariant(w.state.Spec.Name, e.Path, e.Variant)
+		if recorded {
+			want = syncs.TransferID(w.state.Spec.Name, e.Path)
+			w.state.Transfers = []string{want}
+		}
+		state, _, _ := Apply(w.state, LargeFound{Index: index, Entry: e}, Context{Now: w.now})
+		if got := state.large[index].transfer; got != want || !slices.Equal(state.Transfers, []string{want}) {
+			t.Errorf("the batch runs %s and has recorded %v, want %s", got, state.Transfers, want)
+		}
+	}
+}

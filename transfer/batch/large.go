@@ -23,13 +23,15 @@ type largeFile struct {
 // onLargeFound adds the transfer of an entry to the record. The write precedes every CopyLarge.
 func (m *machine) onLargeFound(ev LargeFound) {
 	m.replace(ev.Index, ev.Entry)
-	id := syncs.TransferID(m.Spec.Name, ev.Entry.Path)
-	recorded := slices.Contains(m.Transfers, id)
-	m.large[ev.Index] = &largeFile{transfer: id, begun: recorded}
-	if !recorded {
-		m.Transfers = append(m.Transfers, id)
-		m.persist()
+	id := syncs.TransferVariant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
+	// A node of an earlier release records the first variant, whatever the plan says.
+	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncs.SameFile(recorded, id) }); i >= 0 {
+		m.large[ev.Index] = &largeFile{transfer: m.Transfers[i], begun: true}
+		return
 	}
+	m.large[ev.Index] = &largeFile{transfer: id}
+	m.Transfers = append(m.Transfers, id)
+	m.persist()
 }
 
 // advanceLarge starts transfers. With a limit on the run they run one at a time, after the small files,

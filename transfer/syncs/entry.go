@@ -123,6 +123,8 @@ type Entry struct {
 	// Opened means that the run may have opened the source, and has not copied it. The file then never counts
 	// as vanished.
 	Opened bool
+	// Variant selects the id of the transfer that copies the file; see [Variants].
+	Variant uint8
 	// Sighting is nil unless the sync waits for stable files.
 	Sighting *Sighting
 }
@@ -229,6 +231,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	e.Synced = synced
 	e.Differed = false
 	e.Opened = false
+	e.Variant = 0
 }
 
 // Vanish ends the pending action for a source that no longer exists.

@@ -1,0 +1,56 @@
+package syncactor
+
+import (
+	"context"
+	"iter"
+
+	"godwit/actors/record"
+	"godwit/transfer/syncs"
+)
+
+// withVariants chooses the ids for the transfers of a plan. Only a plan with a large file lists the
+// transfers that exist.
+func (w *worker) withVariants(ctx context.Context, plan iter.Seq2[*syncs.Page, error]) iter.Seq2[*syncs.Page, error] {
+	var variants *syncs.Variants
+	choose := func(entries []syncs.Entry) (err error) {
+		for i := range entries {
+			e := &entries[i]
+			if !e.MayNeedTransfer() {
+				continue
+			}
+			if variants == nil {
+				if variants, err = w.newVariants(ctx); err != nil {
+					return err
+				}
+			}
+			e.Variant = variants.Choose(e.Path)
+		}
+		return nil
+	}
+	return func(yield func(*syncs.Page, error) bool) {
+		for page, err := range plan {
+			if err == nil {
+				err = choose(page.Entries)
+			}
+			if !yield(page, err) {
+				return
+			}
+		}
+	}
+}
+
+func (w *worker) newVariants(ctx context.Context) (*syncs.Variants, error) {
+	var existing []string
+	err := w.cfg.Transfers.Repeat(ctx, func() (err error) {
+		existing, err = w.cfg.Transfers.Engine.WithPrefix(ctx, syncs.TransferPrefix(w.name))
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	_, nodes := w.cfg.Place("")
+	if nodes > 1 && w.cfg.HasOlderNodes() { // they know only the first variant
+		nodes = 1
+	}
+	return syncs.NewVariants(w.name, nodes, existing, record.ShardOf), nil
+}
