@@ -74,6 +74,9 @@ type Keeper struct {
 	complete bool
 	// lastBusy is when the Keeper last had work to do.
 	lastBusy time.Time
+	// proposed has the owners that the hash proposes in the topology proposedFor.
+	proposed    []string
+	proposedFor *placement.Topology
 	// conflicts counts write conflicts.
 	conflicts int
 	// idle means that nothing is left to do for the current table and topology.

@@ -45,7 +45,7 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, rech
 		sidelined[m.Name] = t.Sidelined(&m)
 	}
 	return &view{
-		Proposed: placement.Table(t.Members, k.cfg.Shards),
+		Proposed: k.proposal(t),
 		Ended:    func(o Owner) bool { return ended[o] },
 		Heirs:    heirs(k.table, func(o Owner) bool { return isAlive(t, o) }),
 		// A cordoned node acquires free shards, but requests none from others. An owner without the
@@ -124,4 +124,14 @@ func (k *Keeper) sendHint(ctx context.Context, to placement.Member) {
 			return
 		}
 	}
+}
+
+// proposal returns the owners that the hash proposes. They are computed once for a topology, because that
+// takes a hash for each pair of a shard and a member, and each conflicting write needs a new view.
+func (k *Keeper) proposal(t *placement.Topology) []string {
+	if k.proposedFor != t {
+		k.proposed = placement.Table(t.Members, k.cfg.Shards)
+		k.proposedFor = t
+	}
+	return k.proposed
 }
