@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // The patches in testdata/bugs add bugs on purpose, to prove that the checks detect them. One build has
@@ -49,6 +50,11 @@ func only(faults int, kinds ...string) MixOptions {
 	return MixOptions{Faults: faults, Transfers: 10, Scenario: Scenario{Kinds: kinds}}
 }
 
+// apart is like only, with few transfers and with faults that each meet a new run of the syncs.
+func apart(faults int, kinds ...string) MixOptions {
+	return MixOptions{Faults: faults, Transfers: 1, Pause: 10 * time.Second, Overlap: 1, Brevity: 1, Scenario: Scenario{Kinds: kinds}}
+}
+
 // inboxOnly is like only, with a busy inbox as the whole load.
 func inboxOnly(faults int, kinds ...string) MixOptions {
 	return MixOptions{Faults: faults, Scenario: Scenario{Kinds: kinds, Load: mixMoves}}
@@ -67,7 +73,7 @@ var simulatedBugs = map[string]simulatedBug{
 	"unstored_role":          {".* does not become ready", only(50, "drain", "kill.fresh", "store.outage")},
 	"forgotten_files":        {"S11", only(30, "kill.copy")},
 	"joined_run":             {"S11", only(20)},
-	"shared_token":           {"S11", only(10, "store.unconfirmed")},
+	"shared_token":           {"S11", apart(8, "store.unconfirmed")},
 	"refused_page":           {"S11|S14|L6", only(30, "store.lostrace")},
 	"uncounted_replacement":  {"S14", only(50, "kill.call")},
 	"deletion_after_failure": {"S12", only(30)},
