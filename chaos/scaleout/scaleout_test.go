@@ -82,8 +82,14 @@ func TestEightNodes(t *testing.T) {
 	}
 }
 
-// Only the downloads run here. The mixed sync takes many minutes, and large files miss this efficiency: among
-// 96 transfers some share a shard, and so a node.
+func TestSyncsOnSixtyFourNodes(t *testing.T) {
+	speedtest.Long(t)
+	cases := EqualNodes(64)
+	t.Run("mixed files", func(t *testing.T) { wantEfficiency(t, cases[1], 0.85) })
+	// With two of these files in one shard, the efficiency would be at most 0.75.
+	t.Run("large files", func(t *testing.T) { wantEfficiency(t, cases[2], 0.8) })
+}
+
 func TestSixtyFourNodes(t *testing.T) {
 	speedtest.Long(t)
 	few := simulate(t, EqualNodes(8)[0])
