@@ -107,12 +107,24 @@ func exchangeCredentials(ctx context.Context, credentials []byte) (account.Token
 	t, err := found.TokenSource.Token()
 	if err != nil {
 		return account.Token{}, &account.TokenError{
-			Message:   "the Google credentials yield no access token: " + oneLine(err.Error()),
+			Message:   "the Google credentials yield no access token: " + oneLine(err.Error()) + grantAdvice(err, file.Type),
 			Temporary: server.unreachable || server.busy,
 			Busy:      server.busy,
 		}
 	}
 	return account.Token{Value: t.AccessToken, Expires: t.Expiry, QuotaProject: cmp.Or(file.QuotaProject, found.ProjectID)}, nil
+}
+
+// grantAdvice returns the remedy for credentials that the token service has refused, or "".
+func grantAdvice(err error, kind google.CredentialsType) string {
+	switch {
+	case !strings.Contains(err.Error(), "invalid_grant"): // the library parses the code only for some kinds
+	case kind == google.ServiceAccount:
+		return "; check the clock of this machine, and that the service account and its key still exist"
+	case kind == google.AuthorizedUser:
+		return "; run 'gcloud auth application-default login' again"
+	}
+	return ""
 }
 
 // tokenServer is a transport that tells an outage from a refusal, which the errors of the library do not.

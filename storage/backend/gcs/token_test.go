@@ -40,6 +40,22 @@ func TestRevokedTokenIsRenewed(t *testing.T) {
 	wantContent(t, b, "bucket/file", large)
 }
 
+func TestRefusedGrantHasAdvice(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"error": "invalid_grant"}`, http.StatusBadRequest)
+	}))
+	defer server.Close()
+	fake := gcstest.Start(t, "bucket")
+	for want, credentials := range map[string]string{
+		"the clock":   strings.ReplaceAll(fake.Secret(), fake.URL, server.URL),
+		"gcloud auth": `{"type": "authorized_user", "refresh_token": "old", "token_uri": "` + server.URL + `"}`,
+	} {
+		if _, err := exchangeCredentials(t.Context(), []byte(credentials)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestOrderOfCredentialFiles(t *testing.T) {
 	home := t.TempDir()
 	config := t.TempDir()
