@@ -35,6 +35,12 @@ func TestPastedSASURL(t *testing.T) {
 	w.succeeds(t, "cp", file, folder)
 	w.succeeds(t, "put", fileNamedF(t, nil), fake.Endpoint+"/bucket/in/empty"+query)
 	w.succeeds(t, "ls", fake.Endpoint+"/bucket/in/f"+query)
+	for _, command := range []string{"cp", "put"} {
+		w.succeeds(t, command, fileNamedF(t, []byte(command)), fake.Endpoint+"/bucket"+query)
+		if got, _ := fake.Get("bucket/f"); string(got.Data) != command {
+			t.Errorf("%s to a container stores %q", command, got.Data)
+		}
+	}
 	out := t.TempDir()
 	for _, c := range []struct {
 		code int
@@ -46,7 +52,9 @@ func TestPastedSASURL(t *testing.T) {
 		{2, command, []string{"cp", "-r", out, folder}},
 		{2, command, []string{"rm", "-r", "--yes", folder}},
 		{1, `write "azure:in/*"`, []string{"cp", fake.Endpoint + "/bucket/in/*" + query, out}},
-		{1, "names no blob", []string{"cp", file, fake.Endpoint + "/bucket" + query}},
+		{1, "names no blob", []string{"cp", file, fake.Endpoint + "/" + query}},
+		{2, "remote create", []string{"mv", file, folder}},
+		{2, "remote create", []string{"cp", file, folder, "--if-exists", "skip"}},
 		{1, "permission to write", []string{"cp", file, fake.Endpoint + "/bucket/g?sr=c&sp=r&sig=hidden"}},
 	} {
 		if got := w.exits(t, c.code, c.args...); !strings.Contains(got, c.want) || strings.Contains(got, "hidden") {
@@ -102,6 +110,44 @@ func TestWildcardSkipsFolderMarkers(t *testing.T) {
 			wantFileText(t, out+"bar/deep/log", "log")
 		}
 	}
+}
+
+func TestMoveRemovesMarkersOfEmptiedFolders(t *testing.T) {
+	speedtest.Full(t)
+	for args, want := range map[string]string{
+		"**":                "",
+		"** --dry-run":      "a a/b a/b/log c c/x f",
+		"*":                 "a a/b a/b/log c c/x",
+		"* -r":              "",
+		" -r":               "",
+		" -r --exclude x":   "c c/x",
+		" -r --include log": "a a/b c c/x f",
+	} {
+		w := newCopyWorld(t)
+		google := useGoogle(t)
+		for name, text := range map[string]string{"a": "", "a/b": "", "a/b/log": "log", "c": "", "c/x": "x", "f": ""} {
+			google.Put("bucket", "in/"+name, gcstest.Object{Data: []byte(text)})
+		}
+		w.succeeds(t, append(strings.Fields("mv gs://bucket/in/"+args), t.TempDir())...)
+		if got := strings.ReplaceAll(strings.Join(google.Keys("bucket"), " "), "in/", ""); got != want {
+			t.Errorf("%s leaves %q, want %q", args, got, want)
+		}
+	}
+}
+
+// Terraform's markers have a byte of content.
+func TestListingAcceptsSmallMarkers(t *testing.T) {
+	speedtest.Slow(t)
+	w := newCopyWorld(t)
+	google := useGoogle(t)
+	google.Put("bucket", "a/", gcstest.Object{Data: []byte(" ")})
+	google.Put("bucket", "a/f", gcstest.Object{Data: []byte("text")})
+	out := t.TempDir() + "/"
+	w.succeeds(t, "ls", "-r", "gs://bucket/")
+	w.succeeds(t, "cp", "gs://bucket/**", out)
+	wantFileText(t, out+"a/f", "text")
+	google.Put("bucket", "data/", gcstest.Object{Data: make([]byte, 2000)})
+	w.exits(t, 7, "ls", "-r", "gs://bucket/")
 }
 
 func TestOddMetadataIsCopied(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"godwit/storage/filemove"
 	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
 )
 
 // A response has at most maxBatchEntries entries, and about maxBatchBytes of paths. An entry waits
@@ -121,6 +122,9 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 	for info, err := range filetree.Resume(ctx, busy, opts, list) {
 		if err != nil && info.Path == "" {
 			return err
+		}
+		if errcode.Has(err, errcode.ListName) && info.Size > 0 && syncs.IsMarker(at.Scheme(), info.Path, info.Size) {
+			continue // a recursive listing has no folders
 		}
 		if err := send(translate.EntryMessage(info, err)); err != nil {
 			return err

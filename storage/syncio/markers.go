@@ -2,10 +2,13 @@ package syncio
 
 import (
 	"context"
+	"iter"
 	"strings"
 
+	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
+	"godwit/transfer/content"
 	"godwit/transfer/syncs"
 )
 
@@ -65,4 +68,43 @@ func (p *pair) isMarker(ctx context.Context, path string) (bool, error) {
 		return false, err
 	}
 	return p.source.HasKeysBelow(ctx, path+"/")
+}
+
+// markersAbove returns the selected markers of the folders from which a move has removed files, by folder.
+// Once such a folder is empty, the next move would take its marker for a file.
+func (f *Folders) markersAbove(ctx context.Context, removed iter.Seq[string]) (map[string]*content.Version, error) {
+	markers := map[string]*content.Version{}
+	if !hasMarkers(f.source.Tree, f.rules) {
+		return markers, nil
+	}
+	folders := foldersAbove(removed)
+	if len(folders) == 0 {
+		return markers, nil
+	}
+	ls := f.lister.newListing(f.source.Tree, "", func(file syncs.File) bool {
+		if file.Err == nil && file.Version.Size == 0 && folders[file.Path+"/"] && f.rules.Filter.SelectsPath(file.Path) {
+			markers[file.Path+"/"] = &file.Version
+		}
+		return true
+	})
+	return markers, retry.Do(ctx, f.whileBusy("", f.Waiting), func() error {
+		if err := ls.list(ctx); err != nil {
+			return err
+		}
+		return nil
+	})
+}
+
+// removeMarker removes a version of the marker of a folder of the source, if the folder is empty.
+func (f *Folders) removeMarker(ctx context.Context, folder string, marker *content.Version) error {
+	return retry.Do(ctx, f.whileBusy(folder, f.Waiting), func() error {
+		if occupied, err := f.source.HasKeysBelow(ctx, folder); occupied || err != nil {
+			return err
+		}
+		path := strings.TrimSuffix(folder, "/")
+		if now, err := f.source.Stat(ctx, path); now == nil || now.Size != 0 { // some servers ignore the version
+			return err
+		}
+		return f.source.Remove(ctx, path, marker)
+	})
 }

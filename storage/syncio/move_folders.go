@@ -58,25 +58,28 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		return false, nil
 	}
 	ctx = f.guard.fence(ctx)
-	folders := map[string]bool{}
+	markers, err := f.markersAbove(ctx, removed)
+	if backend.IsBusy(err) {
+		return false, []syncs.FolderError{{Err: backend.AsError(err)}}
+	}
+	var folders map[string]bool
 	if f.rules.Filter.Restricts() {
-		for path := range removed {
-			for folder := range foldersOf(path) {
-				folders[folder] = true
-			}
-		}
-		delete(folders, "")
-	} else {
-		var err error
-		if folders, err = f.listSource(ctx); err != nil {
-			return false, []syncs.FolderError{{Err: backend.AsError(err)}}
-		}
+		folders = foldersAbove(removed)
+	} else if folders, err = f.listSource(ctx); err != nil {
+		return false, []syncs.FolderError{{Err: backend.AsError(err)}}
+	}
+	for folder := range markers {
+		folders[folder] = true
 	}
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
 		if cmp.Or(ctx.Err(), f.guard.check(ctx)) != nil {
 			break
 		}
-		switch err := f.removeEmpty(ctx, x, folder, f.Waiting); {
+		err := f.removeEmpty(ctx, x, folder, f.Waiting)
+		if marker := markers[folder]; marker != nil && err == nil {
+			err = f.removeMarker(ctx, folder, marker)
+		}
+		switch {
 		case backend.IsBusy(err):
 			return false, []syncs.FolderError{{Folder: folder, Err: backend.AsError(err)}}
 		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
@@ -84,6 +87,18 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		}
 	}
 	return false, nil
+}
+
+// foldersAbove returns the folders that contain any of the paths, except for the root.
+func foldersAbove(paths iter.Seq[string]) map[string]bool {
+	folders := map[string]bool{}
+	for path := range paths {
+		for folder := range foldersOf(path) {
+			folders[folder] = true
+		}
+	}
+	delete(folders, "")
+	return folders
 }
 
 // listSource returns the folders of the source that can be listed. It fails only if the server stays busy.

@@ -1,6 +1,9 @@
 package request
 
-import "godwit/transfer/errcode"
+import (
+	"godwit/transfer/errcode"
+	"godwit/transfer/sasurl"
+)
 
 // checkMove refuses a move whose source cannot be removed, or whose copy would prove nothing.
 func checkMove(s *Spec) *errcode.Error {
@@ -14,6 +17,9 @@ func checkMove(s *Spec) *errcode.Error {
 	case !from.Removes:
 		return errcode.Invalid(errcode.Field, "removeSource", "files cannot be removed from %s:// URLs; copy the file instead", from.Name)
 	case !to.IsStore() && !to.ServesFiles():
+		if signed, ok := sasurl.Parse(s.Destination.URL()); ok {
+			return errcode.Invalid(errcode.Field, "removeSource", "moving to a SAS URL needs a remote; %s", signed.Advice())
+		}
 		return errcode.Invalid(errcode.Field, "removeSource",
 			"an upload to %s:// does not prove that the file is stored; copy it instead, or use webdav:// for a WebDAV server", to.Name)
 	case len(s.Mirrors) > 0, !s.ContinueFrom.IsZero():

@@ -9,6 +9,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 )
 
 // Limits of an upload's Spec, in bytes unless noted otherwise.
@@ -74,6 +75,9 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
 	case s.IfExists != IfExistsFail && !s.Destination.Scheme().ServesFiles():
+		if signed, ok := sasurl.Parse(s.Destination.URL()); ok {
+			return errcode.Invalid(errcode.Field, "if_exists", "an upload to a SAS URL always replaces the blob; to choose, %s", signed.Advice())
+		}
 		return errcode.Invalid(errcode.Field, "if_exists", "over HTTP the server decides whether an upload replaces an existing file")
 	case len(s.Mirrors) > 0:
 		return errcode.Invalid(errcode.Field, "mirrors", "an upload has one destination and no mirrors")

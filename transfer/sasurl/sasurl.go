@@ -61,6 +61,22 @@ func Split(u *url.URL) URL {
 	return parts
 }
 
+// ContainerAsFolder ends the path of a container's URL with a slash, which Azure's portal omits. It returns any
+// other text as it is. That includes a URL at a custom domain, whose path may begin inside the container.
+func ContainerAsFolder(text string) string {
+	u, ok := Parse(text)
+	if !ok || u.OneBlob || u.Path != "" || u.Container == "" || strings.Contains(u.Container, ".") {
+		return text
+	}
+	_, server, _ := strings.Cut(u.Endpoint, "://")
+	isEmulator := strings.Contains(server, "/")
+	if !isEmulator && !strings.Contains(server, ".blob.") {
+		return text
+	}
+	address, query, _ := strings.Cut(text, "?")
+	return strings.TrimSuffix(address, "/") + "/?" + query
+}
+
 // Advice returns the command that makes the place usable for all that plain HTTP cannot do.
 func (u URL) Advice() string {
 	root := "az://"

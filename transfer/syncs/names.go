@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -66,10 +65,10 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 // SourceMayHave reports whether the source can be asked for a file with a path.
 func (r *Rules) SourceMayHave(path string) bool { return checkAt(r.SourceScheme, path) == nil }
 
-// isMarker reports whether an object of the source only marks a folder. Some programs store a few bytes
+// IsMarker reports whether an object only marks a folder. Some programs store a few bytes
 // in such objects.
-func (r *Rules) isMarker(path string, v *content.Version) bool {
-	return r.SourceScheme.HasBuckets() && strings.HasSuffix(path, "/") && v.Size <= maxMarker
+func IsMarker(scheme place.Scheme, path string, size int64) bool {
+	return scheme.HasBuckets() && strings.HasSuffix(path, "/") && size <= maxMarker
 }
 
 // notInXML reports whether XML 1.0 cannot represent a character.

@@ -37,7 +37,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			switch {
 			case !sourceKnown, !destinationKnown, !r.Filter.SelectsPath(path):
 			case s == nil && d == nil && p.findsListedFolder(path):
-			case s != nil && r.isMarker(path, s):
+			case s != nil && IsMarker(r.SourceScheme, path, s.Size):
 			case !yield(Entry{Path: path, Source: s, Destination: d}):
 				return
 			}

@@ -286,7 +286,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == content.Regular:
 		e.Fail(errBrokenLink())
 		return
-	case r.skips(s) && !r.renamesLink(e), r.isMarker(e.Path, s):
+	case r.skips(s) && !r.renamesLink(e), IsMarker(r.SourceScheme, e.Path, s.Size):
 		e.repeat(Skipped)
 		return
 	case !exact && r.Filter.needsVersion(s): // decided below

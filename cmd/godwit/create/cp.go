@@ -17,6 +17,7 @@ import (
 	"godwit/internal/manifest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 )
 
 // copyCommand executes cp or mv.
@@ -70,7 +71,7 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 	if args[last] == "" {
 		return cli.Usagef("DST is empty; write . for the current folder")
 	}
-	to, err := c.locator.locate(args[last])
+	to, err := c.locator.locate(sasurl.ContainerAsFolder(args[last]))
 	if err != nil {
 		return err
 	}
@@ -96,7 +97,11 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 		if err := c.finder.checkTargets(ctx, s, all); err != nil {
 			return err
 		}
-		return c.copySources(ctx, s, r, all)
+		err := c.copySources(ctx, s, r, all)
+		if c.moves && !c.sync.GetDryRun() && !cli.StoppedWaiting(err) {
+			c.removeMarkers(ctx, s, all.markers)
+		}
+		return err
 	})
 }
 

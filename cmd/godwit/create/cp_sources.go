@@ -32,6 +32,8 @@ type sources struct {
 	files   []*file
 	// folders has a sync for each folder, and with -r for each wildcard.
 	folders []*pb.Sync
+	// markers are the matches that are not copied, because they only mark folders.
+	markers []marker
 	// failures has an error for each wildcard that could not be listed.
 	failures []error
 }
@@ -179,11 +181,12 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 			match := &file{from: folder.at(urlIn(folder.URL(), name)), to: all.to, nameInFolder: name}
 			all.files = append(all.files, match)
 			if entry.Size != nil && entry.GetSize() == 0 {
-				markers.addEmpty(match)
+				markers.addEmpty(match, marker{listing.GetPlace(), entry})
 			}
 		}
 	}
 	all.files = markers.omit(all.files)
+	all.markers = append(all.markers, markers.found...)
 	return nil
 }
 

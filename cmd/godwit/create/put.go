@@ -12,6 +12,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
+	"godwit/transfer/sasurl"
 )
 
 // putCommand executes put.
@@ -78,7 +79,7 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	to, err := c.locator.resolve(url)
+	to, err := c.locator.resolve(sasurl.ContainerAsFolder(url))
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,22 @@ func TestSignedURLsAreSecrets(t *testing.T) {
 	}
 }
 
+func TestContainerAsFolder(t *testing.T) {
+	for _, pattern := range []string{ // a bar stands for the added slash
+		"https://shop.blob.example/box|?sr=c&sig=x",
+		"http://127.0.0.1:1/shop/box|?ss=b&srt=o&sig=x",
+		"https://shop.blob.example/box/?sr=c&sig=x",
+		"https://shop.blob.example/box/f?sr=c&sig=x",
+		"https://shop.blob.example/in-root?sr=b&sig=x",
+		"https://shop.blob.example/in-root.txt?sr=c&sig=x",
+		"https://cdn.example/f?sr=c&sig=x",
+	} {
+		if got := sasurl.ContainerAsFolder(strings.ReplaceAll(pattern, "|", "")); got != strings.ReplaceAll(pattern, "|", "/") {
+			t.Errorf("%s: got %s", pattern, got)
+		}
+	}
+}
+
 func FuzzSignedURL(f *testing.F) {
 	for text := range signedURLs {
 		f.Add(text)
