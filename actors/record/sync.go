@@ -165,7 +165,7 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.Interrupted = s.Interrupted
 	b.SourceUser = s.Users.Source
 	b.DestinationUser = s.Users.Destination
-	b.RestoreId = s.RestoreID
+	b.RestoreId = s.EventSalt
 	b.Runs = make([]*recordpb.SyncRun, len(s.Runs))
 	for i := range s.Runs {
 		b.Runs[i] = encodeRun(&s.Runs[i])
@@ -204,7 +204,7 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		Users:       syncs.Users{Source: b.GetSourceUser(), Destination: b.GetDestinationUser()},
 		QueuedScope: decodeScope(b.GetQueuedScope()),
 		Apart:       b.GetApart(),
-		RestoreID:   b.GetRestoreId(),
+		EventSalt:   b.GetRestoreId(),
 
 		ConfiguredBy: b.GetConfiguredBy(),
 	}

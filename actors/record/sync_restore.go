@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// RestoreSync changes the record of a sync for an import; see [syncs.State.RestoreID]. A backup has no
+// RestoreSync changes the record of a sync for an import; see [syncs.State.EventSalt]. A backup has no
 // plans, so an active run is canceled without a task, and a new run takes its place.
 func RestoreSync(env *recordpb.Envelope) error {
 	b := &recordpb.Sync{}

@@ -371,7 +371,7 @@ func (m *machine) newBatchID(position int64) (best string) {
 	unstarted := m.unstartedBatches()
 	least := 0
 	for salt := range 8 * nodes {
-		id := m.deriveID("batch", run.Number, run.Step, position, salt)
+		id := m.deriveID("batch", m.Now.UnixNano(), run.Number, run.Step, position, salt) // numbers repeat after a rollback
 		node, _ := m.Place(id)
 		busy := byNode[node]*maxWindow + unstarted[node] // a batch that has started ends sooner
 		if best == "" || (node != "" && busy < least) {

@@ -153,6 +153,7 @@ func (m *machine) onArrivalsConfirmed(done Table) {
 	case m.activity.kind == abortActivity:
 		m.endAbortedRun()
 	case m.activity.eventEnd != "":
+		m.renewEventSalt(run)
 		run.Early.Through = done.Last()
 		m.persist()
 		m.announceEarly()

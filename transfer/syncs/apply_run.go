@@ -382,6 +382,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	run.Files = nil
 	run.Binding = nil
 	run.Current = ""
+	m.renewEventSalt(run)
 	outdated := m.Work.Outdated && m.Queued
 	withheld := run.Counts.Arrived == 0 && m.followsOpenEvent(run)
 	if m.Spec.Task != nil && m.isReported(outdated) && !withheld {

@@ -36,7 +36,7 @@ func (w *simulation) wantLast(status syncs.Status) *syncs.Run {
 	return run
 }
 
-// An owner of another release may have created the task already.
+// An owner of another release may have created the task already, from the same recorded salt.
 func TestTaskKeepsItsID(t *testing.T) {
 	w := newSimulation(t, page{copies: 1})
 	spec := settings()
@@ -47,7 +47,7 @@ func TestTaskKeepsItsID(t *testing.T) {
 	w.start(spec)
 	run := w.wantLast(syncs.StatusSucceeded)
 	report := w.tasks[run.TaskID].Text
-	if run.TaskID != "sync_zbghuosposhlgei5mpsfbkdy" || !strings.Contains(report, `"status":"COMPLETED"`) {
+	if run.TaskID != "sync_wydcpf6534mzcvmr2myxjfl7" || !strings.Contains(report, `"status":"COMPLETED"`) {
 		t.Errorf("the task %s is %+v", run.TaskID, w.tasks[run.TaskID])
 	}
 	delete(w.tasks, run.TaskID)

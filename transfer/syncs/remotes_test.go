@@ -123,15 +123,16 @@ func TestOnlyHashesHoldOnAnotherServer(t *testing.T) {
 	}
 }
 
-func TestRunsAfterAnImportHaveOtherEvents(t *testing.T) {
+// TestRunThatEndsAgainHasAnotherEvent ends the same recorded run at several times, as after a restore.
+func TestRunThatEndsAgainHasAnotherEvent(t *testing.T) {
 	ids := map[string]bool{}
-	for _, restore := range []string{"", "first", "second"} {
+	for _, later := range []time.Duration{0, time.Millisecond, time.Hour} {
 		w := newSimulation(t, page{copies: 1})
 		w.start(settings())
-		w.sync.RestoreID = restore
+		w.now = w.now.Add(later)
 		id := w.wantLast(syncs.StatusSucceeded).TaskID
 		if ids[id] {
-			t.Errorf("the import %q repeats the id %s", restore, id)
+			t.Errorf("the end after %v repeats the id %s", later, id)
 		}
 		ids[id] = true
 	}

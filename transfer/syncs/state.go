@@ -158,9 +158,9 @@ type State struct {
 	SourceChange *SourceChange
 	// Users are those with which the index was made.
 	Users Users
-	// RestoreID differs for each import of the sync from a backup, and is "" before the first. The numbers
-	// of runs repeat after an import, but the ids of their tasks must not.
-	RestoreID string
+	// EventSalt is part of the ids of tasks. It changes before the first event of each run, and with each
+	// import: after a restore or a failover the numbers of runs repeat, and a run may end again with other files.
+	EventSalt string
 	// Preview is the last dry run that was requested; nil for none.
 	Preview *Preview
 	// Draft means that the sync was never created: the state only holds a preview, for a while.

@@ -6,6 +6,7 @@ import (
 	"encoding/base32"
 	"encoding/json"
 	"fmt"
+	"math"
 	"strings"
 
 	"godwit/transfer/namespace"
@@ -25,10 +26,18 @@ func (s *State) deriveID(prefix string, parts ...any) string {
 // taskID returns the id of a task that reports the end of a run. A run that is held for approval ends
 // twice: once when it is held, and again after the approval.
 func (s *State) taskID(run *Run, purpose string) string {
-	if s.RestoreID != "" {
-		purpose += " " + s.RestoreID
+	if s.EventSalt != "" {
+		purpose += " " + s.EventSalt
 	}
 	return s.deriveID("sync", run.Number, run.Step, purpose)
+}
+
+// renewEventSalt gives the events of a run ids that no other event has had, unless the first one exists. The
+// state must be recorded before they are created.
+func (m *machine) renewEventSalt(run *Run) {
+	if run.Early.Parts == 0 && run.Early.Through == "" {
+		m.EventSalt = fmt.Sprintf("%x-%x", m.Now.UnixNano(), math.Float64bits(m.Random))
+	}
 }
 
 // tasks returns the tasks that report the end of a run. For a move, arrivals takes the place of the event.
