@@ -53,7 +53,12 @@ func newSystem(cfg Config) *System {
 	}
 	cfg.Meter = throughputMeter{cfg.Meter, &s.throughput}
 
-	// Only leases are written without the guard.
+	s.recovery = s.newRecovery(&cfg)
+	if cfg.RemoteRecords {
+		cfg.Records = s.recovery.Detector
+	}
+
+	// Only leases and restored checkpoints are written without the guard.
 	guard := &ownership.Guard{Limit: cfg.LeaseTimeout}
 	s.lease = s.leaseConfig(&cfg, guard)
 	s.leases = &ownership.Nodes{
@@ -218,6 +223,7 @@ func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.Leas
 		Node:        cfg.Node,
 		Incarnation: cfg.Incarnation,
 		Version:     cfg.Version,
+		Epoch:       cfg.MinEpoch,
 		ApiAddr:     cfg.APIAddr,
 		RemoteAddr:  cfg.RemoteAddr,
 		GossipAddr:  cfg.GossipAddr,
@@ -235,10 +241,9 @@ func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.Leas
 		OnChanged:  cfg.OnSelfChanged,
 		SealingKey: cfg.SealingKey,
 		AskRevoked: func(ctx context.Context, self ownership.Owner) bool { return s.router.AskRevoked(ctx, self) },
-		// The owner table is refreshed at each renewal, so that an idle node wakes up only once for
-		// both.
-		OnRenewed: s.owners.Refresh,
-		OnFailed:  func(err error) { s.fail(backend.AsError(err)) },
+		Recovery:   s.recovery,
+		OnRenewed:  s.onRenewed,
+		OnFailed:   func(err error) { s.fail(backend.AsError(err)) },
 	}
 }
 
@@ -375,7 +380,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 				Cluster:     s.allNodes(),
 				OnDemand:    cfg.OnDemand,
 				Stores:      cfg.stores(),
-				Pages:       cfg.Pages,
+				Pages:       s.pagesOfRuns(),
 				Admission:   s.actors.Slots.PID,
 				Links:       cfg.Links,
 				Memory:      cfg.memory,
@@ -392,6 +397,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Endings:       s.syncs.Endings,
 			Tracer:        cfg.Tracer,
 			Deleted:       cfg.SyncDeleted,
+			Checkpoints:   s.recovery.checkpoints,
 		},
 		Warm: &warmactor.Config{
 			Config:    entities,

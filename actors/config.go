@@ -111,6 +111,12 @@ type Config struct {
 	// must not block.
 	Peers         Peers
 	OnSelfChanged func(ownership.Self)
+	// MinEpoch is the lowest epoch that the first lease may have.
+	MinEpoch uint64
+	// OnRenewed is called after each write of the lease. OnRollback is called with the key of a record that shows that
+	// the state store has gone back in time. Both may be nil, and must not block.
+	OnRenewed  func(LeasePosition)
+	OnRollback func(key string)
 	// Addresses of the node, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
 	// HandoverGrace is how long a transfer that moves to another node may take to finish the parts

@@ -44,6 +44,8 @@ type System struct {
 	lease  ownership.LeaseConfig
 	leases *ownership.Nodes
 	owners *ownership.Directory
+	// recovery is for a state store that goes back in time.
+	recovery *recovery
 
 	router     *router.Router
 	intake     *intake.Intake
@@ -75,10 +77,12 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := record.CheckCluster(ctx, cfg.Records); err != nil {
+	clusterID, err := record.CheckCluster(ctx, cfg.Records)
+	if err != nil {
 		return nil, err
 	}
 	s := newSystem(cfg)
+	s.lease.ClusterID = clusterID
 	if err := s.spawn(); err != nil {
 		return nil, err
 	}

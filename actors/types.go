@@ -80,6 +80,8 @@ type (
 	ReadOptions = watch.ReadOptions
 	// Self is the identity and the role of this node.
 	Self = ownership.Self
+	// LeasePosition orders the leases of one node.
+	LeasePosition = ownership.Position
 	// SpanIDs generates the ids of spans.
 	SpanIDs = tracing.IDs
 )
@@ -125,9 +127,10 @@ const (
 // NewLinks returns Links without any link.
 func NewLinks() *Links { return admission.NewLinks() }
 
-// NextEpoch returns the epoch that the next lease of a node will have.
-func NextEpoch(ctx context.Context, store storage.RecordStore, node string) (uint64, error) {
-	return ownership.NextEpoch(ctx, store, node)
+// StoredLease returns the position of a node's lease in the store, or the zero value if there is none.
+func StoredLease(ctx context.Context, store storage.RecordStore, node string) (LeasePosition, error) {
+	lease, _, err := ownership.ReadLeaseRecord(ctx, store, node)
+	return ownership.PositionOf(lease), err
 }
 
 // WokenLease returns a copy of an idle lease that prompts a live node to renew the lease.

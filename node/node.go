@@ -84,6 +84,9 @@ type Node struct {
 	callers   *attach.Registry
 	remotes   *remoteRegistry
 	shortages *shortage.Watcher
+	// lastSeen is nil for the node of a command. rolledBack signals that the state store has gone back in time.
+	lastSeen   *lastSeen
+	rolledBack chan struct{}
 	// teams is nil for the node of a command. audit is nil for a node without an audit log.
 	teams   *auth.Registry
 	issuers auth.Issuers
@@ -221,6 +224,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			filepath.Join(n.cfg.DataDir, secret.KeyFile),
 			filepath.Join(n.cfg.DataDir, lockFile), filepath.Join(n.cfg.DataDir, serveLock), filepath.Join(n.cfg.DataDir, crashFile),
 			filepath.Join(n.cfg.DataDir, socketFile), filepath.Join(n.cfg.DataDir, lastCrashFile),
+			filepath.Join(n.cfg.DataDir, lastSeenFile), filepath.Join(n.cfg.DataDir, lastSeenDraft),
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
 	}
@@ -331,6 +335,10 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Add(func() error { return n.reloadOn(aux, hangup) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.shortages.Watch(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.checkRemotes(aux) }, func(error) { cancelAux() })
+	if !n.role.foreground {
+		g.Add(func() error { return n.restoreRevocations(aux) }, func(error) { cancelAux() })
+		g.Add(func() error { return n.lastSeen.keepSaving(aux, n.cfg.Logger) }, func(error) { cancelAux() })
+	}
 	err := g.Run()
 	if n.role.ofCommand() {
 		n.stopRecordingCrashes()
@@ -430,6 +438,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		ResultKeys:    n.sealer.ResultKeys,
 		SealingKey:    n.sealer.SealingKey,
 		OnUnreadable:  n.metrics.Unreadable,
+		OnRollback:    n.onRollback,
 		TaskActions:   n.taskActions.forTasks(clusterID, n.apiURL()),
 		SpoolURL:      n.state.Spool(),
 		Access:        n.access,
@@ -444,6 +453,10 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		cfg.Callers = n.callers
 	} else {
 		cfg.Scopes = n.scopes
+		cfg.OnRenewed = n.lastSeen.setLease
+		if cfg.MinEpoch, err = n.nextEpoch(ctx); err != nil {
+			return nil, err
+		}
 	}
 	if n.member, err = n.openMember(cfg.Incarnation); err != nil {
 		return nil, err
@@ -481,6 +494,8 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 			err = n.checkKeys(ctx)
 		}
 		if err == nil && n.teams != nil {
+			n.lastSeen.load(clusterID, n.cfg.Name)
+			n.teams.Remember(n.lastSeen.get().Revoked)
 			err = n.teams.Open(ctx, n.remotes.Records)
 		}
 		return err
@@ -508,16 +523,7 @@ func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *acto
 
 // startMember joins the cluster and then starts the system.
 func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID string) (*actors.System, error) {
-	var epoch uint64
-	err := n.awaitStore(ctx, func() (err error) {
-		if epoch, err = actors.NextEpoch(ctx, cfg.Records, cfg.Node); err != nil {
-			return backend.StoreError(err)
-		}
-		return nil
-	})
-	if err == nil {
-		err = n.member.join(ctx, clusterID, actors.Self{Incarnation: cfg.Incarnation, Epoch: epoch})
-	}
+	err := n.member.join(ctx, clusterID, actors.Self{Incarnation: cfg.Incarnation, Epoch: cfg.MinEpoch})
 	var system *actors.System
 	if err == nil {
 		system, err = n.startActors(ctx, cfg)

@@ -30,7 +30,11 @@ func (n *Node) openTeams() (err error) {
 	if n.issuers, err = auth.NewIssuers(n.cfg.Issuers, n.cfg.Logger); err != nil {
 		return err
 	}
+	n.lastSeen = newLastSeen(n.cfg.DataDir)
+	n.rolledBack = make(chan struct{}, 1)
 	cfg := teamsConfig(n.cfg, n.issuers)
+	cfg.Revoked = n.lastSeen.setRevoked
+	cfg.RolledBack = n.onRollback
 	cfg.Owned = func(ctx context.Context, ns string) ([]string, error) { return n.engine.Owned(ctx, ns) }
 	cfg.Changed = n.links.Recheck
 	cfg.Announce = func(ctx context.Context) error { return n.member.announceTeams(ctx) }

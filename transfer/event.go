@@ -123,6 +123,13 @@ type (
 	BodyLost struct{ Err *errcode.Error }
 	// DestinationExists is the response to CheckDestination if the destination exists.
 	DestinationExists struct{}
+	// ResultFound reports that the destination has one of [State.ResultTokens].
+	ResultFound struct {
+		Size        int64
+		ETag, Token string
+		CRC64       uint64
+		HasCRC64    bool
+	}
 	// DestinationFree is the response to CheckDestination if the destination does not exist.
 	DestinationFree struct{}
 	// Begun answers Begin.
@@ -310,6 +317,7 @@ func (OpenFailed) event()        {}
 func (SourceChecked) event()     {}
 func (BodyLost) event()          {}
 func (DestinationExists) event() {}
+func (ResultFound) event()       {}
 func (DestinationFree) event()   {}
 func (Begun) event()             {}
 func (PartsFound) event()        {}

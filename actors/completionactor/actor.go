@@ -2,7 +2,6 @@ package completionactor
 
 import (
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -59,6 +58,8 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 // Results of the group's goroutines.
 type (
 	membersFound struct {
+		// idle are members whose start has failed, or was undone by a rollback of the state store.
+		idle  []string
 		ended map[string]transfer.Phase
 		gone  []string
 		// retried has the members that failed and are running again.
@@ -174,7 +175,7 @@ func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to
 	case message.OpMembers:
 		a.Answer(to, func() proto.Message {
 			out := a.shown()
-			out.Group.Members = slices.Sorted(maps.Keys(a.state.Members))
+			record.EncodeMembers(out.Group, &a.state)
 			return out
 		})
 	case message.OpJoin, message.OpMember:
@@ -314,13 +315,16 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 		for _, id := range msg.retried {
 			a.report(completion.Retried{ID: id})
 		}
+		if len(msg.idle) > 0 {
+			a.startMembers(ctx, msg.idle)
+		}
 		if msg.incomplete {
 			a.checkLater(ctx, recheckDelay)
 			return
 		}
 		a.checkLater(ctx, MemberCheckInterval)
 	case *checkAgain:
-		a.checkMembers(ctx)
+		a.checkMembers(ctx, a.state.Spec.StartOnEnable)
 	case *completionEvent:
 		a.report(msg.event)
 	}

@@ -20,8 +20,8 @@ import (
 
 // checkMembers reads the phases of members that are not known to have ended, or may have been
 // retried. A node's response is not proof that a member has ended; only the record is
-// authoritative.
-func (a *aggregator) checkMembers(ctx actor.Context) {
+// authoritative. With startIdle, members that are still idle are started.
+func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 	if a.checking || (a.state.Phase != completion.PhaseEnabled && a.state.Phase != completion.PhaseOpen) {
 		return
 	}
@@ -44,6 +44,9 @@ func (a *aggregator) checkMembers(ctx actor.Context) {
 		for _, m := range found {
 			if m.Phase.Terminal() {
 				continue
+			}
+			if startIdle && open[m.ID] && m.Phase == transfer.PhaseIdle {
+				out.idle = append(out.idle, m.ID)
 			}
 			delete(open, m.ID)
 			if failed[m.ID] {

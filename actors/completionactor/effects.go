@@ -32,7 +32,7 @@ func (a *aggregator) Perform(ctx actor.Context, effect any) {
 	case savePage:
 		a.savePage(ctx)
 	case completion.CheckMembers:
-		a.checkMembers(ctx)
+		a.checkMembers(ctx, false)
 	case completion.StartMembers:
 		a.startMembers(ctx, e.IDs)
 	case completion.CancelMembers:

@@ -55,3 +55,9 @@ func AddRevoked(m *recordpb.Teams, revoked []Fingerprint) {
 	}
 	m.Revoked = m.GetRevoked()[max(0, len(m.GetRevoked())-maxRevoked):]
 }
+
+// Revoke removes the tokens and bindings with some fingerprints from m.
+func Revoke(m *recordpb.Teams, revoked []Fingerprint) {
+	m.Tokens = slices.DeleteFunc(m.Tokens, func(t *recordpb.Token) bool { return slices.Contains(revoked, TokenFingerprint(t.GetHash())) })
+	m.Bindings = slices.DeleteFunc(m.Bindings, func(b *recordpb.Binding) bool { return slices.Contains(revoked, BindingFingerprint(b)) })
+}

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"time"
 
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -30,15 +31,21 @@ type Snapshot struct {
 type Moment struct {
 	epoch, sequence uint64
 	received        int64
+	// updated is the time of the last write. ended means that it has recorded an end.
+	updated time.Time
+	ended   bool
 }
 
 // Moment returns the position of s in the order of its transfer's snapshots.
 func (s *Snapshot) Moment() Moment {
-	return Moment{s.Epoch, s.Sequence, max(s.OnWire, s.State.OnWire)}
+	return Moment{s.Epoch, s.Sequence, max(s.OnWire, s.State.OnWire), s.State.Updated, s.State.Phase.Terminal()}
 }
 
 // Before reports whether a snapshot is older than another.
 func (m Moment) Before(o Moment) bool {
+	if m.ended && m.updated.After(o.updated) {
+		return false // the counters are lower if the state store has gone back in time
+	}
 	return cmp.Or(cmp.Compare(m.epoch, o.epoch), cmp.Compare(m.sequence, o.sequence), cmp.Compare(m.received, o.received)) < 0
 }
 

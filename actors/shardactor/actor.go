@@ -14,7 +14,6 @@ import (
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/internal/sharding/index"
-	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/actors/transferactor"
 	"godwit/transfer/errcode"
@@ -409,8 +408,7 @@ func (s *shard) onLost(ctx actor.Context, msg *transferactor.Lost) {
 	ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
 	t.poison(ctx)
 	if msg.Err.Code == errcode.NotOwner {
-		t.otherOwner = &ownership.Owner{} // not known yet
-		s.checkOwnersLater(ctx)
+		s.rereadLater(ctx, t)
 		return
 	}
 	t.fault = msg.Err
@@ -418,6 +416,10 @@ func (s *shard) onLost(ctx actor.Context, msg *transferactor.Lost) {
 	t.edit().Fail(msg.Err.Code)
 	s.cfg.Index.Put(t.entry)
 	s.cfg.Publish(msg.ID, unusable(t))
+	if msg.Err.Code == errcode.NotFound { // its id can be used again
+		t.purged = true
+		s.cfg.Index.Remove(t.entry)
+	}
 }
 
 // transferEnded handles the end of a transfer's actor, and the requests that have waited for it.

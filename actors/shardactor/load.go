@@ -92,6 +92,8 @@ func (s *shard) receiveRecords(ctx actor.Context) {
 		s.onOwnersEnded(ctx, msg)
 	case *lookedUp:
 		s.onLookedUp(ctx, msg)
+	case *entryContradicted:
+		s.onEntryContradicted(ctx, msg)
 	case *endRead:
 		s.onEndRead(ctx, msg)
 	}
@@ -283,6 +285,9 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 		switch {
 		case !ok || t.otherOwner == nil:
 		case t.pid != nil: // it is looked at again
+		case l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound:
+			s.cfg.Index.Remove(t.entry)
+			s.forget(ctx, t, nil)
 		case l.entry.Fault != nil:
 			e := l.entry
 			t.fault = e.Fault

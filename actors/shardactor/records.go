@@ -183,12 +183,17 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 		self := ctx.Self()
 		ours := t.otherOwner == nil
 		why := t.whyQueued()
-		ended := t.entry.Terminal()
+		entry := t.entry
+		ended := entry.Terminal()
+		phase := entry.Phase()
 		panics.Go(s.scope, func() {
 			res := s.snapshotOf(s.scope, id, ours)
 			res.WhyQueued = why
 			if res.Err != nil && s.scope.Err() != nil {
 				res.Err = record.NotHere(id)
+			}
+			if ours && contradicts(res, phase) {
+				root.Send(self, &entryContradicted{entry})
 			}
 			if ours && !ended && res.Err == nil && res.Snapshot.State.Phase.Terminal() {
 				root.RequestWithCustomSender(self, &endRead{get: msg, result: res}, sender)

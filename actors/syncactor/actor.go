@@ -65,10 +65,12 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 }
 
 // Encode implements entity.Logic.
-func (l *logic) Encode() (proto.Message, error) {
+func (l *logic) Encode() (proto.Message, error) { return l.encode(), nil }
+
+func (l *logic) encode() *recordpb.Sync {
 	b := record.EncodeSync(&l.sync.State, l.sync.Sealed)
 	b.Work = record.EncodeSyncWork(&l.sync.Work)
-	return b, nil
+	return b
 }
 
 // Idle implements entity.Logic.
@@ -210,7 +212,11 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 	case syncs.Call:
 		w := l.currentWorker()
 		report := l.Reporter(ctx)
-		l.Go(ctx, func(context.Context) any { return w.execute(w.ctx, e, report) })
+		before := l.checkpointFor(e)
+		l.Go(ctx, func(context.Context) any {
+			w.keep(w.ctx, before)
+			return w.execute(w.ctx, e, report)
+		})
 	case syncs.StartPlan:
 		w := l.currentWorker()
 		report := l.Reporter(ctx)

@@ -4,6 +4,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"godwit/actors/batchactor"
+	"godwit/actors/internal/sharding/rollback"
 	"godwit/transfer/syncs"
 )
 
@@ -16,6 +17,8 @@ type Config struct {
 	HasOlderNodes func() bool
 	Meter         Meter
 	Endings       *Endings
+	// Checkpoints is nil if the state store cannot fail over.
+	Checkpoints *rollback.Checkpoints
 	// Tracer creates the spans of runs; nil for none.
 	Tracer trace.Tracer
 	// Deleted, unless it is nil, is called for each ended run that has deleted files or removed sources.

@@ -30,6 +30,8 @@ type worker struct {
 	name, prefix string
 	pages        *pages.Store
 	spans        tracing.Runs
+	// checkpointed means that the activity has made a checkpoint. Only the actor uses it.
+	checkpointed bool
 	// confirmMounts fails if a disk has been unmounted since checkMounts.
 	confirmMounts func() *errcode.Error
 }
@@ -121,6 +123,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 	if c.Arrivals != nil {
 		w.announce(ctx, c.Arrivals, c.Ended.Run.Table)
 	}
+	w.detectRollback(ctx) // an older record needs the pages that the sweep removes
 	w.tryPages(ctx, "old pages not removed", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
 }
 

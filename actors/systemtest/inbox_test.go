@@ -30,6 +30,8 @@ type inbox struct {
 	sys      *actors.System
 	spec     syncs.Spec
 	onDemand bool
+	// failsOver means that the state store may go back in time.
+	failsOver bool
 
 	// mu is held during each call to a server and each delivery. It guards the fields below.
 	mu       sync.Mutex
@@ -138,7 +140,10 @@ func (in *inbox) start() {
 			return webhook.Event{ID: id, Data: []byte(t.Spec.Text)}, nil
 		}
 		cfg.TaskActions.Deliver = in.deliver
-		rareRenewals(cfg)
+		cfg.RemoteRecords = in.failsOver
+		if !in.failsOver {
+			rareRenewals(cfg)
+		}
 	}
 	in.sys = in.node()
 	if _, err := in.sys.Syncs().Create(in.Context(), &spec, false, false); err != nil {

@@ -217,7 +217,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 // submitAll creates a transfer for each completed member. Their ids are derived from task and
 // member, so that repeated attempts create no duplicates.
 func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryOutcome) {
-	_, ids, err := d.groupOf(ctx, t)
+	c, ids, err := d.groupOf(ctx, t)
 	if err != nil {
 		out.Attempt.Err = err
 		return
@@ -225,7 +225,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 	out.Attempt.Err = d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
 		m := &member.State
 		if m.Phase != transfer.PhaseCompleted {
-			return nil
+			return checkEnded(c, m)
 		}
 		spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.ShownDestination(&m.Spec), t.CompletionGroup, t.ID))
 		if err != nil {

@@ -88,6 +88,9 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	r := newReport(c, t.ID)
 	r.ids = ids
 	return r, d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+		if err := checkEnded(c, &member.State); err != nil {
+			return err
+		}
 		r.count(&member.State)
 		if r.size > limit {
 			return nil
@@ -103,6 +106,16 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 		}
 		return nil
 	})
+}
+
+// checkEnded postpones a task while a member is unfinished that had completed when the group fired. That
+// happens if the state store has gone back in time.
+func checkEnded(c *groups.Completion, member *transfer.State) *errcode.Error {
+	id := member.Spec.ID
+	if member.Phase.Terminal() || c.State.Spec.Policy == completion.Quorum || slices.Contains(c.State.Unsuccessful, id) {
+		return nil
+	}
+	return errcode.Errorf(errcode.StoreUnavailable, "the state store has lost the end of member %s, which must end again", id)
 }
 
 // streamMembers calls use with a reader of the rendered members, separated by commas. Members are

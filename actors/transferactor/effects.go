@@ -109,10 +109,12 @@ func (t *transferActor) workContext() context.Context {
 func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
 	run := t.run
 	workContext := t.workContext()
+	search := t.resultSearch()
 	done := run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
 		ev := work(workContext)
+		ev = search.review(workContext, ev)
 		if run.Context().Err() != nil || ev == nil {
 			return nil
 		}
@@ -225,13 +227,14 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 	opts := backend.BeginOptions{
 		Token:       e.Token,
 		Size:        e.Size,
-		Retry:       e.Retry,
+		Retry:       e.Retry || t.epoch > 1, // after a rollback, even the next token may have been used
 		Since:       e.Since,
 		Replace:     t.state.Spec.Replaces(),
 		ReplaceETag: to.ReplaceETag,
 		Header:      to.Header,
 		NoCRC64:     t.state.Gen.ServerSide,
 	}
+	mayHaveParts := t.epoch > 1 && !t.state.Phase.Terminal() && !t.state.Traits.InOrder
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
 		do = t.cleanUp
@@ -246,6 +249,9 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 		opts.Metadata = to.Metadata
 		opts.Inherited = to.Inherited
 		up, err := store.Begin(c, to.At, opts)
+		if err == nil && mayHaveParts {
+			up, err = withoutParts(c, store, up, to.At, opts)
+		}
 		if err != nil {
 			return writeFailed(&to, err)
 		}

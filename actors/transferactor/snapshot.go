@@ -63,7 +63,11 @@ func (t *transferActor) Load(ctx actor.Context) {
 // claimed by the first write, which the Recovered event triggers.
 func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if msg.err != nil {
-		t.Lose(ctx, msg.err)
+		refusal := msg.err
+		if refusal.Code == errcode.NotFound { // the request may be one to create the transfer again
+			refusal = record.NotHere(t.ID)
+		}
+		t.Lose(ctx, refusal)
 		ctx.Send(t.Reports, &Lost{ID: t.ID, Err: msg.err})
 		return
 	}
@@ -87,8 +91,10 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if !mine {
 		t.epoch++
 	}
+	// A new actor has no work in progress, whatever has ended the last one.
+	abandoned := !t.state.Phase.Terminal() && !t.state.Dormant()
 	// An ended transfer needs no owner until it changes.
-	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.Recovered) {
+	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.Recovered || abandoned) {
 		if !mine {
 			t.takeoverReason = takeoverFrom(owner, t.cfg.Self.Node)
 			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch),

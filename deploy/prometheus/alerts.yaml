@@ -69,6 +69,14 @@ groups:
           description: "One write in twenty takes {{ $value | humanizeDuration }} or longer. Nodes suspend their transfers when it takes 5 s."
           runbook: docs/alerts.md#godwitstatestoreslow
 
+      - alert: GodwitStateRolledBack
+        expr: time() - max by (job) (godwit_state_rollback_timestamp_seconds > 0) < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The state store has gone back in time"
+          description: "A node found older records {{ $value | humanizeDuration }} ago. Recent requests may be lost."
+          runbook: docs/alerts.md#godwitstaterolledback
+
       - alert: GodwitFencedWrites
         expr: |
           sum by (job) (increase(godwit_fenced_writes_total[15m])) > 0

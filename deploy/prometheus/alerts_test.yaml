@@ -18,6 +18,7 @@ tests:
       - {series: 'godwit_state_write_seconds_bucket{job="godwit",instance="n1",op="update",le="1"}', values: "0+598x180"}
       - {series: 'godwit_state_write_seconds_bucket{job="godwit",instance="n1",op="update",le="+Inf"}', values: "0+600x180"}
       - {series: 'godwit_disk_free_bytes{job="godwit",instance="n1",folder="/data"}', values: "900e9-1e8x180"}
+      - {series: 'godwit_state_rollback_timestamp_seconds{job="godwit",instance="n1"}', values: "0x180"}
       - {series: 'godwit_fenced_writes_total{job="godwit",instance="n1"}', values: "0x60 3x120"}
       - {series: 'godwit_takeovers_total{job="godwit",instance="n2",reason="release"}', values: "0x60 5x120"}
       - {series: 'godwit_takeover_seconds_bucket{job="godwit",instance="n2",le="30"}', values: "0x60 5x120"}
@@ -90,6 +91,7 @@ tests:
       - {series: 'godwit_state_write_seconds_bucket{job="godwit",instance="n1",op="update",le="1"}', values: "0+50x30"}
       - {series: 'godwit_state_write_seconds_bucket{job="godwit",instance="n1",op="update",le="3"}', values: "0+60x30"}
       - {series: 'godwit_state_write_seconds_bucket{job="godwit",instance="n1",op="update",le="+Inf"}', values: "0+60x30"}
+      - {series: 'godwit_state_rollback_timestamp_seconds{job="godwit",instance="n1"}', values: "0x10 630x20"}
       - {series: 'godwit_fenced_writes_total{job="godwit",instance="n1"}', values: "0x10 2x20"}
       - {series: 'godwit_takeovers_total{job="godwit",instance="n1",reason="death"}', values: "0x30"}
     promql_expr_test:
@@ -99,6 +101,7 @@ tests:
           - {labels: '{alertname="GodwitMembersDisagree"}', value: 1}
           - {labels: '{alertname="GodwitStateWritesFail"}', value: 1}
           - {labels: '{alertname="GodwitStateStoreSlow"}', value: 1}
+          - {labels: '{alertname="GodwitStateRolledBack"}', value: 1}
           - {labels: '{alertname="GodwitFencedWrites"}', value: 1}
 
   - name: hosts are in trouble

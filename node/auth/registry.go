@@ -50,7 +50,11 @@ type RegistryConfig struct {
 	Announce func(context.Context) error
 	// Changed is called after the settings of namespaces have changed. It may be nil, and must not block.
 	Changed func()
-	Logger  *slog.Logger
+	// Revoked is called with all known revocations when there are new ones. RolledBack is called with the key of
+	// the record when lost revocations have been written again. Both may be nil, and must not block.
+	Revoked    func([]record.Fingerprint)
+	RolledBack func(key string)
+	Logger     *slog.Logger
 }
 
 // Registry is safe for concurrent use. It implements [namespace.Directory].
@@ -61,6 +65,8 @@ type Registry struct {
 	current atomic.Pointer[Snapshot]
 	// store serializes reads and changes, so that an older copy never replaces a newer one.
 	store *semaphore.Weighted
+	// seen has only the revocations that this node knows. It is guarded by store.
+	seen recordpb.Teams
 
 	// background is the context of refreshes; Close ends it.
 	background context.Context
@@ -118,10 +124,7 @@ func (r *Registry) Close() {
 func (r *Registry) Reload(ctx context.Context) error {
 	// Use a high priority, so that a revocation takes effect in time even while transfers keep the
 	// store busy.
-	return r.replace(storage.WithPriority(ctx, storage.PriorityLease), func(ctx context.Context) (*recordpb.Teams, error) {
-		m, _, err := r.records.Teams(ctx)
-		return m, err
-	})
+	return r.replace(storage.WithPriority(ctx, storage.PriorityLease), r.read)
 }
 
 // replace makes the result of a read or a change the node's copy.
@@ -137,6 +140,7 @@ func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*re
 	if err != nil {
 		return err
 	}
+	r.noteRevocations(m)
 	next := newSnapshot(m, began)
 	if last := r.current.Swap(next); r.cfg.Changed != nil && !reflect.DeepEqual(last.settings, next.settings) {
 		r.cfg.Changed()
@@ -146,7 +150,7 @@ func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*re
 
 // change changes the record and tells the other nodes.
 func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) error) error {
-	err := r.replace(ctx, func(ctx context.Context) (*recordpb.Teams, error) { return r.records.ChangeTeams(ctx, change) })
+	err := r.replace(ctx, func(ctx context.Context) (*recordpb.Teams, error) { return r.write(ctx, change) })
 	if err != nil {
 		return err
 	}

@@ -36,6 +36,7 @@ type Meter struct {
 	takeovers   *prometheus.CounterVec
 	takeover    prometheus.Observer
 	fenced      prometheus.Counter
+	rolledBack  prometheus.Gauge
 	stateWrites *prometheus.CounterVec
 	members     *prometheus.GaugeVec
 	impaired    *prometheus.GaugeVec
@@ -77,6 +78,7 @@ func NewMeter(version string) *Meter {
 	m.takeover = m.histogram("godwit_takeover_seconds", "Time until a transfer that was taken over ran again.",
 		[]float64{.1, .25, .5, 1, 2, 3, 5, 10, 15, 22, 30, 60}).WithLabelValues()
 	m.fenced = m.counter("godwit_fenced_writes_total", "Writes refused because another owner has the record.").WithLabelValues()
+	m.rolledBack = m.gauge("godwit_state_rollback_timestamp_seconds", "When the node last found that the state store had gone back in time, or 0.").WithLabelValues()
 	m.stateWrites = m.counter("godwit_state_writes_total", "Writes to the state store, by operation and result.", "op", "result")
 	m.storeTimes = m.histogram("godwit_state_write_seconds", "Duration of writes to the state store, by operation.", shortTimes, "op")
 	m.calls = m.histogram("godwit_api_seconds", "Duration of API calls, by method.", shortTimes, "method")
@@ -215,6 +217,10 @@ func (m *Meter) TaskDelivery(result string) { m.deliveries.WithLabelValues(resul
 
 // Fenced implements [actors.Meter].
 func (m *Meter) Fenced() { m.fenced.Inc() }
+
+// RolledBack notes that the state store has gone back in time. A counter would hide a rollback that a node finds
+// before its first scrape.
+func (m *Meter) RolledBack() { m.rolledBack.SetToCurrentTime() }
 
 // StateWrite implements [actors.Meter].
 func (m *Meter) StateWrite(op, result string, took time.Duration) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -145,4 +146,16 @@ func checkKey(ctx context.Context, op, key string) error {
 		return &storage.Error{Op: op, Name: key, Kind: storage.ErrInvalid}
 	}
 	return nil
+}
+
+// Snapshot returns a function that undoes all later writes, as a failover to a replica does.
+func (m *Memory) Snapshot() (restore func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	earlier := maps.Clone(m.records)
+	return func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.records = maps.Clone(earlier)
+	}
 }

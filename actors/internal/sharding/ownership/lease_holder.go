@@ -47,6 +47,9 @@ type holder struct {
 	late bool
 	// uncleanStart means that the previous incarnation did not release its lease.
 	uncleanStart bool
+	// rolledBack means that the node is fenced because the store has gone back in time. No lease is
+	// written while restoring is set.
+	rolledBack, restoring bool
 	// full means that the lack of space for the lease has been logged.
 	full bool
 	// impaired has the current impairments of this node.
@@ -114,8 +117,11 @@ type (
 
 // LeaseConfig is the configuration of a holder.
 type LeaseConfig struct {
-	// Lease is the first lease: name, incarnation and addresses of this node.
+	// Lease is the first lease: name, incarnation and addresses of this node, and its lowest epoch.
 	Lease *recordpb.Lease
+	// ClusterID identifies the state store.
+	ClusterID string
+	Recovery  Recovery
 	// Renewal is the interval between renewals. Work is suspended after Timeout without a renewal.
 	// An idle lease is read once per Timeout.
 	Renewal, Timeout time.Duration
@@ -128,9 +134,9 @@ type LeaseConfig struct {
 	// AskRevoked asks other nodes whether the lease of an incarnation is revoked.
 	AskRevoked func(context.Context, Owner) bool
 	// OnChanged is called when the identity, the role or the impairment of the node changes,
-	// OnRenewed after each renewal. Neither may block.
+	// OnRenewed after each write of the lease. Neither may block.
 	OnChanged func(Self)
-	OnRenewed func()
+	OnRenewed func(Position)
 	// SealingKey, if not nil, returns the id of the secrets key for the next lease.
 	SealingKey func() string
 	// OnFailed is called when the node cannot continue: another process uses its name, or the
@@ -179,6 +185,10 @@ func (h *holder) Receive(ctx actor.Context) {
 			h.cfg.Logger.Warn("node cannot renew its lease, which another node has revoked")
 			h.fence(ctx)
 		}
+	case *RolledBack:
+		h.onRolledBack(ctx, msg.Key)
+	case *restored:
+		h.onRestored(ctx, msg)
 	case *RestartWork:
 		if !h.fenced && !h.releasing {
 			h.fence(ctx)
@@ -335,6 +345,8 @@ type renewal struct {
 func (h *holder) renew(ctx actor.Context) {
 	now := instantNow()
 	switch r := h.renewal; {
+	case h.restoring:
+		return
 	case r == nil:
 		ctx.Request(h.worker, &ReportRunning{})
 		h.next.Renewals++
@@ -384,6 +396,7 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 		h.endRenewal()
 	}
 	var revoked *revokedError
+	var outdated *outdatedError
 	switch {
 	case msg.err == nil:
 		h.full = false
@@ -392,13 +405,15 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 		h.renewed = msg.renewal.began
 		h.onRenewed(ctx, msg)
 		h.schedule(ctx)
+	case errors.As(msg.err, &outdated):
+		h.onOutdated(ctx, outdated)
 	case errors.As(msg.err, &revoked):
 		h.onRevoked(ctx, revoked)
 	case storage.KindOf(msg.err) == storage.ErrGone:
 		ctx.Send(h.worker, &LeaseLost{})
 		h.cfg.OnFailed(msg.err)
 		h.endRenewals(ctx)
-	case storage.IsLost(msg.err) && h.version != "":
+	case storage.IsLost(msg.err) && h.lease != nil:
 		ctx.Send(h.worker, &LeaseLost{})
 		h.cfg.OnFailed(&errcode.Error{
 			Code:    errcode.NotOwner,
@@ -449,6 +464,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	}
 	switch {
 	case lease.GetReleased():
+		h.cfg.OnRenewed(PositionOf(lease))
 		h.endRenewals(ctx)
 		return
 	case h.releasing:
@@ -464,14 +480,16 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	}
 	if h.fenced && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.fenced = false
-		h.uncleanStart = true
+		h.uncleanStart = !h.rolledBack // a rollback is not the fault of this node
+		h.rolledBack = false
 		ctx.Send(h.worker, &LeaseRegained{Incarnation: lease.GetIncarnation()})
 		h.reportSelf()
 	} else if first {
 		h.reportSelf()
 	}
 	h.setImpaired(placement.NoStore, h.cfg.Guard.late())
-	h.cfg.OnRenewed()
+	h.cfg.OnRenewed(PositionOf(lease))
+	h.verify(ctx)
 	h.answerWaiting(ctx)
 	if !roleStored {
 		h.renew(ctx)

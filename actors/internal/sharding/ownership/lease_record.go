@@ -27,12 +27,12 @@ func (e *revokedError) Error() string {
 	return "node " + e.lease.GetRevokedBy() + " has revoked the lease"
 }
 
-// write stores lease in place of last, which has the given version. If version is "", write
+// write stores lease in place of last, which has the given version. If last is nil, write
 // replaces the lease of the previous process instead, and crashed reports whether that process
 // failed to release its lease.
 func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, version storage.Version) (v storage.Version, crashed bool, err error) {
 	key := key(lease.Node)
-	if version == "" {
+	if last == nil {
 		if version, crashed, err = cfg.inherit(ctx, lease); err != nil {
 			return "", false, err
 		}
@@ -46,6 +46,9 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 		return next, crashed, err
 	}
 	rec, readErr := cfg.Records.Get(ctx, key)
+	if storage.KindOf(readErr) == storage.ErrNotFound && last != nil {
+		return "", false, cfg.explainMissing(ctx, readErr)
+	}
 	if readErr != nil {
 		return "", false, readErr
 	}
@@ -55,6 +58,8 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 	}
 	same := there.GetIncarnation() == lease.GetIncarnation()
 	switch {
+	case there.GetEpoch() > 0 && PositionOf(there).Before(PositionOf(last)):
+		return "", false, &outdatedError{rec.Version}
 	case same && there.GetRevokedBy() != "":
 		return "", false, &revokedError{there, rec.Version}
 	case !same && (last == nil || there.GetIncarnation() != last.GetIncarnation()):
@@ -83,7 +88,7 @@ func (cfg *LeaseConfig) inherit(ctx context.Context, lease *recordpb.Lease) (v s
 	rec, err := cfg.Records.Get(ctx, key(lease.Node))
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
-		lease.Epoch = 1
+		lease.Epoch = max(lease.Epoch, 1)
 		return "", false, nil
 	case err != nil:
 		return "", false, err
@@ -93,18 +98,8 @@ func (cfg *LeaseConfig) inherit(ctx context.Context, lease *recordpb.Lease) (v s
 		lease.Draining = before.GetDraining()
 		lease.Cordoned = before.GetCordoned()
 	}
-	lease.Epoch = before.GetEpoch() + 1
+	lease.Epoch = max(lease.Epoch, before.GetEpoch()+1)
 	return rec.Version, !releasedByOwner(&before), nil
-}
-
-// NextEpoch returns the epoch of the next incarnation of a node, unless another process starts
-// first.
-func NextEpoch(ctx context.Context, store storage.RecordStore, node string) (uint64, error) {
-	lease, _, err := ReadLeaseRecord(ctx, store, node)
-	if err != nil {
-		return 0, err
-	}
-	return lease.GetEpoch() + 1, nil
 }
 
 // ReadLeaseRecord returns the lease of a node, nil if there is none or it is damaged.

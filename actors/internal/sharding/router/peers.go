@@ -48,6 +48,7 @@ const (
 	KindHosts    = "hosts"
 	KindRelay    = "relay"
 	KindRevoked  = "revoked"
+	KindLostPage = "lost-page"
 	// KindCreateWithAccount is like KindCreate, for a transfer with an account, a rate schedule or
 	// IgnoreSize. Earlier versions reject this kind. With KindCreate they would silently drop these
 	// options, and use their own server and credentials instead of the account.

@@ -1,0 +1,116 @@
+package ownership
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// A failover or a restore can give a node older records than it has written. All that the node has in
+// memory is then in doubt, so it stops its work, restores what must not be lost, and loads its shards as
+// a new incarnation.
+
+// restoreTimeout is how long [Recovery.Restore] may delay the new incarnation.
+const restoreTimeout = 10 * time.Second
+
+// Recovery is what the rest of the node does about a state store that goes back in time.
+type Recovery interface {
+	// Verify is called after each renewal. It may send [RolledBack] to the holder.
+	Verify(context.Context)
+	// Restore is called once for each rollback, while the node is fenced. key names the evidence.
+	Restore(ctx context.Context, key string) error
+}
+
+// Position orders the leases of one node, across its processes.
+type Position struct{ Epoch, Renewals uint64 }
+
+// PositionOf returns the position of a lease, or the zero value for nil.
+func PositionOf(lease *recordpb.Lease) Position {
+	return Position{lease.GetEpoch(), lease.GetRenewals()}
+}
+
+// Before reports whether p was written before other.
+func (p Position) Before(other Position) bool {
+	return cmp.Or(cmp.Compare(p.Epoch, other.Epoch), cmp.Compare(p.Renewals, other.Renewals)) < 0
+}
+
+type (
+	// RolledBack tells the holder that the record with a key is older than this node has written it.
+	RolledBack struct{ Key string }
+	// restored is the result of [Recovery.Restore].
+	restored struct{ err error }
+)
+
+// outdatedError reports that the stored lease is older than the last one written. version is "" if the
+// lease is missing.
+type outdatedError struct{ version storage.Version }
+
+func (e *outdatedError) Error() string { return "the state store has an older lease" }
+
+// explainMissing returns an outdatedError if a lease is missing because the store has gone back to a time before
+// the first start of the node. It returns missing if the store was emptied, or a backup is being imported.
+func (cfg *LeaseConfig) explainMissing(ctx context.Context, missing error) error {
+	rec, err := cfg.Records.Get(ctx, record.ClusterKey)
+	if err != nil {
+		return err
+	}
+	cluster := &recordpb.Cluster{}
+	if proto.Unmarshal(rec.Body, cluster) != nil || cluster.GetRestoring() || cluster.GetId() != cfg.ClusterID {
+		return missing
+	}
+	return &outdatedError{}
+}
+
+// onOutdated makes the next write replace an older lease.
+func (h *holder) onOutdated(ctx actor.Context, e *outdatedError) {
+	h.endRenewal()
+	h.version = e.version
+	if !h.rolledBack {
+		h.onRolledBack(ctx, key(h.next.GetNode()))
+	}
+	h.renew(ctx)
+}
+
+// onRolledBack stops all work and begins the recovery.
+func (h *holder) onRolledBack(ctx actor.Context, evidence string) {
+	if h.restoring || h.scope.Err() != nil {
+		return
+	}
+	h.rolledBack = true
+	h.restoring = true
+	h.endRenewal()
+	if !h.fenced {
+		h.fence(ctx)
+	}
+	h.scope.Go(ctx, func(c context.Context) any {
+		c, cancel := context.WithTimeout(c, restoreTimeout)
+		defer cancel()
+		return &restored{h.cfg.Recovery.Restore(c, evidence)}
+	})
+}
+
+// onRestored writes the lease of the new incarnation.
+func (h *holder) onRestored(ctx actor.Context, msg *restored) {
+	if msg.err != nil {
+		h.cfg.Logger.Error("syncs are not fully restored: a run may fail, and an inbox may have files that no event names", slog.Any("error", msg.err))
+	}
+	h.restoring = false
+	h.renew(ctx)
+	h.schedule(ctx)
+}
+
+// verify looks for a rollback that has left the lease as it was.
+func (h *holder) verify(ctx actor.Context) {
+	h.scope.Go(ctx, func(c context.Context) any {
+		h.cfg.Recovery.Verify(c)
+		return nil
+	})
+}

@@ -1,0 +1,120 @@
+package rollback
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/storage/pages"
+)
+
+const (
+	// MaxCheckpointBytes bounds the pages in all checkpoints of a node.
+	MaxCheckpointBytes = 32 << 20
+	// checkpointLifetime is how long a checkpoint is valid.
+	checkpointLifetime = time.Hour
+	// restoreRetries is how often the restore of a checkpoint is repeated after an error.
+	restoreRetries = 5
+)
+
+// Checkpoint is the state of a move that has removed sources, or is about to. Without that state no event
+// would name their copies, and a recipient who clears the destination would destroy them.
+type Checkpoint struct {
+	// Sync is the body of the record, which had the sequence number Sequence.
+	Sync     *recordpb.Sync
+	Sequence uint64
+	// Pages has the pages that Sync refers to.
+	Pages pages.Backup
+}
+
+func (c *Checkpoint) expired() bool {
+	return time.Since(c.Sync.GetUpdated().AsTime()) > checkpointLifetime
+}
+
+// supersedes reports whether a stored sync is an earlier state of the one in the checkpoint.
+func (c *Checkpoint) supersedes(stored *recordpb.Sync, sequence uint64) bool {
+	same := proto.Equal(stored.GetCreated(), c.Sync.GetCreated())
+	later := stored.GetUpdated().AsTime().After(c.Sync.GetUpdated().AsTime())
+	return same && !later && sequence < c.Sequence
+}
+
+// Checkpoints has the last checkpoint of each move of a node. It is safe for concurrent use.
+type Checkpoints struct {
+	// Records and Pages must accept writes while the node has no lease.
+	Records *record.Store
+	Pages   pages.Objects
+
+	mu   sync.Mutex
+	kept map[record.Address]*Checkpoint
+}
+
+// Keep replaces the checkpoint of a sync. It returns false if there is no room.
+func (s *Checkpoints) Keep(at record.Address, c *Checkpoint) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	kept := map[record.Address]*Checkpoint{at: c}
+	size := c.Pages.Size()
+	for other, earlier := range s.kept {
+		if other != at && !earlier.expired() {
+			kept[other] = earlier
+			size += earlier.Pages.Size()
+		}
+	}
+	if size > MaxCheckpointBytes {
+		return false
+	}
+	s.kept = kept
+	return true
+}
+
+// Restore writes each checkpoint that is newer than the record of its sync.
+func (s *Checkpoints) Restore(ctx context.Context) error {
+	s.mu.Lock()
+	kept := maps.Clone(s.kept)
+	s.mu.Unlock()
+	var failures []error
+	for at, c := range kept {
+		if c.expired() {
+			continue
+		}
+		err := retry.Do(ctx, retry.Soon(restoreRetries, nil, s.Records.Random), func() error { return s.restore(ctx, at, c) })
+		if err != nil {
+			failures = append(failures, fmt.Errorf("restore sync %s: %w", at.ID, err))
+		}
+	}
+	return errors.Join(failures...)
+}
+
+func (s *Checkpoints) restore(ctx context.Context, at record.Address, c *Checkpoint) error {
+	ctx = storage.WithPriority(ctx, storage.PriorityHandover)
+	rec, failure := s.Records.ReadEntity(ctx, at)
+	if failure != nil {
+		return failure
+	}
+	stored := &recordpb.Sync{}
+	if err := proto.Unmarshal(rec.Body, stored); err != nil {
+		return err
+	}
+	if !c.supersedes(stored, rec.Envelope.GetSequence()) {
+		return nil
+	}
+	if err := c.Pages.Restore(ctx, s.Pages); err != nil {
+		return err
+	}
+	rec.Envelope.Sequence = c.Sequence - 1 // Encode counts the write
+	body, _, err := rec.Encode(c.Sync, rec.Envelope.GetOwner())
+	if err != nil {
+		return err
+	}
+	_, err = s.Records.Write(ctx, rec.Key, rec.Version, body)
+	return err
+}

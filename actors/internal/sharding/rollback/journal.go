@@ -1,0 +1,116 @@
+package rollback
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"godwit/internal/retry"
+	"godwit/storage"
+	"godwit/storage/pages"
+)
+
+const (
+	// A Journal has the pages of the journalAge before its last write, up to journalBytes.
+	journalAge   = time.Minute
+	journalBytes = 8 << 20
+	// A missing page is read again every pagePoll for pageWait, while its writer restarts its work. After a wait
+	// in vain, no read waits for waitPause: an import or a damaged store may have lost many pages.
+	pagePoll  = 500 * time.Millisecond
+	pageWait  = 6 * time.Second
+	waitPause = time.Minute
+)
+
+// Journal is a store of pages that can write its last pages again. Until its node notices a rollback, a sync
+// may record references to lost pages, and would then forget which files are its own. Pages never change, so
+// writing one again is always safe. A Journal is safe for concurrent use.
+type Journal struct {
+	pages.Objects
+	// Lost makes the other nodes call [Journal.RestoreIfWritten].
+	Lost func(ctx context.Context, key string)
+
+	mu sync.Mutex
+	// recent is ordered by time, and size counts its bytes.
+	recent []writtenPage
+	size   int
+	// gaveUp is when the last wait for a missing page ended in vain.
+	gaveUp time.Time
+}
+
+type writtenPage struct {
+	key  string
+	body []byte
+	at   time.Time
+}
+
+// Create implements [pages.Objects].
+func (j *Journal) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
+	j.add(writtenPage{key, body, time.Now()})
+	return j.Objects.Create(ctx, key, body)
+}
+
+// Get implements [pages.Objects]. It restores a missing page, or asks the other nodes to do so.
+func (j *Journal) Get(ctx context.Context, key string) (storage.Record, error) {
+	began := time.Now()
+	for {
+		page, err := j.Objects.Get(ctx, key)
+		if storage.KindOf(err) != storage.ErrNotFound || !j.mayWait(began) {
+			return page, err
+		}
+		j.RestoreIfWritten(ctx, key)
+		j.Lost(ctx, key)
+		if err := retry.Sleep(ctx, pagePoll); err != nil {
+			return page, &storage.Error{Op: "get", Name: key, Kind: storage.ErrUnavailable, Err: err}
+		}
+	}
+}
+
+// Restore writes the pages that are missing. A later run sweeps those that nothing refers to.
+func (j *Journal) Restore(ctx context.Context) error { return j.backup().Restore(ctx, j.Objects) }
+
+// RestoreIfWritten calls Restore if the journal has a page that is missing.
+func (j *Journal) RestoreIfWritten(ctx context.Context, key string) {
+	if j.backup()[key] != nil {
+		_ = j.Restore(ctx) // the next read shows the outcome
+	}
+}
+
+func (j *Journal) backup() pages.Backup {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	backup := pages.Backup{}
+	for _, page := range j.recent {
+		backup[page.key] = page.body
+	}
+	return backup
+}
+
+func (j *Journal) add(page writtenPage) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.remove(page.key)
+	j.recent = append(j.recent, page)
+	j.size += len(page.body)
+	for len(j.recent) > 1 && (j.size > journalBytes || page.at.Sub(j.recent[0].at) > journalAge) {
+		j.remove(j.recent[0].key)
+	}
+}
+
+// remove forgets a page. The caller holds mu.
+func (j *Journal) remove(key string) {
+	if i := slices.IndexFunc(j.recent, func(page writtenPage) bool { return page.key == key }); i >= 0 {
+		j.size -= len(j.recent[i].body)
+		j.recent = slices.Delete(j.recent, i, i+1)
+	}
+}
+
+// mayWait reports whether a read that began at some time may continue to wait for its page.
+func (j *Journal) mayWait(began time.Time) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if time.Since(began) >= pageWait {
+		j.gaveUp = time.Now()
+	}
+	return time.Since(j.gaveUp) >= waitPause
+}

@@ -1,0 +1,80 @@
+package actors
+
+import (
+	"context"
+	"errors"
+
+	"godwit/actors/internal/base/entity"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/internal/sharding/rollback"
+	"godwit/actors/internal/sharding/router"
+	"godwit/internal/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage/pages"
+)
+
+// recovery implements [ownership.Recovery].
+type recovery struct {
+	*rollback.Detector
+	// journal and checkpoints are nil if the state is in a folder. report may be nil.
+	journal     *rollback.Journal
+	checkpoints *rollback.Checkpoints
+	report      func(key string)
+}
+
+// newRecovery returns the recovery of a node. The records of cfg must be unguarded.
+func (s *System) newRecovery(cfg *Config) *recovery {
+	found := func(key string) { s.actors.Lease.Send(&ownership.RolledBack{Key: key}) }
+	r := &recovery{Detector: &rollback.Detector{RecordStore: cfg.Records, Found: found}, report: cfg.OnRollback}
+	if cfg.RemoteRecords {
+		r.journal = &rollback.Journal{Objects: cfg.Pages, Lost: s.reportLostPage}
+		r.checkpoints = &rollback.Checkpoints{Records: cfg.recordStore(), Pages: cfg.Pages}
+	}
+	return r
+}
+
+// Restore implements [ownership.Recovery].
+func (r *recovery) Restore(ctx context.Context, key string) error {
+	defer r.Reset()
+	if r.report != nil {
+		r.report(key)
+	}
+	if r.checkpoints == nil {
+		return nil
+	}
+	return errors.Join(r.checkpoints.Restore(ctx), r.journal.Restore(ctx))
+}
+
+// reportLostPage tells the other nodes about a missing page, because its writer may have noticed no rollback.
+func (s *System) reportLostPage(ctx context.Context, key string) {
+	topology := s.router.Topology()
+	if topology == nil {
+		return
+	}
+	panics.ForEach(ctx, entity.ParallelRequests, topology.Others(s.cfg.Node), func(_ int, to Member) {
+		_ = s.router.Call(ctx, to, router.KindLostPage, &clusterpb.GetCall{Id: key}, &clusterpb.Empty{}) // the reader asks again
+	})
+}
+
+func (r *recovery) serveLostPage(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Empty, error) {
+	if r.journal != nil {
+		r.journal.RestoreIfWritten(ctx, c.GetId())
+	}
+	return &clusterpb.Empty{}, nil
+}
+
+// pagesOfRuns returns the store through which syncs and batches use pages.
+func (s *System) pagesOfRuns() pages.Objects {
+	if s.recovery.journal == nil {
+		return s.cfg.Pages
+	}
+	return s.recovery.journal
+}
+
+// onRenewed also refreshes the table of owners, so that an idle node wakes up only once for both.
+func (s *System) onRenewed(lease LeasePosition) {
+	s.owners.Refresh()
+	if s.cfg.OnRenewed != nil {
+		s.cfg.OnRenewed(lease)
+	}
+}

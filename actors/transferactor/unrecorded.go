@@ -1,0 +1,82 @@
+package transferactor
+
+import (
+	"context"
+	"errors"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/parts"
+	"godwit/transfer/syncs"
+)
+
+// If the state store has gone back in time, the destination has more of a download than its record says.
+
+// resultSearch looks for a result that a download has published although its record does not say so.
+type resultSearch struct {
+	store  backend.PartWriter
+	at     backend.Location
+	tokens transfer.Tokens
+	// publishing has the parts that are being published, or is nil.
+	publishing []parts.Part
+}
+
+// resultSearch returns nil unless the transfer is a download that has had another owner. A move compares
+// an existing destination with its source instead.
+func (t *transferActor) resultSearch() *resultSearch {
+	if t.epoch <= 1 || t.uploads() || t.state.Spec.RemoveSource {
+		return nil
+	}
+	if _, ofSync := syncs.SyncOfTransfer(t.ID); ofSync { // an index needs the version that was copied
+		return nil
+	}
+	s := &resultSearch{store: t.store(), at: backend.At(t.state.Spec.Destination.URL()), tokens: t.state.ResultTokens()}
+	if t.state.Phase == transfer.PhaseCompleting {
+		s.publishing = t.state.Gen.Ledger.Parts()
+	}
+	return s
+}
+
+// differs reports whether a destination is known to differ from the parts that are being published.
+func (s *resultSearch) differs(info *backend.Info) bool {
+	var size int64
+	var crc uint64
+	for _, p := range s.publishing {
+		size += p.Size
+		crc = backend.CombineCRC64(crc, p.CRC64, p.Size)
+	}
+	return len(s.publishing) > 0 && (info.Size != size || (info.HasCRC64 && info.CRC64 != crc))
+}
+
+// review replaces a failure that such a result has caused, and returns any other event as it is. s may be nil.
+func (s *resultSearch) review(ctx context.Context, ev transfer.Event) transfer.Event {
+	failed, _ := ev.(transfer.StoreFailed)
+	if s == nil || (!failed.Exists && !failed.UploadLost) {
+		return ev
+	}
+	info, err := s.store.Stat(ctx, s.at)
+	if err != nil || !s.tokens.Contain(info.Token) || s.differs(&info) {
+		return ev
+	}
+	return transfer.ResultFound{Size: info.Size, ETag: info.ETag, Token: info.Token, CRC64: info.CRC64, HasCRC64: info.HasCRC64}
+}
+
+// withoutParts replaces an unrecorded upload that has parts, because nothing says which version of the source
+// they are from. Parts that can never be listed do no harm.
+func withoutParts(
+	ctx context.Context, store backend.PartWriter, up backend.Upload, at backend.Location, opts backend.BeginOptions,
+) (backend.Upload, error) {
+	found, err := store.ListParts(ctx, up)
+	if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, storage.ErrUnsupported) {
+		return up, nil
+	}
+	if err != nil || len(found) == 0 {
+		return up, err
+	}
+	if err := store.Abort(ctx, up); err != nil {
+		return up, err
+	}
+	opts.Retry = false
+	return store.Begin(ctx, at, opts)
+}

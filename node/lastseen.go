@@ -1,0 +1,100 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"godwit/actors"
+	"godwit/actors/record"
+)
+
+// lastSeenFile, in the data folder of a service, has a storeFacts. It is replaced through lastSeenDraft.
+const (
+	lastSeenFile  = "last-seen.json"
+	lastSeenDraft = lastSeenFile + ".new"
+)
+
+// storeFacts is what a node has last seen in the state store of a cluster.
+type storeFacts struct {
+	Cluster, Node string
+	Lease         actors.LeasePosition
+	Revoked       []record.Fingerprint
+}
+
+// lastSeen keeps storeFacts for the next process, which recognizes by them a store that has gone back in
+// time. The file is not flushed, because a node also works without it. It is safe for concurrent use.
+type lastSeen struct {
+	folder  string
+	changed chan struct{}
+
+	mu    sync.Mutex
+	facts storeFacts
+}
+
+func newLastSeen(folder string) *lastSeen {
+	return &lastSeen{folder: folder, changed: make(chan struct{}, 1)}
+}
+
+// load reads the file, unless it is damaged or belongs to another cluster or node.
+func (l *lastSeen) load(cluster, node string) {
+	var facts storeFacts
+	text, err := os.ReadFile(filepath.Join(l.folder, lastSeenFile))
+	if err != nil || json.Unmarshal(text, &facts) != nil || facts.Cluster != cluster || facts.Node != node {
+		facts = storeFacts{Cluster: cluster, Node: node}
+	}
+	l.update(func() { l.facts = facts })
+}
+
+func (l *lastSeen) get() storeFacts {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.facts
+}
+
+func (l *lastSeen) setLease(lease actors.LeasePosition) { l.update(func() { l.facts.Lease = lease }) }
+
+func (l *lastSeen) setRevoked(revoked []record.Fingerprint) {
+	l.update(func() { l.facts.Revoked = revoked })
+}
+
+func (l *lastSeen) update(change func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change()
+	select {
+	case l.changed <- struct{}{}:
+	default:
+	}
+}
+
+// keepSaving writes the file after each change, and a last time when ctx ends.
+func (l *lastSeen) keepSaving(ctx context.Context, log *slog.Logger) error {
+	for last := false; !last; {
+		select {
+		case <-l.changed:
+		case <-ctx.Done():
+			last = true
+		}
+		if err := l.save(); err != nil {
+			log.DebugContext(ctx, "the position of the state store is not saved", slog.Any("error", err))
+		}
+	}
+	return nil
+}
+
+func (l *lastSeen) save() error {
+	facts := l.get()
+	if facts.Cluster == "" { // the file was not loaded
+		return nil
+	}
+	text, _ := json.Marshal(facts) // of strings and numbers
+	draft := filepath.Join(l.folder, lastSeenDraft)
+	if err := os.WriteFile(draft, text, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(draft, filepath.Join(l.folder, lastSeenFile))
+}

@@ -1,0 +1,58 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+
+	"godwit/actors"
+	"godwit/storage/backend"
+)
+
+// onRollback reports that the record with a key has gone back in time, and restores lost revocations.
+func (n *Node) onRollback(key string) {
+	n.cfg.Logger.Error("the state store has gone back in time, as after a failover or a restore: "+
+		"work resumes from the older records, and recent requests may have to be repeated", slog.String("record", key))
+	n.metrics.RolledBack()
+	select {
+	case n.rolledBack <- struct{}{}:
+	default:
+	}
+}
+
+// restoreRevocations reconciles the revocations of all nodes after each rollback, until ctx ends. It also does so
+// at the start, because idle nodes may know revocations that the store has lost.
+func (n *Node) restoreRevocations(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-n.Ready():
+	}
+	if n.teams.HasCredentials() {
+		n.teams.Reconcile(ctx)
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-n.rolledBack:
+			n.teams.Reconcile(ctx)
+		}
+	}
+}
+
+// nextEpoch returns an epoch that no earlier process of this node has had, and reports a state store that
+// has gone back in time while the node was stopped. A missing lease is no evidence: an import removes leases.
+func (n *Node) nextEpoch(ctx context.Context) (uint64, error) {
+	var stored actors.LeasePosition
+	err := n.awaitStore(ctx, func() (err error) {
+		if stored, err = actors.StoredLease(ctx, n.records, n.cfg.Name); err != nil {
+			return backend.StoreError(err)
+		}
+		return nil
+	})
+	written := n.lastSeen.get().Lease
+	if stored.Epoch > 0 && stored.Before(written) {
+		n.onRollback("nodes/" + n.cfg.Name)
+	}
+	return max(stored.Epoch, written.Epoch) + 1, err
+}
