@@ -121,6 +121,7 @@ type mix struct {
 	simulation *nodes.Simulation // nil where nodes are processes
 	proxy      *proxy.Proxy      // nil where there is no S3
 	database   *mixDatabase      // nil unless the state is in PostgreSQL
+	replica    *mixReplica       // nil unless the scenario has rollbacks
 	origin     *servers.Origin
 	far        *mixFar
 	hooks      *servers.Receiver
@@ -172,7 +173,7 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	working, stop := context.WithCancel(ctx)
 	defer stop()
 	var workers sync.WaitGroup
-	for _, work := range []func(context.Context){m.load.run, m.load.watch, m.load.probe, m.sample} {
+	for _, work := range []func(context.Context){m.load.run, m.load.watch, m.load.probe, m.load.resubmit, m.sample} {
 		workers.Go(func() { work(working) })
 	}
 	m.began = time.Now()

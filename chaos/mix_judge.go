@@ -46,7 +46,7 @@ func (m *mix) judge() (MixReport, error) {
 		r.Ended[status.String()] += n
 	}
 	for _, n := range m.c.Nodes() {
-		for _, line := range n.Complaints() {
+		for _, line := range slices.DeleteFunc(n.Complaints(), m.replica.explains) {
 			m.rec.Add(history.Event{
 				Node:    n.Name,
 				Finding: &history.Finding{Text: fmt.Sprintf("it complains: %.500s", line)},

@@ -389,6 +389,9 @@ func outcomeOfCall(call string, err error) (history.Outcome, string) {
 
 // completion makes a completion group of a few transfers and enables it.
 func (l *mixLoad) completion(ctx context.Context) {
+	if !l.m.replica.pin() {
+		return
+	}
 	first := l.job(l.teams[0], mixDownload)
 	s := &mixSet{id: "g" + first.id[1:]}
 	jobs := []*mixJob{first}
@@ -410,6 +413,7 @@ func (l *mixLoad) completion(ctx context.Context) {
 	l.working.Go(func() {
 		l.slots <- struct{}{}
 		defer func() { <-l.slots }()
+		defer l.m.replica.unpin()
 		// A group whose creation got no response may exist, and its members would wait for it.
 		creating, cancel := context.WithTimeout(ctx, settleTimeout)
 		defer cancel()

@@ -198,7 +198,11 @@ func (m *mix) openServer() (endpoint string, err error) {
 		}
 		m.opts.Logf("the state is kept in memory: %v", err)
 	}
-	m.http.Transport = servers.InProcess{Host: memoryHost, Handler: s3test.NewServer(), Others: m.http.Transport}
+	server := s3test.NewServer()
+	if m.opts.Scenario.rollsBack() {
+		m.replica = &mixReplica{store: server}
+	}
+	m.http.Transport = servers.InProcess{Host: memoryHost, Handler: server, Others: m.http.Transport}
 	m.results = bucketResults{"http://" + memoryHost, m.http}
 	return "http://" + memoryHost, nil
 }

@@ -5,7 +5,11 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/record"
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/client"
@@ -17,6 +21,8 @@ type syncClient struct {
 	l    *mixLoad
 	team *mixTeam
 	name string
+	// requested is when the last request for a run began.
+	requested time.Time
 }
 
 // create adds the name, the ends and a webhook to settings, and creates the sync.
@@ -34,6 +40,7 @@ func (s *syncClient) create(ctx context.Context, from, to *pb.Endpoint, settings
 
 // request requests a run until that succeeds, is refused, or the mix ends.
 func (s *syncClient) request(ctx context.Context) (*pb.Sync, error) {
+	s.requested = time.Now()
 	call := history.Call{Op: "sync.run", ID: s.team.qualify(s.name)}
 	return insist(ctx, s.l, call, func(ctx context.Context, n *nodes.Node) (*pb.Sync, error) {
 		return s.team.on(n).RunSync(ctx, s.name, false)
@@ -55,11 +62,27 @@ func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, e
 		if advice := redeliveryAdvice.FindStringSubmatch(shown.GetReason()); advice != nil {
 			s.l.nudge(ctx, s.team, advice[1])
 		}
-		if shown.GetRun() >= requested.GetRun() && !client.SyncActive(shown) {
+		if !client.SyncActive(shown) && s.fulfills(ctx, shown, requested) {
 			return shown, nil
 		}
 	}
 	return nil, fmt.Errorf("it has not ended: run %d is %s on %s: %s", shown.GetRun(), shown.GetStatus(), shown.GetNode(), s.explain(ctx))
+}
+
+// fulfills reports whether an ended run is the final response to a request. It repeats a request that a
+// rollback has undone.
+func (s *syncClient) fulfills(ctx context.Context, shown, requested *pb.Sync) bool {
+	replica := s.l.m.replica
+	if replica == nil {
+		return shown.GetRun() >= requested.GetRun()
+	}
+	key := record.Address{Kind: record.KindSync, ID: s.team.qualify(s.name)}.Key()
+	if latest, _ := lastRun(replica.primary(key)); latest.GetStarted().AsTime().Before(s.requested) {
+		_, _ = s.request(ctx) // the next look repeats it
+		return false
+	}
+	run, reported := lastRun(replica.replicated(key))
+	return reported && !run.GetStarted().AsTime().Before(s.requested) && proto.Equal(run.GetFinished(), shown.GetFinishTime())
 }
 
 // explain describes what the sync waits for, even after ctx has ended.

@@ -61,14 +61,14 @@ func TestRollingUpgrade(t *testing.T) {
 // TestNemeses checks that the tables of faults and scenarios are consistent.
 func TestNemeses(t *testing.T) {
 	kinds := map[string]bool{}
-	for _, n := range slices.Concat(Nemeses, databaseNemeses) {
+	for _, n := range slices.Concat(Nemeses, databaseNemeses, rollbackNemeses) {
 		if n.Kind == "" || n.About == "" || n.Weight <= 0 || n.Strike == nil || kinds[n.Kind] {
 			t.Errorf("%q is not complete, or there are two", n.Kind)
 		}
 		kinds[n.Kind] = true
 	}
 	for _, s := range Scenarios {
-		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Size: 16 * mib, Scenario: s, OldBinary: "old"}, links: new(nodes.Network), proxy: new(proxy.Proxy), database: new(mixDatabase)}
+		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Size: 16 * mib, Scenario: s, OldBinary: "old"}, links: new(nodes.Network), proxy: new(proxy.Proxy), database: new(mixDatabase), replica: new(mixReplica)}
 		for _, kind := range s.Kinds {
 			if !slices.ContainsFunc(m.able(), func(n Nemesis) bool { return n.Kind == kind || strings.HasPrefix(n.Kind, kind+".") }) {
 				t.Errorf("%s wants %s, which is no fault", s.Name, kind)

@@ -69,6 +69,9 @@ func (l *mixLoad) look(ctx context.Context, team *mixTeam) {
 
 // saw records the state of a transfer and, if the transfer has ended, checks its result.
 func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
+	if client.Terminal(t.GetStatus()) && !l.m.replica.hasEnd(j.id, t.GetStatus()) {
+		return
+	}
 	shown := j.describe(t)
 	j.mu.Lock()
 	changed := shown != j.shown

@@ -39,6 +39,8 @@ const (
 	needSyncs
 	// needDatabase requires the state to be stored in PostgreSQL.
 	needDatabase
+	// needReplica requires a replica of the state store.
+	needReplica
 )
 
 // Nemesis injects one kind of fault into a mix. It is a row of [Nemeses].
@@ -80,7 +82,7 @@ type strike struct {
 	hit    func() []string
 }
 
-// Nemeses lists all nemeses except those of a database, which cannot be simulated.
+// Nemeses lists all nemeses except those of a database, which cannot be simulated, and rollbacks.
 var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses)
 
 // have returns the requirements that this mix meets.
@@ -101,6 +103,9 @@ func (m *mix) have() need {
 	if m.keepsState() {
 		have |= needState
 	}
+	if m.replica != nil {
+		have |= needReplica
+	}
 	if m.database != nil {
 		have |= needDatabase
 	}
@@ -119,7 +124,7 @@ func (m *mix) have() need {
 // able returns the nemeses that this mix can and may use.
 func (m *mix) able() []Nemesis {
 	var table []Nemesis
-	for _, n := range slices.Concat(Nemeses, databaseNemeses) {
+	for _, n := range slices.Concat(Nemeses, databaseNemeses, rollbackNemeses) {
 		if n.Needs&^m.have() == 0 && m.opts.Scenario.has(n.Kind) && !slices.Contains(m.opts.Without, n.Kind) {
 			table = append(table, n)
 		}

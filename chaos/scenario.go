@@ -58,6 +58,12 @@ var Scenarios = []Scenario{
 		Store: storePostgres,
 	},
 	{
+		Name:  history.FaultRollback,
+		About: "have the state store go back in time, with nodes running or stopped",
+		Kinds: []string{history.FaultRollback},
+		Store: "memory",
+	},
+	{
 		Name:  "far",
 		About: "have origins, receivers of uploads and of webhooks misbehave",
 		Kinds: []string{"origin", "far", "receiver"},
@@ -108,6 +114,8 @@ func FindScenario(name string) (Scenario, error) {
 
 // Upgrades reports whether the scenario needs [MixOptions.OldBinary].
 func (s Scenario) Upgrades() bool { return slices.Contains(s.Kinds, faultUpgrade) }
+
+func (s Scenario) rollsBack() bool { return slices.Contains(s.Kinds, history.FaultRollback) }
 
 // has reports whether the scenario injects a kind of fault.
 func (s Scenario) has(kind string) bool {

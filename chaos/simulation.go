@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
 	"godwit/storage/backend/s3/s3test"
@@ -175,6 +176,11 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 	o.Pause = cmp.Or(o.Pause, oneOf(dice, 200*ms, 400*ms, 800*ms))
 	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 4, 4, 6, 8))
 	size := oneOf(dice, 3, 3, 3, 3, 3, 4, 5, 2)
+	if o.Scenario.rollsBack() { // each rollback restarts all work of all nodes, which is expensive
+		size = oneOf(dice, 1, 2, 2, 3)
+		o.Transfers = cmp.Or(o.Transfers, 4)
+		o.Size = cmp.Or(o.Size, 64<<10)
+	}
 	if o.Permanent != "" {
 		size = max(size, 3)
 	}
@@ -198,6 +204,9 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 		Suspicion:     oneOf(dice, 1, 1, 2, 4),
 	}
 	o.Brevity = cmp.Or(o.Brevity, oneOf[float64](dice, 2, 4, 8, 8))
+	if o.Scenario.rollsBack() && seed%4 != 0 { // in the other seeds S21 is weaker
+		o.Without = []string{history.FaultRestore}
+	}
 	if len(o.Scenario.Kinds) > 0 {
 		return simulatedMix{o, tuning}
 	}

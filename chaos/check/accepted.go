@@ -15,7 +15,7 @@ import (
 // accepted is a transfer whose creation was acknowledged.
 type accepted struct {
 	*history.Call
-	at time.Duration
+	requested, at time.Duration
 	// shown is the last state that the API showed, or nil. ended is when a terminal status was
 	// first seen, or 0 if none was seen.
 	shown *history.Transfer
@@ -35,7 +35,7 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 	all := map[string]*accepted{}
 	for _, e := range v.Calls {
 		if c := e.Call; c.Op == "create" && c.Outcome == history.OK && all[c.ID] == nil {
-			all[c.ID] = &accepted{Call: c, at: e.Until()}
+			all[c.ID] = &accepted{Call: c, requested: e.At, at: e.Until()}
 		}
 	}
 	for _, e := range v.Calls {
@@ -49,7 +49,7 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 			}
 		case c.Op == "cancel" && c.Outcome != history.Refused:
 			a.canceled = true
-		case c.Code == "transfer.not_found" && e.At >= a.at && !a.deleted:
+		case c.Code == "transfer.not_found" && e.At >= a.at && !a.deleted && !v.rolledBack(a.requested, a.at):
 			a.missing = min(e.Until(), cmp.Or(a.missing, e.Until()))
 		}
 	}

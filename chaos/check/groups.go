@@ -64,7 +64,7 @@ func oneEffect(v *view) Result {
 		}
 		ids[d.Group] = d.Webhook
 		for id, status := range d.Members {
-			if !terminal(status) {
+			if !terminal(status) && !v.undone(id, "CANCELED", "FAILED") {
 				r.violate(e.At, d.Group, "it was told that %s is %s", id, status)
 			}
 		}
@@ -117,7 +117,7 @@ func terminalStays(v *view) Result {
 		fetched[e.Serve.ID] = true
 	}
 	for _, e := range v.Looks {
-		if known := over[e.Look.ID]; known != nil && known.Transfer.Status == "CANCELED" && fetched[e.Look.ID] && e.Look.Final && e.Look.There {
+		if known := over[e.Look.ID]; known != nil && known.Transfer.Status == "CANCELED" && fetched[e.Look.ID] && e.Look.Final && e.Look.There && !v.undone(e.Look.ID, "COMPLETING") {
 			r.violate(e.At, e.Look.ID, "it was canceled at %.3f s, and its result is there", known.At.Seconds())
 		}
 	}

@@ -96,11 +96,15 @@ func announcedOnce(v *view, end *history.Event) Result {
 		i := slices.IndexFunc(unnamed, func(f history.File) bool {
 			return f.Path == n.Path && f.Size == n.Size && (n.CRC == "" || f.CRC == n.CRC)
 		})
-		if i < 0 {
+		switch {
+		case i >= 0:
+			unnamed = slices.Delete(unnamed, i, i+1)
+		case !v.rolledBack(0, end.At):
 			r.violate(end.At, n.Path, "it was announced with %d bytes more often than it has arrived", n.Size)
-			continue
 		}
-		unnamed = slices.Delete(unnamed, i, i+1)
+	}
+	if v.struck(history.FaultRestore, 0, end.At) { // only a running node remembers arrivals that the store has lost
+		unnamed = nil
 	}
 	for _, f := range unnamed {
 		r.violate(end.At, f.Path, "file %d has arrived with %d bytes, and no event names it", f.Number, f.Size)

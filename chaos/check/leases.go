@@ -120,6 +120,9 @@ func takenFromEnded(v *view) Result {
 	tables := v.executedPuts(history.OwnersKey)
 	for i := 1; i < len(tables); i++ {
 		e := tables[i]
+		if v.rolledBack(tables[i-1].At, e.End) {
+			continue
+		}
 		for _, owner := range tables[i-1].Store.Owners {
 			if slices.Contains(e.Store.Owners, owner) || v.holds(e.Node, owner) {
 				continue

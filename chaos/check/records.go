@@ -51,6 +51,7 @@ func oneOwner(v *view) Result {
 	var r Result
 	for key, writes := range v.written {
 		var before *history.Store
+		var since time.Duration
 		for _, e := range writes {
 			s := e.Store
 			if s.Op == "delete" {
@@ -61,7 +62,7 @@ func oneOwner(v *view) Result {
 				r.violate(e.At, key, "%s wrote it without a condition", e.Node)
 			}
 			switch {
-			case before == nil || before.Epoch == 0 || s.Epoch == 0:
+			case before == nil || before.Epoch == 0 || s.Epoch == 0 || v.rolledBack(since, e.End):
 			case s.Epoch < before.Epoch:
 				r.violate(e.At, key, "%s wrote epoch %d after %s had written epoch %d", s.Owner, s.Epoch, before.Owner, before.Epoch)
 			case s.Epoch == before.Epoch && s.Incarnation != before.Incarnation:
@@ -70,6 +71,7 @@ func oneOwner(v *view) Result {
 				r.violate(e.At, key, "%s wrote %s after %s", s.Owner, s.Phase, before.Phase)
 			}
 			before = s
+			since = e.At
 		}
 	}
 	return r.of(len(v.written), "records")

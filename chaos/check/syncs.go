@@ -56,6 +56,8 @@ type round struct {
 	// revived has the paths that a delayed request has created. No condition keeps such a request from
 	// bringing back a file that was deleted in the meantime.
 	revived map[string]bool
+	// rolledBack means that the state store has gone back in time since the previous observation.
+	rolledBack bool
 }
 
 func (v *view) syncRounds() []*round {
@@ -74,6 +76,7 @@ func (v *view) syncRounds() []*round {
 			r.before = previous.Sync
 			since = previous.at
 		}
+		r.rolledBack = v.rolledBack(since, r.at)
 		for _, c := range v.Changes {
 			if c.Change.Sync == r.ID && since <= c.At && c.At < r.at {
 				r.changes = append(r.changes, c.Change)
@@ -132,7 +135,7 @@ func mirrored(v *view) Result {
 			}
 		}
 		for _, path := range sortedKeys(run.Files) {
-			if run.Status == "COMPLETED" && run.source[path] == 0 && run.foreign[path] == 0 && !run.revived[path] {
+			if run.Status == "COMPLETED" && run.source[path] == 0 && run.foreign[path] == 0 && !run.revived[path] && !v.forgotten(run.ID, path) {
 				r.violate(run.at, run.ID, "run %d is COMPLETED, and has kept %q, which its source lacks", run.Run, path)
 			}
 		}
@@ -211,7 +214,7 @@ func countsRight(v *view) Result {
 	var r Result
 	judged := 0
 	for _, run := range v.rounds {
-		if !run.ended() || !run.alone() || run.hasRevivedFile() {
+		if !run.ended() || !run.alone() || run.hasRevivedFile() || run.rolledBack {
 			continue
 		}
 		judged++
@@ -259,6 +262,7 @@ func oneEventPerRun(v *view) Result {
 		}
 	}
 	runs := map[string]runOf{}
+	ends := map[string]string{}
 	judged := 0
 	for _, e := range v.Deliveries {
 		d := e.Delivery
@@ -270,12 +274,16 @@ func oneEventPerRun(v *view) Result {
 		if d.Wrong != "" {
 			r.violate(e.At, d.Group, "the event of run %d: %s", d.Run, d.Wrong)
 		}
-		if id, known := ids[run]; known && id != d.Webhook {
+		if id, known := ids[run]; known && id != d.Webhook && !v.rolledBack(0, v.End()) {
 			r.violate(e.At, d.Group, "run %d has the event ids %s and %s", d.Run, id, d.Webhook)
 		}
 		if other, used := runs[d.Webhook]; used && other != run {
 			r.violate(e.At, d.Group, "run %d has the event id of run %d of %s", d.Run, other.number, other.sync)
 		}
+		if end, used := ends[d.Webhook]; used && end != d.Finished && d.Part == 0 {
+			r.violate(e.At, d.Group, "two ends of run %d have the event id %s", d.Run, d.Webhook)
+		}
+		ends[d.Webhook] = d.Finished
 		ids[run] = d.Webhook
 		runs[d.Webhook] = run
 	}

@@ -93,6 +93,9 @@ const (
 	FaultMachine = "kill.machine"
 	// FaultRestart stops a node gracefully and starts it again.
 	FaultRestart = "restart"
+	// FaultRollback undoes the writes to the state store since the fault began. FaultRestore does so while no node runs.
+	FaultRollback = "rollback"
+	FaultRestore  = "rollback.stopped"
 	// FaultSlow makes the link of a node to the origin slow.
 	FaultSlow = "link.slow"
 	// FaultStraggler is FaultSlow in a phase without other faults, in which all work can move.
@@ -233,6 +236,8 @@ type Delivery struct {
 	Run     int    `json:"run,omitempty"`
 	Webhook string `json:"webhook"`
 	Attempt int    `json:"attempt"`
+	// Finished is the end of the run, as the event states it.
+	Finished string `json:"finished,omitempty"`
 	// Reply is "taken", "refused" or "dropped" (accepted without a response).
 	Reply string `json:"reply"`
 	// Wrong describes a defect of the delivery, "" for none.

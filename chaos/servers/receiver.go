@@ -39,10 +39,11 @@ const (
 type event struct {
 	ID, Subject, Namespace string
 	Data                   struct {
-		ID, Name  string
-		Run, Part int
-		Transfers []struct{ ID, Status string }
-		Files     []struct {
+		ID, Name   string
+		Run, Part  int
+		FinishTime string
+		Transfers  []struct{ ID, Status string }
+		Files      []struct {
 			Path, CRC64NVME string
 			Size            int64
 		}
@@ -169,6 +170,7 @@ func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 		}
 	}
 	d.Run = e.Data.Run
+	d.Finished = e.Data.FinishTime
 	d.Part = e.Data.Part
 	for _, f := range e.Data.Files {
 		d.Files = append(d.Files, history.File{Path: f.Path, Size: f.Size, CRC: f.CRC64NVME})

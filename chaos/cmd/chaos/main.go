@@ -107,7 +107,7 @@ func checkFlags(flags *flag.FlagSet, simulated bool, scenario chaos.Scenario) (e
 	if simulated && scenario.Upgrades() {
 		return errors.New("upgrades need whole processes: leave out -simulate")
 	}
-	if simulated && scenario.Store != "" {
+	if simulated && scenario.Store == "postgres" {
 		return errors.New("a database needs whole processes: leave out -simulate")
 	}
 	flags.Visit(func(f *flag.Flag) {

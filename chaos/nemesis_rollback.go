@@ -1,0 +1,68 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	mathrand "math/rand/v2"
+	"time"
+
+	"godwit/chaos/history"
+	"godwit/chaos/nodes"
+)
+
+// rollbackNemeses make the state store lose its last writes. Some promises are weaker then, so only a scenario
+// that names these faults has them.
+var rollbackNemeses = []Nemesis{
+	{
+		Kind:   history.FaultRollback,
+		About:  "the state store fails over to a replica that lacks up to 8 s",
+		Needs:  needState | needReplica,
+		Weight: 9,
+		Strike: strikeRollback,
+	},
+	{
+		Kind:   history.FaultRestore,
+		About:  "the same while all nodes are down",
+		Needs:  needState | needReplica,
+		Weight: 1,
+		Strike: strikeRestore,
+	},
+}
+
+func strikeRollback(m *mix, dice *mathrand.Rand) *strike {
+	lag := m.lasts(dice, 0.2, 8)
+	if !m.replica.freeze() {
+		return nil
+	}
+	promote := func(ctx context.Context) error {
+		m.replica.promote()
+		m.replica.release(ctx)
+		return nil
+	}
+	return &strike{
+		hold:   lag,
+		afresh: true,
+		detail: fmt.Sprintf("by %.1f s", lag.Seconds()),
+		begin:  func(context.Context) (undo, error) { return promote, nil },
+	}
+}
+
+func strikeRestore(m *mix, dice *mathrand.Rand) *strike {
+	s := strikeRollback(m, dice)
+	if s == nil {
+		return nil
+	}
+	restore := func(ctx context.Context) error {
+		defer m.replica.release(ctx)
+		for _, n := range m.c.Nodes() {
+			m.kill(n)
+		}
+		m.replica.promote()
+		return m.c.Each(ctx, m.c.Nodes(), func(n *nodes.Node, ctx context.Context) error { return m.revive(ctx, n, false) })
+	}
+	s.begin = func(context.Context) (undo, error) { return restore, nil }
+	return s
+}
+
+// replicaRest is how long a new replica keeps up with the store. Without that time, no write would last.
+const replicaRest = 2 * time.Second
