@@ -2972,6 +2972,9 @@ components:
             - KEEP
             - FOLLOW
           type: string
+        oneWay:
+          description: Ignores the files and folders that only the destination has.
+          type: boolean
         retries:
           description: As in ListEntriesRequest.
           format: int32
@@ -5430,6 +5433,9 @@ components:
         deleteExcluded:
           description: Also deletes the files at the destination that the filter does not select. Needs delete.
           type: boolean
+        doneFile:
+          description: 'A file is copied only if its marker file exists: "{name}.done", "{stem}.ok", or a fixed name, which covers its folder and all subfolders. A marker arrives after its files, and is removed after them.'
+          type: string
         dryRun:
           description: Runs only report what they would do. In responses, it is also set for a single dry run. See also CreateSyncRequest.replace.
           type: boolean

@@ -525,7 +525,9 @@ type ComparePlacesRequest struct {
 	// Lowers the number of files that are compared at a time.
 	Connections int32 `protobuf:"varint,8,opt,name=connections,proto3" json:"connections,omitempty"`
 	// As in ListEntriesRequest.
-	Retries       int32 `protobuf:"varint,9,opt,name=retries,proto3" json:"retries,omitempty"`
+	Retries int32 `protobuf:"varint,9,opt,name=retries,proto3" json:"retries,omitempty"`
+	// Ignores the files and folders that only the destination has.
+	OneWay        bool `protobuf:"varint,10,opt,name=one_way,json=oneWay,proto3" json:"one_way,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -621,6 +623,13 @@ func (x *ComparePlacesRequest) GetRetries() int32 {
 		return x.Retries
 	}
 	return 0
+}
+
+func (x *ComparePlacesRequest) GetOneWay() bool {
+	if x != nil {
+		return x.OneWay
+	}
+	return false
 }
 
 type ComparePlacesResponse struct {
@@ -1160,7 +1169,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x18\n" +
 	"\afolders\x18\x02 \x01(\x03R\afolders\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12#\n" +
-	"\runknown_sizes\x18\x04 \x01(\x03R\funknownSizes\"\xe8\x02\n" +
+	"\runknown_sizes\x18\x04 \x01(\x03R\funknownSizes\"\x81\x03\n" +
 	"\x14ComparePlacesRequest\x12+\n" +
 	"\x06source\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x06source\x125\n" +
 	"\vdestination\x18\x02 \x01(\v2\x13.godwit.v1.EndpointR\vdestination\x12-\n" +
@@ -1171,7 +1180,9 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"sort_first\x18\x06 \x01(\bR\tsortFirst\x12\x1b\n" +
 	"\tany_index\x18\a \x01(\bR\banyIndex\x12 \n" +
 	"\vconnections\x18\b \x01(\x05R\vconnections\x12\x18\n" +
-	"\aretries\x18\t \x01(\x05R\aretries\"\xbd\x01\n" +
+	"\aretries\x18\t \x01(\x05R\aretries\x12\x17\n" +
+	"\aone_way\x18\n" +
+	" \x01(\bR\x06oneWay\"\xbd\x01\n" +
 	"\x15ComparePlacesResponse\x127\n" +
 	"\vdifferences\x18\x01 \x03(\v2\x15.godwit.v1.DifferenceR\vdifferences\x123\n" +
 	"\x06counts\x18\x02 \x01(\v2\x1b.godwit.v1.ComparisonCountsR\x06counts\x12-\n" +

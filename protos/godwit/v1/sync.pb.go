@@ -411,6 +411,9 @@ type Sync struct {
 	// A copy that has disappeared from the destination was collected by its recipient: its source is
 	// removed, and it is not sent again. Needs remove_source.
 	Outbox bool `protobuf:"varint,70,opt,name=outbox,proto3" json:"outbox,omitempty"`
+	// A file is copied only if its marker file exists: "{name}.done", "{stem}.ok", or a fixed name, which
+	// covers its folder and all subfolders. A marker arrives after its files, and is removed after them.
+	DoneFile string `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
 	// Output only.
 	Status Sync_Status `protobuf:"varint,30,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
 	// Output only: the number of the current or last run, from 1. The fields below describe
@@ -721,6 +724,13 @@ func (x *Sync) GetOutbox() bool {
 		return x.Outbox
 	}
 	return false
+}
+
+func (x *Sync) GetDoneFile() string {
+	if x != nil {
+		return x.DoneFile
+	}
+	return ""
 }
 
 func (x *Sync) GetStatus() Sync_Status {
@@ -2620,7 +2630,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xda\x15\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xf7\x15\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2658,7 +2668,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"stable_for\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\tstableFor\x12,\n" +
 	"\x12remove_source_dirs\x18\x1d \x01(\bR\x10removeSourceDirs\x12\x16\n" +
-	"\x06outbox\x18F \x01(\bR\x06outbox\x12.\n" +
+	"\x06outbox\x18F \x01(\bR\x06outbox\x12\x1b\n" +
+	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12.\n" +
 	"\x06status\x18\x1e \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x10\n" +
 	"\x03run\x18\x1f \x01(\x05R\x03run\x12-\n" +
 	"\x06counts\x18  \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x123\n" +

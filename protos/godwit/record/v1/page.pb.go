@@ -131,7 +131,11 @@ type PageEntry struct {
 	// The copy of a move was read, or compared by a checksum of its store.
 	Proven bool `protobuf:"varint,24,opt,name=proven,proto3" json:"proven,omitempty"`
 	// The source was renamed to the destination.
-	Renamed       bool `protobuf:"varint,30,opt,name=renamed,proto3" json:"renamed,omitempty"`
+	Renamed bool `protobuf:"varint,30,opt,name=renamed,proto3" json:"renamed,omitempty"`
+	// A file waits for its done file, or a done file for its files.
+	Withheld bool `protobuf:"varint,90,opt,name=withheld,proto3" json:"withheld,omitempty"`
+	// An earlier run may have delivered the files of this done file.
+	Owed          bool `protobuf:"varint,91,opt,name=owed,proto3" json:"owed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -351,6 +355,20 @@ func (x *PageEntry) GetProven() bool {
 func (x *PageEntry) GetRenamed() bool {
 	if x != nil {
 		return x.Renamed
+	}
+	return false
+}
+
+func (x *PageEntry) GetWithheld() bool {
+	if x != nil {
+		return x.Withheld
+	}
+	return false
+}
+
+func (x *PageEntry) GetOwed() bool {
+	if x != nil {
+		return x.Owed
 	}
 	return false
 }
@@ -655,8 +673,12 @@ type Counts struct {
 	Stripped       int64 `protobuf:"varint,37,opt,name=stripped,proto3" json:"stripped,omitempty"`
 	RenamedFiles   int64 `protobuf:"varint,30,opt,name=renamed_files,json=renamedFiles,proto3" json:"renamed_files,omitempty"`
 	RenamedBytes   int64 `protobuf:"varint,31,opt,name=renamed_bytes,json=renamedBytes,proto3" json:"renamed_bytes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The done files that wait for the copies of their files.
+	Withheld int64 `protobuf:"varint,90,opt,name=withheld,proto3" json:"withheld,omitempty"`
+	// The files without a done file, and the done files without a file.
+	Unpaired      int64 `protobuf:"varint,91,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Counts) Reset() {
@@ -829,6 +851,20 @@ func (x *Counts) GetRenamedBytes() int64 {
 	return 0
 }
 
+func (x *Counts) GetWithheld() int64 {
+	if x != nil {
+		return x.Withheld
+	}
+	return 0
+}
+
+func (x *Counts) GetUnpaired() int64 {
+	if x != nil {
+		return x.Unpaired
+	}
+	return 0
+}
+
 var File_godwit_record_v1_page_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_page_proto_rawDesc = "" +
@@ -837,7 +873,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xc8\a\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xf8\a\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -868,7 +904,9 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x06opened\x18\x1a \x01(\bR\x06opened\x12\x18\n" +
 	"\avariant\x18) \x01(\rR\avariant\x12\x16\n" +
 	"\x06proven\x18\x18 \x01(\bR\x06proven\x12\x18\n" +
-	"\arenamed\x18\x1e \x01(\bR\arenamedB\b\n" +
+	"\arenamed\x18\x1e \x01(\bR\arenamed\x12\x1a\n" +
+	"\bwithheld\x18Z \x01(\bR\bwithheld\x12\x12\n" +
+	"\x04owed\x18[ \x01(\bR\x04owedB\b\n" +
 	"\x06_crc64\"\xd9\x02\n" +
 	"\vFileVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
@@ -894,7 +932,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xcb\x05\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x83\x06\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -918,7 +956,9 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x0funremoved_bytes\x18\x11 \x01(\x03R\x0eunremovedBytes\x12\x1a\n" +
 	"\bstripped\x18% \x01(\x03R\bstripped\x12#\n" +
 	"\rrenamed_files\x18\x1e \x01(\x03R\frenamedFiles\x12#\n" +
-	"\rrenamed_bytes\x18\x1f \x01(\x03R\frenamedBytesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\rrenamed_bytes\x18\x1f \x01(\x03R\frenamedBytes\x12\x1a\n" +
+	"\bwithheld\x18Z \x01(\x03R\bwithheld\x12\x1a\n" +
+	"\bunpaired\x18[ \x01(\x03R\bunpairedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once

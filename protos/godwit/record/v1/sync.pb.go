@@ -1426,6 +1426,7 @@ type SyncSpec struct {
 	StableForNs      int64                  `protobuf:"varint,36,opt,name=stable_for_ns,json=stableForNs,proto3" json:"stable_for_ns,omitempty"`
 	RemoveSourceDirs bool                   `protobuf:"varint,37,opt,name=remove_source_dirs,json=removeSourceDirs,proto3" json:"remove_source_dirs,omitempty"`
 	Outbox           bool                   `protobuf:"varint,45,opt,name=outbox,proto3" json:"outbox,omitempty"`
+	DoneFile         string                 `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
 	// In the settings of a batch, the preview that its run is bound to.
 	Binding       *SyncBinding `protobuf:"bytes,50,opt,name=binding,proto3" json:"binding,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1726,6 +1727,13 @@ func (x *SyncSpec) GetOutbox() bool {
 		return x.Outbox
 	}
 	return false
+}
+
+func (x *SyncSpec) GetDoneFile() string {
+	if x != nil {
+		return x.DoneFile
+	}
+	return ""
 }
 
 func (x *SyncSpec) GetBinding() *SyncBinding {
@@ -2070,7 +2078,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xd8\v\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xf5\v\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2116,7 +2124,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"archiveDir\x12\"\n" +
 	"\rstable_for_ns\x18$ \x01(\x03R\vstableForNs\x12,\n" +
 	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
-	"\x06outbox\x18- \x01(\bR\x06outbox\x127\n" +
+	"\x06outbox\x18- \x01(\bR\x06outbox\x12\x1b\n" +
+	"\tdone_file\x18Z \x01(\tR\bdoneFile\x127\n" +
 	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
