@@ -19,6 +19,7 @@ import (
 	"godwit/chaos/history"
 	"godwit/chaos/proxy"
 	recordv1 "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // stage is a proxy in front of an echo server.
@@ -185,5 +186,8 @@ func TestEvents(t *testing.T) {
 }
 
 func listenOnLoopback(port int) (net.Listener, error) {
+	if port == 0 {
+		port = webtest.FreePorts(1)
+	}
 	return net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 }
