@@ -1,7 +1,6 @@
 package scaleout
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"testing"
@@ -49,16 +48,9 @@ func simulate(t *testing.T, c Case) (r simulated) {
 	return r
 }
 
-// wantEfficiency simulates a case. No seed fixes the order of goroutines, so results vary. After a run
-// that misses the efficiency, the median of five runs decides.
 func wantEfficiency(t *testing.T, c Case, want float64) simulated {
 	t.Helper()
-	runs := []simulated{simulate(t, c)}
-	for runs[0].Efficiency() < want && len(runs) < 5 {
-		runs = append(runs, simulate(t, c))
-	}
-	slices.SortFunc(runs, func(a, b simulated) int { return cmp.Compare(a.Took, b.Took) })
-	r := runs[len(runs)/2]
+	r := simulate(t, c)
 	if r.Efficiency() < want || slices.Contains(r.Sent, 0) {
 		t.Errorf("efficiency %.2f with the bytes %v on the nodes, want at least %.2f and bytes on all", r.Efficiency(), r.Sent, want)
 	}
