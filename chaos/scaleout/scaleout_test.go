@@ -74,18 +74,19 @@ func TestEightNodes(t *testing.T) {
 	}
 }
 
-func TestSyncsOnSixtyFourNodes(t *testing.T) {
-	speedtest.Long(t)
-	cases := EqualNodes(64)
-	t.Run("mixed files", func(t *testing.T) { wantEfficiency(t, cases[1], 0.85) })
-	// With two of these files in one shard, the efficiency would be at most 0.75.
-	t.Run("large files", func(t *testing.T) { wantEfficiency(t, cases[2], 0.8) })
-}
-
 func TestSixtyFourNodes(t *testing.T) {
 	speedtest.Long(t)
-	few := simulate(t, EqualNodes(8)[0])
-	many := wantEfficiency(t, EqualNodes(64)[0], 0.85)
+	few := EqualNodes(8)
+	many := EqualNodes(64)
+	for i := range 2 {
+		t.Run(many[i].Name, func(t *testing.T) { wantSameTraffic(t, simulate(t, few[i]), wantEfficiency(t, many[i], 0.85)) })
+	}
+	// With two of these files in one shard, the efficiency would be at most 0.75.
+	t.Run(many[2].Name, func(t *testing.T) { wantEfficiency(t, many[2], 0.8) })
+}
+
+func wantSameTraffic(t *testing.T, few, many simulated) {
+	t.Helper()
 	// Traffic that depended on the number of nodes would be eight times as much.
 	if 2*many.messages > 3*few.messages || 2*many.storeRequests > 3*few.storeRequests {
 		t.Errorf("%d messages and %d store requests per node, want at most 1.5 times the %d and %d of 8 nodes",

@@ -70,6 +70,8 @@ type dispatchedPage struct {
 	// status is nil until the batch is known to exist. err is why it has not responded.
 	status *BatchStatus
 	err    *errcode.Error
+	// nextPoll is when the batch is asked for its progress again.
+	nextPoll time.Time
 }
 
 func (p *dispatchedPage) open() bool { return p.batch != "" || p.deferred }
@@ -118,9 +120,22 @@ func (m *machine) onBatchCalled(ev BatchCalled) *errcode.Error {
 		return NotFound(m.Name)
 	}
 	if ev.Ended {
-		m.hurry()
+		m.pollSoon(ev.ID)
 	}
 	return nil
+}
+
+// pollSoon asks one batch for its status as soon as possible.
+func (m *machine) pollSoon(id string) {
+	if m.activity == nil || m.activity.dispatcher == nil {
+		return
+	}
+	for _, p := range m.activity.dispatcher.batches {
+		if p.batch == id {
+			p.nextPoll = time.Time{}
+		}
+	}
+	m.hurry()
 }
 
 // startRound creates, queries or cancels the open batches, except those that wait for their node.
@@ -145,7 +160,10 @@ func (m *machine) startRound() {
 			continue
 		case p.status == nil || p.status.Paused:
 			request.Op = CreateBatch
+		case m.Now.Before(p.nextPoll):
+			continue // each end of a batch causes a round, so the requests would grow with the square of the nodes
 		}
+		p.nextPoll = m.Now.Add(pollInterval)
 		requests = append(requests, request)
 	}
 	if len(requests) == 0 {
