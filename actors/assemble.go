@@ -27,7 +27,6 @@ import (
 	"godwit/actors/internal/scheduling/capacity"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/internal/sharding/router"
-	"godwit/actors/record"
 	"godwit/actors/shardactor"
 	"godwit/actors/syncactor"
 	"godwit/actors/taskactor"
@@ -98,11 +97,11 @@ func newSystem(cfg Config) *System {
 		Throughput:  &s.throughput,
 		Timeout:     cfg.RouteTimeout,
 	})
-	checkTask := func(ns string, spec *task.Spec) *errcode.Error {
+	checkTask := func(ns string, spec *task.Spec, format uint32) *errcode.Error {
 		if e := rules.CheckTask(ns, spec); e != nil {
 			return e
 		}
-		return s.router.RequireFormat(func() uint32 { return record.TaskFormat(spec) })
+		return s.router.RequireFormat(func() uint32 { return format })
 	}
 	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, checkTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
@@ -328,6 +327,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Stores:      cfg.stores(),
 			Memory:      cfg.memory,
 			Resolver:    cfg.Resolver,
+			Render:      cfg.TaskActions.Member,
 			Meter:       cfg.Meter,
 			Transferred: s.throughput.Transferred,
 			Logger:      cfg.Logger,

@@ -9,6 +9,7 @@ import (
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -39,6 +40,16 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 // completes, is canceled or is deleted. See [spool.Spool.Keep].
 func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	return s.spool.Keep(ctx, r)
+}
+
+// NewSpoolURL returns the source for a new stream. See [spool.Spool.NewURL].
+func (s *System) NewSpoolURL(ctx context.Context) (string, *errcode.Error) {
+	return s.spool.NewURL(ctx)
+}
+
+// Supply stores the content of a stream and starts its transfer. See [intake.Intake.Supply].
+func (s *System) Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.Snapshot, error) {
+	return s.intake.Supply(ctx, id, r, size)
 }
 
 // Command applies a command event. If etag is set, the command is rejected unless etag is the

@@ -70,9 +70,12 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 		"any_index", "archive_dir", "backup_suffix", "delete_excluded", "empty_dirs", "ignore_errors", "outbox",
 		"remove_source", "remove_source_dirs", "skip_archived", "sort_first", "stable_for", "update",
 	},
-	"Transfer":              {"ignore_size", "limit_rate_schedule", "no_metadata", "remove_source", "total_rate"},
+	"Transfer":              {"ignore_size", "limit_rate_schedule", "no_metadata", "remove_source", "total_rate", "webhook"},
 	"UpdateTransferRequest": {"limit_rate_schedule"},
-	"Upload":                {"inplace"},
+	"Upload":                {"inplace", "stream"},
+
+	"CompletionGroup":      {"webhook_on_failure"},
+	"ListTransfersRequest": {"kinds"},
 }
 
 // outline is a JSON object that has null for each newer option of a message, and no other values.

@@ -1,9 +1,7 @@
 package node
 
 import (
-	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,46 +17,6 @@ import (
 	"godwit/node/subprocess"
 	"godwit/storage/backend/sftp/sftptest"
 )
-
-// TestPythonExample runs the Python program of docs/client.md.
-func TestPythonExample(t *testing.T) {
-	t.Parallel()
-	python := speedtest.Program(t, "python3")
-	b := startBad(t, nil)
-	b.origin.Handle("/missing", http.NotFoundHandler())
-	run := func(folder string, urls ...string) (output string, exitCode int) {
-		args := append([]string{"../docs/examples/download.py", "http://" + b.Addr(), folder}, urls...)
-		cmd := exec.CommandContext(t.Context(), python, args...)
-		cmd.Env = append(os.Environ(), "no_proxy=*", "TOKEN=")
-		out, err := cmd.CombinedOutput()
-		if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
-			t.Fatal(err)
-		}
-		return string(out), cmd.ProcessState.ExitCode()
-	}
-
-	out, code := run(b.root, b.origin.URL("/a.bin")+"#"+b.origin.SHA256())
-	if info, err := os.Stat(filepath.Join(b.root, "a.bin")); code != 0 || err != nil || info.Size() != 1<<20 {
-		t.Errorf("a download: exit code %d, %v\n%s", code, err, out)
-	}
-	out, code = run(b.root, b.origin.URL("/missing"), b.origin.URL("/b.bin")+"#"+strings.Repeat("0", 64), b.origin.URL("/c.bin"))
-	for _, want := range []string{"/missing http.status", "/b.bin checksum.mismatch", "COMPLETED file://" + b.root + "/c.bin"} {
-		if code != 1 || !strings.Contains(out, want) {
-			t.Errorf("failed downloads: exit code %d, want 1 and %q\n%s", code, want, out)
-		}
-	}
-	if out, code = run(t.TempDir(), b.origin.URL("/a.bin")); code != 1 || !strings.Contains(out, "CreateTransfer: path.denied: ") {
-		t.Errorf("a refused call: exit code %d\n%s", code, out)
-	}
-	if out, code = run(b.root, b.origin.URL("/d.bin"), b.origin.URL("/e.bin")+"#short"); code != 1 || !strings.Contains(out, "CreateTransfer: ") {
-		t.Errorf("a refused second call: exit code %d\n%s", code, out)
-	}
-	for _, path := range []string{"/v1/completions?status=open", "/v1/transfers?status=idle"} {
-		if left := b.send(http.MethodGet, path, ""); left.status != http.StatusOK || strings.Contains(left.body, `"id"`) {
-			t.Errorf("%s after refused calls: %s", path, left.body)
-		}
-	}
-}
 
 // TestSyncExample runs the sync of docs/client.md.
 func TestSyncExample(t *testing.T) {

@@ -74,7 +74,7 @@ var routesOfRows = map[string]string{
 	"create, change": `CreateTransfer CreateTransfers UpdateTransfer StartTransfer RetryTransfer AcknowledgeTransfer DeleteTransfer SpoolSource FindResult
 		START RETRY ACKNOWLEDGE DELETE CreateSync RunSync ApproveSync DeleteSync CreateGroup UpdateGroup DeleteGroup MoveTransfer
 		CreateCompletionGroup AddTransfers EnableCompletionGroup RetryCompletionGroup DeleteCompletionGroup RedeliverTask UpdateTask DeleteTask
-		CreateWarmSet RunWarmSet DeleteWarmSet RemoveEntries`,
+		CreateWarmSet RunWarmSet DeleteWarmSet RemoveEntries PutContent`,
 	"read content":      "ReadTransfer LinkContent InspectSource ListEntries ComparePlaces PlanRemoval VerifySync /v1/transfers/x/content",
 	"manage tokens":     "CreateToken ListTokens RevokeToken CreateRemote UpdateRemote DeleteRemote ListBindings",
 	"see links":         "ListLinks",
@@ -148,6 +148,7 @@ func allProbes() (probes []routeCall, methods []string) {
 	for _, path := range []string{"/metrics", "/openapi.yaml", "/v1/transfers/x/content"} {
 		probes = append(probes, routeCall{route: path, path: path})
 	}
+	probes = append(probes, routeCall{"PutContent", "/v1/transfers/x/content", "text/plain", "x"})
 	return probes, methods
 }
 
@@ -159,6 +160,8 @@ func (p routeCall) refusal(t *testing.T, n *Node, token, namespace string) strin
 	method := http.MethodPost
 	if p.media == "" {
 		method = http.MethodGet
+	} else if p.route == "PutContent" {
+		method = http.MethodPut
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

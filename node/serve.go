@@ -25,33 +25,34 @@ const (
 // openAPI makes the server of the API.
 func (n *Node) openAPI() error {
 	cfg := api.Config{
-		Engine:         n.engine,
-		Cluster:        n.engine,
-		Sets:           n.engine,
-		Syncs:          &n.engine.syncs,
-		Places:         n.backendsOf,
-		Roots:          func(ns string) []string { return n.scopes.of(ns).rules.Roots },
-		Remotes:        n.remotes,
-		Spooler:        n.engine,
-		Commands:       n.taskActions.commands.Has,
-		Channels:       n.taskActions.hasChannel,
-		Tokens:         n.tokens,
-		Teams:          n.teams,
-		Issuers:        n.issuers,
-		Audit:          n.audit,
-		Certificates:   n.cert != nil && n.cfg.TLSCA != "",
-		LoopbackHosts:  n.tokens == nil && (n.role.foreground || config.IsLoopback(n.Addr())),
-		SigningKeys:    n.sealer.SigningKeys,
-		WebhookKeys:    n.sealer.WebhookKeys,
-		ResolverSecret: n.resolverSecret,
-		Started:        n.readiness.started,
-		Ready:          n.readiness.check,
-		Closing:        n.closing,
-		Metrics:        n.metrics.Handler(),
-		Called:         n.metrics.Called,
-		Traces:         n.traces != nil,
-		Attach:         n.role.foreground,
-		Logger:         n.cfg.Logger,
+		Engine:        n.engine,
+		Cluster:       n.engine,
+		Sets:          n.engine,
+		Syncs:         &n.engine.syncs,
+		Places:        n.backendsOf,
+		Roots:         func(ns string) []string { return n.scopes.of(ns).rules.Roots },
+		Remotes:       n.remotes,
+		Spooler:       n.engine,
+		Streams:       n.engine,
+		Commands:      n.taskActions.commands.Has,
+		Channels:      n.taskActions.hasChannel,
+		Tokens:        n.tokens,
+		Teams:         n.teams,
+		Issuers:       n.issuers,
+		Audit:         n.audit,
+		Certificates:  n.cert != nil && n.cfg.TLSCA != "",
+		LoopbackHosts: n.tokens == nil && (n.role.foreground || config.IsLoopback(n.Addr())),
+		SigningKeys:   n.sealer.SigningKeys,
+		WebhookKeys:   n.sealer.WebhookKeys,
+		SecretsOf:     n.secretsOf,
+		Started:       n.readiness.started,
+		Ready:         n.readiness.check,
+		Closing:       n.closing,
+		Metrics:       n.metrics.Handler(),
+		Called:        n.metrics.Called,
+		Traces:        n.traces != nil,
+		Attach:        n.role.foreground,
+		Logger:        n.cfg.Logger,
 	}
 	if n.role.foreground {
 		cfg.Engine = n.callers.Engine(n.engine)
@@ -89,13 +90,13 @@ func (n *Node) openAPI() error {
 	return err
 }
 
-// resolverSecret reads the record, because other nodes show a transfer without its secrets.
-func (n *Node) resolverSecret(ctx context.Context, id string) string {
+// secretsOf reads the record, because other nodes show a transfer without its secrets.
+func (n *Node) secretsOf(ctx context.Context, id string) api.TransferSecrets {
 	rec, err := n.remotes.Records.Read(ctx, id)
 	if err != nil {
-		return ""
+		return api.TransferSecrets{}
 	}
-	return rec.Secret.GetResolverSecret()
+	return api.TransferSecrets{Resolver: rec.Secret.GetResolverSecret(), Webhook: rec.Secret.GetWebhook().GetSecret()}
 }
 
 // serve runs the API until it is closed.

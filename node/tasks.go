@@ -69,12 +69,12 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 			return finished(id, at, c, data, err)
 		},
 		Notice: func(id string, at time.Time, t *task.State) (webhook.Event, error) {
-			if t.OfSync() {
+			if t.HasEventData() {
 				return webhook.Event{
-					Type:    webhook.EventSyncFinished,
+					Type:    eventType(t),
 					ID:      id,
 					Cluster: cluster,
-					Subject: t.Spec.Tag,
+					Subject: cmp.Or(t.Transfer, t.CompletionGroup, t.Spec.Tag),
 					Time:    at,
 					Data:    []byte(t.Spec.Text),
 				}, nil
@@ -82,6 +82,17 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 			return notice(id, cluster, at, t)
 		},
 	}
+}
+
+// eventType returns the type of the event whose data a task has.
+func eventType(t *task.State) webhook.EventType {
+	switch {
+	case t.Transfer != "":
+		return webhook.EventTransferFinished
+	case t.CompletionGroup != "":
+		return webhook.EventCompletionFailed
+	}
+	return webhook.EventSyncFinished
 }
 
 func (o *taskActions) run(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) actors.CommandResult {

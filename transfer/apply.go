@@ -58,7 +58,7 @@ type machine struct {
 
 func (m *machine) handle(ev Event) *errcode.Error {
 	switch ev := ev.(type) {
-	case Start, Pause, Resume, Cancel, Retry, Acknowledge, Purge, Update, Replace:
+	case Start, Supply, Pause, Resume, Cancel, Retry, Acknowledge, Purge, Update, Replace:
 		return m.handleCommand(ev)
 	case Recovered:
 		m.onRecovered(ev)
@@ -121,6 +121,8 @@ func (m *machine) handleCommand(ev Event) *errcode.Error {
 	switch ev := ev.(type) {
 	case Start:
 		return m.onStart()
+	case Supply:
+		return m.onSupply(ev)
 	case Pause:
 		return m.onPause(ev)
 	case Resume:

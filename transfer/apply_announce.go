@@ -1,14 +1,34 @@
 package transfer
 
-import "godwit/transfer/request"
+import (
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
 
 // announce sends the notifications that the transfer has ended or needs attention. Notifications of
 // the end are sent again until the record shows that they were sent.
 func (m *machine) announce() {
-	if len(m.Spec.Notifications) > 0 {
+	if m.hasAnnouncements() {
 		m.Announcing = true
 		m.do(Announce{})
 	}
+}
+
+func (s *State) hasAnnouncements() bool {
+	return len(s.Spec.Notifications) > 0 || (s.Spec.Webhook != nil && s.Phase.Terminal())
+}
+
+// WebhookTaskID returns the id of the task that reports one end of a transfer to its webhook. Every owner
+// derives the same id, and a transfer that is retried gets a new one.
+func WebhookTaskID(id string, finished time.Time) string {
+	return namespace.Derive(id, func(id string) string {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%s %d", id, finished.UnixNano()))
+		return fmt.Sprintf("transfer_%x", sum[:16])
+	})
 }
 
 func (m *machine) onAnnounced() {
@@ -21,7 +41,7 @@ func (m *machine) onAnnounced() {
 
 // endUnannounced reports whether the notifications of the end were not sent yet.
 func (s *State) endUnannounced() bool {
-	return s.Phase.Terminal() && len(s.Spec.Notifications) > 0 && !s.Announced
+	return s.Phase.Terminal() && s.hasAnnouncements() && !s.Announced
 }
 
 // Notice returns the variables for notifications about the transfer, and whether it was

@@ -19,6 +19,8 @@ func (m *machine) conflict(command, why string) *errcode.Error {
 
 func (m *machine) onStart() *errcode.Error {
 	switch {
+	case m.AwaitsContent():
+		return m.conflict("start", "it starts when its content is sent with PUT")
 	case m.Phase == PhaseIdle:
 		m.queue(time.Time{})
 	case m.Phase.Terminal():

@@ -158,6 +158,8 @@ func (m *machine) sourcesReplaced() {
 // that [request.Spec.WithOptionsOf] names.
 func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	switch {
+	case spec.Stream || m.Spec.Stream:
+		return m.conflict("replace", "a stream cannot replace or be replaced; cancel the transfer and create another")
 	case spec.Direction != m.Spec.Direction:
 		return m.conflict("replace", "a download cannot become an upload, nor the reverse")
 	case (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging:

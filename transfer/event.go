@@ -19,6 +19,11 @@ type Event interface{ event() }
 type (
 	// Start lets an idle transfer run.
 	Start struct{}
+	// Supply gives a stream its spooled content, and starts the transfer.
+	Supply struct {
+		Source string
+		Pin    request.Pin
+	}
 	// Pause stops the transfer until Resume. Its bytes are kept. Unattended means that no user
 	// requested the pause: a client that worked on the transfer has left.
 	Pause struct{ Unattended bool }
@@ -337,6 +342,7 @@ func (MayRun) event()            {}
 func (Resolved) event()          {}
 func (Probed) event()            {}
 func (SessionOpened) event()     {}
+func (Supply) event()            {}
 func (SourceSpooled) event()     {}
 func (SessionFound) event()      {}
 func (Confirmed) event()         {}

@@ -19,7 +19,7 @@ import (
 // does not know are kept.
 func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer Sealer) error {
 	EncodePublicCompletion(b, s)
-	b.MinFormat = TaskFormat(s.Spec.Task)
+	b.MinFormat = CompletionFormat(&s.Spec)
 	if s.Spec.Task == nil {
 		b.Sealed = nil
 		return nil
@@ -46,6 +46,7 @@ func EncodePublicCompletion(b *recordpb.CompletionGroup, s *completion.State) {
 	b.AutoEnableAfterMs = spec.AutoEnableAfter.Milliseconds()
 	b.Labels = maps.Clone(spec.Labels)
 	b.Parent = spec.Parent
+	b.WebhookOnFailure = spec.WebhookOnFailure
 	b.Adopting = slices.Clone(s.Adopting)
 	b.Notifications = encodeNotifications(spec.Notifications)
 	b.Completed = int32(s.Completed)
@@ -93,15 +94,16 @@ func DecodeCompletion(b *recordpb.CompletionGroup, sealer Sealer) (completion.St
 func DecodePublicCompletion(b *recordpb.CompletionGroup) completion.State {
 	s := completion.State{
 		Spec: completion.Spec{
-			ID:              b.GetId(),
-			Policy:          completion.Policy(b.GetPolicy()),
-			Quorum:          int(b.GetQuorum()),
-			Deadline:        FromTimestamp(b.GetDeadline()),
-			AutoEnableAfter: time.Duration(b.GetAutoEnableAfterMs()) * time.Millisecond,
-			StartOnEnable:   b.GetStartOnEnable(),
-			Labels:          maps.Clone(b.GetLabels()),
-			Parent:          b.GetParent(),
-			Notifications:   decodeNotifications(b.GetNotifications()),
+			ID:               b.GetId(),
+			Policy:           completion.Policy(b.GetPolicy()),
+			Quorum:           int(b.GetQuorum()),
+			Deadline:         FromTimestamp(b.GetDeadline()),
+			AutoEnableAfter:  time.Duration(b.GetAutoEnableAfterMs()) * time.Millisecond,
+			StartOnEnable:    b.GetStartOnEnable(),
+			Labels:           maps.Clone(b.GetLabels()),
+			Parent:           b.GetParent(),
+			WebhookOnFailure: b.GetWebhookOnFailure(),
+			Notifications:    decodeNotifications(b.GetNotifications()),
 		},
 		Phase:         completion.Phase(b.GetPhase()),
 		AutoEnable:    FromTimestamp(b.GetAutoEnable()),

@@ -31,6 +31,10 @@ func SameSpec(a, b *request.Spec) bool {
 	}
 	there.Settings = a.Settings
 	there.TotalRateKey = a.TotalRateKey
+	if a.Stream { // the node chooses the source
+		there.Source.Place = a.Source.Place
+		there.Outgoing.SourcePin = a.Outgoing.SourcePin
+	}
 	if a.BetweenServers() {
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin // it is set when the source is opened
 	}

@@ -138,6 +138,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.IdentitySettings = s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications = encodeNotifications(s.Notifications)
+	b.Stream = s.Stream
 	b.StartTime = Timestamp(s.Start)
 	b.Traceparent = s.Traceparent
 	b.CreatedBy = s.CreatedBy
@@ -328,6 +329,8 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),
 		AttentionTTL:  time.Duration(b.GetAttentionTtlMs()) * time.Millisecond,
 		Notifications: decodeNotifications(b.GetNotifications()),
+		Stream:        b.GetStream(),
+		Webhook:       decodeReceiver(secret.GetWebhook()),
 		Start:         FromTimestamp(b.GetStartTime()),
 		Traceparent:   b.GetTraceparent(),
 		CreatedBy:     b.GetCreatedBy(),

@@ -5,6 +5,7 @@ import (
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
 
@@ -13,6 +14,9 @@ func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 	EncodePublicTask(b, s)
 	b.Target = storedTarget(&s.Spec)
 	b.MinFormat = TaskFormat(&s.Spec)
+	if s.HasEventData() && !s.OfSync() {
+		b.MinFormat = formatStreams
+	}
 	if len(b.Sealed) > 0 && s.Spec.Expires.IsZero() == (b.Expires == nil) {
 		return nil // a change of the task removes it
 	}
@@ -106,4 +110,19 @@ func DecodePublicTask(b *recordpb.Task) task.State {
 		})
 	}
 	return s
+}
+
+func encodeReceiver(r *request.Receiver) *recordpb.TaskSpec {
+	if r == nil {
+		return nil
+	}
+	spec := task.Calling(r)
+	return encodeTaskSpec(&spec)
+}
+
+func decodeReceiver(b *recordpb.TaskSpec) *request.Receiver {
+	if b == nil {
+		return nil
+	}
+	return decodeTaskSpec(b).Receiver()
 }

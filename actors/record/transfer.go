@@ -52,8 +52,10 @@ const (
 	FormatBound = formatSafeMoves
 	// formatHostLimits is the format of records with limits for a host, which readers of format 8 would exceed.
 	formatHostLimits = 9
+	// formatStreams is the format of records with a stream or an event that readers of format 9 do not know.
+	formatStreams = 10
 	// NewestFormat is the newest format that this version knows.
-	NewestFormat = formatHostLimits
+	NewestFormat = formatStreams
 )
 
 // formatOf returns the format in which a body is written.
@@ -89,6 +91,9 @@ func specFormat(s *request.Spec) uint32 {
 	var schemes uint32
 	for _, p := range s.Places() {
 		schemes = max(schemes, p.Scheme().Format)
+	}
+	if s.Stream || s.Webhook != nil {
+		return max(schemes, formatStreams)
 	}
 	if s.HasHostLimits() {
 		return max(schemes, formatHostLimits)
@@ -131,7 +136,15 @@ func TaskFormat(t *task.Spec) uint32 {
 
 // WarmFormat returns the format that the settings of a warm set need, or 0 if [OldestFormat] suffices.
 func WarmFormat(s *warm.Spec) uint32 {
-	return max(templateFormat(&s.Download), TaskFormat(s.Group.Task))
+	return max(templateFormat(&s.Download), CompletionFormat(&s.Group))
+}
+
+// CompletionFormat returns the format that the settings of a completion group need, or 0 if [OldestFormat] suffices.
+func CompletionFormat(s *completion.Spec) uint32 {
+	if s.WebhookOnFailure {
+		return formatStreams
+	}
+	return TaskFormat(s.Task)
 }
 
 func templateFormat(s *request.Spec) uint32 {

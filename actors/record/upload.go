@@ -54,6 +54,7 @@ func secretOfSpec(s *request.Spec) *recordpb.Secret {
 		Body:           s.Body,
 		ResolverUrl:    s.Resolver.URL,
 		ResolverSecret: s.Resolver.Secret,
+		Webhook:        encodeReceiver(s.Webhook),
 		Network:        encodeNetwork(s.Server().Network),
 		ObjectHeaders:  encodeHeaders(s.ObjectHeaders),
 	}

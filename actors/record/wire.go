@@ -69,6 +69,8 @@ func EncodeCommand(id, etag string, ev transfer.Event, sealer Sealer) (*clusterp
 	switch ev := ev.(type) {
 	case transfer.Start:
 		c.Command = &clusterpb.CommandCall_Start{Start: &clusterpb.Start{}}
+	case transfer.Supply:
+		c.Command = &clusterpb.CommandCall_Supply{Supply: &clusterpb.Supply{Source: encodeURL(ev.Source), Pin: encodePin(ev.Pin)}}
 	case transfer.Pause:
 		c.Command = &clusterpb.CommandCall_Pause{Pause: &clusterpb.Pause{Unattended: ev.Unattended}}
 	case transfer.Resume:
@@ -135,6 +137,8 @@ func DecodeCommand(c *clusterpb.CommandCall, sealer Sealer) (transfer.Event, err
 	switch cmd := c.GetCommand().(type) {
 	case *clusterpb.CommandCall_Start:
 		return transfer.Start{}, nil
+	case *clusterpb.CommandCall_Supply:
+		return transfer.Supply{Source: decodeURL(cmd.Supply.GetSource()), Pin: decodePin(cmd.Supply.GetPin())}, nil
 	case *clusterpb.CommandCall_Pause:
 		return transfer.Pause{Unattended: cmd.Pause.GetUnattended()}, nil
 	case *clusterpb.CommandCall_Resume:
@@ -216,6 +220,9 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	if url := state.Spec.Resolver.URL; url != "" {
 		out.Resolver = place.RedactWebhook(url)
 	}
+	if hook := state.Spec.Webhook; hook != nil {
+		out.Webhook = place.RedactWebhook(hook.URL)
+	}
 	encodeState(out.Transfer, &state)
 	if state.Spec.Direction == request.Upload {
 		// If sealing fails, the upload is shown without its sealed fields.
@@ -241,6 +248,9 @@ func DecodeSnapshot(w *clusterpb.Snapshot, sealer Sealer) *Snapshot {
 	secret.Source = w.GetSource()
 	secret.Mirrors = w.GetMirrors()
 	secret.ResolverUrl = w.GetResolver()
+	if url := w.GetWebhook(); url != "" {
+		secret.Webhook = &recordpb.TaskSpec{Url: url}
+	}
 	out := &Snapshot{
 		State:    *decodeState(w.GetTransfer(), secret),
 		Node:     w.GetNode(),

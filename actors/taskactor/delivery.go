@@ -75,7 +75,7 @@ func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *del
 // sendWebhook sends the event to the receiver, and falls back to simpler forms if the receiver
 // refuses the first form.
 func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *deliveryOutcome) {
-	if t.OfSync() {
+	if t.HasEventData() {
 		event, err := d.Actions.Notice(t.ID, t.Created, t)
 		if err != nil {
 			out.Attempt.Err = renderError(err)
@@ -171,7 +171,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		out.Attempt.Output = ran.Output
 		out.Attempt.Err = ran.Err
 	}
-	if t.OfSync() {
+	if t.HasEventData() {
 		event, err := d.Actions.Notice(t.ID, t.Created, t)
 		body, marshalErr := event.Marshal()
 		if err = cmp.Or(err, marshalErr); err != nil {

@@ -29,7 +29,7 @@ type Actions struct {
 	// the same event with a link to the members instead.
 	Finished func(id string, at time.Time, c *groups.Completion, members [][]byte) (webhook.Event, error)
 	Summary  func(id string, at time.Time, c *groups.Completion) (webhook.Event, error)
-	// Notice returns the event for a notification, or for the task of a sync.
+	// Notice returns the event for a notification, or for a task that has the data of its event.
 	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)
 }
 

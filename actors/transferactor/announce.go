@@ -12,15 +12,19 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
-// announce creates a task for each notification. It is repeated until all the tasks exist, even
-// after a takeover.
+// announce creates a task for each notification, and for the webhook. It is repeated until all the
+// tasks exist, even after a takeover.
 func (t *transferActor) announce(ctx actor.Context) {
 	tasks := announcements(&t.state)
+	if t.state.Spec.Webhook != nil && t.state.Phase.Terminal() {
+		tasks = append(tasks, t.webhookTask())
+	}
 	t.Go(ctx, func(c context.Context) any {
 		for i := range tasks {
 			if err := t.cfg.CreateTask(c, &tasks[i]); err != nil {
@@ -32,6 +36,22 @@ func (t *transferActor) announce(ctx actor.Context) {
 		}
 		return &eventReported{event: transfer.Announced{}}
 	})
+}
+
+// webhookTask returns the task that reports the end of the transfer to its webhook.
+func (t *transferActor) webhookTask() task.State {
+	s := &t.state
+	snap := &record.Snapshot{State: *s, OnWire: s.OnWire}
+	t.rec.Identify(snap)
+	data, err := t.cfg.Render(snap)
+	if err != nil {
+		t.cfg.Logger.Warn("event has only the status", slog.String("transfer", t.ID), slog.Any("error", err))
+		data = fmt.Appendf(nil, `{"id":%q,"status":%q}`, namespace.Plain(t.ID), s.Phase.Status())
+	}
+	spec := task.Calling(s.Spec.Webhook)
+	spec.Text = string(data)
+	spec.Headers = tracing.Carry(spec.Headers, s.Spec.Traceparent)
+	return task.State{ID: transfer.WebhookTaskID(t.ID, s.Finished), Spec: spec, Transfer: t.ID}
 }
 
 // announcements returns the tasks for the notifications. Their ids are derived from the event, so

@@ -38,6 +38,8 @@ type Config struct {
 	Stores     ends.Stores
 	// Memory holds small files.
 	Memory *admission.Memory
+	// Render returns a transfer as the API shows it, for the event of its webhook.
+	Render func(*record.Snapshot) ([]byte, error)
 	// Resolver may be nil.
 	Resolver Resolver
 	Meter    Meter

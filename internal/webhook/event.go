@@ -18,6 +18,10 @@ const (
 	// EventCompletionFinished reports that a completion group has fired. Its data is the group with
 	// all members.
 	EventCompletionFinished EventType = "godwit.completion_group.finished"
+	// EventCompletionFailed reports that the policy of a completion group cannot be met.
+	EventCompletionFailed EventType = "godwit.completion_group.failed"
+	// EventTransferFinished reports that a transfer has ended. Its data is the transfer.
+	EventTransferFinished EventType = "godwit.transfer.finished"
 	// EventSyncFinished reports that a run of a sync has ended. Its data has the status and the
 	// counts.
 	EventSyncFinished EventType = "godwit.sync.finished"

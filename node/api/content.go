@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// ContentPath is where the content of a transfer is read.
+// ContentPath is where the content of a transfer is read, and that of a stream is sent.
 const ContentPath = "/v1/transfers/{id}/content"
 
 // maxTimeout bounds how long a request may wait for a transfer that is paused.

@@ -13,7 +13,9 @@ import (
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/task"
 )
 
 func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.CreateTransferRequest]) (*connect.Response[pb.Transfer], error) {
@@ -41,8 +43,8 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 // wanted is a transfer that is to be created.
 type wanted struct {
 	request.Spec
-	// secret is the secret generated for the transfer's resolver, or "".
-	secret string
+	// generated has the secrets that the request has left to the node.
+	generated TransferSecrets
 }
 
 // wanted validates a requested transfer and fills in its defaults.
@@ -64,24 +66,55 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	if spec.ID == "" {
 		spec.ID = s.engine.NewID(ctx)
 	}
-	made := ""
+	if spec.Stream {
+		url, e := s.streams.NewSpoolURL(ctx)
+		if e != nil {
+			return nil, e
+		}
+		spec.Source.Place = place.Of(url)
+	}
+	w := &wanted{}
+	id := caller.Qualify(ctx, spec.ID)
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
-		id := caller.Qualify(ctx, spec.ID)
-		made = s.secrets.generate("resolver of transfer "+id, func() string { return s.secrets.ofResolver(ctx, id) })
-		spec.Resolver.Secret = made
+		w.generated.Resolver = s.secrets.generate("resolver of transfer "+id, func() string { return s.secrets.ofTransfer(ctx, id).Resolver })
+		spec.Resolver.Secret = w.generated.Resolver
+	}
+	if spec.Webhook, w.generated.Webhook, e = s.receiver(ctx, id, t.GetWebhook()); e != nil {
+		return nil, translate.WithField(e, "transfer.")
 	}
 	if spec, e = request.Normalize(spec); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	return &wanted{spec.In(caller.Namespace(ctx)), made}, nil
+	w.Spec = spec.In(caller.Namespace(ctx))
+	return w, nil
+}
+
+// receiver validates the webhook of a transfer, which may be nil. It generates a missing secret.
+func (s *service) receiver(ctx context.Context, id string, m *pb.Webhook) (_ *request.Receiver, generated string, _ *errcode.Error) {
+	if m == nil {
+		return nil, "", nil
+	}
+	hook, e := translate.ToHook(m, "webhook")
+	if e != nil {
+		return nil, "", e
+	}
+	if hook.Secret == "" {
+		generated = s.secrets.generate("webhook of transfer "+id, func() string { return s.secrets.ofTransfer(ctx, id).Webhook })
+		hook.Secret = generated
+	}
+	hook, e = task.Normalize(hook)
+	return hook.Receiver(), generated, e
 }
 
 // show returns the message for the created transfer. A generated secret is included in this
 // response only.
 func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 	t := translate.ToMessage(snap)
-	if w.secret != "" {
-		t.Resolver.Secret = w.secret
+	if t.Resolver != nil {
+		t.Resolver.Secret = w.generated.Resolver
+	}
+	if t.Webhook != nil {
+		t.Webhook.Secret = w.generated.Webhook
 	}
 	return t
 }

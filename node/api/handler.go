@@ -30,6 +30,7 @@ type Config struct {
 	Cluster Cluster
 	Sets    Sets
 	Spooler Spooler
+	Streams Streams
 	Places  Places
 	// Roots returns the file roots of a namespace. It is required with Teams.
 	Roots func(namespace string) []string
@@ -61,9 +62,9 @@ type Config struct {
 	// which webhook secrets are generated. The first ones are used for new values. The nodes of a cluster
 	// share them.
 	SigningKeys, WebhookKeys func() [][]byte
-	// ResolverSecret returns the secret of the resolver of a recorded transfer, or "". It is called only
+	// SecretsOf returns the secrets of a recorded transfer. It is called only
 	// if there are several WebhookKeys.
-	ResolverSecret func(ctx context.Context, id string) string
+	SecretsOf func(ctx context.Context, id string) TransferSecrets
 	// Started returns an error while calls cannot be served yet. Ready returns an error whenever
 	// the node cannot serve; that error is shown to users.
 	Started func() error
@@ -99,10 +100,11 @@ func New(cfg Config) http.Handler {
 		cluster: cfg.Cluster,
 		sets:    cfg.Sets,
 		spooler: cfg.Spooler,
+		streams: cfg.Streams,
 		places:  cfg.Places,
 		remotes: cfg.Remotes,
 		pages:   pageTokens{keys: cfg.SigningKeys},
-		secrets: webhookSecrets{keys: cfg.WebhookKeys, ofResolver: cfg.ResolverSecret},
+		secrets: webhookSecrets{keys: cfg.WebhookKeys, ofTransfer: cfg.SecretsOf},
 		names:   translate.Names{Commands: cfg.Commands, Channels: cfg.Channels},
 		traces:  cfg.Traces,
 		closing: cfg.Closing,
@@ -176,6 +178,9 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Roots, cfg.Tokens != nil}, options)
 		})
 	}
+	serve("PUT "+ContentPath, func() http.Handler {
+		return guard.Authorize(apigate.PutContent, http.HandlerFunc(svc.putContent))
+	})
 	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard, cfg.Syncs) })
 	for _, procedure := range reflection.Procedures {
 		serve(procedure, func() http.Handler {

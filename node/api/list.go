@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -83,6 +84,9 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		}
 		q.Direction = request.Direction(d.String())
 	}
+	if q.Kinds, e = kinds(req); e != nil {
+		return q, e
+	}
 	if req.GetDestination() != "" {
 		place, e := place.ParseStored(req.GetDestination(), "destination")
 		if e != nil {
@@ -103,6 +107,18 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 	after, err := s.pages.in(ctx).decode(req)
 	q.After = after
 	return q, err
+}
+
+// kinds returns the kinds of transfers that a request selects.
+func kinds(req *pb.ListTransfersRequest) (out []string, _ *errcode.Error) {
+	for _, name := range req.GetKinds() {
+		kind := request.Kind(strings.ToLower(name))
+		if kind != request.KindMove && !slices.Contains(request.Kinds[:], kind) {
+			return nil, errcode.Invalid(errcode.Filter, "kinds", "a kind is download, upload, copy or move")
+		}
+		out = append(out, string(kind))
+	}
+	return out, nil
 }
 
 // searchText removes the query of a web address, which is never searched.

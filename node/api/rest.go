@@ -19,10 +19,11 @@ func (s *service) plain(calls http.Handler, guard apigate.Guard, syncs Syncs) ht
 		streams = syncService{s, syncs}
 	}
 	gets := rest.New(rest.Config{
-		Calls:     calls,
-		Transfers: s,
-		Syncs:     streams,
-		Failure:   s.failure,
+		Calls:       calls,
+		Transfers:   s,
+		Completions: s,
+		Syncs:       streams,
+		Failure:     s.failure,
 		Authorize: func(procedure string, next http.Handler) http.Handler {
 			return guard.Authorize(apigate.RouteOf(procedure), next)
 		},

@@ -15,8 +15,11 @@ import (
 // of the cluster.
 type webhookSecrets struct {
 	keys       func() [][]byte
-	ofResolver func(ctx context.Context, id string) string
+	ofTransfer func(ctx context.Context, id string) TransferSecrets
 }
+
+// TransferSecrets sign the requests to the resolver and to the webhook of a transfer. Each may be "".
+type TransferSecrets struct{ Resolver, Webhook string }
 
 // generate derives a secret from name, in which any id must be qualified with its namespace. recorded
 // returns the secret that the webhook has already, or "". If an earlier key has generated that secret, it is

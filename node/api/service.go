@@ -21,6 +21,7 @@ type service struct {
 	cluster Cluster
 	sets    Sets
 	spooler Spooler
+	streams Streams
 	places  Places
 	remotes Remotes
 	pages   pageTokens

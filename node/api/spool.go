@@ -65,8 +65,12 @@ func (r *spooled) take(data []byte) {
 	r.rest = data
 	r.size += int64(len(data))
 	if r.size > maxSpooled {
-		r.err = errcode.Errorf(errcode.TooLarge, "at most %d bytes are spooled at a time", int64(maxSpooled))
+		r.err = errSpoolLimit()
 	}
+}
+
+func errSpoolLimit() error {
+	return errcode.Errorf(errcode.TooLarge, "at most %d bytes are spooled at a time", int64(maxSpooled))
 }
 
 // broken returns why a client stream ended prematurely, or nil if it ended normally.

@@ -4,8 +4,11 @@ import (
 	"bufio"
 	"errors"
 	"io"
+	"mime"
 	"net/http"
 	"time"
+
+	"godwit/transfer/errcode"
 )
 
 // streamBuffer is how many bytes are read at a time, because setting a timeout for each read has a
@@ -15,7 +18,7 @@ const streamBuffer = 64 << 10
 // serveStream serves a call whose body is a stream of messages. The call as a whole has no time limit,
 // but each read of the body must finish within bodyTimeout.
 func serveStream(next http.Handler, w http.ResponseWriter, r *http.Request) {
-	body := &deadlineBody{body: r.Body, deadline: http.NewResponseController(w)}
+	body := streamedBody(w, r)
 	// Replace the body in a copy of the request. The HTTP server inspects the original body to see
 	// whether the request was read to its end; if it was not, the server gives the client time to
 	// read the error.
@@ -23,8 +26,27 @@ func serveStream(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	r.Body = struct {
 		io.Reader
 		io.Closer
-	}{bufio.NewReaderSize(body, streamBuffer), r.Body}
+	}{body, r.Body}
 	WithStatus(next, w, r)
+}
+
+func streamedBody(w http.ResponseWriter, r *http.Request) io.Reader {
+	return bufio.NewReaderSize(&deadlineBody{body: r.Body, deadline: http.NewResponseController(w)}, streamBuffer)
+}
+
+// ContentBody returns the body of a request that sends a file, with a timeout for each read. It refuses
+// a body that is anything but the whole file.
+func ContentBody(w http.ResponseWriter, r *http.Request) (io.Reader, *errcode.Error) {
+	media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // the type is optional
+	switch {
+	case media == "multipart/form-data":
+		return nil, errcode.Errorf(errcode.MediaType, "send the content itself as the body, as curl -T does, and not a form")
+	case !isIdentity(r.Header.Values("Content-Encoding")):
+		return nil, errcode.Errorf(errcode.MediaType, "the body is stored as it is; send it without Content-Encoding")
+	case r.Header.Get("Content-Range") != "":
+		return nil, errcode.Errorf(errcode.Field, "send the whole content in one request, without Content-Range")
+	}
+	return streamedBody(w, r), nil
 }
 
 type deadlineBody struct {

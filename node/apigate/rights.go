@@ -50,6 +50,7 @@ var roles = []struct {
 // The routes that are not API methods.
 const (
 	Content     = "Content"
+	PutContent  = "PutContent"
 	Metrics     = "Metrics"
 	Description = "Description"
 	Attach      = "Attach"
@@ -66,6 +67,7 @@ type rule struct {
 // every caller.
 var routeRules = map[string]rule{
 	Content:     {read, audit.Read},
+	PutContent:  {write, audit.Change},
 	Metrics:     {monitor, ""},
 	Description: {identify, ""},
 	Attach:      {configure, ""},

@@ -63,6 +63,11 @@ func (r Rules) check(spec *request.Spec) *errcode.Error {
 	if e := r.checkIdentity(spec); e != nil {
 		return e
 	}
+	if spec.Webhook != nil {
+		if e := r.checkWebhook(spec.Webhook.URL); e != nil {
+			return e
+		}
+	}
 	if spec.Resolver.URL != "" {
 		if e := r.checkFar("resolver.url", spec.Resolver.URL); e != nil {
 			return e

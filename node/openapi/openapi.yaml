@@ -1964,7 +1964,7 @@ paths:
         - Reading
   /v1/completions/{id}:
     get:
-      description: Calls GetCompletionGroup.
+      description: Calls GetCompletionGroup. With watch, the route sends CompletionGroup whenever the group changes, until it is DONE or FAILED.
       operationId: fetchCompletionGroup
       parameters:
         - description: Required.
@@ -1973,12 +1973,19 @@ paths:
           required: true
           schema:
             type: string
+        - $ref: '#/components/parameters/watch'
       responses:
         "200":
           content:
             application/json:
               schema:
                 $ref: '#/components/schemas/CompletionGroup'
+            application/x-ndjson:
+              schema:
+                type: string
+            text/event-stream:
+              schema:
+                type: string
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
@@ -2503,6 +2510,13 @@ paths:
           name: allNamespaces
           schema:
             type: boolean
+        - description: 'Only transfers of these kinds: download, upload, copy or move.'
+          in: query
+          name: kinds
+          schema:
+            items:
+              type: string
+            type: array
         - $ref: '#/components/parameters/watch'
       responses:
         "200":
@@ -2579,6 +2593,35 @@ paths:
           description: The transfer was canceled.
         "416":
           description: The content ends before the range.
+        default:
+          $ref: '#/components/responses/Failure'
+    put:
+      description: |
+        Sends the whole content of a transfer that was created with upload.stream, and starts that transfer.
+        An interrupted request changes nothing, and can be repeated.
+      operationId: putContent
+      parameters:
+        - in: path
+          name: id
+          required: true
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/octet-stream:
+            schema:
+              format: binary
+              type: string
+        required: true
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Transfer'
+          description: The service has stored the content and delivers it.
+        "409":
+          description: The transfer does not wait for content (state.conflict).
         default:
           $ref: '#/components/responses/Failure'
   /v1/transfers/{id}/explain:
@@ -3127,6 +3170,9 @@ components:
         webhook:
           $ref: '#/components/schemas/Webhook'
           description: 'The task: at most one of webhook, exec and submit. A group without a task only waits for its members.'
+        webhookOnFailure:
+          description: Sends the event godwit.completion_group.failed to the webhook if the policy cannot be met.
+          type: boolean
       type: object
     CompletionMembers:
       properties:
@@ -4541,6 +4587,11 @@ components:
           type: string
         group:
           type: string
+        kinds:
+          description: 'Only transfers of these kinds: download, upload, copy or move.'
+          items:
+            type: string
+          type: array
         labels:
           additionalProperties:
             type: string
@@ -6306,6 +6357,9 @@ components:
             $ref: '#/components/schemas/Error'
           readOnly: true
           type: array
+        webhook:
+          $ref: '#/components/schemas/Webhook'
+          description: Receives the event godwit.transfer.finished when the transfer has ended, with any outcome.
         whileAttached:
           description: The transfer runs only while a client follows it, either by naming it in WatchTransfers or by reading its content. It is paused 30 s after the last such client has disconnected.
           type: boolean
@@ -6536,6 +6590,9 @@ components:
           type: string
         spooled:
           description: The source was spooled (see SpoolSource). It is removed once it has been sent or the transfer is canceled, and at the latest when the transfer is deleted.
+          type: boolean
+        stream:
+          description: The transfer has no source. It stays IDLE until its content is sent with PUT /v1/transfers/{id}/content. This works for every destination.
           type: boolean
       type: object
     VerifySyncRequest:

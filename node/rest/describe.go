@@ -19,6 +19,8 @@ var watchDescriptions = map[string]string{
 		`than before, and {"transfer":…} when a transfer on the page has changed`,
 	godwitv1connect.TransferServiceGetTransferProcedure: "WatchTransfersResponse whenever the transfer changes, until the transfer has ended",
 	godwitv1connect.SyncServiceGetSyncProcedure:         "Sync whenever the run that was requested last changes, until that run has ended",
+
+	godwitv1connect.CompletionServiceGetCompletionGroupProcedure: "CompletionGroup whenever the group changes, until it is DONE or FAILED",
 }
 
 // Routes returns the routes that call a method of the API.

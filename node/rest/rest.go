@@ -28,6 +28,8 @@ type Config struct {
 	Authorize func(procedure string, next http.Handler) http.Handler
 	// Transfers provides the transfers that can be watched.
 	Transfers Transfers
+	// Completions provides the completion groups that can be watched.
+	Completions Completions
 	// Entries calls send for each entry of a listing.
 	Entries func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error
 	// Syncs is nil for a node that has none.
@@ -87,7 +89,8 @@ func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
 		apigate.Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Path,
-			"the routes below /v1 are read-only; to make changes, POST to a method such as /godwit.v1.TransferService/CreateTransfer, see /openapi.yaml"))
+			"the routes below /v1 are read-only, except for PUT /v1/transfers/{id}/content; "+
+				"to make changes, POST to a method such as /godwit.v1.TransferService/CreateTransfer, see /openapi.yaml"))
 		return
 	}
 	paths := make([]string, len(routes))

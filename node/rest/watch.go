@@ -101,6 +101,8 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 			return nil, errcode.Invalid(errcode.Filter, "allNamespaces", "only the transfers of one namespace can be watched")
 		}
 		return (&overview{transfers: g.Transfers, list: list}).follow, e
+	case godwitv1connect.CompletionServiceGetCompletionGroupProcedure:
+		return g.completion(r.PathValue(g.route.field)), nil
 	case godwitv1connect.SyncServiceGetSyncProcedure:
 		return g.syncRun(r.PathValue(g.route.field))
 	case godwitv1connect.SyncServiceListSyncEntriesProcedure:
@@ -113,6 +115,6 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 	return nil, &errcode.Error{
 		Code:    errcode.Filter,
 		Field:   watchParam,
-		Message: "only /v1/transfers, /v1/transfers/{id}, /v1/syncs/{name} and /v1/summary can be watched",
+		Message: "only /v1/transfers, /v1/transfers/{id}, /v1/completions/{id}, /v1/syncs/{name} and /v1/summary can be watched",
 	}
 }

@@ -24,6 +24,12 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	if !spec.ContinueFrom.IsZero() {
 		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom.URL()}
 	}
+	if spec.Stream {
+		fillStream(m)
+	}
+	if spec.Webhook != nil {
+		m.Webhook = &pb.Webhook{Url: place.RedactWebhook(spec.Webhook.URL)}
+	}
 	if spec.Resolver.URL != "" {
 		m.Resolver = &pb.Webhook{Url: place.RedactWebhook(spec.Resolver.URL)}
 	}

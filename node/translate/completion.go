@@ -30,11 +30,12 @@ func (n Names) ToCompletionSpec(m *pb.CompletionGroup) (spec completion.Spec, ma
 		return spec, "", e
 	}
 	spec = completion.Spec{
-		ID:            m.GetId(),
-		Policy:        completion.Policy(Word(m.GetPolicy(), string(completion.AllFinished))),
-		Quorum:        int(m.GetQuorum()),
-		Labels:        m.GetLabels(),
-		StartOnEnable: m.StartOnEnable == nil || m.GetStartOnEnable(),
+		ID:               m.GetId(),
+		Policy:           completion.Policy(Word(m.GetPolicy(), string(completion.AllFinished))),
+		Quorum:           int(m.GetQuorum()),
+		Labels:           m.GetLabels(),
+		StartOnEnable:    m.StartOnEnable == nil || m.GetStartOnEnable(),
+		WebhookOnFailure: m.GetWebhookOnFailure(),
 	}
 	if spec.ID == "" {
 		spec.ID = ulid.Make().String()
@@ -180,6 +181,9 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 			Status:   taskStatus(c.Task.State.Phase),
 			Attempts: int32(c.Task.State.Attempts),
 		}
+	}
+	if spec.WebhookOnFailure {
+		m.WebhookOnFailure = new(true)
 	}
 	showTask(m, spec.Task)
 	return m

@@ -22,8 +22,11 @@ func fillShown(m *pb.Transfer) {
 
 // Kind returns "download", "upload", "copy" or "move".
 func Kind(m *pb.Transfer) string {
-	if m.GetRemoveSource() {
-		return "move"
+	switch {
+	case m.GetRemoveSource():
+		return string(request.KindMove)
+	case m.GetUpload().GetStream():
+		return string(request.KindUpload)
 	}
 	source := place.SchemeOf(m.GetSource().GetUrl())
 	destination := place.SchemeOf(m.GetDestination().GetUrl())

@@ -58,6 +58,7 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		BodySource:    place.Of(m.GetBodySource().GetUrl()),
 		ContinueFrom:  place.Of(m.GetContinueFrom().GetUrl()),
 		Outgoing:      toOutgoing(m.GetUpload()),
+		Stream:        m.GetUpload().GetStream(),
 	}
 	plainOptions.Decode(&spec, m)
 	if m.GetStartTime() != nil {

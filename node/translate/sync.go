@@ -77,7 +77,7 @@ func readSyncTemplate(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 	case len(t.GetNotifications()) > 0:
 		return errcode.Invalid(errcode.Field, "sync.template.notifications", "notifications are a field of the sync")
 	}
-	if spec.Template, e = ToSpec(t); e != nil {
+	if spec.Template, e = toTemplateSpec(t); e != nil {
 		named := *e
 		named.Field = "sync.template." + strings.TrimPrefix(e.Field, "transfer.")
 		return &named

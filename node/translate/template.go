@@ -36,11 +36,22 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 			Message: "a group cannot wait for the transfers that it starts",
 		}
 	}
-	spec, e := ToSpec(m)
+	spec, e := toTemplateSpec(m)
 	if e != nil {
 		return nil, templateField(e)
 	}
 	return &spec, nil
+}
+
+// toTemplateSpec is [ToSpec] for a template of many transfers.
+func toTemplateSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
+	switch {
+	case m.GetWebhook() != nil:
+		return request.Spec{}, unsupported("webhook", "a template has no webhook; give it to the sync or to the completion group")
+	case m.GetUpload().GetStream():
+		return request.Spec{}, unsupported("upload.stream", "only a single transfer can be a stream")
+	}
+	return ToSpec(m)
 }
 
 // templateField changes the field path of an error from the prefix "transfer." to the path of the

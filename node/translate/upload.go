@@ -21,7 +21,12 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 	if m.GetUpload() == nil {
 		return nil
 	}
-	if directionOf(m) != request.Upload {
+	upload := m.GetUpload()
+	hasSource := m.GetSource() != nil || upload.GetForm() != nil || len(m.GetMirrors()) > 0 || m.GetContinueFrom() != nil
+	if upload.GetStream() && hasSource {
+		return unsupported("upload.stream", "a stream has no source and no form; its content is the body of PUT /v1/transfers/ID/content")
+	}
+	if directionOf(m) != request.Upload && !upload.GetSpooled() && !upload.GetStream() {
 		return unsupported("upload", "upload options apply only to transfers with the direction UPLOAD")
 	}
 	for _, part := range m.GetUpload().GetForm().GetParts() {
@@ -36,7 +41,7 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 func toOutgoing(m *pb.Upload) request.Outgoing {
 	return request.Outgoing{
 		Protocol:       outgoing.Protocol(m.GetProtocol()),
-		Spooled:        m.GetSpooled(),
+		Spooled:        m.GetSpooled() || m.GetStream(),
 		Name:           m.GetName(),
 		Form:           toForm(m.GetForm()),
 		IdempotencyKey: m.GetIdempotencyKey(),
@@ -93,6 +98,15 @@ func fromUpload(st *transfer.State) *pb.Upload {
 		SourceTime:     moment(o.SourcePin.Modified),
 		SourceEtag:     sourceETag(st),
 	}
+}
+
+// fillStream shows a stream as it was requested, without its source in the spool.
+func fillStream(m *pb.Transfer) {
+	if m.Upload == nil {
+		m.Upload = &pb.Upload{Spooled: true}
+	}
+	m.Upload.Stream = new(true)
+	m.Source = nil
 }
 
 func sourceETag(st *transfer.State) string {

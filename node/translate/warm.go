@@ -36,7 +36,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if spec.Every, e = toDuration(m.GetEvery(), "warmSet.every"); e != nil {
 		return spec, e
 	}
-	if spec.Download, e = ToSpec(m.GetDownload()); e != nil {
+	if spec.Download, e = toTemplateSpec(m.GetDownload()); e != nil {
 		return spec, inDownload(e)
 	}
 	if m.GetDownload().GetPriority() == 0 {

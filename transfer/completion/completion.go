@@ -40,6 +40,8 @@ type Spec struct {
 	// Task runs when the group fires; nil for none.
 	Task          *task.Spec
 	Notifications []request.Notification
+	// WebhookOnFailure sends an event to the webhook of Task if the policy cannot be met.
+	WebhookOnFailure bool
 	// Parent is the group whose failed members this group retries.
 	Parent string
 }

@@ -51,6 +51,9 @@ func (m *machine) conclude(err *errcode.Error) {
 	slices.Sort(m.Unsuccessful)
 	m.memory.decision = &decision{err: err}
 	m.memory.uncreated = m.notifications()
+	if err != nil && m.Spec.WebhookOnFailure {
+		m.memory.uncreated = append(m.memory.uncreated, m.reportFailure(err))
+	}
 	if err == nil && m.Spec.Task != nil {
 		create := CreateTask{ID: TaskID(m.Spec.ID, m.Run), Spec: *m.Spec.Task}
 		m.memory.uncreated = slices.Insert(m.memory.uncreated, 0, Effect(create))

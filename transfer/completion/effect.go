@@ -42,7 +42,8 @@ type (
 	// task.not_found if the task no longer exists.
 	AskTask struct{ ID string }
 	// Notify creates a task that sends a notification of the outcome, if there is none with this
-	// id. Index is its index in Spec.Notifications. Answered by Notified.
+	// id. Index is its index in Spec.Notifications, or their number for the event about a failure.
+	// Answered by Notified.
 	Notify struct {
 		Index int
 		ID    string

@@ -36,6 +36,9 @@ func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
 	if err := checkTask(s); err != nil {
 		return Spec{}, err
 	}
+	if err := checkWebhookOnFailure(s); err != nil {
+		return Spec{}, err
+	}
 	if err := request.CheckLabels(s.Labels); err != nil {
 		return Spec{}, err
 	}

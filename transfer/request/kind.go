@@ -28,4 +28,20 @@ func KindOf(source, destination place.Scheme) Kind {
 }
 
 // Kind returns the kind of the transfer.
-func (s *Spec) Kind() Kind { return KindOf(s.Source.Scheme(), s.Destination.Scheme()) }
+func (s *Spec) Kind() Kind {
+	if s.Stream {
+		return KindUpload
+	}
+	return KindOf(s.Source.Scheme(), s.Destination.Scheme())
+}
+
+// KindMove is the kind that lists show for a move. Rates count a move by its ends, so it is not in [Kinds].
+const KindMove Kind = "move"
+
+// ListedKind returns the kind that lists show and select by.
+func (s *Spec) ListedKind() Kind {
+	if s.RemoveSource {
+		return KindMove
+	}
+	return s.Kind()
+}

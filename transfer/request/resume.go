@@ -24,6 +24,7 @@ func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out.Retries = o.Retries
 	out.Recoverable = o.Recoverable
 	out.Resolver = o.Resolver
+	out.Webhook = o.Webhook
 	out.AttentionTTL = o.AttentionTTL
 	out.Labels = o.Labels
 	out.Notifications = o.Notifications

@@ -105,6 +105,9 @@ type Spec struct {
 	ReplaceETag string
 	// OfMove means that the transfer's sync removes the source, which is an object; see [Spec.KeepsAttributes].
 	OfMove bool
+	// Stream means that a client sends the content after it has created the transfer. Source is then
+	// spooled, and until the content has arrived it is only the beginning of the content's URL.
+	Stream bool
 	// ObjectHeaders are the headers that a result in S3 is stored with.
 	ObjectHeaders []place.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
@@ -150,6 +153,8 @@ type Spec struct {
 	BodySource    place.Place
 	BodyPin       Pin
 	Notifications []Notification
+	// Webhook receives an event when the transfer has ended; nil for none. Package task validates it.
+	Webhook *Receiver
 	// Outgoing has the options that apply only to uploads.
 	Outgoing Outgoing
 	// Traceparent identifies the trace of the transfer, in the format of W3C Trace Context, or is

@@ -7,9 +7,11 @@ import (
 )
 
 // fetchIntoStore turns an upload into a download if its source is in a store and its destination is
-// an S3 object. The node then fetches the source as it would from a server.
+// an object, or for a stream also a file. The node then fetches the source as it would from a server.
 func fetchIntoStore(s *Spec) *errcode.Error {
-	if s.Direction != Upload || !s.Source.Scheme().IsStore() || !s.Destination.Scheme().HasBuckets() {
+	to := s.Destination.Scheme()
+	writesParts := to.HasBuckets() || (s.Stream && to.IsLocal())
+	if s.Direction != Upload || !s.Source.Scheme().IsStore() || !writesParts {
 		return nil
 	}
 	if err := checkInPlace(s); err != nil {

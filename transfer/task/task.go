@@ -1,11 +1,9 @@
 package task
 
 import (
-	"net/http"
 	"time"
 
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -37,44 +35,27 @@ type Spec struct {
 	Expires            time.Time
 }
 
-// Format is how the event of a webhook is sent.
-type Format string
+// Hook has the options of a Webhook.
+type Hook = request.Hook
 
-// The formats. The empty format means CloudEvents, with a fallback to JSON if the receiver does not
-// accept it.
+// Format is how the event of a Webhook is sent.
+type Format = request.EventFormat
+
+// The formats.
 const (
-	// CloudEvents sends the event with the CloudEvents media type.
-	CloudEvents Format = "CLOUDEVENTS"
-	// JSON sends the same body with the media type application/json.
-	JSON Format = "JSON"
-	// Binary sends the event's data as the body, and its other attributes as headers.
-	Binary Format = "BINARY"
+	CloudEvents = request.CloudEvents
+	JSON        = request.JSON
+	Binary      = request.Binary
 )
 
-// Hook has the options of a Webhook.
-type Hook struct {
-	// Headers are sent with each delivery. They are secret.
-	Headers []place.Header
-	Format  Format
-	// Summary omits the members from the event.
-	Summary bool
-	// Timeout is the limit for one delivery, 0 for the default.
-	Timeout time.Duration
+// Calling returns the spec of a task that calls a receiver.
+func Calling(r *request.Receiver) Spec {
+	return Spec{Kind: Webhook, URL: r.URL, Secret: r.Secret, Hook: r.Hook}
 }
 
-// Fallback returns simpler options to retry with, if the HTTP status shows that the receiver
-// refused a delivery because of its size or media type. It returns false if there are no simpler
-// options.
-func (h Hook) Fallback(status int) (Hook, bool) {
-	switch {
-	case status == http.StatusRequestEntityTooLarge && !h.Summary:
-		h.Summary = true
-	case status == http.StatusUnsupportedMediaType && h.Format == "":
-		h.Format = JSON
-	default:
-		return h, false
-	}
-	return h, true
+// Receiver is the inverse of [Calling].
+func (s *Spec) Receiver() *request.Receiver {
+	return &request.Receiver{Webhook: request.Webhook{URL: s.URL, Secret: s.Secret}, Hook: s.Hook}
 }
 
 // Phase is the phase of a task.
@@ -127,7 +108,11 @@ type State struct {
 }
 
 // OfSync reports whether the task is the webhook or command that runs at the end of a sync run. In
-// that case Spec.Tag is the name of the sync, and Spec.Text is the data of the event.
+// that case Spec.Tag is the name of the sync.
 func (s *State) OfSync() bool {
-	return s.Spec.Kind != Notification && s.CompletionGroup == "" && s.Spec.Text != ""
+	return s.HasEventData() && s.CompletionGroup == "" && s.Transfer == ""
 }
+
+// HasEventData reports whether Spec.Text is the data of the task's event, as JSON. Such a task does not
+// depend on its trigger, which may be retried or deleted before the delivery.
+func (s *State) HasEventData() bool { return s.Spec.Kind != Notification && s.Spec.Text != "" }

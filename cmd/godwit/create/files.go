@@ -79,12 +79,18 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		return err
 	}
 
+	isList := len(all) != 1 || (r == downloads && c.input != "")
 	switch {
+	case c.webhook != "" && c.stdout.chosen:
+		return cli.Usagef("--webhook needs a destination other than standard output")
+	case c.webhook != "" && c.webhookSecret == "" && isList:
+		return cli.Usagef("--webhook sends an event for each file, so several files need --webhook-secret-file; " +
+			"for one event, use --completion-group")
 	case c.sync.GetDryRun():
 		return c.Preview(transfers)
 	case c.stdout.chosen:
 		return c.ToStdout(ctx, s, transfers[0])
-	case len(all) != 1, r == downloads && c.input != "":
+	case isList:
 		return c.RunAll(ctx, s, transfers)
 	case r == downloads:
 		if err := c.RunOne(ctx, s, transfers[0]); err != nil {

@@ -1033,6 +1033,20 @@ func (inv *invocation) flagTable() []flagGroup {
 				usage: "send a `message` when the transfer ends, as 'CHANNEL:SUCCESS|FAILURE', " +
 					"such as 'log:{id} is done|{id}: {error}' (repeatable)",
 			},
+			{
+				name:  "webhook",
+				value: &inv.webhook,
+				in:    fileCmds,
+				on:    singleFiles,
+				usage: "call this `URL` when the transfer has ended, with any outcome",
+			},
+			{
+				name:  "webhook-secret-file",
+				value: &inv.webhookSecret,
+				in:    fileCmds,
+				on:    singleFiles,
+				usage: "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)",
+			},
 		}},
 		{"Output", []flag{
 			{name: "quiet", in: fileCmds | syncCmd, common: fileCmds},

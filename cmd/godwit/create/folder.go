@@ -62,7 +62,7 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	if m.Notifications, err = cli.ParseNotifications(b.notifyRun); err != nil {
 		return nil, err
 	}
-	if m.Webhook, err = b.hook(); err != nil {
+	if m.Webhook, err = b.requests.hook(); err != nil {
 		return nil, err
 	}
 
@@ -146,7 +146,7 @@ func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (stri
 	return url, nil
 }
 
-func (b *syncBuilder) hook() (hook *pb.Webhook, err error) {
+func (b *requestBuilder) hook() (hook *pb.Webhook, err error) {
 	if b.webhook == "" {
 		if b.webhookSecret != "" {
 			return nil, cli.Usagef("--webhook-secret-file needs --webhook")

@@ -65,6 +65,9 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	if t.Notifications, err = cli.ParseNotifications(b.notify); err != nil {
 		return nil, err
 	}
+	if t.Webhook, err = b.hook(); err != nil {
+		return nil, err
+	}
 	if b.attentionTTL != 0 {
 		t.AttentionTtl = durationpb.New(b.attentionTTL)
 	}

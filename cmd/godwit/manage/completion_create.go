@@ -26,6 +26,7 @@ type completionCommand struct {
 	quorum               int32
 	deadline, autoEnable string
 	noStart, again       bool
+	onFailure            bool
 	labels, notify       []string
 }
 
@@ -76,6 +77,7 @@ Either text may be empty. The channel log always exists.`,
 func (c *completionCommand) addFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	c.webhook.add(cmd)
+	fs.BoolVar(&c.onFailure, "webhook-on-failure", false, "also call the webhook if the policy cannot be met")
 	fs.StringVar(&c.exec, "exec", "", "run the command with this `NAME` in the nodes' configuration")
 	fs.StringVar(&c.submit, "submit", "", "start a transfer from this template `file` for each completed member; - for standard input")
 	cli.AddWord(cmd, &c.policy, "policy", "", "when to trigger the task (default all-finished)", "all-finished", "all-succeeded", "quorum")
@@ -139,7 +141,10 @@ func (c *completionCommand) addTask(g *pb.CompletionGroup) error {
 		return cli.Usagef("a group has one task: give --webhook, --exec or --submit")
 	case hook.GetUrl() != "":
 		g.Webhook = hook
-	case !proto.Equal(hook, &pb.Webhook{}):
+		if c.onFailure {
+			g.WebhookOnFailure = new(true)
+		}
+	case c.onFailure || !proto.Equal(hook, &pb.Webhook{}):
 		return cli.Usagef("the --webhook-… flags need --webhook")
 	case c.submit != "":
 		template, err := readTransfer(c.submit, c.a.Stdin)

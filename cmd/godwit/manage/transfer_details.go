@@ -58,6 +58,7 @@ func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"canceled by", strings.TrimSpace(t.GetCanceledBy() + " " + t.GetCancelReason())},
 		{"body", t.GetBodySource().GetUrl()},
 		{"resolver", t.GetResolver().GetUrl()},
+		{"webhook", t.GetWebhook().GetUrl()},
 		{"fails unless resumed by", cli.Stamp(t.GetAttentionDeadline())},
 		{"etag", t.GetEtag()},
 	})

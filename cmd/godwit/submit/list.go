@@ -85,6 +85,11 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*pb.Trans
 	}
 	l.revise(ctx, outcomes, r.Revise)
 	display.Close()
+	for _, o := range outcomes {
+		if !o.done && ctx.Err() == nil {
+			r.awaitWebhook(ctx, s, o.last)
+		}
+	}
 	return r.report(ctx, s, outcomes, time.Since(started))
 }
 

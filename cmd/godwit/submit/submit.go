@@ -94,6 +94,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	if secret := found.transfer.GetResolver().GetSecret(); secret != "" {
 		fmt.Fprintf(r.App.Stderr, "The resolver's secret, shown here only: %s\n", secret)
 	}
+	r.describeWebhook(want, found)
 	if found.done {
 		r.acknowledgeMoves(ctx, s, found.transfer)
 		return r.alreadyDone(found)
@@ -104,6 +105,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	d := progress.NewDisplay(r.App, r.Quiet, 1)
 	last, err := followOne(ctx, s, found, d)
 	d.Close()
+	r.awaitWebhook(ctx, s, last)
 	if err != nil {
 		if cli.StoppedWaiting(err) {
 			s.PauseAll(last)

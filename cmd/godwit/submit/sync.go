@@ -214,33 +214,11 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 // awaitEvents calls awaitTask for each event of a run. A move of many files has several.
 func (f syncFollower) awaitEvents(ctx context.Context, first string) {
 	for part := 1; ; part++ {
-		f.awaitTask(ctx, syncs.EventID(first, part))
+		f.awaitTask(ctx, f.session, syncs.EventID(first, part))
 		if _, err := f.session.Task(ctx, syncs.EventID(first, part+1)); err != nil {
 			return
 		}
 	}
-}
-
-// awaitTask keeps the embedded node running until the task of a run has had its first attempt.
-func (f syncFollower) awaitTask(ctx context.Context, id string) {
-	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
-	defer cancel()
-	why := "no response"
-	for ctx.Err() == nil {
-		t, err := f.session.Task(ctx, id) // the task may not exist yet
-		if err == nil && t.GetStatus() == pb.Task_SUCCEEDED {
-			return
-		}
-		if t.GetError() != nil {
-			why = progress.ErrorText(t.GetError())
-			break
-		}
-		select {
-		case <-time.After(taskPoll):
-		case <-ctx.Done():
-		}
-	}
-	f.App.Warn("the webhook was not delivered: " + why + "; see 'godwit task show " + id + "'")
 }
 
 // syncChanges returns the outcomes with which a sync changes a file at either end.

@@ -46,6 +46,18 @@ paths:
         "410": {description: The transfer was canceled.}
         "416": {description: The content ends before the range.}
         default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: putContent
+      description: |
+        Sends the whole content of a transfer that was created with upload.stream, and starts that transfer.
+        An interrupted request changes nothing, and can be repeated.
+      parameters:
+        - {name: id, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+      responses:
+        "202": {description: The service has stored the content and delivers it., content: {application/json: {schema: {$ref: "#/components/schemas/Transfer"}}}}
+        "409": {description: "The transfer does not wait for content (state.conflict)."}
+        default: {$ref: "#/components/responses/Failure"}
 components:
   parameters:
     watch:

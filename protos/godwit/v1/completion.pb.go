@@ -188,8 +188,10 @@ type CompletionGroup struct {
 	Error *Error `protobuf:"bytes,20,opt,name=error,proto3" json:"error,omitempty"`
 	// Sent once, when the group has fired or failed.
 	Notifications []*Notification `protobuf:"bytes,21,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Sends the event godwit.completion_group.failed to the webhook if the policy cannot be met.
+	WebhookOnFailure *bool `protobuf:"varint,140,opt,name=webhook_on_failure,json=webhookOnFailure,proto3,oneof" json:"webhook_on_failure,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CompletionGroup) Reset() {
@@ -367,6 +369,13 @@ func (x *CompletionGroup) GetNotifications() []*Notification {
 		return x.Notifications
 	}
 	return nil
+}
+
+func (x *CompletionGroup) GetWebhookOnFailure() bool {
+	if x != nil && x.WebhookOnFailure != nil {
+		return *x.WebhookOnFailure
+	}
+	return false
 }
 
 type CompletionMembers struct {
@@ -1000,7 +1009,8 @@ var File_godwit_v1_completion_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\n" +
-	"\x1agodwit/v1/completion.proto\x12\tgodwit.v1\x1a\x14godwit/v1/task.proto\x1a\x18godwit/v1/transfer.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd8\t\n" +
+	"\x1agodwit/v1/completion.proto\x12\tgodwit.v1\x1a\x14godwit/v1/task.proto\x1a\x18godwit/v1/transfer.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa3\n" +
+	"\n" +
 	"\x0fCompletionGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aenabled\x18\x02 \x01(\bR\aenabled\x129\n" +
@@ -1026,7 +1036,8 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"finishTime\x12\x12\n" +
 	"\x04etag\x18\x13 \x01(\tR\x04etag\x12&\n" +
 	"\x05error\x18\x14 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12=\n" +
-	"\rnotifications\x18\x15 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x1a9\n" +
+	"\rnotifications\x18\x15 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x122\n" +
+	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bH\x01R\x10webhookOnFailure\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\\\n" +
@@ -1044,7 +1055,8 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\rALL_SUCCEEDED\x10\x02\x12\n" +
 	"\n" +
 	"\x06QUORUM\x10\x03B\x12\n" +
-	"\x10_start_on_enable\"\x9a\x01\n" +
+	"\x10_start_on_enableB\x15\n" +
+	"\x13_webhook_on_failure\"\x9a\x01\n" +
 	"\x11CompletionMembers\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x05R\x05total\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x05R\tcompleted\x12\x16\n" +

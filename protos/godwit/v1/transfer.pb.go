@@ -638,7 +638,9 @@ type Transfer struct {
 	// Absent without a user name, for a remote, and if another node of a cluster owns the transfer.
 	SourceUserKey *string `protobuf:"bytes,102,opt,name=source_user_key,json=sourceUserKey,proto3,oneof" json:"source_user_key,omitempty"`
 	// Output only, and only in a list of all namespaces.
-	Namespace     *string `protobuf:"bytes,72,opt,name=namespace,proto3,oneof" json:"namespace,omitempty"`
+	Namespace *string `protobuf:"bytes,72,opt,name=namespace,proto3,oneof" json:"namespace,omitempty"`
+	// Receives the event godwit.transfer.finished when the transfer has ended, with any outcome.
+	Webhook       *Webhook `protobuf:"bytes,140,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1142,6 +1144,13 @@ func (x *Transfer) GetNamespace() string {
 	return ""
 }
 
+func (x *Transfer) GetWebhook() *Webhook {
+	if x != nil {
+		return x.Webhook
+	}
+	return nil
+}
+
 // Network specifies how the server is reached.
 type Network struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1365,7 +1374,10 @@ type Upload struct {
 	Inplace bool `protobuf:"varint,16,opt,name=inplace,proto3" json:"inplace,omitempty"`
 	// Output only: the entity tag of the version being sent, for a source in a folder, in S3 or on a
 	// web server.
-	SourceEtag    string `protobuf:"bytes,17,opt,name=source_etag,json=sourceEtag,proto3" json:"source_etag,omitempty"`
+	SourceEtag string `protobuf:"bytes,17,opt,name=source_etag,json=sourceEtag,proto3" json:"source_etag,omitempty"`
+	// The transfer has no source. It stays IDLE until its content is sent with
+	// PUT /v1/transfers/{id}/content. This works for every destination.
+	Stream        *bool `protobuf:"varint,140,opt,name=stream,proto3,oneof" json:"stream,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1517,6 +1529,13 @@ func (x *Upload) GetSourceEtag() string {
 		return x.SourceEtag
 	}
 	return ""
+}
+
+func (x *Upload) GetStream() bool {
+	if x != nil && x.Stream != nil {
+		return *x.Stream
+	}
+	return false
 }
 
 // Form is a multipart body.
@@ -3202,6 +3221,8 @@ type ListTransfersRequest struct {
 	// Lists the transfers of all namespaces, which needs the role operator or root. Such a list cannot
 	// be watched, select a group, or be the filter of BulkTransfers.
 	AllNamespaces bool `protobuf:"varint,15,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
+	// Only transfers of these kinds: download, upload, copy or move.
+	Kinds         []string `protobuf:"bytes,140,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3346,6 +3367,13 @@ func (x *ListTransfersRequest) GetAllNamespaces() bool {
 		return x.AllNamespaces
 	}
 	return false
+}
+
+func (x *ListTransfersRequest) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
 }
 
 type ListTransfersResponse struct {
@@ -5048,7 +5076,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfc\x1a\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xab\x1b\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5132,7 +5160,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"noMetadata\x12#\n" +
 	"\rremove_source\x18n \x01(\bR\fremoveSource\x12+\n" +
 	"\x0fsource_user_key\x18f \x01(\tH\x05R\rsourceUserKey\x88\x01\x01\x12!\n" +
-	"\tnamespace\x18H \x01(\tH\x06R\tnamespace\x88\x01\x01\x1a9\n" +
+	"\tnamespace\x18H \x01(\tH\x06R\tnamespace\x88\x01\x01\x12-\n" +
+	"\awebhook\x18\x8c\x01 \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5192,7 +5221,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vdigest_only\x18\x0e \x01(\bR\n" +
 	"digestOnly\x12\x1d\n" +
 	"\n" +
-	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\x9a\x05\n" +
+	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\xc3\x05\n" +
 	"\x06Upload\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12#\n" +
 	"\x04form\x18\x02 \x01(\v2\x0f.godwit.v1.FormR\x04form\x12'\n" +
@@ -5214,7 +5243,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rallowed_hosts\x18\x0f \x03(\tR\fallowedHosts\x12\x18\n" +
 	"\ainplace\x18\x10 \x01(\bR\ainplace\x12\x1f\n" +
 	"\vsource_etag\x18\x11 \x01(\tR\n" +
-	"sourceEtag\"g\n" +
+	"sourceEtag\x12\x1c\n" +
+	"\x06stream\x18\x8c\x01 \x01(\bH\x00R\x06stream\x88\x01\x01B\t\n" +
+	"\a_stream\"g\n" +
 	"\x04Form\x12\x18\n" +
 	"\asubtype\x18\x01 \x01(\tR\asubtype\x12\x1a\n" +
 	"\bboundary\x18\x02 \x01(\tR\bboundary\x12)\n" +
@@ -5376,7 +5407,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12&\n" +
 	"\x05error\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05error\"$\n" +
 	"\x12GetTransferRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xdd\x05\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xf4\x05\n" +
 	"\x14ListTransfersRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -5395,7 +5426,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x0fneeds_attention\x18\r \x01(\bR\x0eneedsAttention\x12%\n" +
 	"\x0eattention_code\x18\x0e \x01(\tR\rattentionCode\x12<\n" +
 	"\x0edestination_s3\x18\x1e \x01(\v2\x15.godwit.v1.S3SettingsR\rdestinationS3\x12%\n" +
-	"\x0eall_namespaces\x18\x0f \x01(\bR\rallNamespaces\x1a9\n" +
+	"\x0eall_namespaces\x18\x0f \x01(\bR\rallNamespaces\x12\x15\n" +
+	"\x05kinds\x18\x8c\x01 \x03(\tR\x05kinds\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb1\x01\n" +
@@ -5696,107 +5728,108 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	23,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
 	70,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
 	28,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
-	71,  // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	11,  // 34: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	13,  // 35: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	70,  // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	70,  // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	12,  // 38: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	23,  // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	20,  // 40: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	70,  // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	70,  // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	28,  // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	23,  // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,   // 45: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	71,  // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	71,  // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23,  // 48: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
-	9,   // 49: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	22,  // 50: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	21,  // 51: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
-	25,  // 52: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	23,  // 53: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	71,  // 54: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	8,   // 55: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 56: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	33,  // 57: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 58: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	28,  // 59: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 60: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	65,  // 61: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 62: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	22,  // 63: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 64: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	66,  // 65: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	67,  // 66: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	68,  // 67: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	23,  // 68: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 69: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 70: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	23,  // 71: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 72: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	70,  // 73: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 74: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	35,  // 75: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	69,  // 76: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 77: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	25,  // 78: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	71,  // 79: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	70,  // 80: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 81: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	27,  // 82: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 83: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 84: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 85: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	28,  // 86: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	30,  // 87: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	31,  // 88: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	34,  // 89: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	35,  // 90: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	37,  // 91: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	39,  // 92: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	40,  // 93: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	41,  // 94: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	42,  // 95: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	43,  // 96: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	44,  // 97: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	45,  // 98: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	48,  // 99: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	46,  // 100: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	50,  // 101: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	52,  // 102: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	54,  // 103: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	56,  // 104: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	58,  // 105: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	60,  // 106: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	62,  // 107: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 108: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	32,  // 109: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 110: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	36,  // 111: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	38,  // 112: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 113: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 114: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 115: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 116: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 117: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 118: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 119: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	49,  // 120: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	47,  // 121: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	51,  // 122: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	53,  // 123: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	55,  // 124: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	57,  // 125: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	59,  // 126: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	61,  // 127: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	63,  // 128: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	108, // [108:129] is the sub-list for method output_type
-	87,  // [87:108] is the sub-list for method input_type
-	87,  // [87:87] is the sub-list for extension type_name
-	87,  // [87:87] is the sub-list for extension extendee
-	0,   // [0:87] is the sub-list for field type_name
+	15,  // 33: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
+	71,  // 34: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	11,  // 35: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	13,  // 36: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	70,  // 37: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	70,  // 38: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	12,  // 39: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	23,  // 40: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	20,  // 41: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	70,  // 42: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	70,  // 43: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	28,  // 44: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	23,  // 45: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,   // 46: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	71,  // 47: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	71,  // 48: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23,  // 49: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	9,   // 50: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	22,  // 51: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	21,  // 52: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	25,  // 53: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	23,  // 54: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	71,  // 55: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	8,   // 56: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 57: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	33,  // 58: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 59: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	28,  // 60: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 61: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	65,  // 62: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 63: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	22,  // 64: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 65: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	66,  // 66: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	67,  // 67: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	68,  // 68: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	23,  // 69: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 70: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 71: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	23,  // 72: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 73: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	70,  // 74: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 75: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	35,  // 76: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	69,  // 77: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 78: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	25,  // 79: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	71,  // 80: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	70,  // 81: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 82: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	27,  // 83: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 84: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 85: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 86: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	28,  // 87: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	30,  // 88: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	31,  // 89: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	34,  // 90: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	35,  // 91: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	37,  // 92: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	39,  // 93: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	40,  // 94: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	41,  // 95: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	42,  // 96: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	43,  // 97: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	44,  // 98: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	45,  // 99: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	48,  // 100: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	46,  // 101: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	50,  // 102: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	52,  // 103: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	54,  // 104: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	56,  // 105: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	58,  // 106: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	60,  // 107: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	62,  // 108: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 109: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	32,  // 110: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 111: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	36,  // 112: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	38,  // 113: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 114: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 115: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 116: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 117: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 118: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 119: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 120: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	49,  // 121: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	47,  // 122: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	51,  // 123: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	53,  // 124: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	55,  // 125: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	57,  // 126: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	59,  // 127: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	61,  // 128: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	63,  // 129: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	109, // [109:130] is the sub-list for method output_type
+	88,  // [88:109] is the sub-list for method input_type
+	88,  // [88:88] is the sub-list for extension type_name
+	88,  // [88:88] is the sub-list for extension extendee
+	0,   // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
@@ -5805,6 +5838,7 @@ func file_godwit_v1_transfer_proto_init() {
 		return
 	}
 	file_godwit_v1_transfer_proto_msgTypes[0].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[2].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[7].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[16].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[20].OneofWrappers = []any{}

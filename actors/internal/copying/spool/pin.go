@@ -30,7 +30,7 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 	if err := s.checkSpooled(spec); err != nil {
 		return err
 	}
-	if spec.BetweenServers() { // the source is opened when the transfer runs
+	if spec.BetweenServers() || spec.Stream { // the source is opened when the transfer runs
 		return record.CheckSize(spec)
 	}
 	if snap, err := s.Find(ctx, spec.ID); err != nil || !TakePins(spec, &snap.State.Spec) {
@@ -145,16 +145,7 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 // checkContent compares the size of the content with the declared size, and with the capacity of a
 // record.
 func checkContent(spec *request.Spec) *errcode.Error {
-	size := spec.ContentSize()
-	e := &errcode.Error{Op: createOp, Subject: spec.ID, Field: "size"}
-	switch {
-	case spec.Size >= 0 && size > spec.Size:
-		e.Code = errcode.SizeExceeded
-		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
-		return e
-	case spec.Size >= 0 && size < spec.Size:
-		e.Code = errcode.SizeShort
-		e.Message = fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
+	if e := spec.CheckSize(createOp, spec.ContentSize()); e != nil {
 		return e
 	}
 	return record.CheckSize(spec)

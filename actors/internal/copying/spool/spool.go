@@ -38,21 +38,40 @@ type Spool struct {
 // the transfer completes, is canceled, or is deleted. Keep fails with field.unsupported if this
 // node has no spool folder, with net.reset if r fails, and with errors of the store.
 func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, err error) {
-	folder := s.Folder
-	store := s.Stores.For(ctx).At(folder)
-	if folder == "" || store == nil {
-		return "", 0, &errcode.Error{
-			Code:    errcode.Field,
-			Op:      "spool",
-			Message: "this node has no spool folder for uploaded content; pass the URL of a source instead",
-		}
+	url, e := s.NewURL(ctx)
+	if e != nil {
+		return "", 0, e
 	}
-	url = folder + caller.Qualify(ctx, strings.ToLower(ulid.Make().String()))
+	store := s.Stores.For(ctx).At(url)
 	info, err := s.write(ctx, store, url, record.NewNonce()+record.NewNonce(), r)
 	if err != nil {
 		return "", 0, spoolError(err)
 	}
 	return url, info.Size, nil
+}
+
+// NewURL returns an unused URL for content in the namespace of ctx. It fails with field.unsupported if this
+// node has no spool folder.
+func (s *Spool) NewURL(ctx context.Context) (string, *errcode.Error) {
+	if _, e := s.store(ctx); e != nil {
+		return "", e
+	}
+	return s.Folder + caller.Qualify(ctx, newName()), nil
+}
+
+func newName() string { return strings.ToLower(ulid.Make().String()) }
+
+// store returns the store of the spool folder.
+func (s *Spool) store(ctx context.Context) (backend.PartWriter, *errcode.Error) {
+	store := s.Stores.For(ctx).At(s.Folder)
+	if s.Folder == "" || store == nil {
+		return nil, &errcode.Error{
+			Code:    errcode.Field,
+			Op:      "spool",
+			Message: "this node has no spool folder for uploaded content; pass the URL of a source instead",
+		}
+	}
+	return store, nil
 }
 
 // write stores the content of r at a URL. Errors of r are returned as they are.

@@ -12,7 +12,7 @@ import (
 // CheckStored refuses a new transfer whose source does not exist. It accepts an existing transfer,
 // which might no longer need its source.
 func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
-	if !spec.Source.Scheme().IsStore() {
+	if !spec.Source.Scheme().IsStore() || spec.Stream {
 		return nil
 	}
 	err := s.checkSpooled(spec)

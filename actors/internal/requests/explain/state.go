@@ -6,6 +6,7 @@ import (
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // reasons explains the state of a transfer, with the binding constraint first. waiting is the
@@ -17,7 +18,7 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 	}
 	switch s.Phase {
 	case transfer.PhaseIdle:
-		out = append(out, "the transfer was created without being started; start it with 'godwit transfer start'")
+		out = append(out, idleText(s))
 	case transfer.PhaseQueued:
 		if waiting == "" {
 			waiting = admission.AboutToRun
@@ -54,6 +55,13 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 		out = append(out, "last failure: "+s.Err.Text())
 	}
 	return out
+}
+
+func idleText(s *transfer.State) string {
+	if s.AwaitsContent() {
+		return "the transfer waits for its content; send it with PUT /v1/transfers/" + namespace.Plain(s.Spec.ID) + "/content"
+	}
+	return "the transfer was created without being started; start it with 'godwit transfer start'"
 }
 
 // failedFor returns advice for a failed transfer.

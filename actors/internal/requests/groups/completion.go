@@ -29,7 +29,7 @@ func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec)
 }
 
 func (s *Requests) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {
-	if e := s.checkTask(namespace.Of(state.Spec.ID), state.Spec.Task); e != nil {
+	if e := s.checkTask(namespace.Of(state.Spec.ID), state.Spec.Task, record.CompletionFormat(&state.Spec)); e != nil {
 		return Completion{}, false, e
 	}
 	body := &recordpb.CompletionGroup{}

@@ -123,7 +123,7 @@ func (f *fixture) start() {
 		}
 		return taskactor.New(tasks, start)
 	})
-	allow := func(string, *task.Spec) *errcode.Error { return nil }
+	allow := func(string, *task.Spec, uint32) *errcode.Error { return nil }
 	f.requests = groups.NewRequests(node, shared.Records.Sealer, allow, time.Minute)
 }
 

@@ -17,15 +17,16 @@ import (
 type Requests struct {
 	cluster Router
 	sealer  record.Sealer
-	// checkTask refuses a new or changed task that the access rules forbid, or that some node cannot run.
-	checkTask func(ns string, spec *task.Spec) *errcode.Error
+	// checkTask refuses a new or changed task that the access rules forbid, or whose record format some
+	// node does not know.
+	checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error
 	// timeout is how long a request waits for an entity that is moving.
 	timeout time.Duration
 }
 
 // NewRequests returns the requests for a cluster. CheckTask is applied to every new or changed task; timeout
 // is how long a request waits for an entity that is moving.
-func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string, spec *task.Spec) *errcode.Error, timeout time.Duration) *Requests {
+func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error, timeout time.Duration) *Requests {
 	return &Requests{cluster: cluster, sealer: sealer, checkTask: checkTask, timeout: timeout}
 }
 

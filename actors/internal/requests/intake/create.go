@@ -156,7 +156,7 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	if err != nil {
 		return err
 	}
-	if !otherUser && in.findResult(ctx, t, there) {
+	if !otherUser && !spec.Stream && in.findResult(ctx, t, there) {
 		return nil
 	}
 	path, _ := place.FilePath(spec.Destination.URL())

@@ -109,6 +109,9 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
 		return Result{}, e
 	}
+	if spec.Stream {
+		return Result{}, nil // its content is not known
+	}
 	spec.Site = in.siteOf(ctx, &spec)
 	if spec.Direction == request.Upload || spec.RemoveSource {
 		return in.findRepeated(ctx, &spec)

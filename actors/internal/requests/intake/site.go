@@ -33,7 +33,7 @@ func (in *Intake) NewRequest(spec request.Spec, start bool) *message.Create {
 	t.Phase = transfer.PhaseIdle
 	t.Created = now
 	t.Updated = now
-	if start {
+	if start && !spec.Stream {
 		t.Phase = transfer.PhaseQueued
 		t.Queued = now
 	}

@@ -119,7 +119,7 @@ func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*cluster
 	if err != nil {
 		return &clusterpb.ListResult{Error: record.EncodeError(backend.AsError(err))}, nil
 	}
-	out := &clusterpb.ListResult{More: part.more, Shards: part.shards, AllNamespaces: true}
+	out := &clusterpb.ListResult{More: part.more, Shards: part.shards, ByKind: true, AllNamespaces: true}
 	for _, snap := range part.snapshots {
 		out.Transfers = append(out.Transfers, record.EncodeSnapshot(snap, l.cfg.Records.Sealer, false))
 	}
@@ -143,6 +143,7 @@ func listCall(q index.Query) *clusterpb.ListCall {
 		Statuses:        q.Statuses,
 		Labels:          q.Labels,
 		Direction:       string(q.Direction),
+		Kinds:           q.Kinds,
 		AfterKey:        q.After.Key,
 		AfterId:         q.After.ID,
 		Limit:           int32(q.Limit),
@@ -166,6 +167,7 @@ func queryFrom(c *clusterpb.ListCall) index.Query {
 		Statuses:        c.GetStatuses(),
 		Labels:          c.GetLabels(),
 		Direction:       request.Direction(c.GetDirection()),
+		Kinds:           c.GetKinds(),
 		Group:           c.GetGroup(),
 		CompletionGroup: c.GetCompletionGroup(),
 		Unacknowledged:  c.GetUnacknowledged(),

@@ -101,7 +101,9 @@ func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query)
 	if err := record.DecodeError(res.GetError()); err != nil {
 		return part{}, err
 	}
-	if q.Namespace == namespace.All && !res.GetAllNamespaces() {
+	ignoredNamespaces := q.Namespace == namespace.All && !res.GetAllNamespaces()
+	ignoredKinds := len(q.Kinds) > 0 && !res.GetByKind()
+	if ignoredNamespaces || ignoredKinds {
 		return part{}, nil // the transfers of an older node are listed from their records
 	}
 	out := part{more: res.GetMore(), shards: res.GetShards()}

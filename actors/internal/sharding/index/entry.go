@@ -50,7 +50,8 @@ type Entry struct {
 // common has values that many transfers share.
 type common struct {
 	Kind
-	priority request.Priority
+	priority   request.Priority
+	listedKind request.Kind
 	// host is the key of the host and login the credentials for it, for limits.
 	host                   string
 	login                  request.Login
@@ -71,6 +72,7 @@ func EntryOf(s *transfer.State) Entry {
 		common: unique.Make(common{
 			Kind:            Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)},
 			priority:        s.Spec.Priority,
+			listedKind:      s.Spec.ListedKind(),
 			host:            string(s.Spec.HostKey()),
 			login:           loginOf(s),
 			group:           s.Spec.Group,

@@ -39,6 +39,7 @@ func (e *Entry) Matches(q *Query) bool {
 	case !c.matches(q),
 		q.Group != "" && q.Group != c.group,
 		q.CompletionGroup != "" && q.CompletionGroup != c.completionGroup,
+		len(q.Kinds) > 0 && !slices.Contains(q.Kinds, string(c.listedKind)),
 		q.Unacknowledged && e.acknowledged,
 		q.NeedsAttention && c.attention == "",
 		q.AttentionCode != "" && q.AttentionCode != string(c.attention),

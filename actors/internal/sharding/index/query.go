@@ -17,6 +17,8 @@ type Query struct {
 	Statuses  []string
 	Labels    map[string]string
 	Direction request.Direction
+	// Kinds are results of [request.Spec.ListedKind]; none means all.
+	Kinds []string
 	// Group and CompletionGroup are names, "" for any. Unacknowledged omits transfers whose end was
 	// acknowledged.
 	Group, CompletionGroup string

@@ -22,7 +22,7 @@ import (
 
 // summaryFormat must be raised when the entry of an ended transfer gets another field. Records
 // with older summaries are then read once more.
-const summaryFormat = 1
+const summaryFormat = 2
 
 // Summary has the data that a node needs about one version of a record that has ended and has no
 // work left.
@@ -95,6 +95,7 @@ func (s *Summary) encode() *recordpb.EndedRecord {
 		m.Direction = string(c.Direction)
 		m.Priority = string(c.priority)
 		m.Host = c.host
+		m.TransferKind = string(c.listedKind)
 		m.Group = c.group
 		m.CompletionGroup = c.completionGroup
 		m.Attention = string(c.attention)
@@ -122,6 +123,7 @@ func decodeSummary(m *recordpb.EndedRecord) Summary {
 				Kind:            Kind{m.GetStatus(), request.Direction(m.GetDirection()), namespace.Of(m.GetId())},
 				priority:        request.Priority(m.GetPriority()),
 				host:            m.GetHost(),
+				listedKind:      request.Kind(m.GetTransferKind()),
 				group:           m.GetGroup(),
 				completionGroup: m.GetCompletionGroup(),
 				attention:       errcode.Code(m.GetAttention()),

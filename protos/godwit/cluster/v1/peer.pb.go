@@ -97,6 +97,7 @@ type CommandCall struct {
 	//	*CommandCall_Update
 	//	*CommandCall_Acknowledge
 	//	*CommandCall_Delete
+	//	*CommandCall_Supply
 	Command       isCommandCall_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -225,6 +226,15 @@ func (x *CommandCall) GetDelete() *Delete {
 	return nil
 }
 
+func (x *CommandCall) GetSupply() *Supply {
+	if x != nil {
+		if x, ok := x.Command.(*CommandCall_Supply); ok {
+			return x.Supply
+		}
+	}
+	return nil
+}
+
 type isCommandCall_Command interface {
 	isCommandCall_Command()
 }
@@ -261,6 +271,10 @@ type CommandCall_Delete struct {
 	Delete *Delete `protobuf:"bytes,10,opt,name=delete,proto3,oneof"`
 }
 
+type CommandCall_Supply struct {
+	Supply *Supply `protobuf:"bytes,140,opt,name=supply,proto3,oneof"`
+}
+
 func (*CommandCall_Start) isCommandCall_Command() {}
 
 func (*CommandCall_Pause) isCommandCall_Command() {}
@@ -276,6 +290,8 @@ func (*CommandCall_Update) isCommandCall_Command() {}
 func (*CommandCall_Acknowledge) isCommandCall_Command() {}
 
 func (*CommandCall_Delete) isCommandCall_Command() {}
+
+func (*CommandCall_Supply) isCommandCall_Command() {}
 
 type Start struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -501,6 +517,59 @@ func (*Delete) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
+// Supply names the spooled content of a stream.
+type Supply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	Pin           *v1.Pin                `protobuf:"bytes,2,opt,name=pin,proto3" json:"pin,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Supply) Reset() {
+	*x = Supply{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Supply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Supply) ProtoMessage() {}
+
+func (x *Supply) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Supply.ProtoReflect.Descriptor instead.
+func (*Supply) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Supply) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *Supply) GetPin() *v1.Pin {
+	if x != nil {
+		return x.Pin
+	}
+	return nil
+}
+
 type Cancel struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	By            string                 `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
@@ -511,7 +580,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[8]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +592,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[8]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +605,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Cancel) GetBy() string {
@@ -582,7 +651,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[9]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -594,7 +663,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[9]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -607,7 +676,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Update) GetSealed() []byte {
@@ -734,7 +803,7 @@ type GetCall struct {
 
 func (x *GetCall) Reset() {
 	*x = GetCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[10]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -746,7 +815,7 @@ func (x *GetCall) String() string {
 func (*GetCall) ProtoMessage() {}
 
 func (x *GetCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[10]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -759,7 +828,7 @@ func (x *GetCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCall.ProtoReflect.Descriptor instead.
 func (*GetCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetCall) GetId() string {
@@ -785,7 +854,7 @@ type ExplainCall struct {
 
 func (x *ExplainCall) Reset() {
 	*x = ExplainCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[11]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -797,7 +866,7 @@ func (x *ExplainCall) String() string {
 func (*ExplainCall) ProtoMessage() {}
 
 func (x *ExplainCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[11]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -810,7 +879,7 @@ func (x *ExplainCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainCall.ProtoReflect.Descriptor instead.
 func (*ExplainCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ExplainCall) GetId() string {
@@ -837,7 +906,7 @@ type PieceCall struct {
 
 func (x *PieceCall) Reset() {
 	*x = PieceCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[12]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +918,7 @@ func (x *PieceCall) String() string {
 func (*PieceCall) ProtoMessage() {}
 
 func (x *PieceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[12]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +931,7 @@ func (x *PieceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceCall.ProtoReflect.Descriptor instead.
 func (*PieceCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PieceCall) GetId() string {
@@ -914,7 +983,7 @@ type PieceResult struct {
 
 func (x *PieceResult) Reset() {
 	*x = PieceResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[13]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -926,7 +995,7 @@ func (x *PieceResult) String() string {
 func (*PieceResult) ProtoMessage() {}
 
 func (x *PieceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[13]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -939,7 +1008,7 @@ func (x *PieceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PieceResult.ProtoReflect.Descriptor instead.
 func (*PieceResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PieceResult) GetData() []byte {
@@ -981,7 +1050,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[14]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -993,7 +1062,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[14]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1006,7 +1075,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Result) GetSnapshot() *Snapshot {
@@ -1068,14 +1137,16 @@ type Snapshot struct {
 	OnWire   int64    `protobuf:"varint,9,opt,name=on_wire,json=onWire,proto3" json:"on_wire,omitempty"`
 	Sequence uint64   `protobuf:"varint,10,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// The URL of the resolver, without its query.
-	Resolver      string `protobuf:"bytes,11,opt,name=resolver,proto3" json:"resolver,omitempty"`
+	Resolver string `protobuf:"bytes,11,opt,name=resolver,proto3" json:"resolver,omitempty"`
+	// The redacted URL of the webhook.
+	Webhook       string `protobuf:"bytes,140,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[15]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1087,7 +1158,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[15]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1100,7 +1171,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Snapshot) GetTransfer() *v1.Transfer {
@@ -1180,6 +1251,13 @@ func (x *Snapshot) GetResolver() string {
 	return ""
 }
 
+func (x *Snapshot) GetWebhook() string {
+	if x != nil {
+		return x.Webhook
+	}
+	return ""
+}
+
 type Range struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Offset        int64                  `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
@@ -1190,7 +1268,7 @@ type Range struct {
 
 func (x *Range) Reset() {
 	*x = Range{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[16]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1280,7 @@ func (x *Range) String() string {
 func (*Range) ProtoMessage() {}
 
 func (x *Range) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[16]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1293,7 @@ func (x *Range) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Range.ProtoReflect.Descriptor instead.
 func (*Range) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Range) GetOffset() int64 {
@@ -1257,14 +1335,15 @@ type ListCall struct {
 	// Destinations in canonical form; a transfer must match one of them.
 	Destinations []string `protobuf:"bytes,18,rep,name=destinations,proto3" json:"destinations,omitempty"`
 	// Empty for the default namespace.
-	Namespace     string `protobuf:"bytes,19,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Namespace     string   `protobuf:"bytes,19,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Kinds         []string `protobuf:"bytes,140,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListCall) Reset() {
 	*x = ListCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[17]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1355,7 @@ func (x *ListCall) String() string {
 func (*ListCall) ProtoMessage() {}
 
 func (x *ListCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[17]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1368,7 @@ func (x *ListCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCall.ProtoReflect.Descriptor instead.
 func (*ListCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListCall) GetStatuses() []string {
@@ -1418,6 +1497,13 @@ func (x *ListCall) GetNamespace() string {
 	return ""
 }
 
+func (x *ListCall) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
 type ListResult struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Transfers []*Snapshot            `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
@@ -1428,13 +1514,15 @@ type ListResult struct {
 	Error  *v1.Error `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	// The node has understood the namespace "*", which stands for all.
 	AllNamespaces bool `protobuf:"varint,10,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
+	// Confirms kinds of the call, which earlier versions ignore.
+	ByKind        bool `protobuf:"varint,140,opt,name=by_kind,json=byKind,proto3" json:"by_kind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListResult) Reset() {
 	*x = ListResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[18]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1534,7 @@ func (x *ListResult) String() string {
 func (*ListResult) ProtoMessage() {}
 
 func (x *ListResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[18]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1547,7 @@ func (x *ListResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResult.ProtoReflect.Descriptor instead.
 func (*ListResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListResult) GetTransfers() []*Snapshot {
@@ -1497,6 +1585,13 @@ func (x *ListResult) GetAllNamespaces() bool {
 	return false
 }
 
+func (x *ListResult) GetByKind() bool {
+	if x != nil {
+		return x.ByKind
+	}
+	return false
+}
+
 // FollowCall waits for changes to the node's transfers. The node keeps the caller's subscription
 // (its reader) between calls.
 type FollowCall struct {
@@ -1509,7 +1604,7 @@ type FollowCall struct {
 
 func (x *FollowCall) Reset() {
 	*x = FollowCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[19]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1616,7 @@ func (x *FollowCall) String() string {
 func (*FollowCall) ProtoMessage() {}
 
 func (x *FollowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[19]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1629,7 @@ func (x *FollowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowCall.ProtoReflect.Descriptor instead.
 func (*FollowCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FollowCall) GetReader() string {
@@ -1555,7 +1650,7 @@ type FollowResult struct {
 
 func (x *FollowResult) Reset() {
 	*x = FollowResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[20]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1567,7 +1662,7 @@ func (x *FollowResult) String() string {
 func (*FollowResult) ProtoMessage() {}
 
 func (x *FollowResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[20]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1580,7 +1675,7 @@ func (x *FollowResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowResult.ProtoReflect.Descriptor instead.
 func (*FollowResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FollowResult) GetTransfers() []*Snapshot {
@@ -1606,7 +1701,7 @@ type OwnersCall struct {
 
 func (x *OwnersCall) Reset() {
 	*x = OwnersCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[21]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +1713,7 @@ func (x *OwnersCall) String() string {
 func (*OwnersCall) ProtoMessage() {}
 
 func (x *OwnersCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[21]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +1726,7 @@ func (x *OwnersCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnersCall.ProtoReflect.Descriptor instead.
 func (*OwnersCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 type OwnersResult struct {
@@ -1642,7 +1737,7 @@ type OwnersResult struct {
 
 func (x *OwnersResult) Reset() {
 	*x = OwnersResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[22]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1749,7 @@ func (x *OwnersResult) String() string {
 func (*OwnersResult) ProtoMessage() {}
 
 func (x *OwnersResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[22]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1762,7 @@ func (x *OwnersResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnersResult.ProtoReflect.Descriptor instead.
 func (*OwnersResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 // StatusCall requests the status of a node's work.
@@ -1681,7 +1776,7 @@ type StatusCall struct {
 
 func (x *StatusCall) Reset() {
 	*x = StatusCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[23]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1693,7 +1788,7 @@ func (x *StatusCall) String() string {
 func (*StatusCall) ProtoMessage() {}
 
 func (x *StatusCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[23]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1706,7 +1801,7 @@ func (x *StatusCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusCall.ProtoReflect.Descriptor instead.
 func (*StatusCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StatusCall) GetNamespace() string {
@@ -1737,7 +1832,7 @@ type StatusResult struct {
 
 func (x *StatusResult) Reset() {
 	*x = StatusResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[24]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +1844,7 @@ func (x *StatusResult) String() string {
 func (*StatusResult) ProtoMessage() {}
 
 func (x *StatusResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[24]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +1857,7 @@ func (x *StatusResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResult.ProtoReflect.Descriptor instead.
 func (*StatusResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StatusResult) GetShards() int32 {
@@ -1825,7 +1920,7 @@ type RoleCall struct {
 
 func (x *RoleCall) Reset() {
 	*x = RoleCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[25]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1932,7 @@ func (x *RoleCall) String() string {
 func (*RoleCall) ProtoMessage() {}
 
 func (x *RoleCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[25]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1945,7 @@ func (x *RoleCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleCall.ProtoReflect.Descriptor instead.
 func (*RoleCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RoleCall) GetDraining() bool {
@@ -1875,7 +1970,7 @@ type RoleResult struct {
 
 func (x *RoleResult) Reset() {
 	*x = RoleResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1887,7 +1982,7 @@ func (x *RoleResult) String() string {
 func (*RoleResult) ProtoMessage() {}
 
 func (x *RoleResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1900,7 +1995,7 @@ func (x *RoleResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleResult.ProtoReflect.Descriptor instead.
 func (*RoleResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 // HostLimitCall reports how many connections the caller needs to each origin host. It is sent to
@@ -1914,7 +2009,7 @@ type HostLimitCall struct {
 
 func (x *HostLimitCall) Reset() {
 	*x = HostLimitCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1926,7 +2021,7 @@ func (x *HostLimitCall) String() string {
 func (*HostLimitCall) ProtoMessage() {}
 
 func (x *HostLimitCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1939,7 +2034,7 @@ func (x *HostLimitCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimitCall.ProtoReflect.Descriptor instead.
 func (*HostLimitCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HostLimitCall) GetDemands() []*HostDemand {
@@ -1978,7 +2073,7 @@ type HostDemand struct {
 
 func (x *HostDemand) Reset() {
 	*x = HostDemand{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1990,7 +2085,7 @@ func (x *HostDemand) String() string {
 func (*HostDemand) ProtoMessage() {}
 
 func (x *HostDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2003,7 +2098,7 @@ func (x *HostDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostDemand.ProtoReflect.Descriptor instead.
 func (*HostDemand) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HostDemand) GetHost() string {
@@ -2094,7 +2189,7 @@ type HostLimits struct {
 
 func (x *HostLimits) Reset() {
 	*x = HostLimits{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2106,7 +2201,7 @@ func (x *HostLimits) String() string {
 func (*HostLimits) ProtoMessage() {}
 
 func (x *HostLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2119,7 +2214,7 @@ func (x *HostLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimits.ProtoReflect.Descriptor instead.
 func (*HostLimits) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HostLimits) GetConnections() int64 {
@@ -2148,7 +2243,7 @@ type HostWarning struct {
 
 func (x *HostWarning) Reset() {
 	*x = HostWarning{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2255,7 @@ func (x *HostWarning) String() string {
 func (*HostWarning) ProtoMessage() {}
 
 func (x *HostWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2268,7 @@ func (x *HostWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostWarning.ProtoReflect.Descriptor instead.
 func (*HostWarning) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HostWarning) GetNamespace() string {
@@ -2206,7 +2301,7 @@ type HostLimitResult struct {
 
 func (x *HostLimitResult) Reset() {
 	*x = HostLimitResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2218,7 +2313,7 @@ func (x *HostLimitResult) String() string {
 func (*HostLimitResult) ProtoMessage() {}
 
 func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2326,7 @@ func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimitResult.ProtoReflect.Descriptor instead.
 func (*HostLimitResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HostLimitResult) GetLeases() []*HostLease {
@@ -2262,7 +2357,7 @@ type HostLease struct {
 
 func (x *HostLease) Reset() {
 	*x = HostLease{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2274,7 +2369,7 @@ func (x *HostLease) String() string {
 func (*HostLease) ProtoMessage() {}
 
 func (x *HostLease) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2287,7 +2382,7 @@ func (x *HostLease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLease.ProtoReflect.Descriptor instead.
 func (*HostLease) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HostLease) GetHost() string {
@@ -2355,7 +2450,7 @@ type HostsCall struct {
 
 func (x *HostsCall) Reset() {
 	*x = HostsCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2367,7 +2462,7 @@ func (x *HostsCall) String() string {
 func (*HostsCall) ProtoMessage() {}
 
 func (x *HostsCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2380,7 +2475,7 @@ func (x *HostsCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsCall.ProtoReflect.Descriptor instead.
 func (*HostsCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 type HostsResult struct {
@@ -2392,7 +2487,7 @@ type HostsResult struct {
 
 func (x *HostsResult) Reset() {
 	*x = HostsResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2404,7 +2499,7 @@ func (x *HostsResult) String() string {
 func (*HostsResult) ProtoMessage() {}
 
 func (x *HostsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2417,7 +2512,7 @@ func (x *HostsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult.ProtoReflect.Descriptor instead.
 func (*HostsResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HostsResult) GetHosts() []*HostsResult_Host {
@@ -2442,7 +2537,7 @@ type EntityCall struct {
 
 func (x *EntityCall) Reset() {
 	*x = EntityCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2549,7 @@ func (x *EntityCall) String() string {
 func (*EntityCall) ProtoMessage() {}
 
 func (x *EntityCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2562,7 @@ func (x *EntityCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityCall.ProtoReflect.Descriptor instead.
 func (*EntityCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EntityCall) GetKind() string {
@@ -2511,7 +2606,7 @@ type EntityResult struct {
 
 func (x *EntityResult) Reset() {
 	*x = EntityResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2618,7 @@ func (x *EntityResult) String() string {
 func (*EntityResult) ProtoMessage() {}
 
 func (x *EntityResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2631,7 @@ func (x *EntityResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityResult.ProtoReflect.Descriptor instead.
 func (*EntityResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EntityResult) GetBody() []byte {
@@ -2581,7 +2676,7 @@ type EntityListCall struct {
 
 func (x *EntityListCall) Reset() {
 	*x = EntityListCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2593,7 +2688,7 @@ func (x *EntityListCall) String() string {
 func (*EntityListCall) ProtoMessage() {}
 
 func (x *EntityListCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2606,7 +2701,7 @@ func (x *EntityListCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListCall.ProtoReflect.Descriptor instead.
 func (*EntityListCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EntityListCall) GetKind() string {
@@ -2652,7 +2747,7 @@ type EntityListResult struct {
 
 func (x *EntityListResult) Reset() {
 	*x = EntityListResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +2759,7 @@ func (x *EntityListResult) String() string {
 func (*EntityListResult) ProtoMessage() {}
 
 func (x *EntityListResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +2772,7 @@ func (x *EntityListResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListResult.ProtoReflect.Descriptor instead.
 func (*EntityListResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EntityListResult) GetIds() []string {
@@ -2723,7 +2818,7 @@ type CensusCall struct {
 
 func (x *CensusCall) Reset() {
 	*x = CensusCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2735,7 +2830,7 @@ func (x *CensusCall) String() string {
 func (*CensusCall) ProtoMessage() {}
 
 func (x *CensusCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2748,7 +2843,7 @@ func (x *CensusCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusCall.ProtoReflect.Descriptor instead.
 func (*CensusCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CensusCall) GetGroup() string {
@@ -2792,7 +2887,7 @@ type CensusResult struct {
 
 func (x *CensusResult) Reset() {
 	*x = CensusResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2804,7 +2899,7 @@ func (x *CensusResult) String() string {
 func (*CensusResult) ProtoMessage() {}
 
 func (x *CensusResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2817,7 +2912,7 @@ func (x *CensusResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusResult.ProtoReflect.Descriptor instead.
 func (*CensusResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CensusResult) GetMembers() []*Member {
@@ -2865,7 +2960,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2877,7 +2972,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2890,7 +2985,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Member) GetId() string {
@@ -2983,7 +3078,7 @@ type TurnCall struct {
 
 func (x *TurnCall) Reset() {
 	*x = TurnCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2995,7 +3090,7 @@ func (x *TurnCall) String() string {
 func (*TurnCall) ProtoMessage() {}
 
 func (x *TurnCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3008,7 +3103,7 @@ func (x *TurnCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnCall.ProtoReflect.Descriptor instead.
 func (*TurnCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TurnCall) GetId() string {
@@ -3051,7 +3146,7 @@ type CompletionState struct {
 
 func (x *CompletionState) Reset() {
 	*x = CompletionState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3158,7 @@ func (x *CompletionState) String() string {
 func (*CompletionState) ProtoMessage() {}
 
 func (x *CompletionState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3171,7 @@ func (x *CompletionState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionState.ProtoReflect.Descriptor instead.
 func (*CompletionState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CompletionState) GetGroup() *v1.CompletionGroup {
@@ -3148,7 +3243,7 @@ type TaskState struct {
 
 func (x *TaskState) Reset() {
 	*x = TaskState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3160,7 +3255,7 @@ func (x *TaskState) String() string {
 func (*TaskState) ProtoMessage() {}
 
 func (x *TaskState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3173,7 +3268,7 @@ func (x *TaskState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
 func (*TaskState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TaskState) GetTask() *v1.Task {
@@ -3215,7 +3310,7 @@ type GroupState struct {
 
 func (x *GroupState) Reset() {
 	*x = GroupState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3322,7 @@ func (x *GroupState) String() string {
 func (*GroupState) ProtoMessage() {}
 
 func (x *GroupState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3335,7 @@ func (x *GroupState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupState.ProtoReflect.Descriptor instead.
 func (*GroupState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GroupState) GetGroup() *v1.Group {
@@ -3311,7 +3406,7 @@ type MemberCall struct {
 
 func (x *MemberCall) Reset() {
 	*x = MemberCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3323,7 +3418,7 @@ func (x *MemberCall) String() string {
 func (*MemberCall) ProtoMessage() {}
 
 func (x *MemberCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3431,7 @@ func (x *MemberCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberCall.ProtoReflect.Descriptor instead.
 func (*MemberCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MemberCall) GetId() string {
@@ -3369,7 +3464,7 @@ type GroupChange struct {
 
 func (x *GroupChange) Reset() {
 	*x = GroupChange{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3476,7 @@ func (x *GroupChange) String() string {
 func (*GroupChange) ProtoMessage() {}
 
 func (x *GroupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3489,7 @@ func (x *GroupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChange.ProtoReflect.Descriptor instead.
 func (*GroupChange) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GroupChange) GetEtag() string {
@@ -3457,7 +3552,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3469,7 +3564,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3482,7 +3577,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Move) GetId() string {
@@ -3515,7 +3610,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3527,7 +3622,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3540,7 +3635,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 // ShareCall requests bandwidth from the node that distributes the rate of a network link. The node
@@ -3557,7 +3652,7 @@ type ShareCall struct {
 
 func (x *ShareCall) Reset() {
 	*x = ShareCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3664,7 @@ func (x *ShareCall) String() string {
 func (*ShareCall) ProtoMessage() {}
 
 func (x *ShareCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3677,7 @@ func (x *ShareCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareCall.ProtoReflect.Descriptor instead.
 func (*ShareCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ShareCall) GetLink() string {
@@ -3614,7 +3709,7 @@ type ShareResult struct {
 
 func (x *ShareResult) Reset() {
 	*x = ShareResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3626,7 +3721,7 @@ func (x *ShareResult) String() string {
 func (*ShareResult) ProtoMessage() {}
 
 func (x *ShareResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3639,7 +3734,7 @@ func (x *ShareResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareResult.ProtoReflect.Descriptor instead.
 func (*ShareResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 // LeadCall asks which transfer is the leader for the content that key identifies, that is, which
@@ -3656,7 +3751,7 @@ type LeadCall struct {
 
 func (x *LeadCall) Reset() {
 	*x = LeadCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3763,7 @@ func (x *LeadCall) String() string {
 func (*LeadCall) ProtoMessage() {}
 
 func (x *LeadCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3776,7 @@ func (x *LeadCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadCall.ProtoReflect.Descriptor instead.
 func (*LeadCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LeadCall) GetKey() []byte {
@@ -3714,7 +3809,7 @@ type LeadResult struct {
 
 func (x *LeadResult) Reset() {
 	*x = LeadResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3726,7 +3821,7 @@ func (x *LeadResult) String() string {
 func (*LeadResult) ProtoMessage() {}
 
 func (x *LeadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3739,7 +3834,7 @@ func (x *LeadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadResult.ProtoReflect.Descriptor instead.
 func (*LeadResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *LeadResult) GetId() string {
@@ -3762,7 +3857,7 @@ type HostDemand_Claim struct {
 
 func (x *HostDemand_Claim) Reset() {
 	*x = HostDemand_Claim{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[58]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3774,7 +3869,7 @@ func (x *HostDemand_Claim) String() string {
 func (*HostDemand_Claim) ProtoMessage() {}
 
 func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[58]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3787,7 +3882,7 @@ func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostDemand_Claim.ProtoReflect.Descriptor instead.
 func (*HostDemand_Claim) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28, 0}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29, 0}
 }
 
 func (x *HostDemand_Claim) GetNamespace() string {
@@ -3829,7 +3924,7 @@ type HostsResult_Waiting struct {
 
 func (x *HostsResult_Waiting) Reset() {
 	*x = HostsResult_Waiting{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3841,7 +3936,7 @@ func (x *HostsResult_Waiting) String() string {
 func (*HostsResult_Waiting) ProtoMessage() {}
 
 func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3854,7 +3949,7 @@ func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult_Waiting.ProtoReflect.Descriptor instead.
 func (*HostsResult_Waiting) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34, 0}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35, 0}
 }
 
 func (x *HostsResult_Waiting) GetNamespace() string {
@@ -3894,7 +3989,7 @@ type HostsResult_Host struct {
 
 func (x *HostsResult_Host) Reset() {
 	*x = HostsResult_Host{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3906,7 +4001,7 @@ func (x *HostsResult_Host) String() string {
 func (*HostsResult_Host) ProtoMessage() {}
 
 func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3919,7 +4014,7 @@ func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult_Host.ProtoReflect.Descriptor instead.
 func (*HostsResult_Host) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34, 1}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35, 1}
 }
 
 func (x *HostsResult_Host) GetHost() string {
@@ -3986,7 +4081,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"CreateCall\x126\n" +
 	"\btransfer\x18\x01 \x01(\v2\x1a.godwit.record.v1.TransferR\btransfer\x12\x18\n" +
-	"\areplace\x18\x02 \x01(\bR\areplace\"\xea\x03\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\"\xa0\x04\n" +
 	"\vCommandCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x120\n" +
@@ -3998,7 +4093,8 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06update\x18\b \x01(\v2\x19.godwit.cluster.v1.UpdateH\x00R\x06update\x12B\n" +
 	"\vacknowledge\x18\t \x01(\v2\x1e.godwit.cluster.v1.AcknowledgeH\x00R\vacknowledge\x123\n" +
 	"\x06delete\x18\n" +
-	" \x01(\v2\x19.godwit.cluster.v1.DeleteH\x00R\x06deleteB\t\n" +
+	" \x01(\v2\x19.godwit.cluster.v1.DeleteH\x00R\x06delete\x124\n" +
+	"\x06supply\x18\x8c\x01 \x01(\v2\x19.godwit.cluster.v1.SupplyH\x00R\x06supplyB\t\n" +
 	"\acommand\"\a\n" +
 	"\x05Start\"'\n" +
 	"\x05Pause\x12\x1e\n" +
@@ -4008,7 +4104,10 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06Resume\"\a\n" +
 	"\x05Retry\"\r\n" +
 	"\vAcknowledge\"\b\n" +
-	"\x06Delete\"0\n" +
+	"\x06Delete\"I\n" +
+	"\x06Supply\x12\x16\n" +
+	"\x06source\x18\x01 \x01(\tR\x06source\x12'\n" +
+	"\x03pin\x18\x02 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"0\n" +
 	"\x06Cancel\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa1\x05\n" +
@@ -4063,7 +4162,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\areasons\x18\x03 \x03(\tR\areasons\x12-\n" +
 	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
 	"\telsewhere\x18\x05 \x01(\bR\telsewhere\x12\x16\n" +
-	"\x06holder\x18\x06 \x01(\tR\x06holder\"\xd2\x02\n" +
+	"\x06holder\x18\x06 \x01(\tR\x06holder\"\xed\x02\n" +
 	"\bSnapshot\x126\n" +
 	"\btransfer\x18\x01 \x01(\v2\x1a.godwit.record.v1.TransferR\btransfer\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\tR\x06source\x12\x18\n" +
@@ -4076,10 +4175,11 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\aon_wire\x18\t \x01(\x03R\x06onWire\x12\x1a\n" +
 	"\bsequence\x18\n" +
 	" \x01(\x04R\bsequence\x12\x1a\n" +
-	"\bresolver\x18\v \x01(\tR\bresolver\"7\n" +
+	"\bresolver\x18\v \x01(\tR\bresolver\x12\x19\n" +
+	"\awebhook\x18\x8c\x01 \x01(\tR\awebhook\"7\n" +
 	"\x05Range\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x16\n" +
-	"\x06length\x18\x02 \x01(\x03R\x06length\"\x95\x05\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length\"\xac\x05\n" +
 	"\bListCall\x12\x1a\n" +
 	"\bstatuses\x18\x01 \x03(\tR\bstatuses\x12?\n" +
 	"\x06labels\x18\x02 \x03(\v2'.godwit.cluster.v1.ListCall.LabelsEntryR\x06labels\x12\x1c\n" +
@@ -4101,10 +4201,11 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x0eattention_code\x18\x0f \x01(\tR\rattentionCode\x12\x14\n" +
 	"\x05brief\x18\x11 \x01(\bR\x05brief\x12\"\n" +
 	"\fdestinations\x18\x12 \x03(\tR\fdestinations\x12\x1c\n" +
-	"\tnamespace\x18\x13 \x01(\tR\tnamespace\x1a9\n" +
+	"\tnamespace\x18\x13 \x01(\tR\tnamespace\x12\x15\n" +
+	"\x05kinds\x18\x8c\x01 \x03(\tR\x05kinds\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xc9\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xe3\x01\n" +
 	"\n" +
 	"ListResult\x129\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x1b.godwit.cluster.v1.SnapshotR\ttransfers\x12\x12\n" +
@@ -4112,7 +4213,8 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06shards\x18\x03 \x01(\fR\x06shards\x12-\n" +
 	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12%\n" +
 	"\x0eall_namespaces\x18\n" +
-	" \x01(\bR\rallNamespaces\"$\n" +
+	" \x01(\bR\rallNamespaces\x12\x18\n" +
+	"\aby_kind\x18\x8c\x01 \x01(\bR\x06byKind\"$\n" +
 	"\n" +
 	"FollowCall\x12\x16\n" +
 	"\x06reader\x18\x01 \x01(\tR\x06reader\"_\n" +
@@ -4337,7 +4439,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -4347,121 +4449,125 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*Retry)(nil),                 // 5: godwit.cluster.v1.Retry
 	(*Acknowledge)(nil),           // 6: godwit.cluster.v1.Acknowledge
 	(*Delete)(nil),                // 7: godwit.cluster.v1.Delete
-	(*Cancel)(nil),                // 8: godwit.cluster.v1.Cancel
-	(*Update)(nil),                // 9: godwit.cluster.v1.Update
-	(*GetCall)(nil),               // 10: godwit.cluster.v1.GetCall
-	(*ExplainCall)(nil),           // 11: godwit.cluster.v1.ExplainCall
-	(*PieceCall)(nil),             // 12: godwit.cluster.v1.PieceCall
-	(*PieceResult)(nil),           // 13: godwit.cluster.v1.PieceResult
-	(*Result)(nil),                // 14: godwit.cluster.v1.Result
-	(*Snapshot)(nil),              // 15: godwit.cluster.v1.Snapshot
-	(*Range)(nil),                 // 16: godwit.cluster.v1.Range
-	(*ListCall)(nil),              // 17: godwit.cluster.v1.ListCall
-	(*ListResult)(nil),            // 18: godwit.cluster.v1.ListResult
-	(*FollowCall)(nil),            // 19: godwit.cluster.v1.FollowCall
-	(*FollowResult)(nil),          // 20: godwit.cluster.v1.FollowResult
-	(*OwnersCall)(nil),            // 21: godwit.cluster.v1.OwnersCall
-	(*OwnersResult)(nil),          // 22: godwit.cluster.v1.OwnersResult
-	(*StatusCall)(nil),            // 23: godwit.cluster.v1.StatusCall
-	(*StatusResult)(nil),          // 24: godwit.cluster.v1.StatusResult
-	(*RoleCall)(nil),              // 25: godwit.cluster.v1.RoleCall
-	(*RoleResult)(nil),            // 26: godwit.cluster.v1.RoleResult
-	(*HostLimitCall)(nil),         // 27: godwit.cluster.v1.HostLimitCall
-	(*HostDemand)(nil),            // 28: godwit.cluster.v1.HostDemand
-	(*HostLimits)(nil),            // 29: godwit.cluster.v1.HostLimits
-	(*HostWarning)(nil),           // 30: godwit.cluster.v1.HostWarning
-	(*HostLimitResult)(nil),       // 31: godwit.cluster.v1.HostLimitResult
-	(*HostLease)(nil),             // 32: godwit.cluster.v1.HostLease
-	(*HostsCall)(nil),             // 33: godwit.cluster.v1.HostsCall
-	(*HostsResult)(nil),           // 34: godwit.cluster.v1.HostsResult
-	(*EntityCall)(nil),            // 35: godwit.cluster.v1.EntityCall
-	(*EntityResult)(nil),          // 36: godwit.cluster.v1.EntityResult
-	(*EntityListCall)(nil),        // 37: godwit.cluster.v1.EntityListCall
-	(*EntityListResult)(nil),      // 38: godwit.cluster.v1.EntityListResult
-	(*CensusCall)(nil),            // 39: godwit.cluster.v1.CensusCall
-	(*CensusResult)(nil),          // 40: godwit.cluster.v1.CensusResult
-	(*Member)(nil),                // 41: godwit.cluster.v1.Member
-	(*TurnCall)(nil),              // 42: godwit.cluster.v1.TurnCall
-	(*CompletionState)(nil),       // 43: godwit.cluster.v1.CompletionState
-	(*TaskState)(nil),             // 44: godwit.cluster.v1.TaskState
-	(*GroupState)(nil),            // 45: godwit.cluster.v1.GroupState
-	(*MemberCall)(nil),            // 46: godwit.cluster.v1.MemberCall
-	(*GroupChange)(nil),           // 47: godwit.cluster.v1.GroupChange
-	(*Move)(nil),                  // 48: godwit.cluster.v1.Move
-	(*Empty)(nil),                 // 49: godwit.cluster.v1.Empty
-	(*ShareCall)(nil),             // 50: godwit.cluster.v1.ShareCall
-	(*ShareResult)(nil),           // 51: godwit.cluster.v1.ShareResult
-	(*LeadCall)(nil),              // 52: godwit.cluster.v1.LeadCall
-	(*LeadResult)(nil),            // 53: godwit.cluster.v1.LeadResult
-	nil,                           // 54: godwit.cluster.v1.ListCall.LabelsEntry
-	nil,                           // 55: godwit.cluster.v1.StatusResult.TransfersEntry
-	nil,                           // 56: godwit.cluster.v1.StatusResult.AttentionEntry
-	nil,                           // 57: godwit.cluster.v1.StatusResult.RatesEntry
-	(*HostDemand_Claim)(nil),      // 58: godwit.cluster.v1.HostDemand.Claim
-	nil,                           // 59: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	nil,                           // 60: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	(*HostsResult_Waiting)(nil),   // 61: godwit.cluster.v1.HostsResult.Waiting
-	(*HostsResult_Host)(nil),      // 62: godwit.cluster.v1.HostsResult.Host
-	(*v1.Transfer)(nil),           // 63: godwit.record.v1.Transfer
-	(*timestamppb.Timestamp)(nil), // 64: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 65: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 66: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 67: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 68: godwit.record.v1.Group
+	(*Supply)(nil),                // 8: godwit.cluster.v1.Supply
+	(*Cancel)(nil),                // 9: godwit.cluster.v1.Cancel
+	(*Update)(nil),                // 10: godwit.cluster.v1.Update
+	(*GetCall)(nil),               // 11: godwit.cluster.v1.GetCall
+	(*ExplainCall)(nil),           // 12: godwit.cluster.v1.ExplainCall
+	(*PieceCall)(nil),             // 13: godwit.cluster.v1.PieceCall
+	(*PieceResult)(nil),           // 14: godwit.cluster.v1.PieceResult
+	(*Result)(nil),                // 15: godwit.cluster.v1.Result
+	(*Snapshot)(nil),              // 16: godwit.cluster.v1.Snapshot
+	(*Range)(nil),                 // 17: godwit.cluster.v1.Range
+	(*ListCall)(nil),              // 18: godwit.cluster.v1.ListCall
+	(*ListResult)(nil),            // 19: godwit.cluster.v1.ListResult
+	(*FollowCall)(nil),            // 20: godwit.cluster.v1.FollowCall
+	(*FollowResult)(nil),          // 21: godwit.cluster.v1.FollowResult
+	(*OwnersCall)(nil),            // 22: godwit.cluster.v1.OwnersCall
+	(*OwnersResult)(nil),          // 23: godwit.cluster.v1.OwnersResult
+	(*StatusCall)(nil),            // 24: godwit.cluster.v1.StatusCall
+	(*StatusResult)(nil),          // 25: godwit.cluster.v1.StatusResult
+	(*RoleCall)(nil),              // 26: godwit.cluster.v1.RoleCall
+	(*RoleResult)(nil),            // 27: godwit.cluster.v1.RoleResult
+	(*HostLimitCall)(nil),         // 28: godwit.cluster.v1.HostLimitCall
+	(*HostDemand)(nil),            // 29: godwit.cluster.v1.HostDemand
+	(*HostLimits)(nil),            // 30: godwit.cluster.v1.HostLimits
+	(*HostWarning)(nil),           // 31: godwit.cluster.v1.HostWarning
+	(*HostLimitResult)(nil),       // 32: godwit.cluster.v1.HostLimitResult
+	(*HostLease)(nil),             // 33: godwit.cluster.v1.HostLease
+	(*HostsCall)(nil),             // 34: godwit.cluster.v1.HostsCall
+	(*HostsResult)(nil),           // 35: godwit.cluster.v1.HostsResult
+	(*EntityCall)(nil),            // 36: godwit.cluster.v1.EntityCall
+	(*EntityResult)(nil),          // 37: godwit.cluster.v1.EntityResult
+	(*EntityListCall)(nil),        // 38: godwit.cluster.v1.EntityListCall
+	(*EntityListResult)(nil),      // 39: godwit.cluster.v1.EntityListResult
+	(*CensusCall)(nil),            // 40: godwit.cluster.v1.CensusCall
+	(*CensusResult)(nil),          // 41: godwit.cluster.v1.CensusResult
+	(*Member)(nil),                // 42: godwit.cluster.v1.Member
+	(*TurnCall)(nil),              // 43: godwit.cluster.v1.TurnCall
+	(*CompletionState)(nil),       // 44: godwit.cluster.v1.CompletionState
+	(*TaskState)(nil),             // 45: godwit.cluster.v1.TaskState
+	(*GroupState)(nil),            // 46: godwit.cluster.v1.GroupState
+	(*MemberCall)(nil),            // 47: godwit.cluster.v1.MemberCall
+	(*GroupChange)(nil),           // 48: godwit.cluster.v1.GroupChange
+	(*Move)(nil),                  // 49: godwit.cluster.v1.Move
+	(*Empty)(nil),                 // 50: godwit.cluster.v1.Empty
+	(*ShareCall)(nil),             // 51: godwit.cluster.v1.ShareCall
+	(*ShareResult)(nil),           // 52: godwit.cluster.v1.ShareResult
+	(*LeadCall)(nil),              // 53: godwit.cluster.v1.LeadCall
+	(*LeadResult)(nil),            // 54: godwit.cluster.v1.LeadResult
+	nil,                           // 55: godwit.cluster.v1.ListCall.LabelsEntry
+	nil,                           // 56: godwit.cluster.v1.StatusResult.TransfersEntry
+	nil,                           // 57: godwit.cluster.v1.StatusResult.AttentionEntry
+	nil,                           // 58: godwit.cluster.v1.StatusResult.RatesEntry
+	(*HostDemand_Claim)(nil),      // 59: godwit.cluster.v1.HostDemand.Claim
+	nil,                           // 60: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	nil,                           // 61: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	(*HostsResult_Waiting)(nil),   // 62: godwit.cluster.v1.HostsResult.Waiting
+	(*HostsResult_Host)(nil),      // 63: godwit.cluster.v1.HostsResult.Host
+	(*v1.Transfer)(nil),           // 64: godwit.record.v1.Transfer
+	(*v1.Pin)(nil),                // 65: godwit.record.v1.Pin
+	(*timestamppb.Timestamp)(nil), // 66: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 67: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 68: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 69: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 70: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	63, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	64, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
-	8,  // 4: godwit.cluster.v1.CommandCall.cancel:type_name -> godwit.cluster.v1.Cancel
+	9,  // 4: godwit.cluster.v1.CommandCall.cancel:type_name -> godwit.cluster.v1.Cancel
 	5,  // 5: godwit.cluster.v1.CommandCall.retry:type_name -> godwit.cluster.v1.Retry
-	9,  // 6: godwit.cluster.v1.CommandCall.update:type_name -> godwit.cluster.v1.Update
+	10, // 6: godwit.cluster.v1.CommandCall.update:type_name -> godwit.cluster.v1.Update
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
-	64, // 9: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
-	15, // 10: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	65, // 11: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	63, // 12: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
-	16, // 13: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
-	54, // 14: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
-	15, // 15: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	65, // 16: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
-	15, // 17: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	55, // 18: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
-	56, // 19: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
-	57, // 20: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
-	28, // 21: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	64, // 22: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
-	58, // 23: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
-	59, // 24: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	29, // 25: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
-	30, // 26: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
-	29, // 27: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
-	32, // 28: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	64, // 29: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	60, // 30: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	29, // 31: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
-	30, // 32: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
-	62, // 33: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
-	65, // 34: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
-	41, // 35: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	64, // 36: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	64, // 37: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	66, // 38: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	67, // 39: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	68, // 40: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	48, // 41: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	64, // 42: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	64, // 43: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	29, // 44: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
-	29, // 45: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
-	61, // 46: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
-	47, // [47:47] is the sub-list for method output_type
-	47, // [47:47] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	8,  // 9: godwit.cluster.v1.CommandCall.supply:type_name -> godwit.cluster.v1.Supply
+	65, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
+	66, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	16, // 12: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
+	67, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	64, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	17, // 15: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
+	55, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
+	16, // 17: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
+	67, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	16, // 19: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
+	56, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
+	57, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
+	58, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
+	29, // 23: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
+	66, // 24: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	59, // 25: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
+	60, // 26: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	30, // 27: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
+	31, // 28: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
+	30, // 29: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
+	33, // 30: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
+	66, // 31: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	61, // 32: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	30, // 33: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
+	31, // 34: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
+	63, // 35: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
+	67, // 36: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	42, // 37: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
+	66, // 38: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	66, // 39: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	68, // 40: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	69, // 41: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	70, // 42: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	49, // 43: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	66, // 44: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	66, // 45: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	30, // 46: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
+	30, // 47: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
+	62, // 48: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
+	49, // [49:49] is the sub-list for method output_type
+	49, // [49:49] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_peer_proto_init() }
@@ -4478,16 +4584,17 @@ func file_godwit_cluster_v1_peer_proto_init() {
 		(*CommandCall_Update)(nil),
 		(*CommandCall_Acknowledge)(nil),
 		(*CommandCall_Delete)(nil),
+		(*CommandCall_Supply)(nil),
 	}
-	file_godwit_cluster_v1_peer_proto_msgTypes[9].OneofWrappers = []any{}
-	file_godwit_cluster_v1_peer_proto_msgTypes[47].OneofWrappers = []any{}
+	file_godwit_cluster_v1_peer_proto_msgTypes[10].OneofWrappers = []any{}
+	file_godwit_cluster_v1_peer_proto_msgTypes[48].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   63,
+			NumMessages:   64,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1576,8 +1576,10 @@ type Spec struct {
 	DestinationAccount *Account    `protobuf:"bytes,61,opt,name=destination_account,json=destinationAccount,proto3" json:"destination_account,omitempty"`
 	SourceLimits       *HostLimits `protobuf:"bytes,120,opt,name=source_limits,json=sourceLimits,proto3" json:"source_limits,omitempty"`
 	DestinationLimits  *HostLimits `protobuf:"bytes,121,opt,name=destination_limits,json=destinationLimits,proto3" json:"destination_limits,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// A client sends the content after it has created the transfer.
+	Stream        bool `protobuf:"varint,140,opt,name=stream,proto3" json:"stream,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Spec) Reset() {
@@ -1951,6 +1953,13 @@ func (x *Spec) GetDestinationLimits() *HostLimits {
 		return x.DestinationLimits
 	}
 	return nil
+}
+
+func (x *Spec) GetStream() bool {
+	if x != nil {
+		return x.Stream
+	}
+	return false
 }
 
 // HostLimits are the limits that a user has set for the requests to a server or a bucket.
@@ -2497,7 +2506,9 @@ type Secret struct {
 	SourceHeaders []*Header `protobuf:"bytes,14,rep,name=source_headers,json=sourceHeaders,proto3" json:"source_headers,omitempty"`
 	SourceNetwork *Network  `protobuf:"bytes,15,opt,name=source_network,json=sourceNetwork,proto3" json:"source_network,omitempty"`
 	// The metadata of the generation's content.
-	Metadata      *Metadata `protobuf:"bytes,16,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	Metadata *Metadata `protobuf:"bytes,16,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	// The receiver of the event about the end of the transfer.
+	Webhook       *TaskSpec `protobuf:"bytes,140,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2640,6 +2651,13 @@ func (x *Secret) GetSourceNetwork() *Network {
 func (x *Secret) GetMetadata() *Metadata {
 	if x != nil {
 		return x.Metadata
+	}
+	return nil
+}
+
+func (x *Secret) GetWebhook() *TaskSpec {
+	if x != nil {
+		return x.Webhook
 	}
 	return nil
 }
@@ -4015,9 +4033,10 @@ type CompletionGroup struct {
 	// The records under members/<id>/ that list members, one per line, while the group is open.
 	MemberPages []string `protobuf:"bytes,28,rep,name=member_pages,json=memberPages,proto3" json:"member_pages,omitempty"`
 	// The record format that the sealed task needs; 0 for a format below 3, or if it is not known.
-	MinFormat     uint32 `protobuf:"varint,29,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MinFormat        uint32 `protobuf:"varint,29,opt,name=min_format,json=minFormat,proto3" json:"min_format,omitempty"`
+	WebhookOnFailure bool   `protobuf:"varint,140,opt,name=webhook_on_failure,json=webhookOnFailure,proto3" json:"webhook_on_failure,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CompletionGroup) Reset() {
@@ -4251,6 +4270,13 @@ func (x *CompletionGroup) GetMinFormat() uint32 {
 		return x.MinFormat
 	}
 	return 0
+}
+
+func (x *CompletionGroup) GetWebhookOnFailure() bool {
+	if x != nil {
+		return x.WebhookOnFailure
+	}
+	return false
 }
 
 // TaskSpec describes the action of a task. It may hold credentials.
@@ -5732,7 +5758,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\x9c\x0f\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xb5\x0f\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5793,7 +5819,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x0esource_account\x18< \x01(\v2\x19.godwit.record.v1.AccountR\rsourceAccount\x12J\n" +
 	"\x13destination_account\x18= \x01(\v2\x19.godwit.record.v1.AccountR\x12destinationAccount\x12A\n" +
 	"\rsource_limits\x18x \x01(\v2\x1c.godwit.record.v1.HostLimitsR\fsourceLimits\x12K\n" +
-	"\x12destination_limits\x18y \x01(\v2\x1c.godwit.record.v1.HostLimitsR\x11destinationLimits\x1a9\n" +
+	"\x12destination_limits\x18y \x01(\v2\x1c.godwit.record.v1.HostLimitsR\x11destinationLimits\x12\x17\n" +
+	"\x06stream\x18\x8c\x01 \x01(\bR\x06stream\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -5846,7 +5873,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\asuccess\x18\x02 \x01(\tR\asuccess\x12\x18\n" +
 	"\afailure\x18\x03 \x01(\tR\afailure\x12\x10\n" +
 	"\x03tag\x18\x04 \x01(\tR\x03tag\x12\x15\n" +
-	"\x06ttl_ms\x18\x05 \x01(\x03R\x05ttlMs\"\xda\x05\n" +
+	"\x06ttl_ms\x18\x05 \x01(\x03R\x05ttlMs\"\x91\x06\n" +
 	"\x06Secret\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x18\n" +
 	"\amirrors\x18\x02 \x03(\tR\amirrors\x122\n" +
@@ -5864,7 +5891,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x0eobject_headers\x18\r \x03(\v2\x18.godwit.record.v1.HeaderR\robjectHeaders\x12?\n" +
 	"\x0esource_headers\x18\x0e \x03(\v2\x18.godwit.record.v1.HeaderR\rsourceHeaders\x12@\n" +
 	"\x0esource_network\x18\x0f \x01(\v2\x19.godwit.record.v1.NetworkR\rsourceNetwork\x126\n" +
-	"\bmetadata\x18\x10 \x01(\v2\x1a.godwit.record.v1.MetadataR\bmetadata\"\xc0\x03\n" +
+	"\bmetadata\x18\x10 \x01(\v2\x1a.godwit.record.v1.MetadataR\bmetadata\x125\n" +
+	"\awebhook\x18\x8c\x01 \x01(\v2\x1a.godwit.record.v1.TaskSpecR\awebhook\"\xc0\x03\n" +
 	"\bMetadata\x126\n" +
 	"\bmodified\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\bmodified\x12\x17\n" +
 	"\x04mode\x18\x02 \x01(\rH\x00R\x04mode\x88\x01\x01\x12!\n" +
@@ -6009,7 +6037,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x01(\tR\x05field\x12\x18\n" +
 	"\amessage\x18\x05 \x01(\tR\amessage\x12\x16\n" +
 	"\x06status\x18\x06 \x01(\x05R\x06status\x12$\n" +
-	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\xf9\b\n" +
+	"\x0eretry_after_ms\x18\a \x01(\x03R\fretryAfterMs\"\xa8\t\n" +
 	"\x0fCompletionGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x16\n" +
@@ -6043,7 +6071,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x03run\x18\x1b \x01(\tR\x03run\x12!\n" +
 	"\fmember_pages\x18\x1c \x03(\tR\vmemberPages\x12\x1d\n" +
 	"\n" +
-	"min_format\x18\x1d \x01(\rR\tminFormat\x1a9\n" +
+	"min_format\x18\x1d \x01(\rR\tminFormat\x12-\n" +
+	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bR\x10webhookOnFailure\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfc\x03\n" +
@@ -6306,74 +6335,75 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	27,  // 48: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
 	22,  // 49: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
 	21,  // 50: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	51,  // 51: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	47,  // 52: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	18,  // 53: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	24,  // 54: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	27,  // 55: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	18,  // 56: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	26,  // 57: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	51,  // 58: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	51,  // 59: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	29,  // 60: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	30,  // 61: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	30,  // 62: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	32,  // 63: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	18,  // 64: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	27,  // 65: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	51,  // 66: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	51,  // 67: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	48,  // 68: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	19,  // 69: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	51,  // 70: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	51,  // 71: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	51,  // 72: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	32,  // 73: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	13,  // 74: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	20,  // 75: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	51,  // 76: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	27,  // 77: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	36,  // 78: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	51,  // 79: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	51,  // 80: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	51,  // 81: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	32,  // 82: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	51,  // 83: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	51,  // 84: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	51,  // 85: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	51,  // 86: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	32,  // 87: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	49,  // 88: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	50,  // 89: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	51,  // 90: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	51,  // 91: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	39,  // 92: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	40,  // 93: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	51,  // 94: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	51,  // 95: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	51,  // 96: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	13,  // 97: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	20,  // 98: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	33,  // 99: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	34,  // 100: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	51,  // 101: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	51,  // 102: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	51,  // 103: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	51,  // 104: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	51,  // 105: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	44,  // 106: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	32,  // 107: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	41,  // 108: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	32,  // 109: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	45,  // 110: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	51,  // 111: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	51,  // 112: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	32,  // 113: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	114, // [114:114] is the sub-list for method output_type
-	114, // [114:114] is the sub-list for method input_type
-	114, // [114:114] is the sub-list for extension type_name
-	114, // [114:114] is the sub-list for extension extendee
-	0,   // [0:114] is the sub-list for field type_name
+	34,  // 51: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
+	51,  // 52: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	47,  // 53: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	18,  // 54: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	24,  // 55: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	27,  // 56: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	18,  // 57: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	26,  // 58: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	51,  // 59: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	51,  // 60: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	29,  // 61: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	30,  // 62: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	30,  // 63: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	32,  // 64: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	18,  // 65: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	27,  // 66: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	51,  // 67: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	51,  // 68: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	48,  // 69: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	19,  // 70: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	51,  // 71: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	51,  // 72: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	51,  // 73: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	32,  // 74: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	13,  // 75: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	20,  // 76: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	51,  // 77: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	27,  // 78: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	36,  // 79: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	51,  // 80: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	51,  // 81: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	51,  // 82: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	32,  // 83: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	51,  // 84: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	51,  // 85: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	51,  // 86: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	51,  // 87: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	32,  // 88: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	49,  // 89: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	50,  // 90: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	51,  // 91: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	51,  // 92: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	39,  // 93: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	40,  // 94: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	51,  // 95: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	51,  // 96: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	51,  // 97: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	13,  // 98: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	20,  // 99: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	33,  // 100: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	34,  // 101: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	51,  // 102: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	51,  // 103: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	51,  // 104: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	51,  // 105: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	51,  // 106: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	44,  // 107: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	32,  // 108: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	41,  // 109: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	32,  // 110: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	45,  // 111: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	51,  // 112: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	51,  // 113: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	32,  // 114: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	115, // [115:115] is the sub-list for method output_type
+	115, // [115:115] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }

@@ -1,0 +1,81 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+
+	"godwit/actors/record"
+	"godwit/node/apigate"
+	"godwit/node/translate"
+	"godwit/transfer/errcode"
+)
+
+// Streams serves the transfers whose content a client sends. Its errors are like those of [Engine].
+type Streams interface {
+	// NewSpoolURL returns the source for a new stream.
+	NewSpoolURL(ctx context.Context) (string, *errcode.Error)
+	// Supply stores the content of a stream and starts its transfer. The size is in bytes, or -1.
+	Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.Snapshot, error)
+}
+
+// putContent receives the content of a stream. It responds once the content is durable.
+func (s *service) putContent(w http.ResponseWriter, r *http.Request) {
+	ctx := r.Context()
+	id, e := transferID(ctx, r.PathValue("id"))
+	if e != nil {
+		s.refuseContent(ctx, w, r, id, e)
+		return
+	}
+	response, err := s.supply(w, r, id)
+	if err != nil {
+		s.refuseContent(ctx, w, r, id, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(http.StatusAccepted)
+	_, _ = w.Write(response)
+}
+
+// supply gives the body of a request to a transfer, and returns that transfer as JSON.
+func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]byte, error) {
+	if r.ContentLength > maxSpooled {
+		return nil, errSpoolLimit()
+	}
+	body, e := apigate.ContentBody(w, r)
+	if e != nil {
+		return nil, e
+	}
+	content := &sentContent{body: body}
+	snap, err := s.streams.Supply(r.Context(), id, content, r.ContentLength)
+	if err != nil {
+		return nil, cmp.Or(content.err, err)
+	}
+	return translate.JSONCodec("json").Marshal(translate.ToMessage(snap))
+}
+
+// sentContent bounds the body of a request, and remembers why it is incomplete.
+type sentContent struct {
+	body io.Reader
+	size int64
+	err  error
+}
+
+// Read implements [io.Reader].
+func (c *sentContent) Read(p []byte) (int, error) {
+	if c.err != nil {
+		return 0, c.err
+	}
+	n, err := c.body.Read(p)
+	c.size += int64(n)
+	switch {
+	case c.size > maxSpooled:
+		c.err = errSpoolLimit()
+	case err != nil && !errors.Is(err, io.EOF):
+		// The cause is not wrapped, because callers of io.ReadFull take io.ErrUnexpectedEOF for the end.
+		c.err = errcode.Errorf(errcode.Reset, "the request body was cut off or timed out; send the content again")
+	}
+	return n, cmp.Or(c.err, err)
+}

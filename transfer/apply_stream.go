@@ -1,0 +1,56 @@
+package transfer
+
+import (
+	"strings"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+const supplyOp = "send content to"
+
+// AwaitsContent reports whether the transfer is a stream whose content has not arrived.
+func (s *State) AwaitsContent() bool { return s.Spec.Stream && s.Phase == PhaseIdle }
+
+// CheckSupply returns why the transfer would refuse content of a size in bytes, which is negative if it
+// is unknown. It fails with state.conflict, or with an error of [request.Spec.CheckSize].
+func (s *State) CheckSupply(size int64) *errcode.Error {
+	m := machine{State: s}
+	switch {
+	case !s.Spec.Stream:
+		return m.conflict(supplyOp, "it has a source; create a transfer with upload.stream instead")
+	case s.Phase.Terminal():
+		return m.conflict(supplyOp, "it has ended")
+	case !s.AwaitsContent():
+		return m.conflict(supplyOp, "it already has its content")
+	case size < 0:
+		return nil
+	}
+	return s.Spec.CheckSize(supplyOp, size)
+}
+
+func (m *machine) onSupply(ev Supply) *errcode.Error {
+	source := place.Of(ev.Source)
+	if m.Spec.Source.Place == source {
+		return nil // the command was repeated
+	}
+	if e := m.CheckSupply(ev.Pin.Size); e != nil {
+		return e
+	}
+	if !strings.HasPrefix(source.URL(), m.Spec.Source.URL()) {
+		return m.conflict(supplyOp, "it was created again while the content was being sent")
+	}
+	spec := m.Spec
+	spec.Source.Place = source
+	if m.uploads() {
+		spec.Outgoing.SourcePin = ev.Pin
+	}
+	if e := request.CheckPresigned(&spec); e != nil {
+		return e
+	}
+	m.Spec = spec
+	m.queue(time.Time{})
+	return nil
+}

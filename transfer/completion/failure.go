@@ -1,0 +1,39 @@
+package completion
+
+import (
+	"encoding/json"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/task"
+)
+
+// maxUnsuccessful is how many members the event about a failed group names.
+const maxUnsuccessful = 100
+
+func checkWebhookOnFailure(s Spec) *errcode.Error {
+	if s.WebhookOnFailure && (s.Task == nil || s.Task.Kind != task.Webhook) {
+		return invalid(errcode.Field, "webhook_on_failure", "an event about a failure needs a webhook")
+	}
+	return nil
+}
+
+// reportFailure returns the effect that tells the group's webhook that the policy cannot be met. The task
+// has its own copy of the data, because the group has ended and may be replaced before the delivery.
+func (m *machine) reportFailure(cause *errcode.Error) Notify {
+	named := m.Unsuccessful[:min(len(m.Unsuccessful), maxUnsuccessful)]
+	data := map[string]any{
+		"id":           namespace.Plain(m.Spec.ID),
+		"status":       PhaseFailed,
+		"error":        map[string]any{"code": cause.Code, "message": cause.Message},
+		"members":      map[string]int{"total": len(m.Members), "completed": m.Completed, "failed": m.Failed, "canceled": m.Canceled},
+		"unsuccessful": append([]string{}, namespace.PlainAll(named)...),
+	}
+	if len(m.Spec.Labels) > 0 {
+		data["labels"] = m.Spec.Labels
+	}
+	text, _ := json.Marshal(data) // strings and numbers cannot fail
+	spec := *m.Spec.Task
+	spec.Text = string(text)
+	return Notify{Index: len(m.Spec.Notifications), ID: derive("failure_", withRun(m.Spec.ID, m.Run)), Spec: spec}
+}

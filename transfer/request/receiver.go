@@ -1,0 +1,54 @@
+package request
+
+import (
+	"net/http"
+	"time"
+
+	"godwit/transfer/place"
+)
+
+// Receiver is a webhook that receives events.
+type Receiver struct {
+	Webhook
+	Hook
+}
+
+// EventFormat is how the event of a webhook is sent.
+type EventFormat string
+
+// The formats. The empty format means CloudEvents, with a fallback to JSON if the receiver does not
+// accept it.
+const (
+	// CloudEvents sends the event with the CloudEvents media type.
+	CloudEvents EventFormat = "CLOUDEVENTS"
+	// JSON sends the same body with the media type application/json.
+	JSON EventFormat = "JSON"
+	// Binary sends the event's data as the body, and its other attributes as headers.
+	Binary EventFormat = "BINARY"
+)
+
+// Hook has the options of a Webhook.
+type Hook struct {
+	// Headers are sent with each delivery. They are secret.
+	Headers []place.Header
+	Format  EventFormat
+	// Summary omits the members from the event.
+	Summary bool
+	// Timeout is the limit for one delivery, 0 for the default.
+	Timeout time.Duration
+}
+
+// Fallback returns simpler options to retry with, if the HTTP status shows that the receiver
+// refused a delivery because of its size or media type. It returns false if there are no simpler
+// options.
+func (h Hook) Fallback(status int) (Hook, bool) {
+	switch {
+	case status == http.StatusRequestEntityTooLarge && !h.Summary:
+		h.Summary = true
+	case status == http.StatusUnsupportedMediaType && h.Format == "":
+		h.Format = JSON
+	default:
+		return h, false
+	}
+	return h, true
+}
