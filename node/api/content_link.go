@@ -37,17 +37,57 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	if req.Msg.Ttl == nil {
 		ttl = usualLink
 	}
-	id, e := transferID(ctx, req.Msg.GetId())
-	if e != nil {
-		return nil, e
-	}
 	if ttl < time.Second || ttl > longestLink {
 		return nil, &errcode.Error{Code: errcode.Duration, Field: "ttl", Message: "a link works for 1 second to 7 days"}
 	}
-	snap, err := s.engine.Get(ctx, id)
+	find := s.transferTarget
+	if req.Msg.GetUrl() != "" {
+		find = s.fileTarget
+	}
+	target, err := find(ctx, req.Msg)
 	if err != nil {
 		return nil, err
 	}
+	return connect.NewResponse(s.signLink(ctx, target, ttl)), nil
+}
+
+// linkTarget is what a link leads to.
+type linkTarget struct {
+	path  string
+	query url.Values
+	// subject is the text that the signature covers.
+	subject string
+}
+
+func (s *service) transferTarget(ctx context.Context, req *pb.LinkContentRequest) (linkTarget, error) {
+	id, e := transferID(ctx, req.GetId())
+	if e != nil {
+		return linkTarget{}, e
+	}
+	subject, err := s.transferSubject(ctx, id)
+	path := strings.Replace(ContentPath, "{id}", url.PathEscape(req.GetId()), 1)
+	return linkTarget{path: path, query: url.Values{}, subject: subject}, err
+}
+
+// transferSubject identifies a transfer, given by its qualified id. A later transfer with the same id has
+// another subject.
+func (s *service) transferSubject(ctx context.Context, id string) (string, error) {
+	snap, err := s.engine.Get(ctx, id)
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("link to content\n%s\n%d", id, snap.State.Created.UnixNano()), nil
+}
+
+// requestSubject returns the subject of what a request in a namespace would read.
+func (s *service) requestSubject(r *http.Request, ns string) (string, error) {
+	if id := r.PathValue("id"); id != "" {
+		return s.transferSubject(r.Context(), namespace.Qualify(ns, id))
+	}
+	return fileSubject(ns, r.URL.Query().Get("url")), nil
+}
+
+func (s *service) signLink(ctx context.Context, target linkTarget, ttl time.Duration) *pb.LinkContentResponse {
 	access := apigate.AccessOf(ctx)
 	expires := time.Now().Add(ttl).Truncate(time.Second)
 	var signerExpires int64
@@ -56,29 +96,26 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 		expires = time.Unix(min(expires.Unix(), signerExpires), 0)
 	}
 	key := s.pages.keys()[0]
-	query := url.Values{"expires": {strconv.FormatInt(expires.Unix(), 10)}}
+	query := target.query
+	query.Set("expires", strconv.FormatInt(expires.Unix(), 10))
 	grant := access.Signer()
 	if grant.Source != 0 {
 		query.Set("expires", needsSigner+query.Get("expires"))
 	}
-	query.Set("signature", signature(key, id, snap.State.Created, query.Get("expires")))
+	query.Set("signature", signature(key, target.subject, query.Get("expires")))
 	if grant.Source != 0 {
 		query.Set("signer", signer(key, query.Get("signature"), grant, signerExpires))
 	}
 	if ns := caller.Namespace(ctx); ns != namespace.Default {
 		query.Set("namespace", ns)
 	}
-	return connect.NewResponse(&pb.LinkContentResponse{
-		Path:       strings.Replace(ContentPath, "{id}", url.PathEscape(req.Msg.GetId()), 1) + "?" + query.Encode(),
-		ExpireTime: timestamppb.New(expires),
-	}), nil
+	return &pb.LinkContentResponse{Path: target.path + "?" + query.Encode(), ExpireTime: timestamppb.New(expires)}
 }
 
-// signature returns the signature of a link to the content of one transfer, given by its qualified
-// id. The link is not valid for a later transfer with the same id.
-func signature(key []byte, id string, created time.Time, expires string) string {
+// signature returns the signature of a link.
+func signature(key []byte, subject, expires string) string {
 	m := hmac.New(sha256.New, key)
-	fmt.Fprintf(m, "link to content\n%s\n%d\n%s", id, created.UnixNano(), expires)
+	fmt.Fprintf(m, "%s\n%s", subject, expires)
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
@@ -99,11 +136,19 @@ func signer(key []byte, signature string, grant auth.Grant, expires int64) strin
 // the guard.
 func (s *service) signed(guard apigate.Guard, content http.Handler) http.Handler {
 	withToken := guard.Authenticate(guard.Authorize(apigate.Content, content))
+	withLink := s.onlySigned(guard, content)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !r.URL.Query().Has("signature") {
 			withToken.ServeHTTP(w, r)
 			return
 		}
+		withLink.ServeHTTP(w, r)
+	})
+}
+
+// onlySigned passes requests with a valid link to the handler content, and refuses all others.
+func (s *service) onlySigned(guard apigate.Guard, content http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		link, valid := s.readLink(r)
 		if !valid {
 			apigate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is invalid or has expired; create a new link"))
@@ -117,16 +162,15 @@ func (s *service) signed(guard apigate.Guard, content http.Handler) http.Handler
 func (s *service) readLink(r *http.Request) (link apigate.SignedLink, valid bool) {
 	query := r.URL.Query()
 	link.Namespace = cmp.Or(query.Get("namespace"), namespace.Default)
-	id := namespace.Qualify(link.Namespace, r.PathValue("id"))
 	expires := query.Get("expires")
 	until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
-	snap, err := s.engine.Get(r.Context(), id)
+	subject, err := s.requestSubject(r, link.Namespace)
 	if err != nil || namespace.CheckName(link.Namespace) != nil || time.Now().Unix() >= until {
 		return link, false
 	}
 	keys := s.pages.keys()
 	i := slices.IndexFunc(keys, func(key []byte) bool {
-		return hmac.Equal([]byte(query.Get("signature")), []byte(signature(key, id, snap.State.Created, expires)))
+		return hmac.Equal([]byte(query.Get("signature")), []byte(signature(key, subject, expires)))
 	})
 	if i < 0 || !strings.HasPrefix(expires, needsSigner) {
 		return link, i >= 0

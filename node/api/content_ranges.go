@@ -18,7 +18,9 @@ import (
 // failure aborts the connection.
 func serveRanges(w http.ResponseWriter, r *http.Request, content actors.Content, open func(offset int64) (io.ReadCloser, error), refuse func(error)) {
 	header := w.Header()
-	header.Set("ETag", `"`+content.Tag+`"`)
+	if content.Tag != "" {
+		header.Set("ETag", `"`+content.Tag+`"`)
+	}
 	header.Set("Content-Type", mediaType(content.Type))
 	header.Set("Content-Disposition", mime.FormatMediaType("inline", map[string]string{"filename": content.Name}))
 	header.Set("Cache-Control", "private, no-store")

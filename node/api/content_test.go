@@ -205,7 +205,7 @@ func TestLinksExpire(t *testing.T) {
 	a.post(t, "CreateTransfer", goodTransfer)
 	s := &service{pages: pageTokens{keys: keysOf("page key of a test")}}
 	expires := strconv.FormatInt(time.Now().Add(-time.Second).Unix(), 10)
-	path := "/v1/transfers/t1/content?expires=" + expires + "&signature=" + signature(s.pages.keys()[0], "t1", a.engine.snaps["t1"].State.Created, expires)
+	path := "/v1/transfers/t1/content?expires=" + expires + "&signature=" + signature(s.pages.keys()[0], "link to content\nt1\n"+strconv.FormatInt(a.engine.snaps["t1"].State.Created.UnixNano(), 10), expires)
 	resp, body, _ := a.get(t, a.Client(), http.MethodGet, path)
 	wantFailure(t, resp.StatusCode, string(body), http.StatusForbidden, errcode.Auth, "")
 }

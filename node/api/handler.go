@@ -122,6 +122,8 @@ func New(cfg Config) http.Handler {
 	open.Handle("GET /readyz", readiness(cfg.Ready))
 	open.Handle("/"+grpchealth.HealthV1ServiceName+"/", onDemand(grpcHealth{cfg.Ready, services}.handler))
 	open.Handle("GET "+ContentPath, apigate.RequireCertificate(cfg.Certificates, apigate.WhenStarted(cfg.Started, svc.signed(guard, content))))
+	file := svc.onlySigned(guard, http.HandlerFunc(svc.serveFile))
+	open.Handle("GET "+filePath, apigate.RequireCertificate(cfg.Certificates, apigate.WhenStarted(cfg.Started, file)))
 	open.Handle("/", guarded)
 	if cfg.Page != nil {
 		open.Handle("GET "+ui.Path, cfg.Page)

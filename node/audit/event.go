@@ -187,6 +187,8 @@ func (l *line) describe(m proto.Message) {
 		l.addPlace("source", cmp.Or(m.GetUrl(), m.GetPlace().GetUrl()))
 	case interface{ GetPlace() *pb.Endpoint }:
 		l.addPlace("url", m.GetPlace().GetUrl())
+	case *pb.LinkContentRequest:
+		l.addPlace("source", m.GetUrl())
 	case *pb.UpdateTransferRequest:
 		l.addPlace("url", m.GetUrl())
 	case *pb.Remote:

@@ -3684,6 +3684,9 @@ components:
         field:
           description: The request field concerned, for validation errors.
           type: string
+        hostKey:
+          description: 'With ssh.host_key from a call that has contacted an SFTP server: the fingerprint of its key, if no key of that server is known. Have a person confirm it before using it as host_key.'
+          type: string
         message:
           type: string
         retryAfter:
@@ -4194,14 +4197,15 @@ components:
           ttl: 3600s
       properties:
         id:
-          description: Required.
+          description: The download. Either id or url must be set.
           type: string
         ttl:
           description: 'How long the link works: 1 second to 7 days; a day when absent. Seconds followed by s, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
-      required:
-        - id
+        url:
+          description: 'A file in any place: a URL without a query, or REMOTE:PATH. The link shows this name, and returns the whole content that the file has at the time of the request.'
+          type: string
       type: object
     LinkContentResponse:
       properties:

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"errors"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -87,6 +88,9 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 	}
 	if backend.IsBusy(e) {
 		m.RetryAfter = durationpb.New(e.RetryAfter)
+	}
+	if unknown, ok := errors.AsType[*backend.UnknownHostError](e.Err); ok {
+		m.HostKey = new(unknown.Fingerprint)
 	}
 	return m
 }

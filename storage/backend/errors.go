@@ -146,3 +146,11 @@ func AsError(err error) *errcode.Error {
 	}
 	return StoreError(err)
 }
+
+// UnknownHostError is the cause of ssh.host_key for a server of which no key is known.
+type UnknownHostError struct {
+	// Fingerprint is that of the key that the server has shown, in the form SHA256:….
+	Fingerprint string
+}
+
+func (e *UnknownHostError) Error() string { return "unknown host key " + e.Fingerprint }

@@ -2750,7 +2750,10 @@ type Error struct {
 	WebErrorStatus string `protobuf:"bytes,5,opt,name=web_error_status,json=webErrorStatus,proto3" json:"web_error_status,omitempty"`
 	// Present if a place has responded that it is busy, as with status 429 or 503: the delay that it
 	// has asked for, or zero.
-	RetryAfter    *durationpb.Duration `protobuf:"bytes,6,opt,name=retry_after,json=retryAfter,proto3,oneof" json:"retry_after,omitempty"`
+	RetryAfter *durationpb.Duration `protobuf:"bytes,6,opt,name=retry_after,json=retryAfter,proto3,oneof" json:"retry_after,omitempty"`
+	// With ssh.host_key from a call that has contacted an SFTP server: the fingerprint of its key, if no
+	// key of that server is known. Have a person confirm it before using it as host_key.
+	HostKey       *string `protobuf:"bytes,150,opt,name=host_key,json=hostKey,proto3,oneof" json:"host_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2825,6 +2828,13 @@ func (x *Error) GetRetryAfter() *durationpb.Duration {
 		return x.RetryAfter
 	}
 	return nil
+}
+
+func (x *Error) GetHostKey() string {
+	if x != nil && x.HostKey != nil {
+		return *x.HostKey
+	}
+	return ""
 }
 
 type Checksums struct {
@@ -4590,8 +4600,11 @@ func (x *ReadTransferResponse) GetData() []byte {
 
 type LinkContentRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required.
+	// The download. Either id or url must be set.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// A file in any place: a URL without a query, or REMOTE:PATH. The link shows this name, and returns
+	// the whole content that the file has at the time of the request.
+	Url string `protobuf:"bytes,150,opt,name=url,proto3" json:"url,omitempty"`
 	// How long the link works: 1 second to 7 days; a day when absent.
 	Ttl           *durationpb.Duration `protobuf:"bytes,2,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4631,6 +4644,13 @@ func (*LinkContentRequest) Descriptor() ([]byte, []int) {
 func (x *LinkContentRequest) GetId() string {
 	if x != nil {
 		return x.Id
+	}
+	return ""
+}
+
+func (x *LinkContentRequest) GetUrl() string {
+	if x != nil {
+		return x.Url
 	}
 	return ""
 }
@@ -5370,7 +5390,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tresumable\x18\x04 \x01(\bR\tresumable\x12\x1d\n" +
 	"\n" +
 	"body_bytes\x18\x05 \x01(\x03R\tbodyBytes\x12%\n" +
-	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\xe4\x01\n" +
+	"\x0ebody_truncated\x18\x06 \x01(\bR\rbodyTruncated\"\x92\x02\n" +
 	"\x05Error\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x18\n" +
@@ -5378,8 +5398,10 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tretryable\x18\x04 \x01(\bR\tretryable\x12(\n" +
 	"\x10web_error_status\x18\x05 \x01(\tR\x0ewebErrorStatus\x12?\n" +
 	"\vretry_after\x18\x06 \x01(\v2\x19.google.protobuf.DurationH\x00R\n" +
-	"retryAfter\x88\x01\x01B\x0e\n" +
-	"\f_retry_after\"\xd2\x01\n" +
+	"retryAfter\x88\x01\x01\x12\x1f\n" +
+	"\bhost_key\x18\x96\x01 \x01(\tH\x01R\ahostKey\x88\x01\x01B\x0e\n" +
+	"\f_retry_afterB\v\n" +
+	"\t_host_key\"\xd2\x01\n" +
 	"\tChecksums\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x1c\n" +
 	"\tcrc64nvme\x18\x02 \x01(\tR\tcrc64nvme\x12\x1b\n" +
@@ -5546,9 +5568,10 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\"*\n" +
 	"\x14ReadTransferResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"Q\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"d\n" +
 	"\x12LinkContentRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x11\n" +
+	"\x03url\x18\x96\x01 \x01(\tR\x03url\x12+\n" +
 	"\x03ttl\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\"f\n" +
 	"\x13LinkContentResponse\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12;\n" +

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -104,8 +105,12 @@ func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) e
 	if len(k.files) > 0 {
 		where = k.files[0]
 	}
-	return errcode.Errorf(errcode.HostKey, "%s. If its operator confirms the fingerprint %s, give --host-key %[2]s, or add this line to %s: %s",
+	e := errcode.Errorf(errcode.HostKey, "%s. If its operator confirms the fingerprint %s, give --host-key %[2]s, or add this line to %s: %s",
 		problem, fingerprint, where, knownhosts.Line(k.addresses[:1], key))
+	if !k.hasAuthority {
+		e.Err = &backend.UnknownHostError{Fingerprint: fingerprint}
+	}
+	return e
 }
 
 // noKey is a key that matches no host.

@@ -1,0 +1,85 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+
+	"godwit/actors"
+	"godwit/internal/caller"
+	"godwit/node/audit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// filePath is where a link to a file in a place leads. The route takes only signed requests, so that a
+// foreign page cannot make the node contact a server.
+const filePath = "/v1/content"
+
+// fileSubject identifies a file as a namespace names it.
+func fileSubject(ns, name string) string { return fmt.Sprintf("link to a file\n%q\n%q", ns, name) }
+
+// fileTarget checks that the file exists, because a browser does not show why a download has failed. It does
+// not open the file, which some servers deliver only once.
+func (s *service) fileTarget(ctx context.Context, req *pb.LinkContentRequest) (linkTarget, error) {
+	if req.GetId() != "" {
+		return linkTarget{}, errcode.Invalid(errcode.Field, "url", "give id or url, not both")
+	}
+	name := req.GetUrl()
+	b, at, err := s.findFile(ctx, name)
+	if err != nil {
+		return linkTarget{}, err
+	}
+	info, err := b.Stat(ctx, at)
+	if err != nil {
+		return linkTarget{}, err
+	}
+	if info.Dir || info.Special {
+		return linkTarget{}, errcode.Invalid(errcode.URLInvalid, "url", "this is not a regular file; a link leads to one file")
+	}
+	return linkTarget{path: filePath, query: url.Values{"url": {name}}, subject: fileSubject(caller.Namespace(ctx), name)}, nil
+}
+
+// findFile resolves the name of a file under the caller's access rules.
+func (s *service) findFile(ctx context.Context, name string) (backend.Backend, backend.Location, error) {
+	at, e := s.locate(ctx, &pb.Endpoint{Url: name}, false, "file")
+	if e != nil {
+		return nil, at, errcode.Invalid(e.Code, "url", "%s", e.Message)
+	}
+	if !at.Scheme().IsStore() && strings.Contains(at.URL(), "?") {
+		return nil, at, errcode.Invalid(errcode.URLInvalid, "url", "a link would show the query of the URL; download the file, and link to that transfer")
+	}
+	b, err := s.places(ctx).Resolve(at)
+	return b, at, err
+}
+
+// serveFile responds with a whole file. The response has no length: a backend may report only after the last
+// byte that the file has changed, and the client must still see that failure.
+func (s *service) serveFile(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := s.untilClosing(r.Context())
+	defer cancel()
+	refuse := func(err error) { s.refuseContent(ctx, w, r, "", err) }
+	name := r.URL.Query().Get("url")
+	audit.From(ctx).Describe(&pb.LinkContentRequest{Url: name})
+	b, at, err := s.findFile(ctx, name)
+	if err != nil {
+		refuse(err)
+		return
+	}
+	open := func(int64) (io.ReadCloser, error) {
+		req := at.Request()
+		req.Whole = !at.Scheme().IsStore()
+		resp, err := b.Open(ctx, req)
+		if err != nil {
+			return nil, err
+		}
+		return resp.Body, nil
+	}
+	serveRanges(w, r, actors.Content{Size: content.UnknownSize, Name: path.Base(at.Path())}, open, refuse)
+}
