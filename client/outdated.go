@@ -65,10 +65,10 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 	"Network":            {"digest_only", "proxy_insecure", "ssh_config"},
 	"Remote":             {"host_limits"},
 	"RemoteSecret":       {"credentials"},
-	"RunSyncRequest":     {"files", "preview"},
+	"RunSyncRequest":     {"failed", "files", "preview"},
 	"Sync": {
 		"any_index", "archive_dir", "backup_suffix", "delete_excluded", "empty_dirs", "ignore_errors", "outbox",
-		"remove_source", "remove_source_dirs", "skip_archived", "sort_first", "stable_for", "update",
+		"keep_runs", "remove_source", "remove_source_dirs", "skip_archived", "sort_first", "stable_for", "update",
 	},
 	"Transfer":              {"ignore_size", "limit_rate_schedule", "no_metadata", "remove_source", "total_rate", "webhook"},
 	"UpdateTransferRequest": {"limit_rate_schedule"},

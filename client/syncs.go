@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -15,6 +16,13 @@ import (
 // secret, the response contains a generated secret.
 func (c *Client) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "create sync", id: req.GetSync().GetName()}, req)
+}
+
+// UpdateSync gives the sync with the name of values new values for some fields, such as "cron" or
+// "filter.exclude". The other settings and the index are kept.
+func (c *Client) UpdateSync(ctx context.Context, values *pb.Sync, fields ...string) (*pb.Sync, error) {
+	req := &pb.UpdateSyncRequest{Sync: values, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
+	return call[*pb.Sync](ctx, c, operation{name: "update sync", id: values.GetName()}, req)
 }
 
 // Sync returns a sync with its current or last run. An unknown name fails with "sync.not_found".
@@ -58,6 +66,13 @@ func (c *Client) RunSync(ctx context.Context, name string, dryRun bool) (*pb.Syn
 // source. The run lists neither folder and deletes nothing. Without paths it is an ordinary run.
 func (c *Client) RunSyncFiles(ctx context.Context, name string, files []string, dryRun bool) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "run sync", id: name}, &pb.RunSyncRequest{Name: name, DryRun: dryRun, Files: files})
+}
+
+// RunSyncFailed is like [Client.RunSyncFiles] for the files that have failed in the last run. It fails with
+// "state.conflict" if there are none, or if only a whole run can repeat what has failed.
+func (c *Client) RunSyncFailed(ctx context.Context, name string, dryRun bool) (*pb.Sync, error) {
+	op := operation{name: "run sync", id: name, nonIdempotent: true}
+	return call[*pb.Sync](ctx, c, op, &pb.RunSyncRequest{Name: name, DryRun: dryRun, Failed: true})
 }
 
 // PauseSync pauses the run of a sync and its schedule.
@@ -136,11 +151,18 @@ func (c *Client) SyncEntries(ctx context.Context, name string, outcomes ...pb.Sy
 	return c.SyncRunEntries(ctx, name, 0, outcomes...)
 }
 
-// SyncRunEntries is like [Client.SyncEntries] for the run with a number, which must be the last run or
-// the last dry run. Unlike SyncEntries, it returns the report of a dry run even while deletions wait
+// SyncRunEntries is like [Client.SyncEntries] for the run with a number. A run before the last has
+// only its changes. Unlike SyncEntries, it returns the report of a dry run even while deletions wait
 // for approval.
 func (c *Client) SyncRunEntries(ctx context.Context, name string, run int32, outcomes ...pb.SyncEntry_Outcome) iter.Seq2[*pb.SyncEntry, error] {
 	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, &pb.ListSyncEntriesRequest{Name: name, Run: run, Outcomes: outcomes})
+}
+
+// SyncChanges yields the files after a path that a run has copied, deleted, removed or failed on, even while it
+// proceeds. An error ends the sequence.
+func (c *Client) SyncChanges(ctx context.Context, name string, run int32, after string) iter.Seq2[*pb.SyncEntry, error] {
+	req := &pb.ListSyncEntriesRequest{Name: name, Run: run, OnlyChanges: true, After: []byte(after)}
+	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, req)
 }
 
 // VerifySync compares the destination of a sync with its index. If content is true, it also reads

@@ -170,6 +170,10 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	for i := range s.Runs {
 		b.Runs[i] = encodeRun(&s.Runs[i])
 	}
+	for i := range s.Past {
+		p := &s.Past[i]
+		b.Past = append(b.Past, &recordpb.SyncPastRun{Run: encodeRun(&p.Run), Compact: p.Compact, Omitted: p.Omitted})
+	}
 	if p := s.Preview; p != nil {
 		b.Preview = &recordpb.SyncPreview{Sealed: sealed.Preview, Run: encodeRun(&p.Run), Superseded: p.Superseded}
 		b.MinFormat = max(b.GetMinFormat(), SyncFormat(&p.Spec))
@@ -210,6 +214,9 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	}
 	for _, r := range b.GetRuns() {
 		s.Runs = append(s.Runs, decodeRun(r))
+	}
+	for _, p := range b.GetPast() {
+		s.Past = append(s.Past, syncs.PastRun{Run: decodeRun(p.GetRun()), Compact: p.GetCompact(), Omitted: p.GetOmitted()})
 	}
 	decodeOpenEvents(b.GetOpenEvents(), s)
 	s.QueuedRun = b.GetQueuedRun()

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/pages"
 	"godwit/transfer/syncs"
 )
 
@@ -20,6 +21,9 @@ func RestoreSync(env *recordpb.Envelope) error {
 	b.RestoreId = hex.EncodeToString(newWriteID())
 	if runs := b.GetRuns(); len(runs) > 0 && !syncs.Status(runs[0].GetStatus()).Ended() && b.GetWork().GetEnding() == "" {
 		replaceRun(b, runs[0])
+	}
+	for _, past := range b.GetPast() {
+		dropReport(past)
 	}
 	body, err := proto.Marshal(b)
 	env.Body = body
@@ -39,5 +43,14 @@ func replaceRun(b *recordpb.Sync, active *recordpb.SyncRun) {
 		b.QueuedScope = active.GetScope()
 		b.QueuedRun = max(active.GetNumber(), b.GetPreview().GetRun().GetNumber()) + 1
 		b.Work.QueuedDryRun = active.GetDryRun()
+	}
+}
+
+// dropReport keeps only the summary of a past run, because a backup has no reports.
+func dropReport(past *recordpb.SyncPastRun) {
+	if run := past.GetRun(); run != nil {
+		past.Omitted += pages.TableOf(run.GetTable()).Counts().Changes()
+		past.Compact = true
+		run.Table = nil
 	}
 }

@@ -54,6 +54,8 @@ const (
 	formatHostLimits = 9
 	// formatStreams is the format of records with a stream or an event that readers of format 9 do not know.
 	formatStreams = 10
+	// FormatHistory is the format of syncs that choose the length of their history, and of bound runs of some paths.
+	FormatHistory = formatStreams
 	// NewestFormat is the newest format that this version knows.
 	NewestFormat = formatStreams
 )
@@ -114,6 +116,9 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
+	if s.KeepRuns != 0 {
+		return max(template, FormatHistory)
+	}
 	if s.Outbox || s.Binding != nil {
 		return max(template, formatSafeMoves)
 	}

@@ -152,7 +152,7 @@ func (l *logic) show(to *actor.PID) *errcode.Error {
 	}
 	shown := record.EncodeSync(l.sync.Shown(), l.sync.Sealed)
 	shown.Node = l.cfg.Self.Node
-	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: l.sync.Work.Open}) // for the Explainer
+	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: l.sync.Work.Open, Done: l.sync.Work.Done}) // for the Explainer and Changes
 	l.Answer(to, func() proto.Message { return shown })
 	return nil
 }
@@ -178,6 +178,7 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 			Spec:     spec,
 			Sealed:   call.GetSealed(),
 			Replace:  call.GetReplace(),
+			BasedOn:  call.GetBasedOn(),
 			Run:      call.GetRun(),
 			Binding:  record.DecodeBinding(call.GetBinding()),
 			Takeover: record.DecodeSourceChange(call.GetTakeover()),

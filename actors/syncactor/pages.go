@@ -85,6 +85,14 @@ func (w *worker) copyPreview(ctx context.Context, c *syncs.CopyPreview) (syncs.R
 	return syncs.PreviewCopied{Table: losses}, err
 }
 
+func (w *worker) compactReport(ctx context.Context, c *syncs.CompactReport) (result syncs.ReportCompacted) {
+	w.tryPages(ctx, "the report of an earlier run is lost", func() (err error) {
+		result.Table, err = w.pages.CompactChanges(ctx, c.Run, c.Past, syncs.MaxRunChanges)
+		return err
+	})
+	return result
+}
+
 func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syncs.Result, *errcode.Error) {
 	var index syncs.Table
 	err := w.cfg.UsePages(ctx, func() (err error) {

@@ -3,7 +3,6 @@ package syncactor
 import (
 	"cmp"
 	"context"
-	"iter"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -17,7 +16,6 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
-	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/syncs"
@@ -57,6 +55,31 @@ func (s *Requests) Create(ctx context.Context, spec *syncs.Spec, replace, run bo
 	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: run})
 }
 
+// updateAttempts is how often Update begins again because of concurrent changes.
+const updateAttempts = 5
+
+// Update replaces the settings of a sync with the normalized result of change, which is called again if
+// another request has changed them meanwhile.
+func (s *Requests) Update(ctx context.Context, name string, change func(*syncs.Spec) (*syncs.Spec, error)) (*syncs.State, error) {
+	for attempt := 1; ; attempt++ {
+		old, err := s.getWhole(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if old.Draft {
+			return nil, syncs.NotFound(name)
+		}
+		spec, err := change(&old.Spec)
+		if err != nil {
+			return nil, err
+		}
+		state, err := s.create(ctx, spec, &recordpb.SyncCall{Replace: true, BasedOn: old.Sealed.Version()})
+		if !errcode.Has(err, errcode.Stale) || attempt == updateAttempts {
+			return state, err
+		}
+	}
+}
+
 // create adds the settings to a call, and sends it.
 func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
 	own := *spec
@@ -66,7 +89,9 @@ func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.
 	if err := s.RequireFormat(func() uint32 { return max(record.FormatSyncs, record.SyncFormat(spec)) }); err != nil {
 		return nil, err
 	}
-	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
+	if len(call.GetBasedOn()) == 0 { // an update keeps the servers, whatever the environment of its command
+		own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
+	}
 	sealed, err := record.SealSync(&own, syncAt(own.Name).Key(), s.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)
@@ -131,6 +156,19 @@ func (s *Requests) ask(ctx context.Context, name, op string) (*syncs.State, erro
 // Get returns the current state of a sync.
 func (s *Requests) Get(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpGet)
+}
+
+// getWhole is like Get, but also returns the sealed settings and a part of the work in progress.
+func (s *Requests) getWhole(ctx context.Context, name string) (*syncs.Sync, error) {
+	res := &recordpb.Sync{}
+	if err := entity.Ask(ctx, s.Router, syncAt(name), message.OpGet, &recordpb.SyncCall{}, res); err != nil {
+		return nil, err
+	}
+	state, err := s.decode(name, res)
+	if err != nil {
+		return nil, err
+	}
+	return &syncs.Sync{State: *state, Work: record.DecodeSyncWork(res.GetWork()), Sealed: syncs.Sealed{Sync: res.GetSealed()}}, nil
 }
 
 // getOrRead is like Get, but returns the recorded state of a sync whose owner this node cannot ask, as
@@ -261,79 +299,4 @@ func (s *Requests) RemoveDrafts(ctx context.Context) error {
 
 func (s *Requests) pagesOf(state *syncs.State) *pages.Store {
 	return pages.Open(s.Pages, pages.Prefix(state.Spec.Name, state.Created))
-}
-
-// checkEnded refuses a run that does not exist or has not ended.
-func checkEnded(name string, run *syncs.Run) error {
-	if run == nil || !run.Status.Ended() {
-		return errcode.Errorf(errcode.State, "sync %s has no run that has ended, or a run is in progress; see 'godwit sync show %[1]s'", name)
-	}
-	return nil
-}
-
-// entries calls read with the state of a sync, and yields the resulting entries.
-func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.State) (iter.Seq2[[]syncs.Entry, error], error)) iter.Seq2[[]syncs.Entry, error] {
-	return func(yield func([]syncs.Entry, error) bool) {
-		state, err := s.Get(ctx, name)
-		var all iter.Seq2[[]syncs.Entry, error]
-		if err == nil {
-			all, err = read(state)
-		}
-		if err != nil {
-			yield(nil, backend.AsError(err))
-			return
-		}
-		for page, err := range all {
-			if pages.IsLost(err) {
-				err = errcode.Errorf(errcode.State, "the report or the index of sync %s is missing or damaged; 'godwit sync run %[1]s' makes both again", name)
-			}
-			if err != nil {
-				yield(nil, backend.AsError(err))
-				return
-			}
-			if !yield(page, nil) {
-				return
-			}
-		}
-	}
-}
-
-// Report yields the entries of a run that have one of the outcomes, or all entries. See
-// [syncs.State.Reported] for the number.
-func (s *Requests) Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
-	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
-		run := state.Reported(number)
-		if err := checkEnded(name, run); err != nil {
-			return nil, err
-		}
-		return s.pagesOf(state).ReportWithEarlier(ctx, run, only), nil
-	})
-}
-
-// Verify compares the destination of a sync with its index. If content is set, Verify also reads
-// the files.
-func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
-	return s.entries(ctx, name, func(state *syncs.State) (iter.Seq2[[]syncs.Entry, error], error) {
-		spec := &state.Spec
-		run := state.Last()
-		if err := checkEnded(name, run); err != nil {
-			return nil, err
-		}
-		if spec.RemoveSource && !state.Index.Counts().HasFiles() {
-			return nil, errcode.Errorf(errcode.State, "there is nothing to verify: sync %s remembers only the files of its last run, "+
-				"which has moved none; each copy was proven before its source was removed", name)
-		}
-		rules := spec.Rules(run.Number, run.Started)
-		m, err := syncio.New(s.Stores.For(ctx).BackendsOf(&spec.Template), spec, rules)
-		if err != nil {
-			return nil, err
-		}
-		return s.pagesOf(state).Verify(ctx, state.Index, &rules.Filter, m, content), nil
-	})
-}
-
-// Failures groups the failures of the last run by code.
-func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
-	run := state.Last()
-	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.FolderErrors)
 }

@@ -2,6 +2,7 @@ package syncactor
 
 import (
 	"context"
+	"iter"
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
@@ -30,6 +31,32 @@ func (s *Requests) RunBound(ctx context.Context, name string, preview syncs.Prev
 		return nil, err
 	}
 	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{Binding: binding})
+}
+
+// RunFailed is like [Requests.Run] for the files that have failed in the last run. Unless preview is nil, the
+// run is bound to it.
+func (s *Requests) RunFailed(ctx context.Context, name string, dryRun bool, preview *syncs.PreviewID) (*syncs.State, error) {
+	state, err := s.Get(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	files, err := state.FailedPaths(func(run *syncs.Run) iter.Seq2[[]syncs.Entry, error] {
+		return s.Report(ctx, name, run.Number, []syncs.Outcome{syncs.Failed})
+	})
+	if err != nil {
+		return nil, err
+	}
+	if preview == nil {
+		return s.Run(ctx, name, dryRun, files...)
+	}
+	if err := s.RequireFormat(func() uint32 { return record.FormatHistory }); err != nil {
+		return nil, err
+	}
+	binding, err := s.bind(ctx, &state.Spec, *preview)
+	if err != nil {
+		return nil, err
+	}
+	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{Files: files, Binding: binding})
 }
 
 // ApproveOnly is like [Requests.Approve], but no run follows.

@@ -99,8 +99,9 @@ func TestSyncReportsAnApprovalWithTheRunThatFollows(t *testing.T) {
 		if paths := f.reported(0, syncs.Deleted); len(paths) != 0 {
 			f.Errorf("the report of the next run has %q", paths)
 		}
-		if keys, err := f.records.List(f.Context(), "pages/", "", 10); len(keys) != 0 {
-			f.Errorf("left: %v, %v", keys, err)
+		f.wantReport(1, "deleted extra000, deleted extra001, deleted extra002")
+		if keys, err := f.records.List(f.Context(), "pages/", "", 10); len(keys) != 1 {
+			f.Errorf("left: %v, %v; want only that report", keys, err)
 		}
 	})
 }

@@ -79,6 +79,8 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 		result = syncs.Announced{Events: w.announce(ctx, c.Arrivals, c.Table)}
 	case syncs.CopyPreview:
 		result, err = w.copyPreview(ctx, &c)
+	case syncs.CompactReport:
+		result = w.compactReport(ctx, &c)
 	case syncs.CompleteIndex:
 		result, err = w.completeIndex(ctx, &c)
 	case syncs.RewriteIndex:

@@ -83,6 +83,18 @@ func (p Mapping[S, M]) Decode(s *S, m M) {
 	}
 }
 
+// Copy copies the field that is tagged with a name between two structs, and reports whether there is one.
+func Copy[S any](to, from *S, name string) bool {
+	for field := range reflect.TypeFor[S]().Fields() {
+		if value, tagged := field.Tag.Lookup(tag); tagged && value == name {
+			i := field.Index[0]
+			reflect.ValueOf(to).Elem().Field(i).Set(reflect.ValueOf(from).Elem().Field(i))
+			return true
+		}
+	}
+	return false
+}
+
 // assign copies a value between fields whose types may differ in name and size.
 func assign(to, from reflect.Value) {
 	switch from.Kind() {

@@ -38,6 +38,10 @@ type Syncs interface {
 	// CreateBound and RunBound request a run that is bound to a preview; see SyncPreview.
 	CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error)
 	RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error)
+	// RunFailed requests a run of the files that have failed in the last run. The preview may be nil.
+	RunFailed(ctx context.Context, name string, dryRun bool, preview *syncs.PreviewID) (*syncs.State, error)
+	// Update replaces the settings with the result of change, which may be called several times.
+	Update(ctx context.Context, name string, change func(*syncs.Spec) (*syncs.Spec, error)) (*syncs.State, error)
 	Get(ctx context.Context, name string) (*syncs.State, error)
 	// NextEnd returns a channel that is closed when the next run of any sync ends on this node.
 	NextEnd() <-chan struct{}
@@ -54,6 +58,8 @@ type Syncs interface {
 	// Report yields the entries of a run page by page, either all entries or only the entries with
 	// the given outcomes. See [syncs.State.Reported] for the number.
 	Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error]
+	// Changes is like Report; see ListSyncEntriesRequest.only_changes.
+	Changes(ctx context.Context, name string, number int64, after string, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error]
 	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
 	// if its content cannot be checked.
 	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error]
@@ -185,7 +191,8 @@ func (s syncService) GetSync(ctx context.Context, req *connect.Request[pb.GetSyn
 		return nil, err
 	}
 	m := s.detailed(ctx, state, state.Current())
-	m.Runs = translate.ToSyncRuns(caller.Namespace(ctx), state.History())
+	m.HiddenSettings = translate.HiddenSettings(&state.Spec)
+	m.Runs = translate.ToSyncRuns(caller.Namespace(ctx), state)
 	return connect.NewResponse(m), nil
 }
 
@@ -319,7 +326,15 @@ func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest,
 	if e := syncs.CheckName(req.GetName()); e != nil {
 		return e
 	}
-	return sendSyncEntries(ctx, s.syncs.Report(ctx, caller.Qualify(ctx, req.GetName()), int64(req.GetRun()), only), send)
+	name := caller.Qualify(ctx, req.GetName())
+	run := int64(req.GetRun())
+	switch {
+	case req.GetOnlyChanges():
+		return sendSyncEntries(ctx, s.syncs.Changes(ctx, name, run, string(req.GetAfter()), only), send)
+	case len(req.GetAfter()) > 0:
+		return errcode.Invalid(errcode.Filter, "after", "the field needs onlyChanges")
+	}
+	return sendSyncEntries(ctx, s.syncs.Report(ctx, name, run, only), send)
 }
 
 func (s syncService) VerifySync(ctx context.Context, req *connect.Request[pb.VerifySyncRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {

@@ -23,23 +23,31 @@ func (s syncService) create(ctx context.Context, spec *syncs.Spec, req *pb.Creat
 }
 
 func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncRequest) (*syncs.State, error) {
-	if req.GetPreview() == nil {
+	switch {
+	case req.GetFailed() && len(req.GetFiles()) > 0:
+		return nil, errcode.Invalid(errcode.Filter, "failed", "a run covers either the failed files or a list of files")
+	case req.GetPreview() == nil && req.GetFailed():
+		return s.syncs.RunFailed(ctx, name, req.GetDryRun(), nil)
+	case req.GetPreview() == nil:
 		return s.syncs.Run(ctx, name, req.GetDryRun(), req.GetFiles()...)
 	}
 	preview, e := previewOf(ctx, req.GetPreview(), !req.GetDryRun() && len(req.GetFiles()) == 0)
 	if e != nil {
 		return nil, e
 	}
+	if req.GetFailed() {
+		return s.syncs.RunFailed(ctx, name, false, &preview)
+	}
 	return s.syncs.RunBound(ctx, name, preview)
 }
 
-// previewOf returns the preview that a request names. The argument whole is set if it asks for a real run of all files.
+// previewOf returns the preview that a request names. The argument whole is set if it asks for a real run without a list of files.
 func previewOf(ctx context.Context, m *pb.SyncPreview, whole bool) (syncs.PreviewID, *errcode.Error) {
 	if e := syncs.CheckName(m.GetName()); e != nil {
 		return syncs.PreviewID{}, errcode.Invalid(e.Code, "preview.name", "%s", e.Message)
 	}
 	if !whole {
-		return syncs.PreviewID{}, errcode.Invalid(errcode.Filter, "preview", "a preview binds only a request for a real run of all files")
+		return syncs.PreviewID{}, errcode.Invalid(errcode.Filter, "preview", "a preview binds only a request for a real run of all files, or of the failed ones")
 	}
 	return syncs.PreviewID{Sync: caller.Qualify(ctx, m.GetName()), Run: int64(m.GetRun())}, nil
 }

@@ -99,6 +99,7 @@ var routeRules = map[string]rule{
 	"PlaceService/RemoveEntries":          {write, audit.Change},
 
 	"SyncService/CreateSync":      {write, audit.Change},
+	"SyncService/UpdateSync":      {write, audit.Change},
 	"SyncService/GetSync":         {view, ""},
 	"SyncService/ListSyncs":       {view, ""},
 	"SyncService/ExplainSync":     {view, ""},

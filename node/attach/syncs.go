@@ -90,3 +90,17 @@ func (s callerSyncs) ApproveOnly(ctx context.Context, name string, run int64) (*
 		return s.Syncs.ApproveOnly(ctx, name, run)
 	})
 }
+
+// RunFailed implements [api.Syncs].
+func (s callerSyncs) RunFailed(ctx context.Context, name string, dryRun bool, preview *syncs.PreviewID) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.Syncs.RunFailed(ctx, name, dryRun, preview)
+	})
+}
+
+// Update implements [api.Syncs].
+func (s callerSyncs) Update(ctx context.Context, name string, change func(*syncs.Spec) (*syncs.Spec, error)) (*syncs.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.Syncs.Update(ctx, name, change)
+	})
+}

@@ -832,7 +832,7 @@ paths:
         - SyncService
   /godwit.v1.SyncService/ListSyncEntries:
     post:
-      description: Streams the report of the last run in the byte order of paths.
+      description: Streams the report of a run in the byte order of paths.
       operationId: ListSyncEntries
       requestBody:
         content:
@@ -921,6 +921,27 @@ paths:
           application/json:
             schema:
               $ref: '#/components/schemas/RunSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/UpdateSync:
+    post:
+      description: Changes some settings, and keeps the others and the index. An unfinished run is canceled if the change concerns which files are copied, replaced or deleted.
+      operationId: UpdateSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/UpdateSyncRequest'
         required: true
       responses:
         "200":
@@ -2336,12 +2357,23 @@ paths:
             items:
               type: string
             type: array
-        - description: The number of the last run or of the last dry run. When 0, the later of the two, except that deletions which wait for approval take precedence.
+        - description: The number of a run in Sync.runs. When 0, the later of the last run and the last dry run, except that deletions which wait for approval take precedence. Earlier runs have only their changes.
           in: query
           name: run
           schema:
             format: int32
             type: integer
+        - description: Only the files that this run itself has copied, deleted, removed or failed on. A run that has not ended lists them, and its unstable files, as far as its current pass over the paths has come.
+          in: query
+          name: onlyChanges
+          schema:
+            type: boolean
+        - description: With only_changes, only the paths after this one.
+          in: query
+          name: after
+          schema:
+            format: byte
+            type: string
       responses:
         "200":
           content:
@@ -4429,9 +4461,16 @@ components:
             - NEW
             - FAILED
       properties:
+        after:
+          description: With only_changes, only the paths after this one.
+          format: byte
+          type: string
         name:
           description: Required.
           type: string
+        onlyChanges:
+          description: Only the files that this run itself has copied, deleted, removed or failed on. A run that has not ended lists them, and its unstable files, as far as its current pass over the paths has come.
+          type: boolean
         outcomes:
           description: Only entries with these outcomes; all when empty.
           items:
@@ -4451,7 +4490,7 @@ components:
             type: string
           type: array
         run:
-          description: The number of the last run or of the last dry run. When 0, the later of the two, except that deletions which wait for approval take precedence.
+          description: The number of a run in Sync.runs. When 0, the later of the last run and the last dry run, except that deletions which wait for approval take precedence. Earlier runs have only their changes.
           format: int32
           type: integer
       required:
@@ -5307,6 +5346,9 @@ components:
         dryRun:
           description: This run only reports what it would do, and changes nothing about the sync. It fails with state.conflict while another run is proceeding.
           type: boolean
+        failed:
+          description: The run covers only the files that have failed in the last run, as if they were in files. The call fails with state.conflict if there are none, or if only a whole run can repeat what has failed.
+          type: boolean
         files:
           description: The run covers only these paths of files, relative to the source. It lists neither folder and deletes nothing, and the filter still applies. Calls that share a run add up; if one of them has no files, the run covers everything.
           items:
@@ -5525,6 +5567,12 @@ components:
           format: date-time
           readOnly: true
           type: string
+        hiddenSettings:
+          description: 'Output only: the settings that the sync has and that responses omit, such as "checksums" or "template.source.headers". Only GetSync returns them.'
+          items:
+            type: string
+          readOnly: true
+          type: array
         ifExists:
           description: Applies to a destination that differs from its source. When unspecified it is OVERWRITE, but FAIL with remove_source unless backup_suffix contains "{time}".
           enum:
@@ -5540,6 +5588,10 @@ components:
           description: 'Output only: a part of the index was missing or damaged, so the run compared those files as a first run does.'
           readOnly: true
           type: boolean
+        keepRuns:
+          description: 'How many runs that have changed files are kept with their reports: 1 to 1000, or 30 when 0.'
+          format: int32
+          type: integer
         links:
           description: 'SKIP when unspecified. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link.'
           enum:
@@ -5632,7 +5684,7 @@ components:
           readOnly: true
           type: string
         runs:
-          description: 'Output only: the last 10 runs, newest first. Only GetSync returns them.'
+          description: 'Output only: the history, newest first; see keep_runs. Only GetSync returns it.'
           items:
             $ref: '#/components/schemas/SyncRun'
           readOnly: true
@@ -5913,6 +5965,13 @@ components:
         finishTime:
           format: date-time
           type: string
+        hasReport:
+          description: True if ListSyncEntries can list the files of the run; absent otherwise.
+          type: boolean
+        omittedFiles:
+          description: The number of files that the report lacks because of its size; absent for none.
+          format: int32
+          type: integer
         reason:
           type: string
         run:
@@ -6442,6 +6501,26 @@ components:
           type: string
       required:
         - remote
+        - updateMask
+      type: object
+    UpdateSyncRequest:
+      additionalProperties: false
+      examples:
+        - sync:
+            filter:
+              exclude:
+                - '*.tmp'
+            name: mirror
+          updateMask: filter.exclude
+      properties:
+        sync:
+          $ref: '#/components/schemas/Sync'
+          description: Required. The name of the sync, and the new values.
+        updateMask:
+          description: Required. The settings to change, such as cron, filter.exclude or template.limit_rate. One that has no value in sync gets its default. The headers in template.source.headers and template.destination.headers replace only those of the same name. The folders, their network settings and dry_run cannot be changed; see CreateSyncRequest.replace. Names of fields, separated by commas.
+          type: string
+      required:
+        - sync
         - updateMask
       type: object
     UpdateTaskRequest:

@@ -21,8 +21,24 @@ var syncOptions = protofield.New[syncs.Options, *pb.Sync]()
 // from secretOf, which is called with the name of the sync. The result made is that secret, or "".
 // The backends are those of the caller; their accounts are part of a derived name.
 func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(name string) string) (spec syncs.Spec, made string, e *errcode.Error) {
+	if spec, e = n.readSync(m); e != nil {
+		return spec, "", e
+	}
+	spec.Template.Site = backends.SiteLines(&spec.Template)
+	if spec, e = syncs.Normalize(spec); e != nil {
+		return spec, "", SyncField(e)
+	}
+	if m.GetWebhook() != nil && m.GetWebhook().GetSecret() == "" {
+		made = secretOf(spec.Name)
+		spec.Task.Secret = made
+	}
+	return spec, made, nil
+}
+
+// readSync returns settings that are not normalized.
+func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
 	if m == nil {
-		return spec, "", Missing("sync")
+		return spec, Missing("sync")
 	}
 	if e := cmp.Or(
 		refuseOutputOnly(m, "sync", "status", "run", "counts", "progress", "failures", "error", "pending_deletions", "reason",
@@ -31,7 +47,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(
 		knownWord(m.GetCompare(), "sync.compare"), knownWord(m.GetIfExists(), "sync.ifExists"),
 		knownWord(m.GetDelete(), "sync.delete"), knownWord(m.GetLinks(), "sync.links"),
 	); e != nil {
-		return spec, "", e
+		return spec, e
 	}
 	spec = syncs.Spec{
 		Name:      m.GetName(),
@@ -49,24 +65,16 @@ func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(
 	}
 	for _, read := range []func(*pb.Sync, *syncs.Spec) *errcode.Error{readSyncTemplate, readSyncFilter, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
 		if e := read(m, &spec); e != nil {
-			return spec, "", e
+			return spec, e
 		}
 	}
 	if spec.Every, e = toDuration(m.GetEvery(), "sync.every"); e != nil {
-		return spec, "", e
+		return spec, e
 	}
 	if spec.StableFor, e = toDuration(m.GetStableFor(), "sync.stableFor"); e != nil {
-		return spec, "", e
+		return spec, e
 	}
-	spec.Template.Site = backends.SiteLines(&spec.Template)
-	if spec, e = syncs.Normalize(spec); e != nil {
-		return spec, "", SyncField(e)
-	}
-	if m.GetWebhook() != nil && m.GetWebhook().GetSecret() == "" {
-		made = secretOf(spec.Name)
-		spec.Task.Secret = made
-	}
-	return spec, made, nil
+	return spec, nil
 }
 
 func readSyncTemplate(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {

@@ -91,8 +91,9 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	return m
 }
 
-// ToSyncRuns returns the summaries of runs.
-func ToSyncRuns(ns string, runs []syncs.Run) []*pb.SyncRun {
+// ToSyncRuns returns the summaries of the runs that a sync keeps.
+func ToSyncRuns(ns string, s *syncs.State) []*pb.SyncRun {
+	runs := s.KeptRuns()
 	all := make([]*pb.SyncRun, len(runs))
 	for i := range runs {
 		run := &runs[i]
@@ -108,6 +109,13 @@ func ToSyncRuns(ns string, runs []syncs.Run) []*pb.SyncRun {
 		}
 		if run.Err != nil {
 			all[i].Error = ErrorIn(ns, run.Err)
+		}
+		past := s.PastReport(run.Number)
+		if past != nil || (run.Status.Ended() && s.Reported(run.Number) != nil) {
+			all[i].HasReport = new(true)
+		}
+		if past != nil && past.Omitted > 0 {
+			all[i].OmittedFiles = new(int32(past.Omitted))
 		}
 	}
 	return all
@@ -221,6 +229,25 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 		}
 	}
 	return m
+}
+
+// HiddenSettings returns the sorted names of the fields that are set, and that no response shows.
+func HiddenSettings(spec *syncs.Spec) (fields []string) {
+	t := &spec.Template
+	for field, set := range map[string]bool{
+		"checksums":                    len(spec.Checksums) > 0,
+		"template.objectHeaders":       len(t.ObjectHeaders) > 0,
+		"template.source.headers":      len(t.Source.Headers) > 0,
+		"template.source.network":      t.Source.Network != place.Network{},
+		"template.destination.headers": len(t.Destination.Headers) > 0,
+		"template.destination.network": t.Destination.Network != place.Network{},
+	} {
+		if set {
+			fields = append(fields, field)
+		}
+	}
+	slices.Sort(fields)
+	return fields
 }
 
 // ToSyncEntry returns the message for an entry of a report, with the entry's outcome in the

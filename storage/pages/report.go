@@ -25,8 +25,17 @@ const (
 // empty. Folders that could not be listed come first, as failed entries. An entry with a pending
 // action is reported with its planned outcome. An error ends the sequence.
 func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, folderErrs []syncs.FolderError, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+	reported := &syncs.Run{Number: run, Table: table, FolderErrors: folderErrs}
+	return s.report(ctx, reported, only, Query{}, func(*syncs.Entry) bool { return true })
+}
+
+// report is [Store.Report] for some pages, and for the entries for which selects is true.
+func (s *Store) report(ctx context.Context, run *syncs.Run, only []syncs.Outcome, q Query, selects func(*syncs.Entry) bool) iter.Seq2[[]syncs.Entry, error] {
 	wanted := func(o syncs.Outcome) bool { return o != syncs.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
 	where := func(c syncs.Counts) bool {
+		if q.Where != nil && !q.Where(c) {
+			return false
+		}
 		for outcome, done := range c.Done {
 			if done.Files > 0 && wanted(syncs.Outcome(outcome)) {
 				return true
@@ -35,24 +44,26 @@ func (s *Store) Report(ctx context.Context, run int64, table syncs.Table, folder
 		return c.Pending.Files > 0 || (c.Deletable.Files > 0 && wanted(syncs.Deleted))
 	}
 	return func(yield func([]syncs.Entry, error) bool) {
-		for _, folderErr := range folderErrs {
-			if wanted(syncs.Failed) && !yield([]syncs.Entry{{Path: folderErr.Folder, Outcome: syncs.Failed, Err: folderErr.Err}}, nil) {
+		for _, folderErr := range run.FolderErrors {
+			e := syncs.Entry{Path: folderErr.Folder, Outcome: syncs.Failed, Err: folderErr.Err}
+			if wanted(e.Outcome) && selects(&e) && !yield([]syncs.Entry{e}, nil) {
 				return
 			}
 		}
-		for page, err := range s.Pages(ctx, table, Query{Where: where}) {
+		for page, err := range s.Pages(ctx, run.Table, Query{After: q.After, Where: where}) {
 			if err != nil {
 				yield(nil, err)
 				return
 			}
 			selected := page.Entries[:0]
-			for _, e := range page.Entries {
-				e.Outcome = e.OutcomeIn(run)
+			for i := range page.Entries {
+				e := &page.Entries[i]
+				e.Outcome = e.OutcomeIn(run.Number)
 				if e.Action == syncs.RemoveSource { // its outcome is that of the copy, which has happened
 					e.Action = syncs.NoAction
 				}
-				if wanted(e.Outcome) {
-					selected = append(selected, e)
+				if wanted(e.Outcome) && selects(e) {
+					selected = append(selected, *e)
 				}
 			}
 			if len(selected) > 0 && !yield(selected, nil) {

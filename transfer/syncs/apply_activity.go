@@ -119,7 +119,7 @@ func (m *machine) startActivity(kind activityKind) {
 	case parkActivity:
 		m.call(PauseBatches{m.Work.batchIDs()})
 	case wrapUpActivity:
-		m.call(m.wrapUp())
+		m.startWrapUp()
 	case sourceActivity:
 		m.changeSource()
 	case removeActivity:
@@ -193,6 +193,8 @@ func (m *machine) onResult(result Result) {
 		m.onAnnounced(r.Events)
 	case PreviewCopied:
 		m.onPreviewCopied(r.Table)
+	case ReportCompacted:
+		m.onReportCompacted(r.Table)
 	case IndexCompleted:
 		m.commitStep()
 		m.endRun(m.Work.Ending, "", r.Index)

@@ -73,6 +73,10 @@ func (m *machine) change(ev Event) *errcode.Error {
 }
 
 func (m *machine) create(ev Create) *errcode.Error {
+	updates := len(ev.BasedOn) > 0
+	if updates && !slices.Equal(ev.BasedOn, m.Sealed.Version()) {
+		return m.refuse(errcode.Stale, "another request has changed the settings meanwhile; try again")
+	}
 	if !m.Exists() {
 		m.State = State{Created: m.Now.UTC(), Draft: true}
 	}
@@ -101,12 +105,15 @@ func (m *machine) create(ev Create) *errcode.Error {
 		m.dropWork()
 		m.Work.QueuedDryRun = spec.DryRun
 	}
+	keepsSchedule := updates && spec.Every == m.Spec.Every && spec.Cron == m.Spec.Cron
 	m.Spec = *spec
 	m.Sealed.Sync = ev.Sealed
 	m.Draft = false
 	m.SupersedePreview()
 	if changed {
 		m.ConfiguredBy = ev.By
+	}
+	if changed && !keepsSchedule {
 		m.NextRun = schedule.Next(spec.Every, spec.Cron, m.Now, m.Now)
 	}
 	if ev.Run {
@@ -142,6 +149,7 @@ func sameWork(a, b *Spec) bool {
 	x.Template = b.Template
 	x.Every = b.Every
 	x.Cron = b.Cron
+	x.KeepRuns = b.KeepRuns
 	x.Task = b.Task
 	x.Notifications = b.Notifications
 	return a.SameEnds(b) && a.Template.Site == b.Template.Site && x.Equal(b)

@@ -45,6 +45,7 @@ func (m *machine) startQueued() bool {
 				run.Earlier.Counts = last.Total()
 			}
 		}
+		m.remember(last)
 		run.Mounts = last.Mounts
 		last.Mounts = nil
 		last.Table = nil
@@ -391,6 +392,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	}
 	idle := m.foundNothing(index)
 	m.Index = index
+	m.trimHistory()
 	if status == StatusSucceeded && !run.DryRun && !run.Partial {
 		if m.Spec.Delete != "" && !m.SourceChange.BlocksRuns() { // no file of another source is left
 			m.SourceChange = nil
@@ -443,6 +445,9 @@ func (m *machine) wrapUp() WrapUp {
 	}
 	if run.Status == StatusHeld {
 		call.Through-- // the run writes more pages if it is approved
+	}
+	for i := range m.Past {
+		call.Keep = append(call.Keep, m.Past[i].Table)
 	}
 	if m.Preview != nil {
 		call.Keep = append(call.Keep, m.Preview.Run.Table)

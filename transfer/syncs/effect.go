@@ -148,6 +148,12 @@ type (
 		Run  int64
 		From Binding
 	}
+	// CompactReport stores the changes of a past run as pages of a run, as far as they can be read. Answered by
+	// ReportCompacted, and never by CallFailed.
+	CompactReport struct {
+		Run  int64
+		Past Run
+	}
 	// CompleteIndex extends a table of a run by the entries of an index after a path. Answered by
 	// IndexCompleted.
 	CompleteIndex struct {
@@ -249,6 +255,7 @@ func (FindEventEnd) effect()      {}
 func (ConfirmArrivals) effect()   {}
 func (Announce) effect()          {}
 func (CopyPreview) effect()       {}
+func (CompactReport) effect()     {}
 func (CompleteIndex) effect()     {}
 func (RewriteIndex) effect()      {}
 func (PauseBatches) effect()      {}
@@ -271,6 +278,7 @@ func (FindEventEnd) call()      {}
 func (ConfirmArrivals) call()   {}
 func (Announce) call()          {}
 func (CopyPreview) call()       {}
+func (CompactReport) call()     {}
 func (CompleteIndex) call()     {}
 func (RewriteIndex) call()      {}
 func (PauseBatches) call()      {}

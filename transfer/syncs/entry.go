@@ -203,8 +203,8 @@ func (e *Entry) Size() int64 {
 	return 0
 }
 
-// textSize returns the length of the path and of the ETags.
-func (e *Entry) textSize() int {
+// TextSize returns the length of the path and of the ETags.
+func (e *Entry) TextSize() int {
 	n := len(e.Path)
 	for _, v := range []*content.Version{e.Source, e.Destination} {
 		if v != nil {

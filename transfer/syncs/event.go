@@ -18,6 +18,8 @@ type (
 		// Sealed is Spec in encrypted form.
 		Sealed  []byte
 		Replace bool
+		// BasedOn is empty, or the [Sealed.Version] of the settings from which Spec was made.
+		BasedOn []byte
 		// Run also requests a run.
 		Run bool
 		// Binding binds that run to a preview; nil for none.
@@ -32,7 +34,7 @@ type (
 		DryRun bool
 		// Files are the only paths that the run has to cover; empty for all.
 		Files []string
-		// Binding binds a run of all paths to a preview; nil for none.
+		// Binding binds the run to a preview; nil for none.
 		Binding *Binding
 	}
 	// Pause stops the active run and the schedule.
@@ -152,6 +154,8 @@ type (
 	EventEndFound struct{ Last string }
 	// ArrivalsConfirmed has the table whose arrivals are decided.
 	ArrivalsConfirmed struct{ Table Table }
+	// ReportCompacted has the new pages of a past run.
+	ReportCompacted struct{ Table Table }
 	// Announced has the number of events that were created.
 	Announced struct{ Events int }
 	// PreviewCopied has the table of the copy.
@@ -219,6 +223,7 @@ func (FoldersFinished) event()   {}
 func (EventsChecked) event()     {}
 func (EventEndFound) event()     {}
 func (ArrivalsConfirmed) event() {}
+func (ReportCompacted) event()   {}
 func (Announced) event()         {}
 func (PreviewCopied) event()     {}
 func (IndexCompleted) event()    {}
@@ -238,6 +243,7 @@ func (FoldersFinished) result()   {}
 func (EventsChecked) result()     {}
 func (EventEndFound) result()     {}
 func (ArrivalsConfirmed) result() {}
+func (ReportCompacted) result()   {}
 func (Announced) result()         {}
 func (PreviewCopied) result()     {}
 func (IndexCompleted) result()    {}

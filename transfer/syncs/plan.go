@@ -385,7 +385,7 @@ func folderAmong(earlier []string, path string) (rest []string, folder string) {
 func (p *planner) add(e Entry) {
 	p.page.Entries = append(p.page.Entries, e)
 	p.page.Counts.Count(&e, p.rules.Run)
-	p.text += e.textSize()
+	p.text += e.TextSize()
 	switch {
 	case e.Action == NoAction || e.Action == Delete:
 	case e.Size() > LargeFile:

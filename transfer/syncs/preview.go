@@ -66,7 +66,7 @@ func (s *State) History() []Run {
 	if s.Preview != nil {
 		all = append(all, s.Preview.Run)
 	}
-	slices.SortFunc(all, func(a, b Run) int { return cmp.Compare(b.Number, a.Number) })
+	slices.SortFunc(all, newestFirst)
 	return all
 }
 

@@ -85,6 +85,9 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	case m.Queued && m.QueuedScope.with(scope).tooLarge():
 		return m.refuse(errcode.State, "512 KiB of paths already wait for the next run; try again when it has started")
 	}
+	if ev.Binding != nil {
+		m.bind(ev.Binding)
+	}
 	m.queue(m.Spec.DryRun, scope)
 	m.SupersedePreview()
 	if m.OnDemand && m.Interrupted && !m.Paused {

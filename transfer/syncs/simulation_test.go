@@ -386,6 +386,9 @@ func (w *simulation) answer() {
 				b.status.Paused = true
 			}
 		}
+	case syncs.CompactReport:
+		w.apply(syncs.ReportCompacted{Table: c.Past.Table})
+		return
 	case syncs.WrapUp:
 		w.deleteBatches(c.Batches)
 		w.createTasks(c.Tasks)

@@ -79,6 +79,8 @@ type Spec struct {
 // Options are the settings of a sync that need no conversion. Each is copied to and from the field
 // that its tag names, in the Sync of the API and in the SyncSpec of the record.
 type Options struct {
+	// KeepRuns is the length of the history; 0 for [DefaultKeepRuns].
+	KeepRuns int `option:"keep_runs"`
 	// Update keeps a destination that is newer than its source.
 	Update bool `option:"update"`
 	// EmptyDirs creates the empty folders of the source at the destination.
@@ -267,6 +269,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		normalizeLists,
 		checkOverlap,
 		checkSchedule,
+		checkKeepRuns,
 		normalizeEnd,
 	} {
 		if e := step(&s); e != nil {

@@ -52,7 +52,7 @@ const (
 const (
 	// MaxFolderErrors is how many folder errors a run keeps.
 	MaxFolderErrors = 20
-	// MaxRuns is the number of runs that a sync keeps.
+	// MaxRuns is the number of runs in [State.Runs].
 	MaxRuns = 10
 )
 
@@ -105,7 +105,7 @@ type Run struct {
 	Err *errcode.Error
 	// Table refers to the pages of the run. While the run is in progress, they hold the entries as
 	// they were when the current step began. Once it has ended, they hold its report, until the
-	// retention period has passed.
+	// next run starts.
 	Table Table
 	// TaskID is the task that reports the end of the run; "" for none.
 	TaskID string
@@ -132,6 +132,8 @@ type State struct {
 	Paused bool
 	// Runs are the last runs, newest first. Only the first may not have ended.
 	Runs []Run
+	// Past is the history before the last run, newest first. It is replaced and never modified.
+	Past []PastRun
 	// Index has the files that previous runs have left in sync.
 	Index Table
 	// LastSuccess is the end of the last successful run, not counting dry runs.

@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"slices"
 	"time"
 
@@ -85,6 +86,12 @@ func (w *Work) batchIDs() []string {
 
 // Sealed has the encrypted settings of a sync and of its preview. This package only keeps them.
 type Sealed struct{ Sync, Preview []byte }
+
+// Version identifies the settings of the sync.
+func (s Sealed) Version() []byte {
+	sum := sha256.Sum256(s.Sync)
+	return sum[:]
+}
 
 // Exists reports whether the sync, or a draft of it, exists.
 func (s *Sync) Exists() bool { return !s.Created.IsZero() }

@@ -75,6 +75,7 @@ ExplainSync: {name: mirror}
 ListSyncEntries: {name: mirror, outcomes: [NEW, FAILED]}
 VerifySync: {name: mirror, content: true}
 ApproveSync: {name: archive, run: 1}
+UpdateSync: {sync: {name: mirror, filter: {exclude: ["*.tmp"]}}, updateMask: filter.exclude}
 PauseSync: {name: mirror}
 ResumeSync: {name: mirror}
 RunSync: {name: mirror, dryRun: true}

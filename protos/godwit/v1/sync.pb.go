@@ -12,6 +12,7 @@ import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	fieldmaskpb "google.golang.org/protobuf/types/known/fieldmaskpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -367,6 +368,8 @@ type Sync struct {
 	// Runs only report what they would do. In responses, it is also set for a single dry run. See also
 	// CreateSyncRequest.replace.
 	DryRun bool `protobuf:"varint,11,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// How many runs that have changed files are kept with their reports: 1 to 1000, or 30 when 0.
+	KeepRuns int32 `protobuf:"varint,80,opt,name=keep_runs,json=keepRuns,proto3" json:"keep_runs,omitempty"`
 	// Input only: declared digests by path, such as "sha256:HEX".
 	Checksums map[string]string `protobuf:"bytes,12,rep,name=checksums,proto3" json:"checksums,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The schedule: the time from the start of one run to the next, or a cron expression of five
@@ -457,7 +460,7 @@ type Sync struct {
 	// Output only: what the run has left undone or found suspicious, although it is not a failure.
 	// One sentence each. Absent until the run has ended.
 	Warnings []string `protobuf:"bytes,48,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Output only: the last 10 runs, newest first. Only GetSync returns them.
+	// Output only: the history, newest first; see keep_runs. Only GetSync returns it.
 	Runs []*SyncRun `protobuf:"bytes,55,rep,name=runs,proto3" json:"runs,omitempty"`
 	// Output only: the run has not started, because the run with this number must end first.
 	EarlierRun int32 `protobuf:"varint,56,opt,name=earlier_run,json=earlierRun,proto3" json:"earlier_run,omitempty"`
@@ -481,9 +484,12 @@ type Sync struct {
 	// Output only: the commit that the run reads, if the source is a repository.
 	Commit *string `protobuf:"bytes,64,opt,name=commit,proto3,oneof" json:"commit,omitempty"`
 	// Output only: true if the sync has a generated name and no schedule, like those of single commands; absent otherwise.
-	OneOff        *bool `protobuf:"varint,65,opt,name=one_off,json=oneOff,proto3,oneof" json:"one_off,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OneOff *bool `protobuf:"varint,65,opt,name=one_off,json=oneOff,proto3,oneof" json:"one_off,omitempty"`
+	// Output only: the settings that the sync has and that responses omit, such as "checksums" or
+	// "template.source.headers". Only GetSync returns them.
+	HiddenSettings []string `protobuf:"bytes,81,rep,name=hidden_settings,json=hiddenSettings,proto3" json:"hidden_settings,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Sync) Reset() {
@@ -591,6 +597,13 @@ func (x *Sync) GetDryRun() bool {
 		return x.DryRun
 	}
 	return false
+}
+
+func (x *Sync) GetKeepRuns() int32 {
+	if x != nil {
+		return x.KeepRuns
+	}
+	return 0
 }
 
 func (x *Sync) GetChecksums() map[string]string {
@@ -943,6 +956,13 @@ func (x *Sync) GetOneOff() bool {
 	return false
 }
 
+func (x *Sync) GetHiddenSettings() []string {
+	if x != nil {
+		return x.HiddenSettings
+	}
+	return nil
+}
+
 // SyncRun summarizes one run. Its fields have the meaning of those in Sync.
 type SyncRun struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -953,9 +973,13 @@ type SyncRun struct {
 	FinishTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=finish_time,json=finishTime,proto3" json:"finish_time,omitempty"`
 	Counts     *SyncCounts            `protobuf:"bytes,6,opt,name=counts,proto3" json:"counts,omitempty"`
 	// The size of the new, changed and repaired files that were not renamed.
-	BytesCopied   int64  `protobuf:"varint,7,opt,name=bytes_copied,json=bytesCopied,proto3" json:"bytes_copied,omitempty"`
-	Reason        string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
-	Error         *Error `protobuf:"bytes,9,opt,name=error,proto3" json:"error,omitempty"`
+	BytesCopied int64  `protobuf:"varint,7,opt,name=bytes_copied,json=bytesCopied,proto3" json:"bytes_copied,omitempty"`
+	Reason      string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
+	Error       *Error `protobuf:"bytes,9,opt,name=error,proto3" json:"error,omitempty"`
+	// True if ListSyncEntries can list the files of the run; absent otherwise.
+	HasReport *bool `protobuf:"varint,80,opt,name=has_report,json=hasReport,proto3,oneof" json:"has_report,omitempty"`
+	// The number of files that the report lacks because of its size; absent for none.
+	OmittedFiles  *int32 `protobuf:"varint,81,opt,name=omitted_files,json=omittedFiles,proto3,oneof" json:"omitted_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1051,6 +1075,20 @@ func (x *SyncRun) GetError() *Error {
 		return x.Error
 	}
 	return nil
+}
+
+func (x *SyncRun) GetHasReport() bool {
+	if x != nil && x.HasReport != nil {
+		return *x.HasReport
+	}
+	return false
+}
+
+func (x *SyncRun) GetOmittedFiles() int32 {
+	if x != nil && x.OmittedFiles != nil {
+		return *x.OmittedFiles
+	}
+	return 0
 }
 
 // SyncFilter selects files. A path is selected if it matches an include pattern and no exclude
@@ -1721,6 +1759,63 @@ func (x *CreateSyncRequest) GetPreview() *SyncPreview {
 	return nil
 }
 
+type UpdateSyncRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. The name of the sync, and the new values.
+	Sync *Sync `protobuf:"bytes,1,opt,name=sync,proto3" json:"sync,omitempty"`
+	// Required. The settings to change, such as cron, filter.exclude or template.limit_rate. One that
+	// has no value in sync gets its default. The headers in template.source.headers and
+	// template.destination.headers replace only those of the same name. The folders, their network
+	// settings and dry_run cannot be changed; see CreateSyncRequest.replace.
+	UpdateMask    *fieldmaskpb.FieldMask `protobuf:"bytes,2,opt,name=update_mask,json=updateMask,proto3" json:"update_mask,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateSyncRequest) Reset() {
+	*x = UpdateSyncRequest{}
+	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateSyncRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateSyncRequest) ProtoMessage() {}
+
+func (x *UpdateSyncRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateSyncRequest.ProtoReflect.Descriptor instead.
+func (*UpdateSyncRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *UpdateSyncRequest) GetSync() *Sync {
+	if x != nil {
+		return x.Sync
+	}
+	return nil
+}
+
+func (x *UpdateSyncRequest) GetUpdateMask() *fieldmaskpb.FieldMask {
+	if x != nil {
+		return x.UpdateMask
+	}
+	return nil
+}
+
 type GetSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
@@ -1731,7 +1826,7 @@ type GetSyncRequest struct {
 
 func (x *GetSyncRequest) Reset() {
 	*x = GetSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_v1_sync_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1743,7 +1838,7 @@ func (x *GetSyncRequest) String() string {
 func (*GetSyncRequest) ProtoMessage() {}
 
 func (x *GetSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_v1_sync_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1756,7 +1851,7 @@ func (x *GetSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSyncRequest.ProtoReflect.Descriptor instead.
 func (*GetSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetSyncRequest) GetName() string {
@@ -1781,7 +1876,7 @@ type ListSyncsRequest struct {
 
 func (x *ListSyncsRequest) Reset() {
 	*x = ListSyncsRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1793,7 +1888,7 @@ func (x *ListSyncsRequest) String() string {
 func (*ListSyncsRequest) ProtoMessage() {}
 
 func (x *ListSyncsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1806,7 +1901,7 @@ func (x *ListSyncsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncsRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncsRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListSyncsRequest) GetPageSize() int32 {
@@ -1850,7 +1945,7 @@ type ListSyncsResponse struct {
 
 func (x *ListSyncsResponse) Reset() {
 	*x = ListSyncsResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +1957,7 @@ func (x *ListSyncsResponse) String() string {
 func (*ListSyncsResponse) ProtoMessage() {}
 
 func (x *ListSyncsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +1970,7 @@ func (x *ListSyncsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncsResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncsResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListSyncsResponse) GetSyncs() []*Sync {
@@ -1911,14 +2006,17 @@ type RunSyncRequest struct {
 	// no files, the run covers everything.
 	Files []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
 	// Binds the run to a dry run, and also a paused run that it resumes. Not with dry_run or files.
-	Preview       *SyncPreview `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"`
+	Preview *SyncPreview `protobuf:"bytes,4,opt,name=preview,proto3" json:"preview,omitempty"`
+	// The run covers only the files that have failed in the last run, as if they were in files. The call
+	// fails with state.conflict if there are none, or if only a whole run can repeat what has failed.
+	Failed        bool `protobuf:"varint,80,opt,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RunSyncRequest) Reset() {
 	*x = RunSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2028,7 @@ func (x *RunSyncRequest) String() string {
 func (*RunSyncRequest) ProtoMessage() {}
 
 func (x *RunSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2041,7 @@ func (x *RunSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSyncRequest.ProtoReflect.Descriptor instead.
 func (*RunSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RunSyncRequest) GetName() string {
@@ -1974,6 +2072,13 @@ func (x *RunSyncRequest) GetPreview() *SyncPreview {
 	return nil
 }
 
+func (x *RunSyncRequest) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 // SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only
 // the files that the dry run has reported, in the versions that it has seen. Any other such file fails with
 // sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or
@@ -1990,7 +2095,7 @@ type SyncPreview struct {
 
 func (x *SyncPreview) Reset() {
 	*x = SyncPreview{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2002,7 +2107,7 @@ func (x *SyncPreview) String() string {
 func (*SyncPreview) ProtoMessage() {}
 
 func (x *SyncPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2015,7 +2120,7 @@ func (x *SyncPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
 func (*SyncPreview) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SyncPreview) GetName() string {
@@ -2042,7 +2147,7 @@ type PauseSyncRequest struct {
 
 func (x *PauseSyncRequest) Reset() {
 	*x = PauseSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2159,7 @@ func (x *PauseSyncRequest) String() string {
 func (*PauseSyncRequest) ProtoMessage() {}
 
 func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2172,7 @@ func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSyncRequest.ProtoReflect.Descriptor instead.
 func (*PauseSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PauseSyncRequest) GetName() string {
@@ -2087,7 +2192,7 @@ type ResumeSyncRequest struct {
 
 func (x *ResumeSyncRequest) Reset() {
 	*x = ResumeSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2204,7 @@ func (x *ResumeSyncRequest) String() string {
 func (*ResumeSyncRequest) ProtoMessage() {}
 
 func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2217,7 @@ func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSyncRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ResumeSyncRequest) GetName() string {
@@ -2132,7 +2237,7 @@ type CancelSyncRequest struct {
 
 func (x *CancelSyncRequest) Reset() {
 	*x = CancelSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2249,7 @@ func (x *CancelSyncRequest) String() string {
 func (*CancelSyncRequest) ProtoMessage() {}
 
 func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2262,7 @@ func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelSyncRequest.ProtoReflect.Descriptor instead.
 func (*CancelSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CancelSyncRequest) GetName() string {
@@ -2182,7 +2287,7 @@ type ApproveSyncRequest struct {
 
 func (x *ApproveSyncRequest) Reset() {
 	*x = ApproveSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2194,7 +2299,7 @@ func (x *ApproveSyncRequest) String() string {
 func (*ApproveSyncRequest) ProtoMessage() {}
 
 func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,7 +2312,7 @@ func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveSyncRequest.ProtoReflect.Descriptor instead.
 func (*ApproveSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ApproveSyncRequest) GetName() string {
@@ -2241,7 +2346,7 @@ type DeleteSyncRequest struct {
 
 func (x *DeleteSyncRequest) Reset() {
 	*x = DeleteSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2253,7 +2358,7 @@ func (x *DeleteSyncRequest) String() string {
 func (*DeleteSyncRequest) ProtoMessage() {}
 
 func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2266,7 +2371,7 @@ func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeleteSyncRequest) GetName() string {
@@ -2284,7 +2389,7 @@ type DeleteSyncResponse struct {
 
 func (x *DeleteSyncResponse) Reset() {
 	*x = DeleteSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2401,7 @@ func (x *DeleteSyncResponse) String() string {
 func (*DeleteSyncResponse) ProtoMessage() {}
 
 func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2414,7 @@ func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
 type ExplainSyncRequest struct {
@@ -2322,7 +2427,7 @@ type ExplainSyncRequest struct {
 
 func (x *ExplainSyncRequest) Reset() {
 	*x = ExplainSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +2439,7 @@ func (x *ExplainSyncRequest) String() string {
 func (*ExplainSyncRequest) ProtoMessage() {}
 
 func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2452,7 @@ func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncRequest.ProtoReflect.Descriptor instead.
 func (*ExplainSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExplainSyncRequest) GetName() string {
@@ -2368,7 +2473,7 @@ type ExplainSyncResponse struct {
 
 func (x *ExplainSyncResponse) Reset() {
 	*x = ExplainSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2380,7 +2485,7 @@ func (x *ExplainSyncResponse) String() string {
 func (*ExplainSyncResponse) ProtoMessage() {}
 
 func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2393,7 +2498,7 @@ func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncResponse.ProtoReflect.Descriptor instead.
 func (*ExplainSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExplainSyncResponse) GetSync() *Sync {
@@ -2422,7 +2527,7 @@ type WatchSyncRequest struct {
 
 func (x *WatchSyncRequest) Reset() {
 	*x = WatchSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2434,7 +2539,7 @@ func (x *WatchSyncRequest) String() string {
 func (*WatchSyncRequest) ProtoMessage() {}
 
 func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2447,7 +2552,7 @@ func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSyncRequest.ProtoReflect.Descriptor instead.
 func (*WatchSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WatchSyncRequest) GetName() string {
@@ -2470,16 +2575,21 @@ type ListSyncEntriesRequest struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Only entries with these outcomes; all when empty.
 	Outcomes []SyncEntry_Outcome `protobuf:"varint,2,rep,packed,name=outcomes,proto3,enum=godwit.v1.SyncEntry_Outcome" json:"outcomes,omitempty"`
-	// The number of the last run or of the last dry run. When 0, the later of the two, except that
-	// deletions which wait for approval take precedence.
-	Run           int32 `protobuf:"varint,3,opt,name=run,proto3" json:"run,omitempty"`
+	// The number of a run in Sync.runs. When 0, the later of the last run and the last dry run, except that
+	// deletions which wait for approval take precedence. Earlier runs have only their changes.
+	Run int32 `protobuf:"varint,3,opt,name=run,proto3" json:"run,omitempty"`
+	// Only the files that this run itself has copied, deleted, removed or failed on. A run that has not
+	// ended lists them, and its unstable files, as far as its current pass over the paths has come.
+	OnlyChanges bool `protobuf:"varint,80,opt,name=only_changes,json=onlyChanges,proto3" json:"only_changes,omitempty"`
+	// With only_changes, only the paths after this one.
+	After         []byte `protobuf:"bytes,81,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListSyncEntriesRequest) Reset() {
 	*x = ListSyncEntriesRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2601,7 @@ func (x *ListSyncEntriesRequest) String() string {
 func (*ListSyncEntriesRequest) ProtoMessage() {}
 
 func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2614,7 @@ func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListSyncEntriesRequest) GetName() string {
@@ -2528,6 +2638,20 @@ func (x *ListSyncEntriesRequest) GetRun() int32 {
 	return 0
 }
 
+func (x *ListSyncEntriesRequest) GetOnlyChanges() bool {
+	if x != nil {
+		return x.OnlyChanges
+	}
+	return false
+}
+
+func (x *ListSyncEntriesRequest) GetAfter() []byte {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
 type ListSyncEntriesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       []*SyncEntry           `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
@@ -2537,7 +2661,7 @@ type ListSyncEntriesResponse struct {
 
 func (x *ListSyncEntriesResponse) Reset() {
 	*x = ListSyncEntriesResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2673,7 @@ func (x *ListSyncEntriesResponse) String() string {
 func (*ListSyncEntriesResponse) ProtoMessage() {}
 
 func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2686,7 @@ func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListSyncEntriesResponse) GetEntries() []*SyncEntry {
@@ -2584,7 +2708,7 @@ type VerifySyncRequest struct {
 
 func (x *VerifySyncRequest) Reset() {
 	*x = VerifySyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[24]
+	mi := &file_godwit_v1_sync_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2596,7 +2720,7 @@ func (x *VerifySyncRequest) String() string {
 func (*VerifySyncRequest) ProtoMessage() {}
 
 func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[24]
+	mi := &file_godwit_v1_sync_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2609,7 +2733,7 @@ func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifySyncRequest.ProtoReflect.Descriptor instead.
 func (*VerifySyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{24}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *VerifySyncRequest) GetName() string {
@@ -2630,7 +2754,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xf7\x15\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xbd\x16\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2645,7 +2769,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x05links\x18\t \x01(\x0e2\x15.godwit.v1.Sync.LinksR\x05links\x12\x14\n" +
 	"\x05perms\x18\n" +
 	" \x01(\bR\x05perms\x12\x17\n" +
-	"\adry_run\x18\v \x01(\bR\x06dryRun\x12<\n" +
+	"\adry_run\x18\v \x01(\bR\x06dryRun\x12\x1b\n" +
+	"\tkeep_runs\x18P \x01(\x05R\bkeepRuns\x12<\n" +
 	"\tchecksums\x18\f \x03(\v2\x1e.godwit.v1.Sync.ChecksumsEntryR\tchecksums\x12/\n" +
 	"\x05every\x18\r \x01(\v2\x19.google.protobuf.DurationR\x05every\x12\x12\n" +
 	"\x04cron\x18\x0e \x01(\tR\x04cron\x12,\n" +
@@ -2705,7 +2830,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"approvedBy\x12\x1d\n" +
 	"\aoverdue\x18? \x01(\bH\x01R\aoverdue\x88\x01\x01\x12\x1b\n" +
 	"\x06commit\x18@ \x01(\tH\x02R\x06commit\x88\x01\x01\x12\x1c\n" +
-	"\aone_off\x18A \x01(\bH\x03R\x06oneOff\x88\x01\x01\x1a<\n" +
+	"\aone_off\x18A \x01(\bH\x03R\x06oneOff\x88\x01\x01\x12'\n" +
+	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -2743,7 +2869,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\b_overdueB\t\n" +
 	"\a_commitB\n" +
 	"\n" +
-	"\b_one_off\"\xea\x02\n" +
+	"\b_one_off\"\xd9\x03\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +
@@ -2754,7 +2880,12 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x06counts\x18\x06 \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x12!\n" +
 	"\fbytes_copied\x18\a \x01(\x03R\vbytesCopied\x12\x16\n" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12&\n" +
-	"\x05error\x18\t \x01(\v2\x10.godwit.v1.ErrorR\x05error\"\x93\x02\n" +
+	"\x05error\x18\t \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12\"\n" +
+	"\n" +
+	"has_report\x18P \x01(\bH\x00R\thasReport\x88\x01\x01\x12(\n" +
+	"\romitted_files\x18Q \x01(\x05H\x01R\fomittedFiles\x88\x01\x01B\r\n" +
+	"\v_has_reportB\x10\n" +
+	"\x0e_omitted_files\"\x93\x02\n" +
 	"\n" +
 	"SyncFilter\x12\x18\n" +
 	"\ainclude\x18\x01 \x03(\tR\ainclude\x12\x18\n" +
@@ -2840,7 +2971,11 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x04sync\x18\x01 \x01(\v2\x0f.godwit.v1.SyncR\x04sync\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
 	"\x03run\x18\x03 \x01(\bR\x03run\x120\n" +
-	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\"$\n" +
+	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\"u\n" +
+	"\x11UpdateSyncRequest\x12#\n" +
+	"\x04sync\x18\x01 \x01(\v2\x0f.godwit.v1.SyncR\x04sync\x12;\n" +
+	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
+	"updateMask\"$\n" +
 	"\x0eGetSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xa9\x01\n" +
 	"\x10ListSyncsRequest\x12\x1b\n" +
@@ -2853,12 +2988,13 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x05syncs\x18\x01 \x03(\v2\x0f.godwit.v1.SyncR\x05syncs\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x0eall_namespaces\x18\x03 \x01(\bH\x00R\rallNamespaces\x88\x01\x01B\x11\n" +
-	"\x0f_all_namespaces\"\x85\x01\n" +
+	"\x0f_all_namespaces\"\x9d\x01\n" +
 	"\x0eRunSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05files\x18\x03 \x03(\tR\x05files\x120\n" +
-	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\"3\n" +
+	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\x12\x16\n" +
+	"\x06failed\x18P \x01(\bR\x06failed\"3\n" +
 	"\vSyncPreview\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\x05R\x03run\"&\n" +
@@ -2882,19 +3018,23 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\areasons\x18\x02 \x03(\tR\areasons\"8\n" +
 	"\x10WatchSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
-	"\x03run\x18\x02 \x01(\x05R\x03run\"x\n" +
+	"\x03run\x18\x02 \x01(\x05R\x03run\"\xb1\x01\n" +
 	"\x16ListSyncEntriesRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x128\n" +
 	"\boutcomes\x18\x02 \x03(\x0e2\x1c.godwit.v1.SyncEntry.OutcomeR\boutcomes\x12\x10\n" +
-	"\x03run\x18\x03 \x01(\x05R\x03run\"I\n" +
+	"\x03run\x18\x03 \x01(\x05R\x03run\x12!\n" +
+	"\fonly_changes\x18P \x01(\bR\vonlyChanges\x12\x14\n" +
+	"\x05after\x18Q \x01(\fR\x05after\"I\n" +
 	"\x17ListSyncEntriesResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.godwit.v1.SyncEntryR\aentries\"A\n" +
 	"\x11VerifySyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\acontent\x18\x02 \x01(\bR\acontent2\x95\a\n" +
+	"\acontent\x18\x02 \x01(\bR\acontent2\xd4\a\n" +
 	"\vSyncService\x12=\n" +
 	"\n" +
-	"CreateSync\x12\x1c.godwit.v1.CreateSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12:\n" +
+	"CreateSync\x12\x1c.godwit.v1.CreateSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12=\n" +
+	"\n" +
+	"UpdateSync\x12\x1c.godwit.v1.UpdateSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12:\n" +
 	"\aGetSync\x12\x19.godwit.v1.GetSyncRequest\x1a\x0f.godwit.v1.Sync\"\x03\x90\x02\x01\x12K\n" +
 	"\tListSyncs\x12\x1b.godwit.v1.ListSyncsRequest\x1a\x1c.godwit.v1.ListSyncsResponse\"\x03\x90\x02\x01\x127\n" +
 	"\aRunSync\x12\x19.godwit.v1.RunSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12;\n" +
@@ -2925,7 +3065,7 @@ func file_godwit_v1_sync_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_godwit_v1_sync_proto_goTypes = []any{
 	(Sync_Status)(0),                // 0: godwit.v1.Sync.Status
 	(Sync_Compare)(0),               // 1: godwit.v1.Sync.Compare
@@ -2940,105 +3080,111 @@ var file_godwit_v1_sync_proto_goTypes = []any{
 	(*SyncFailure)(nil),             // 10: godwit.v1.SyncFailure
 	(*SyncEntry)(nil),               // 11: godwit.v1.SyncEntry
 	(*CreateSyncRequest)(nil),       // 12: godwit.v1.CreateSyncRequest
-	(*GetSyncRequest)(nil),          // 13: godwit.v1.GetSyncRequest
-	(*ListSyncsRequest)(nil),        // 14: godwit.v1.ListSyncsRequest
-	(*ListSyncsResponse)(nil),       // 15: godwit.v1.ListSyncsResponse
-	(*RunSyncRequest)(nil),          // 16: godwit.v1.RunSyncRequest
-	(*SyncPreview)(nil),             // 17: godwit.v1.SyncPreview
-	(*PauseSyncRequest)(nil),        // 18: godwit.v1.PauseSyncRequest
-	(*ResumeSyncRequest)(nil),       // 19: godwit.v1.ResumeSyncRequest
-	(*CancelSyncRequest)(nil),       // 20: godwit.v1.CancelSyncRequest
-	(*ApproveSyncRequest)(nil),      // 21: godwit.v1.ApproveSyncRequest
-	(*DeleteSyncRequest)(nil),       // 22: godwit.v1.DeleteSyncRequest
-	(*DeleteSyncResponse)(nil),      // 23: godwit.v1.DeleteSyncResponse
-	(*ExplainSyncRequest)(nil),      // 24: godwit.v1.ExplainSyncRequest
-	(*ExplainSyncResponse)(nil),     // 25: godwit.v1.ExplainSyncResponse
-	(*WatchSyncRequest)(nil),        // 26: godwit.v1.WatchSyncRequest
-	(*ListSyncEntriesRequest)(nil),  // 27: godwit.v1.ListSyncEntriesRequest
-	(*ListSyncEntriesResponse)(nil), // 28: godwit.v1.ListSyncEntriesResponse
-	(*VerifySyncRequest)(nil),       // 29: godwit.v1.VerifySyncRequest
-	nil,                             // 30: godwit.v1.Sync.ChecksumsEntry
-	(*Transfer)(nil),                // 31: godwit.v1.Transfer
-	(ExistsPolicy_IfExists)(0),      // 32: godwit.v1.ExistsPolicy.IfExists
-	(*durationpb.Duration)(nil),     // 33: google.protobuf.Duration
-	(*Webhook)(nil),                 // 34: godwit.v1.Webhook
-	(*Notification)(nil),            // 35: godwit.v1.Notification
-	(*Error)(nil),                   // 36: godwit.v1.Error
-	(*timestamppb.Timestamp)(nil),   // 37: google.protobuf.Timestamp
+	(*UpdateSyncRequest)(nil),       // 13: godwit.v1.UpdateSyncRequest
+	(*GetSyncRequest)(nil),          // 14: godwit.v1.GetSyncRequest
+	(*ListSyncsRequest)(nil),        // 15: godwit.v1.ListSyncsRequest
+	(*ListSyncsResponse)(nil),       // 16: godwit.v1.ListSyncsResponse
+	(*RunSyncRequest)(nil),          // 17: godwit.v1.RunSyncRequest
+	(*SyncPreview)(nil),             // 18: godwit.v1.SyncPreview
+	(*PauseSyncRequest)(nil),        // 19: godwit.v1.PauseSyncRequest
+	(*ResumeSyncRequest)(nil),       // 20: godwit.v1.ResumeSyncRequest
+	(*CancelSyncRequest)(nil),       // 21: godwit.v1.CancelSyncRequest
+	(*ApproveSyncRequest)(nil),      // 22: godwit.v1.ApproveSyncRequest
+	(*DeleteSyncRequest)(nil),       // 23: godwit.v1.DeleteSyncRequest
+	(*DeleteSyncResponse)(nil),      // 24: godwit.v1.DeleteSyncResponse
+	(*ExplainSyncRequest)(nil),      // 25: godwit.v1.ExplainSyncRequest
+	(*ExplainSyncResponse)(nil),     // 26: godwit.v1.ExplainSyncResponse
+	(*WatchSyncRequest)(nil),        // 27: godwit.v1.WatchSyncRequest
+	(*ListSyncEntriesRequest)(nil),  // 28: godwit.v1.ListSyncEntriesRequest
+	(*ListSyncEntriesResponse)(nil), // 29: godwit.v1.ListSyncEntriesResponse
+	(*VerifySyncRequest)(nil),       // 30: godwit.v1.VerifySyncRequest
+	nil,                             // 31: godwit.v1.Sync.ChecksumsEntry
+	(*Transfer)(nil),                // 32: godwit.v1.Transfer
+	(ExistsPolicy_IfExists)(0),      // 33: godwit.v1.ExistsPolicy.IfExists
+	(*durationpb.Duration)(nil),     // 34: google.protobuf.Duration
+	(*Webhook)(nil),                 // 35: godwit.v1.Webhook
+	(*Notification)(nil),            // 36: godwit.v1.Notification
+	(*Error)(nil),                   // 37: godwit.v1.Error
+	(*timestamppb.Timestamp)(nil),   // 38: google.protobuf.Timestamp
+	(*fieldmaskpb.FieldMask)(nil),   // 39: google.protobuf.FieldMask
 }
 var file_godwit_v1_sync_proto_depIdxs = []int32{
-	31, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
+	32, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
 	7,  // 1: godwit.v1.Sync.filter:type_name -> godwit.v1.SyncFilter
 	1,  // 2: godwit.v1.Sync.compare:type_name -> godwit.v1.Sync.Compare
-	32, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
+	33, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
 	2,  // 4: godwit.v1.Sync.delete:type_name -> godwit.v1.Sync.Delete
 	3,  // 5: godwit.v1.Sync.links:type_name -> godwit.v1.Sync.Links
-	30, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
-	33, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
-	34, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
-	35, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
-	33, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
+	31, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
+	34, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
+	35, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
+	36, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
+	34, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
 	0,  // 11: godwit.v1.Sync.status:type_name -> godwit.v1.Sync.Status
 	8,  // 12: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
 	9,  // 13: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
 	10, // 14: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
-	36, // 15: godwit.v1.Sync.error:type_name -> godwit.v1.Error
-	37, // 16: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
-	37, // 17: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
-	37, // 18: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
-	37, // 19: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
-	37, // 20: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
+	37, // 15: godwit.v1.Sync.error:type_name -> godwit.v1.Error
+	38, // 16: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
+	38, // 17: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
+	38, // 18: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
+	38, // 19: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
+	38, // 20: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
 	6,  // 21: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
 	0,  // 22: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
-	37, // 23: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
-	37, // 24: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	38, // 23: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	38, // 24: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
 	8,  // 25: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
-	36, // 26: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
-	33, // 27: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	33, // 28: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	36, // 29: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	37, // 26: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	34, // 27: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	34, // 28: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	37, // 29: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
 	4,  // 30: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	37, // 31: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	36, // 32: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	38, // 31: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	37, // 32: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
 	5,  // 33: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	17, // 34: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	0,  // 35: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
-	5,  // 36: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	17, // 37: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 38: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 39: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 40: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 41: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 42: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	14, // 43: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	16, // 44: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	18, // 45: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	19, // 46: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	20, // 47: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	21, // 48: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	22, // 49: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	24, // 50: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	26, // 51: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	27, // 52: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	29, // 53: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 54: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	5,  // 55: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	15, // 56: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 57: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 58: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 59: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 60: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 61: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	23, // 62: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	25, // 63: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 64: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	28, // 65: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	28, // 66: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	54, // [54:67] is the sub-list for method output_type
-	41, // [41:54] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	18, // 34: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 35: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
+	39, // 36: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
+	0,  // 37: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 38: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	18, // 39: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 40: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 41: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 42: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 43: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 44: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
+	14, // 45: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	15, // 46: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	17, // 47: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	19, // 48: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	20, // 49: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	21, // 50: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	22, // 51: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	23, // 52: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	25, // 53: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	27, // 54: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	28, // 55: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	30, // 56: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 57: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	5,  // 58: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
+	5,  // 59: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	16, // 60: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 61: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 62: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 63: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 64: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 65: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	24, // 66: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	26, // 67: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 68: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	29, // 69: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	29, // 70: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	57, // [57:71] is the sub-list for method output_type
+	43, // [43:57] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }
@@ -3048,18 +3194,19 @@ func file_godwit_v1_sync_proto_init() {
 	}
 	file_godwit_v1_transfer_proto_init()
 	file_godwit_v1_sync_proto_msgTypes[0].OneofWrappers = []any{}
+	file_godwit_v1_sync_proto_msgTypes[1].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[3].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[4].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[5].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[6].OneofWrappers = []any{}
-	file_godwit_v1_sync_proto_msgTypes[10].OneofWrappers = []any{}
+	file_godwit_v1_sync_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_sync_proto_rawDesc), len(file_godwit_v1_sync_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -68,6 +68,8 @@ type Sync struct {
 	OpenEvents *SyncOpenEvents `protobuf:"bytes,45,opt,name=open_events,json=openEvents,proto3" json:"open_events,omitempty"`
 	// The preview that the queued run is bound to.
 	QueuedBinding *SyncBinding `protobuf:"bytes,50,opt,name=queued_binding,json=queuedBinding,proto3" json:"queued_binding,omitempty"`
+	// The history before the last run, newest first. Earlier versions drop it, and remove its pages.
+	Past          []*SyncPastRun `protobuf:"bytes,80,rep,name=past,proto3" json:"past,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -291,6 +293,76 @@ func (x *Sync) GetQueuedBinding() *SyncBinding {
 	return nil
 }
 
+func (x *Sync) GetPast() []*SyncPastRun {
+	if x != nil {
+		return x.Past
+	}
+	return nil
+}
+
+// SyncPastRun is a run in the history. Its table has at least the entries that it has changed.
+type SyncPastRun struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Run   *SyncRun               `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	// The table needs no rewriting.
+	Compact bool `protobuf:"varint,2,opt,name=compact,proto3" json:"compact,omitempty"`
+	// The number of changes that the table lacks.
+	Omitted       int64 `protobuf:"varint,3,opt,name=omitted,proto3" json:"omitted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncPastRun) Reset() {
+	*x = SyncPastRun{}
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncPastRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncPastRun) ProtoMessage() {}
+
+func (x *SyncPastRun) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncPastRun.ProtoReflect.Descriptor instead.
+func (*SyncPastRun) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SyncPastRun) GetRun() *SyncRun {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *SyncPastRun) GetCompact() bool {
+	if x != nil {
+		return x.Compact
+	}
+	return false
+}
+
+func (x *SyncPastRun) GetOmitted() int64 {
+	if x != nil {
+		return x.Omitted
+	}
+	return 0
+}
+
 // SyncOpenEvents lists the events of a move that are not known to have ended.
 type SyncOpenEvents struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -301,7 +373,7 @@ type SyncOpenEvents struct {
 
 func (x *SyncOpenEvents) Reset() {
 	*x = SyncOpenEvents{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -313,7 +385,7 @@ func (x *SyncOpenEvents) String() string {
 func (*SyncOpenEvents) ProtoMessage() {}
 
 func (x *SyncOpenEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -326,7 +398,7 @@ func (x *SyncOpenEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncOpenEvents.ProtoReflect.Descriptor instead.
 func (*SyncOpenEvents) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{1}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SyncOpenEvents) GetSeries() []*SyncEventSeries {
@@ -350,7 +422,7 @@ type SyncEventSeries struct {
 
 func (x *SyncEventSeries) Reset() {
 	*x = SyncEventSeries{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -362,7 +434,7 @@ func (x *SyncEventSeries) String() string {
 func (*SyncEventSeries) ProtoMessage() {}
 
 func (x *SyncEventSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,7 +447,7 @@ func (x *SyncEventSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncEventSeries.ProtoReflect.Descriptor instead.
 func (*SyncEventSeries) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{2}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SyncEventSeries) GetFirst() string {
@@ -411,7 +483,7 @@ type SyncScope struct {
 
 func (x *SyncScope) Reset() {
 	*x = SyncScope{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -423,7 +495,7 @@ func (x *SyncScope) String() string {
 func (*SyncScope) ProtoMessage() {}
 
 func (x *SyncScope) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -436,7 +508,7 @@ func (x *SyncScope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncScope.ProtoReflect.Descriptor instead.
 func (*SyncScope) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{3}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SyncScope) GetRequested() bool {
@@ -484,7 +556,7 @@ type SyncSourceChange struct {
 
 func (x *SyncSourceChange) Reset() {
 	*x = SyncSourceChange{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -496,7 +568,7 @@ func (x *SyncSourceChange) String() string {
 func (*SyncSourceChange) ProtoMessage() {}
 
 func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -509,7 +581,7 @@ func (x *SyncSourceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSourceChange.ProtoReflect.Descriptor instead.
 func (*SyncSourceChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{4}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SyncSourceChange) GetPending() bool {
@@ -597,7 +669,7 @@ type SyncPreview struct {
 
 func (x *SyncPreview) Reset() {
 	*x = SyncPreview{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +681,7 @@ func (x *SyncPreview) String() string {
 func (*SyncPreview) ProtoMessage() {}
 
 func (x *SyncPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +694,7 @@ func (x *SyncPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
 func (*SyncPreview) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncPreview) GetSealed() []byte {
@@ -684,7 +756,7 @@ type SyncWork struct {
 
 func (x *SyncWork) Reset() {
 	*x = SyncWork{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +768,7 @@ func (x *SyncWork) String() string {
 func (*SyncWork) ProtoMessage() {}
 
 func (x *SyncWork) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +781,7 @@ func (x *SyncWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncWork.ProtoReflect.Descriptor instead.
 func (*SyncWork) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncWork) GetOpen() []*SyncBatch {
@@ -802,7 +874,7 @@ type SyncBatch struct {
 
 func (x *SyncBatch) Reset() {
 	*x = SyncBatch{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -814,7 +886,7 @@ func (x *SyncBatch) String() string {
 func (*SyncBatch) ProtoMessage() {}
 
 func (x *SyncBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +899,7 @@ func (x *SyncBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBatch.ProtoReflect.Descriptor instead.
 func (*SyncBatch) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SyncBatch) GetId() string {
@@ -901,7 +973,7 @@ type SyncRun struct {
 
 func (x *SyncRun) Reset() {
 	*x = SyncRun{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +985,7 @@ func (x *SyncRun) String() string {
 func (*SyncRun) ProtoMessage() {}
 
 func (x *SyncRun) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +998,7 @@ func (x *SyncRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRun.ProtoReflect.Descriptor instead.
 func (*SyncRun) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SyncRun) GetNumber() int64 {
@@ -1185,7 +1257,7 @@ type SyncCursor struct {
 
 func (x *SyncCursor) Reset() {
 	*x = SyncCursor{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1269,7 @@ func (x *SyncCursor) String() string {
 func (*SyncCursor) ProtoMessage() {}
 
 func (x *SyncCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1282,7 @@ func (x *SyncCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCursor.ProtoReflect.Descriptor instead.
 func (*SyncCursor) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SyncCursor) GetAfter() []byte {
@@ -1336,7 +1408,7 @@ type SyncGap struct {
 
 func (x *SyncGap) Reset() {
 	*x = SyncGap{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1420,7 @@ func (x *SyncGap) String() string {
 func (*SyncGap) ProtoMessage() {}
 
 func (x *SyncGap) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1433,7 @@ func (x *SyncGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGap.ProtoReflect.Descriptor instead.
 func (*SyncGap) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SyncGap) GetFolder() []byte {
@@ -1408,6 +1480,7 @@ type SyncSpec struct {
 	Links            string                 `protobuf:"bytes,18,opt,name=links,proto3" json:"links,omitempty"`
 	Perms            bool                   `protobuf:"varint,19,opt,name=perms,proto3" json:"perms,omitempty"`
 	DryRun           bool                   `protobuf:"varint,20,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	KeepRuns         int32                  `protobuf:"varint,80,opt,name=keep_runs,json=keepRuns,proto3" json:"keep_runs,omitempty"`
 	Checksums        map[string]string      `protobuf:"bytes,21,rep,name=checksums,proto3" json:"checksums,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	EveryNs          int64                  `protobuf:"varint,22,opt,name=every_ns,json=everyNs,proto3" json:"every_ns,omitempty"`
 	Cron             string                 `protobuf:"bytes,23,opt,name=cron,proto3" json:"cron,omitempty"`
@@ -1435,7 +1508,7 @@ type SyncSpec struct {
 
 func (x *SyncSpec) Reset() {
 	*x = SyncSpec{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1447,7 +1520,7 @@ func (x *SyncSpec) String() string {
 func (*SyncSpec) ProtoMessage() {}
 
 func (x *SyncSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1460,7 +1533,7 @@ func (x *SyncSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSpec.ProtoReflect.Descriptor instead.
 func (*SyncSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SyncSpec) GetName() string {
@@ -1601,6 +1674,13 @@ func (x *SyncSpec) GetDryRun() bool {
 		return x.DryRun
 	}
 	return false
+}
+
+func (x *SyncSpec) GetKeepRuns() int32 {
+	if x != nil {
+		return x.KeepRuns
+	}
+	return 0
 }
 
 func (x *SyncSpec) GetChecksums() map[string]string {
@@ -1763,13 +1843,15 @@ type SyncCall struct {
 	Binding *SyncBinding `protobuf:"bytes,20,opt,name=binding,proto3" json:"binding,omitempty"`
 	// No run follows the approved deletions.
 	OnlyDeletions bool `protobuf:"varint,21,opt,name=only_deletions,json=onlyDeletions,proto3" json:"only_deletions,omitempty"`
+	// The SHA-256 of the sealed settings from which the new ones were made; empty if they replace any.
+	BasedOn       []byte `protobuf:"bytes,80,opt,name=based_on,json=basedOn,proto3" json:"based_on,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncCall) Reset() {
 	*x = SyncCall{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +1863,7 @@ func (x *SyncCall) String() string {
 func (*SyncCall) ProtoMessage() {}
 
 func (x *SyncCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +1876,7 @@ func (x *SyncCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCall.ProtoReflect.Descriptor instead.
 func (*SyncCall) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SyncCall) GetSealed() []byte {
@@ -1867,6 +1949,13 @@ func (x *SyncCall) GetOnlyDeletions() bool {
 	return false
 }
 
+func (x *SyncCall) GetBasedOn() []byte {
+	if x != nil {
+		return x.BasedOn
+	}
+	return nil
+}
+
 // SyncBinding has the entries of the preview that a run is bound to.
 type SyncBinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1880,7 +1969,7 @@ type SyncBinding struct {
 
 func (x *SyncBinding) Reset() {
 	*x = SyncBinding{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +1981,7 @@ func (x *SyncBinding) String() string {
 func (*SyncBinding) ProtoMessage() {}
 
 func (x *SyncBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +1994,7 @@ func (x *SyncBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncBinding.ProtoReflect.Descriptor instead.
 func (*SyncBinding) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SyncBinding) GetTable() []*PageRef {
@@ -1933,7 +2022,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe5\b\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x98\t\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -1967,7 +2056,12 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x05apart\x18\" \x01(\bR\x05apart\x12A\n" +
 	"\vopen_events\x18- \x01(\v2 .godwit.record.v1.SyncOpenEventsR\n" +
 	"openEvents\x12D\n" +
-	"\x0equeued_binding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\rqueuedBinding\"K\n" +
+	"\x0equeued_binding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\rqueuedBinding\x121\n" +
+	"\x04past\x18P \x03(\v2\x1d.godwit.record.v1.SyncPastRunR\x04past\"n\n" +
+	"\vSyncPastRun\x12+\n" +
+	"\x03run\x18\x01 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x18\n" +
+	"\acompact\x18\x02 \x01(\bR\acompact\x12\x18\n" +
+	"\aomitted\x18\x03 \x01(\x03R\aomitted\"K\n" +
 	"\x0eSyncOpenEvents\x129\n" +
 	"\x06series\x18\x01 \x03(\v2!.godwit.record.v1.SyncEventSeriesR\x06series\"\\\n" +
 	"\x0fSyncEventSeries\x12\x14\n" +
@@ -2078,7 +2172,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xf5\v\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x92\f\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2103,7 +2197,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"backup_dir\x18\x11 \x01(\tR\tbackupDir\x12\x14\n" +
 	"\x05links\x18\x12 \x01(\tR\x05links\x12\x14\n" +
 	"\x05perms\x18\x13 \x01(\bR\x05perms\x12\x17\n" +
-	"\adry_run\x18\x14 \x01(\bR\x06dryRun\x12G\n" +
+	"\adry_run\x18\x14 \x01(\bR\x06dryRun\x12\x1b\n" +
+	"\tkeep_runs\x18P \x01(\x05R\bkeepRuns\x12G\n" +
 	"\tchecksums\x18\x15 \x03(\v2).godwit.record.v1.SyncSpec.ChecksumsEntryR\tchecksums\x12\x19\n" +
 	"\bevery_ns\x18\x16 \x01(\x03R\aeveryNs\x12\x12\n" +
 	"\x04cron\x18\x17 \x01(\tR\x04cron\x12.\n" +
@@ -2131,7 +2226,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xd8\x02\n" +
+	"\x13_max_delete_percent\"\xf3\x02\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
@@ -2143,7 +2238,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	" \x01(\tR\x06caller\x12\x14\n" +
 	"\x05files\x18\v \x03(\tR\x05files\x127\n" +
 	"\abinding\x18\x14 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12%\n" +
-	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\"\x91\x01\n" +
+	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\x12\x19\n" +
+	"\bbased_on\x18P \x01(\fR\abasedOn\"\x91\x01\n" +
 	"\vSyncBinding\x12/\n" +
 	"\x05table\x18\x01 \x03(\v2\x19.godwit.record.v1.PageRefR\x05table\x12\x12\n" +
 	"\x04sync\x18\x02 \x01(\tR\x04sync\x12=\n" +
@@ -2161,81 +2257,84 @@ func file_godwit_record_v1_sync_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_sync_proto_rawDescData
 }
 
-var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Sync)(nil),                  // 0: godwit.record.v1.Sync
-	(*SyncOpenEvents)(nil),        // 1: godwit.record.v1.SyncOpenEvents
-	(*SyncEventSeries)(nil),       // 2: godwit.record.v1.SyncEventSeries
-	(*SyncScope)(nil),             // 3: godwit.record.v1.SyncScope
-	(*SyncSourceChange)(nil),      // 4: godwit.record.v1.SyncSourceChange
-	(*SyncPreview)(nil),           // 5: godwit.record.v1.SyncPreview
-	(*SyncWork)(nil),              // 6: godwit.record.v1.SyncWork
-	(*SyncBatch)(nil),             // 7: godwit.record.v1.SyncBatch
-	(*SyncRun)(nil),               // 8: godwit.record.v1.SyncRun
-	(*SyncCursor)(nil),            // 9: godwit.record.v1.SyncCursor
-	(*SyncGap)(nil),               // 10: godwit.record.v1.SyncGap
-	(*SyncSpec)(nil),              // 11: godwit.record.v1.SyncSpec
-	(*SyncCall)(nil),              // 12: godwit.record.v1.SyncCall
-	(*SyncBinding)(nil),           // 13: godwit.record.v1.SyncBinding
-	nil,                           // 14: godwit.record.v1.SyncSpec.ChecksumsEntry
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
-	(*PageRef)(nil),               // 16: godwit.record.v1.PageRef
-	(*Counts)(nil),                // 17: godwit.record.v1.Counts
-	(*Error)(nil),                 // 18: godwit.record.v1.Error
-	(*Spec)(nil),                  // 19: godwit.record.v1.Spec
-	(*Secret)(nil),                // 20: godwit.record.v1.Secret
-	(*TaskSpec)(nil),              // 21: godwit.record.v1.TaskSpec
-	(*Notification)(nil),          // 22: godwit.record.v1.Notification
+	(*SyncPastRun)(nil),           // 1: godwit.record.v1.SyncPastRun
+	(*SyncOpenEvents)(nil),        // 2: godwit.record.v1.SyncOpenEvents
+	(*SyncEventSeries)(nil),       // 3: godwit.record.v1.SyncEventSeries
+	(*SyncScope)(nil),             // 4: godwit.record.v1.SyncScope
+	(*SyncSourceChange)(nil),      // 5: godwit.record.v1.SyncSourceChange
+	(*SyncPreview)(nil),           // 6: godwit.record.v1.SyncPreview
+	(*SyncWork)(nil),              // 7: godwit.record.v1.SyncWork
+	(*SyncBatch)(nil),             // 8: godwit.record.v1.SyncBatch
+	(*SyncRun)(nil),               // 9: godwit.record.v1.SyncRun
+	(*SyncCursor)(nil),            // 10: godwit.record.v1.SyncCursor
+	(*SyncGap)(nil),               // 11: godwit.record.v1.SyncGap
+	(*SyncSpec)(nil),              // 12: godwit.record.v1.SyncSpec
+	(*SyncCall)(nil),              // 13: godwit.record.v1.SyncCall
+	(*SyncBinding)(nil),           // 14: godwit.record.v1.SyncBinding
+	nil,                           // 15: godwit.record.v1.SyncSpec.ChecksumsEntry
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 17: godwit.record.v1.PageRef
+	(*Counts)(nil),                // 18: godwit.record.v1.Counts
+	(*Error)(nil),                 // 19: godwit.record.v1.Error
+	(*Spec)(nil),                  // 20: godwit.record.v1.Spec
+	(*Secret)(nil),                // 21: godwit.record.v1.Secret
+	(*TaskSpec)(nil),              // 22: godwit.record.v1.TaskSpec
+	(*Notification)(nil),          // 23: godwit.record.v1.Notification
 }
 var file_godwit_record_v1_sync_proto_depIdxs = []int32{
-	15, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
-	15, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
-	8,  // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
-	16, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
-	15, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
-	15, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
-	6,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
-	5,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
-	4,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	3,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
-	1,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
-	13, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
-	2,  // 12: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	16, // 13: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	15, // 14: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	8,  // 15: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	4,  // 16: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	7,  // 17: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	16, // 18: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	16, // 19: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	15, // 20: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	15, // 21: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	9,  // 22: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	17, // 23: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	10, // 24: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	18, // 25: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	16, // 26: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	8,  // 27: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	15, // 28: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	3,  // 29: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	15, // 30: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	13, // 31: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	18, // 32: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	19, // 33: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	20, // 34: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	14, // 35: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	21, // 36: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	22, // 37: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	13, // 38: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	4,  // 39: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	13, // 40: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	16, // 41: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	15, // 42: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	16, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
+	16, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
+	9,  // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
+	17, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
+	16, // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
+	16, // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
+	7,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
+	6,  // 7: godwit.record.v1.Sync.preview:type_name -> godwit.record.v1.SyncPreview
+	5,  // 8: godwit.record.v1.Sync.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	4,  // 9: godwit.record.v1.Sync.queued_scope:type_name -> godwit.record.v1.SyncScope
+	2,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
+	14, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
+	1,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
+	9,  // 13: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	3,  // 14: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	17, // 15: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	16, // 16: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	9,  // 17: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	5,  // 18: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	8,  // 19: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	17, // 20: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	17, // 21: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	16, // 22: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	16, // 23: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	10, // 24: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	18, // 25: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	11, // 26: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	19, // 27: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	17, // 28: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	9,  // 29: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	16, // 30: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	4,  // 31: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	16, // 32: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	14, // 33: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	19, // 34: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	20, // 35: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	21, // 36: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	15, // 37: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	22, // 38: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	23, // 39: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	14, // 40: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	5,  // 41: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	14, // 42: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	17, // 43: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	16, // 44: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
@@ -2245,14 +2344,14 @@ func file_godwit_record_v1_sync_proto_init() {
 	}
 	file_godwit_record_v1_page_proto_init()
 	file_godwit_record_v1_record_proto_init()
-	file_godwit_record_v1_sync_proto_msgTypes[11].OneofWrappers = []any{}
+	file_godwit_record_v1_sync_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_sync_proto_rawDesc), len(file_godwit_record_v1_sync_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

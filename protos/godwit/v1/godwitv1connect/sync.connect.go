@@ -36,6 +36,8 @@ const (
 const (
 	// SyncServiceCreateSyncProcedure is the fully-qualified name of the SyncService's CreateSync RPC.
 	SyncServiceCreateSyncProcedure = "/godwit.v1.SyncService/CreateSync"
+	// SyncServiceUpdateSyncProcedure is the fully-qualified name of the SyncService's UpdateSync RPC.
+	SyncServiceUpdateSyncProcedure = "/godwit.v1.SyncService/UpdateSync"
 	// SyncServiceGetSyncProcedure is the fully-qualified name of the SyncService's GetSync RPC.
 	SyncServiceGetSyncProcedure = "/godwit.v1.SyncService/GetSync"
 	// SyncServiceListSyncsProcedure is the fully-qualified name of the SyncService's ListSyncs RPC.
@@ -69,6 +71,9 @@ type SyncServiceClient interface {
 	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
 	// secret.
 	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
+	// Changes some settings, and keeps the others and the index. An unfinished run is canceled if the
+	// change concerns which files are copied, replaced or deleted.
+	UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error)
 	GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error)
 	ListSyncs(context.Context, *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error)
 	// Requests a run that lists the source after this call, and returns that run. An unfinished run
@@ -88,7 +93,7 @@ type SyncServiceClient interface {
 	ExplainSync(context.Context, *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error)
 	// Streams the sync as it changes, until the run has ended.
 	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest]) (*connect.ServerStreamForClient[v1.Sync], error)
-	// Streams the report of the last run in the byte order of paths.
+	// Streams the report of a run in the byte order of paths.
 	ListSyncEntries(context.Context, *connect.Request[v1.ListSyncEntriesRequest]) (*connect.ServerStreamForClient[v1.ListSyncEntriesResponse], error)
 	// Compares the destination with the sync's index, without reading the source, and streams an
 	// entry for each file. The outcome is UNCHANGED if the file matches, FAILED (with the difference)
@@ -111,6 +116,12 @@ func NewSyncServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+SyncServiceCreateSyncProcedure,
 			connect.WithSchema(syncServiceMethods.ByName("CreateSync")),
+			connect.WithClientOptions(opts...),
+		),
+		updateSync: connect.NewClient[v1.UpdateSyncRequest, v1.Sync](
+			httpClient,
+			baseURL+SyncServiceUpdateSyncProcedure,
+			connect.WithSchema(syncServiceMethods.ByName("UpdateSync")),
 			connect.WithClientOptions(opts...),
 		),
 		getSync: connect.NewClient[v1.GetSyncRequest, v1.Sync](
@@ -194,6 +205,7 @@ func NewSyncServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 // syncServiceClient implements SyncServiceClient.
 type syncServiceClient struct {
 	createSync      *connect.Client[v1.CreateSyncRequest, v1.Sync]
+	updateSync      *connect.Client[v1.UpdateSyncRequest, v1.Sync]
 	getSync         *connect.Client[v1.GetSyncRequest, v1.Sync]
 	listSyncs       *connect.Client[v1.ListSyncsRequest, v1.ListSyncsResponse]
 	runSync         *connect.Client[v1.RunSyncRequest, v1.Sync]
@@ -211,6 +223,11 @@ type syncServiceClient struct {
 // CreateSync calls godwit.v1.SyncService.CreateSync.
 func (c *syncServiceClient) CreateSync(ctx context.Context, req *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error) {
 	return c.createSync.CallUnary(ctx, req)
+}
+
+// UpdateSync calls godwit.v1.SyncService.UpdateSync.
+func (c *syncServiceClient) UpdateSync(ctx context.Context, req *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error) {
+	return c.updateSync.CallUnary(ctx, req)
 }
 
 // GetSync calls godwit.v1.SyncService.GetSync.
@@ -279,6 +296,9 @@ type SyncServiceHandler interface {
 	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
 	// secret.
 	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
+	// Changes some settings, and keeps the others and the index. An unfinished run is canceled if the
+	// change concerns which files are copied, replaced or deleted.
+	UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error)
 	GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error)
 	ListSyncs(context.Context, *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error)
 	// Requests a run that lists the source after this call, and returns that run. An unfinished run
@@ -298,7 +318,7 @@ type SyncServiceHandler interface {
 	ExplainSync(context.Context, *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error)
 	// Streams the sync as it changes, until the run has ended.
 	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest], *connect.ServerStream[v1.Sync]) error
-	// Streams the report of the last run in the byte order of paths.
+	// Streams the report of a run in the byte order of paths.
 	ListSyncEntries(context.Context, *connect.Request[v1.ListSyncEntriesRequest], *connect.ServerStream[v1.ListSyncEntriesResponse]) error
 	// Compares the destination with the sync's index, without reading the source, and streams an
 	// entry for each file. The outcome is UNCHANGED if the file matches, FAILED (with the difference)
@@ -317,6 +337,12 @@ func NewSyncServiceHandler(svc SyncServiceHandler, opts ...connect.HandlerOption
 		SyncServiceCreateSyncProcedure,
 		svc.CreateSync,
 		connect.WithSchema(syncServiceMethods.ByName("CreateSync")),
+		connect.WithHandlerOptions(opts...),
+	)
+	syncServiceUpdateSyncHandler := connect.NewUnaryHandler(
+		SyncServiceUpdateSyncProcedure,
+		svc.UpdateSync,
+		connect.WithSchema(syncServiceMethods.ByName("UpdateSync")),
 		connect.WithHandlerOptions(opts...),
 	)
 	syncServiceGetSyncHandler := connect.NewUnaryHandler(
@@ -398,6 +424,8 @@ func NewSyncServiceHandler(svc SyncServiceHandler, opts ...connect.HandlerOption
 		switch r.URL.Path {
 		case SyncServiceCreateSyncProcedure:
 			syncServiceCreateSyncHandler.ServeHTTP(w, r)
+		case SyncServiceUpdateSyncProcedure:
+			syncServiceUpdateSyncHandler.ServeHTTP(w, r)
 		case SyncServiceGetSyncProcedure:
 			syncServiceGetSyncHandler.ServeHTTP(w, r)
 		case SyncServiceListSyncsProcedure:
@@ -433,6 +461,10 @@ type UnimplementedSyncServiceHandler struct{}
 
 func (UnimplementedSyncServiceHandler) CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.CreateSync is not implemented"))
+}
+
+func (UnimplementedSyncServiceHandler) UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.UpdateSync is not implemented"))
 }
 
 func (UnimplementedSyncServiceHandler) GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error) {

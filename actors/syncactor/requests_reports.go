@@ -1,0 +1,113 @@
+package syncactor
+
+import (
+	"context"
+	"iter"
+
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/syncs"
+)
+
+// checkEnded refuses a run that does not exist or has not ended.
+func checkEnded(name string, run *syncs.Run) error {
+	if run == nil || !run.Status.Ended() {
+		return errcode.Errorf(errcode.State, "sync %s has no run that has ended, or a run is in progress; see 'godwit sync show %[1]s'", name)
+	}
+	return nil
+}
+
+// entries calls read with the state of a sync, and yields the resulting entries.
+func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error)) iter.Seq2[[]syncs.Entry, error] {
+	return func(yield func([]syncs.Entry, error) bool) {
+		state, err := s.getWhole(ctx, name)
+		var all iter.Seq2[[]syncs.Entry, error]
+		if err == nil {
+			all, err = read(state)
+		}
+		if err != nil {
+			yield(nil, backend.AsError(err))
+			return
+		}
+		for page, err := range all {
+			if pages.IsLost(err) {
+				err = errcode.Errorf(errcode.State, "the report or the index of sync %s is missing or damaged; 'godwit sync run %[1]s' makes both again", name)
+			}
+			if err != nil {
+				yield(nil, backend.AsError(err))
+				return
+			}
+			if !yield(page, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Report yields the entries of a run that have one of the outcomes, or all entries. See
+// [syncs.State.Reported] for the number. Any other run has only its changes.
+func (s *Requests) Report(ctx context.Context, name string, number int64, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error) {
+		run := state.Reported(number)
+		if run == nil && number != 0 {
+			return s.changes(ctx, state, number, "", only)
+		}
+		if err := checkEnded(name, run); err != nil {
+			return nil, err
+		}
+		return s.pagesOf(&state.State).ReportWithEarlier(ctx, run, only), nil
+	})
+}
+
+// Changes yields what a run has changed after a path, even while it proceeds; see [pages.Store.Changes].
+func (s *Requests) Changes(ctx context.Context, name string, number int64, after string, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error) {
+		return s.changes(ctx, state, number, after, only)
+	})
+}
+
+func (s *Requests) changes(ctx context.Context, state *syncs.Sync, number int64, after string, only []syncs.Outcome) (iter.Seq2[[]syncs.Entry, error], error) {
+	run := state.Reported(number)
+	switch past := state.PastReport(number); {
+	case past != nil:
+		run = &past.Run
+	case run == nil:
+		return nil, errcode.Errorf(errcode.State, "sync %s has no report of run %d; see 'godwit sync history %[1]s'", namespace.Plain(state.Spec.Name), number)
+	case run.DryRun:
+		run = &syncs.Run{}
+	case !run.Status.Ended():
+		run = &syncs.Run{Number: run.Number, Status: run.Status, Table: state.Work.Done}
+	}
+	return s.pagesOf(&state.State).Changes(ctx, run, after, only), nil
+}
+
+// Verify compares the destination of a sync with its index. If content is set, Verify also reads
+// the files.
+func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]syncs.Entry, error] {
+	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]syncs.Entry, error], error) {
+		spec := &state.Spec
+		run := state.Last()
+		if err := checkEnded(name, run); err != nil {
+			return nil, err
+		}
+		if spec.RemoveSource && !state.Index.Counts().HasFiles() {
+			return nil, errcode.Errorf(errcode.State, "there is nothing to verify: sync %s remembers only the files of its last run, "+
+				"which has moved none; each copy was proven before its source was removed", name)
+		}
+		rules := spec.Rules(run.Number, run.Started)
+		m, err := syncio.New(s.Stores.For(ctx).BackendsOf(&spec.Template), spec, rules)
+		if err != nil {
+			return nil, err
+		}
+		return s.pagesOf(&state.State).Verify(ctx, state.Index, &rules.Filter, m, content), nil
+	})
+}
+
+// Failures groups the failures of the last run by code.
+func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]syncs.Failure, error) {
+	run := state.Last()
+	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.FolderErrors)
+}

@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"godwit/node/audit"
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.UpdateSyncRequest]) (*connect.Response[pb.Sync], error) {
+	if req.Msg.GetSync() == nil {
+		return nil, translate.Missing("sync")
+	}
+	audit.From(ctx).AddDetail("changed", strings.Join(req.Msg.GetUpdateMask().GetPaths(), ","))
+	var secret string
+	res, err := syncKind.call(ctx, req.Msg.GetSync().GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.syncs.Update(ctx, name, func(old *syncs.Spec) (*syncs.Spec, error) {
+			spec, err := s.updated(ctx, old, req.Msg)
+			if err == nil && needsSecret(req.Msg) {
+				secret = s.signWebhook(ctx, old, spec)
+			}
+			return spec, err
+		})
+	})
+	if e, ok := errors.AsType[*errcode.Error](err); ok && !strings.HasPrefix(e.Field, "sync.") && e.Field != "updateMask" {
+		err = translate.SyncField(e)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if hook := res.Msg.GetWebhook(); hook != nil {
+		hook.Secret = secret
+	}
+	return res, nil
+}
+
+// updated returns the settings after a change, which passes the same checks as a new sync.
+func (s syncService) updated(ctx context.Context, old *syncs.Spec, req *pb.UpdateSyncRequest) (*syncs.Spec, error) {
+	values := translate.WithFoldersOf(old, req.GetSync())
+	if e := s.resolveSync(ctx, values); e != nil {
+		return nil, e
+	}
+	spec, e := s.names.UpdateSyncSpec(old, values, req.GetUpdateMask().GetPaths())
+	if e != nil {
+		return nil, e
+	}
+	source := spec.Template.Source.URL()
+	if old.RemoveSource { // the sync was accepted as a move, possibly from the folder behind a link
+		source += "."
+	}
+	return &spec, syncio.CheckNewSync(ctx, s.places(ctx), &spec, source)
+}
+
+func needsSecret(req *pb.UpdateSyncRequest) bool {
+	hook := req.GetSync().GetWebhook()
+	return hook != nil && hook.GetSecret() == "" && slices.Contains(req.GetUpdateMask().GetPaths(), "webhook")
+}
+
+// signWebhook gives a new webhook the secret of the old one, or else generates and returns a secret.
+func (s syncService) signWebhook(ctx context.Context, old, spec *syncs.Spec) (generated string) {
+	if old.Task != nil && old.Task.Secret != "" {
+		spec.Task.Secret = old.Task.Secret
+		return ""
+	}
+	spec.Task.Secret = s.webhookSecret(ctx, spec.Name)
+	return spec.Task.Secret
+}

@@ -1,0 +1,202 @@
+package syncs
+
+import (
+	"cmp"
+	"slices"
+
+	"godwit/transfer/errcode"
+)
+
+// This file keeps the history of a sync. A run enters it when the next run starts, with the pages that have
+// its changes. If they are mostly about other files, the end of that next run rewrites them.
+
+// Limits of the history.
+const (
+	// DefaultKeepRuns and MaxKeepRuns apply to [Options.KeepRuns].
+	DefaultKeepRuns = 30
+	MaxKeepRuns     = 1000
+	// MaxRunChanges is the number of entries in the report of a past run, and MaxPastEntries that in all of them.
+	MaxRunChanges  = 250_000
+	MaxPastEntries = 2_000_000
+	// maxPastBytes limits the part of the record that the history takes. A run and a reference each need
+	// about pastItemBytes besides their texts.
+	maxPastBytes  = 512 << 10
+	pastItemBytes = 200
+)
+
+// PastRun is a run in the history. Its table has at least the entries for which [Entry.ChangedIn] is true.
+type PastRun struct {
+	Run
+	// Compact means that the table needs no rewriting.
+	Compact bool
+	// Omitted is the number of changes that the table lacks.
+	Omitted int64
+}
+
+// ChangedIn reports whether a run has copied, deleted, removed or failed on the file.
+func (e *Entry) ChangedIn(run int64) bool {
+	if e.Action != NoAction && e.Action != RemoveSource {
+		return false
+	}
+	switch e.OutcomeIn(run) {
+	case New, Changed, Repaired, Deleted, Failed:
+		return true
+	case Ignored:
+		return false
+	}
+	return e.Removed
+}
+
+// Changes returns the number of entries for which [Entry.ChangedIn] is true. It is a lower bound for a move
+// that has removed sources which it has not copied.
+func (c Counts) Changes() int64 {
+	copied := c.Done[New].Files + c.Done[Changed].Files + c.Done[Repaired].Files
+	return max(copied, c.Removed) + c.Done[Deleted].Files + c.Done[Failed].Files
+}
+
+// PageIsFull reports whether entries are enough for a page.
+func PageIsFull(entries, textBytes int) bool { return entries >= pageEntries || textBytes >= pageText }
+
+func (r *Run) changedFiles() bool {
+	return r.Counts.Changes() > r.Counts.Done[Failed].Files || r.RenamedFolders > 0
+}
+
+func (r *Run) belongsInHistory() bool {
+	return !r.DryRun && (r.changedFiles() || r.Status != StatusSucceeded)
+}
+
+func (s *Spec) keptRuns() int { return cmp.Or(s.KeepRuns, DefaultKeepRuns) }
+
+func checkKeepRuns(s *Spec) *errcode.Error {
+	if s.KeepRuns < 0 || s.KeepRuns > MaxKeepRuns {
+		return errcode.Invalid(errcode.Limit, "keep_runs", "a sync keeps 1 to %d runs", MaxKeepRuns)
+	}
+	return nil
+}
+
+// remember adds an ended run to the history.
+func (s *State) remember(run *Run) {
+	if !run.belongsInHistory() {
+		return
+	}
+	past := PastRun{Run: Run{
+		Number:           run.Number,
+		Status:           run.Status,
+		Started:          run.Started,
+		Finished:         run.Finished,
+		Counts:           run.Counts,
+		FolderErrors:     run.FolderErrors,
+		FolderErrorCount: run.FolderErrorCount,
+		RenamedFolders:   run.RenamedFolders,
+		Reason:           run.Reason,
+		Err:              run.Err,
+	}}
+	past.Cursor.Findings.Extra = run.Cursor.Findings.Extra
+	past.Table = slices.DeleteFunc(slices.Clone(run.Table), func(ref PageRef) bool { return ref.Counts.Changes() == 0 })
+	changes := past.Table.Counts().Changes()
+	past.Compact = changes <= MaxRunChanges && past.Table.Len() <= 1+2*changes/pageEntries
+	s.Past = slices.Concat([]PastRun{past}, s.Past)
+}
+
+// trimHistory drops the oldest runs that exceed a limit. Runs that have failed without changing a file are
+// counted apart and dropped first, so that an outage does not displace the others.
+func (s *State) trimHistory() {
+	var kept []PastRun
+	var entries int64
+	bytes := 0
+	for _, changed := range []bool{true, false} {
+		room := s.Spec.keptRuns()
+		if last := s.Last(); last.belongsInHistory() && last.changedFiles() == changed {
+			room--
+		}
+		for _, past := range s.Past {
+			if past.changedFiles() != changed {
+				continue
+			}
+			ownEntries, ownBytes := past.size()
+			if room == 0 || entries+ownEntries > MaxPastEntries || bytes+ownBytes > maxPastBytes {
+				break
+			}
+			room--
+			entries += ownEntries
+			bytes += ownBytes
+			kept = append(kept, past)
+		}
+	}
+	slices.SortFunc(kept, func(a, b PastRun) int { return newestFirst(a.Run, b.Run) })
+	s.Past = kept
+}
+
+// size returns the number of entries in the pages of the run, and its approximate size in the record. A run
+// counts only once it is compact.
+func (p *PastRun) size() (entries int64, bytes int) {
+	if !p.Compact {
+		return 0, 0
+	}
+	bytes = pastItemBytes + len(p.Reason)
+	if p.Err != nil {
+		bytes += len(p.Err.Message)
+	}
+	for _, ref := range p.Table {
+		bytes += pastItemBytes + len(ref.Last)
+	}
+	for _, g := range p.FolderErrors {
+		bytes += pastItemBytes + 2*len(g.Folder) // the message may repeat it
+	}
+	return p.Table.Counts().Entries(), bytes
+}
+
+func newestFirst(a, b Run) int { return cmp.Compare(b.Number, a.Number) }
+
+// KeptRuns returns the runs that users see, newest first: the history, the latest runs, and the preview.
+func (s *State) KeptRuns() []Run {
+	all := slices.Clone(s.Runs[:min(len(s.Runs), s.Spec.keptRuns())])
+	if s.Preview != nil {
+		all = append(all, s.Preview.Run)
+	}
+	for i := range s.Past {
+		all = append(all, s.Past[i].Run)
+	}
+	slices.SortStableFunc(all, newestFirst)
+	return slices.CompactFunc(all, func(a, b Run) bool { return a.Number == b.Number })
+}
+
+// PastReport returns a run before the last with its changes, nil if they are not kept.
+func (s *State) PastReport(number int64) *PastRun {
+	for i := range s.Past {
+		if past := &s.Past[i]; past.Number == number && (past.Omitted == 0 || len(past.Table) > 0) {
+			return past
+		}
+	}
+	for i := range s.Runs {
+		if run := &s.Runs[i]; i > 0 && run.Number == number && !run.DryRun && !run.belongsInHistory() {
+			return &PastRun{Run: *run}
+		}
+	}
+	return nil
+}
+
+// startWrapUp compacts the history, and then wraps up the run.
+func (m *machine) startWrapUp() {
+	if i := m.uncompacted(); i >= 0 {
+		m.call(CompactReport{Run: m.Last().Number, Past: m.Past[i].Run})
+		return
+	}
+	m.call(m.wrapUp())
+}
+
+func (s *State) uncompacted() int {
+	return slices.IndexFunc(s.Past, func(p PastRun) bool { return !p.Compact })
+}
+
+// onReportCompacted records the new pages before the wrap-up removes the old ones.
+func (m *machine) onReportCompacted(table Table) {
+	m.Past = slices.Clone(m.Past)
+	past := &m.Past[m.uncompacted()]
+	past.Omitted = max(past.Table.Counts().Changes()-table.Counts().Entries(), 0)
+	past.Table = table
+	past.Compact = true
+	m.trimHistory()
+	m.persist()
+	m.startWrapUp()
+}

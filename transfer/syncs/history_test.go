@@ -1,0 +1,53 @@
+package syncs
+
+import (
+	"iter"
+	"strings"
+	"testing"
+)
+
+func TestHistoryIsBounded(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		files      int64
+		path, want int
+	}{
+		{"by entries", MaxRunChanges, 1, MaxPastEntries / MaxRunChanges},
+		{"by bytes", 1, 4096 - 2*pastItemBytes, maxPastBytes / 4096},
+		{"by number", 1, 1, 200},
+	} {
+		s := State{Runs: []Run{{Status: StatusSucceeded}}}
+		s.Spec.KeepRuns = 200
+		var counts Counts
+		counts.Done[New].Files = c.files
+		table := Table{{Last: strings.Repeat("x", c.path), Pages: 1, Counts: counts}}
+		for number := range int64(210) {
+			s.remember(&Run{Number: number + 1, Status: StatusSucceeded, Counts: counts, Table: table})
+		}
+		s.trimHistory()
+		if len(s.Past) != c.want || s.Past[0].Number != 210 {
+			t.Errorf("%s: %d runs are kept, want the newest %d", c.name, len(s.Past), c.want)
+		}
+	}
+}
+
+func TestSomeFailuresNeedAWholeRun(t *testing.T) {
+	for want, c := range map[string]struct {
+		run    Run
+		delete DeleteMode
+		path   string
+	}{
+		"not reached all": {Run{Status: StatusCanceled}, "", "a"},
+		"whole folders":   {Run{Status: StatusIncomplete, FolderErrorCount: 1}, "", "a"},
+		"a deletion":      {Run{Status: StatusIncomplete}, DeleteAll, "a"},
+		"only a listing":  {Run{Status: StatusIncomplete}, "", "\xff"},
+	} {
+		s := State{Spec: Spec{Delete: c.delete}, Runs: []Run{c.run}}
+		_, err := s.FailedPaths(func(*Run) iter.Seq2[[]Entry, error] {
+			return func(yield func([]Entry, error) bool) { yield([]Entry{{Path: c.path, Outcome: Failed}}, nil) }
+		})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want %q", err, want)
+		}
+	}
+}

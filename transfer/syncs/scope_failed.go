@@ -1,0 +1,62 @@
+package syncs
+
+import (
+	"iter"
+	"unicode/utf8"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// FailedPaths returns the paths for a run that repeats what has failed in the last run. The function failed
+// yields the failed entries of a run. FailedPaths fails if such a run would succeed without repeating all of it.
+func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]Entry, error]) ([]string, error) {
+	if err := s.checkRetry(); err != nil {
+		return nil, err
+	}
+	var scope Scope
+	for entries, err := range failed(s.Last()) {
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			switch {
+			case s.Spec.Delete != "" && e.Source == nil:
+				return nil, s.needsWholeRun("a deletion has failed")
+			case !utf8.ValidString(e.Path) || CheckPath(e.Path) != nil:
+				return nil, s.needsWholeRun("a failed file has a name that only a listing can find")
+			}
+			scope.Files = append(scope.Files, e.Path)
+		}
+		if scope.tooLarge() {
+			return nil, s.needsWholeRun("the paths of the failed files have more than 512 KiB")
+		}
+	}
+	if len(scope.Files) == 0 {
+		return nil, s.needsWholeRun("no file has failed in the last run")
+	}
+	return scope.Files, nil
+}
+
+func (s *State) checkRetry() *errcode.Error {
+	name := namespace.Plain(s.Spec.Name)
+	switch last := s.Last(); {
+	case s.Draft:
+		return NotFound(s.Spec.Name)
+	case s.Paused:
+		return errcode.Errorf(errcode.State, "the sync is paused; resume it first: godwit sync resume %s", name)
+	case s.Queued || s.Active() != nil:
+		return errcode.Errorf(errcode.State, "a run has not ended yet; follow it: godwit sync watch %s", name)
+	case last == nil:
+		return s.needsWholeRun("the sync has not run yet")
+	case last.Status == StatusFailed || last.Status == StatusCanceled:
+		return s.needsWholeRun("the last run has not reached all files")
+	case last.FolderErrorCount > 0:
+		return s.needsWholeRun("whole folders have failed")
+	}
+	return nil
+}
+
+func (s *State) needsWholeRun(why string) *errcode.Error {
+	return errcode.Errorf(errcode.State, "%s; run the whole sync: godwit sync run %s", why, namespace.Plain(s.Spec.Name))
+}
