@@ -170,7 +170,10 @@ func noteBusy(ctx context.Context, l *login, err error) error {
 		reportRefusal(ctx)
 	case code == errcode.Reset && l.allowed == nil:
 		reportRefusal(ctx)
-		return errcode.Errorf(code, "the connection to the server %s was lost before the login; the server may limit its connections", l.address)
+		lost := errcode.Errorf(code, "the connection to the server %s was lost before the login; "+
+			"the server may limit its connections, so retry later", l.address)
+		lost.Err = backend.ErrBusy
+		return lost
 	}
 	return err
 }

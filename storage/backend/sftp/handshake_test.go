@@ -2,12 +2,14 @@ package sftp
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
 	"testing"
 
 	"godwit/internal/network"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -40,6 +42,20 @@ func TestLockoutIsNotRetried(t *testing.T) {
 		l := login{tried: []string{thePassword}, keys: &keyring{}}
 		if err := l.explain(fmt.Errorf("ssh: disconnect, reason 11: %q", said)); !errcode.Has(err, want) {
 			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestLimitOnConnectionsCountsAsBusy(t *testing.T) {
+	for cause, want := range map[error]bool{
+		io.EOF: true,
+		errors.New(`ssh: disconnect, reason 12: "Too many connections"`):            true,
+		errors.New(`ssh: disconnect, reason 11: "Account locked, try again later"`): false,
+	} {
+		l := &login{keys: &keyring{}}
+		err := network.Describe(t.Context(), noteBusy(t.Context(), l, l.explain(cause)), "host")
+		if backend.IsBusy(err) != want {
+			t.Errorf("after %v: got %v, want busy = %v", cause, err, want)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -169,7 +170,11 @@ func (l *login) explain(err error) error {
 	isBusy := temporary.MatchString(text) && !lockout().MatchString(text)
 	switch said := disconnect.FindStringSubmatch(text); {
 	case said != nil && (len(l.tried) == 0 || isBusy):
-		return errcode.Errorf(errcode.StatusRetry, "the server has closed the connection: %.200s", said[1])
+		closed := errcode.Errorf(errcode.StatusRetry, "the server has closed the connection: %.200s", said[1])
+		if isBusy {
+			closed.Err = backend.ErrBusy
+		}
+		return closed
 	case said != nil && len(l.keys.signers) > 1:
 		details = []string{fmt.Sprintf("it has closed the connection with %.200s, perhaps before all %d keys were offered; "+
 			"name the key with --key KEY or --key KEY.pub, or with IdentityFile in ~/.ssh/config", said[1], len(l.keys.signers))}
