@@ -40,9 +40,11 @@ func NewVariants(sync string, nodes int, existing []string, shardOf func(id stri
 	return v
 }
 
-// MayNeedTransfer reports whether the entry is a large file that its batch may have to copy.
+// MayNeedTransfer reports whether the entry is a large file that the run may have to copy, in any step.
 func (e *Entry) MayNeedTransfer() bool {
-	return e.Action != NoAction && e.Action != Delete && e.Size() > LargeFile
+	pending := e.Action != NoAction && e.Action != Delete
+	waiting := triesAgain(e, StepStable) || triesAgain(e, StepUnblock)
+	return (pending || waiting) && e.Size() > LargeFile
 }
 
 // Choose returns the [Entry.Variant] for a path. A file that has a transfer keeps its id, so that the

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"hash/crc32"
 	"testing"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 )
 
 func testShardOf(id string) int { return int(crc32.ChecksumIEEE([]byte(id)) % 1024) }
@@ -34,6 +37,22 @@ func TestExistingTransfersKeepTheirIDs(t *testing.T) {
 			if got := TransferVariant("s", path, v.Choose(path)); got != existing[i] {
 				t.Errorf("on %d nodes %s gets the id %s, want %s", nodes, path, got, existing[i])
 			}
+		}
+	}
+}
+
+func TestFilesOfLaterStepsMayNeedATransfer(t *testing.T) {
+	large := &content.Version{Size: LargeFile + 1}
+	for name, c := range map[string]struct {
+		entry Entry
+		want  bool
+	}{
+		"unstable":  {Entry{Source: large, Outcome: Unstable}, true},
+		"blocked":   {Entry{Source: large, Outcome: Failed, Err: InTheWay(errcode.NameCollision, "a link")}, true},
+		"unchanged": {Entry{Source: large, Outcome: Unchanged}, false},
+	} {
+		if got := c.entry.MayNeedTransfer(); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }
