@@ -360,7 +360,7 @@ func (m *machine) assign() *dispatchedPage {
 	}
 	switch {
 	case recorded:
-	case m.isTail():
+	case m.isTail(), i < len(m.Work.Open): // an earlier activity has deferred the page if a later page has a batch
 		p.deferred = true
 	default:
 		m.nameBatch(p)
