@@ -79,7 +79,6 @@ var syncSetters = map[string]func(to, from *syncs.Spec){
 	"template.labels":         func(to, from *syncs.Spec) { to.Template.Labels = from.Template.Labels },
 	"template.ignore_size":    func(to, from *syncs.Spec) { to.Template.IgnoreSize = from.Template.IgnoreSize },
 	"template.no_metadata":    func(to, from *syncs.Spec) { to.Template.NoMetadata = from.Template.NoMetadata },
-	"template.object_headers": func(to, from *syncs.Spec) { to.Template.ObjectHeaders = from.Template.ObjectHeaders },
 	"template.upload.inplace": func(to, from *syncs.Spec) { to.Template.Outgoing.InPlace = from.Template.Outgoing.InPlace },
 
 	"template.source.host_limits.connections": func(to, from *syncs.Spec) {
@@ -95,10 +94,13 @@ var syncSetters = map[string]func(to, from *syncs.Spec){
 		to.Template.Destination.HostLimits.RequestRate = from.Template.Destination.HostLimits.RequestRate
 	},
 
-	"webhook":                      func(to, from *syncs.Spec) { setTask(to, from, task.Webhook) },
-	"exec":                         func(to, from *syncs.Spec) { setTask(to, from, task.Exec) },
-	"template.source.headers":      func(to, from *syncs.Spec) { setHeaders(&to.Template.Source, from.Template.Source.Headers) },
-	"template.destination.headers": func(to, from *syncs.Spec) { setHeaders(&to.Template.Destination, from.Template.Destination.Headers) },
+	"webhook":                 func(to, from *syncs.Spec) { setTask(to, from, task.Webhook) },
+	"exec":                    func(to, from *syncs.Spec) { setTask(to, from, task.Exec) },
+	"template.object_headers": func(to, from *syncs.Spec) { setHeaders(&to.Template.ObjectHeaders, from.Template.ObjectHeaders) },
+	"template.source.headers": func(to, from *syncs.Spec) { setHeaders(&to.Template.Source.Headers, from.Template.Source.Headers) },
+	"template.destination.headers": func(to, from *syncs.Spec) {
+		setHeaders(&to.Template.Destination.Headers, from.Template.Destination.Headers)
+	},
 	"template.limit_rate":          setRate,
 	"template.limit_rate_schedule": setRate,
 	"template.total_rate":          setTotalRate,
@@ -115,11 +117,11 @@ func setTask(to, from *syncs.Spec, kind task.Kind) {
 }
 
 // setHeaders replaces the headers that have the given names, or removes all if none is given.
-func setHeaders(end *place.End, given []place.Header) {
+func setHeaders(headers *[]place.Header, given []place.Header) {
 	replaced := func(old place.Header) bool {
 		return len(given) == 0 || slices.ContainsFunc(given, func(h place.Header) bool { return strings.EqualFold(h.Name, old.Name) })
 	}
-	end.Headers = slices.Concat(slices.DeleteFunc(slices.Clone(end.Headers), replaced), given)
+	*headers = slices.Concat(slices.DeleteFunc(slices.Clone(*headers), replaced), given)
 }
 
 func setRate(to, from *syncs.Spec) {

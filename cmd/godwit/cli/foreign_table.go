@@ -122,7 +122,7 @@ var flagHints = []flagHint{
 	// Output.
 	{"output-dir dir", "", "use --directory-prefix FOLDER"},
 	{"output-document", "", "use --out FILE"},
-	{"v verbose i itemize-changes", "sync", "to list what a run did with each file, use 'godwit sync report NAME'"},
+	{"i itemize-changes", "sync", "use --verbose"},
 	{"v verbose debug", "", "use --log-level debug"},
 	{"P progress progress-bar show-progress info stats", copying, "omit it: progress is shown by default"},
 	{"s", "put", "use --quiet"},

@@ -45,6 +45,14 @@ type flag struct {
 	usage string
 }
 
+// isIn reports whether a kind of command has the flag.
+func (f flag) isIn(k kind) bool {
+	if k == setCmd && f.in&createCmd != 0 {
+		return f.value == nil || settingFields[f.name] != ""
+	}
+	return f.in&k != 0
+}
+
 // addFlags defines the flags of a kind of command, and their places in its help.
 func (inv *invocation) addFlags(k kind, cmd *cobra.Command) {
 	inv.flagSet = cmd.Flags()
@@ -53,7 +61,7 @@ func (inv *invocation) addFlags(k kind, cmd *cobra.Command) {
 	for _, group := range inv.flagTable() {
 		var names []string
 		for _, f := range group.flags {
-			if f.in&k == 0 {
+			if !f.isIn(k) {
 				continue
 			}
 			f.define(cmd)
@@ -64,7 +72,7 @@ func (inv *invocation) addFlags(k kind, cmd *cobra.Command) {
 				cli.SetScope(inv.flagSet, f.name, cli.ForFiles)
 			}
 			names = append(names, f.name)
-			if f.common&k != 0 {
+			if f.common&k != 0 || (k == setCmd && f.common&createCmd != 0) {
 				layout.Common = append(layout.Common, f.name)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/submit"
 	"godwit/transfer/outgoing"
 )
 
@@ -32,6 +33,19 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     createCmd,
 				common: createCmd,
 				usage:  "replace the settings or the source of an existing sync and keep its index",
+			},
+			{
+				name:   "unset",
+				value:  &inv.unset,
+				in:     setCmd,
+				common: setCmd,
+				usage:  "give the setting of this `flag` its default, such as cron or exclude (repeatable)",
+			},
+			{
+				name:  "keep-runs",
+				value: &inv.sync.KeepRuns,
+				in:    syncCmds,
+				usage: "how many runs that changed files stay in the history (default 30)",
 			},
 		}},
 		{"Selection", []flag{
@@ -1057,6 +1071,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     checkCmd | rmCmd,
 				common: checkCmd | rmCmd,
 				usage:  "print nothing on success",
+			},
+			{
+				name:   "verbose",
+				short:  "v",
+				value:  &inv.Verbose,
+				in:     copyCmds | syncCmd | rmCmd,
+				common: syncCmd,
+				usage:  submit.VerboseUsage,
 			},
 			{name: "no-progress", in: fileCmds | syncCmd},
 			{name: "output", in: allCmds, common: fileCmds | lsCmd, needs: []condition{notStdout}},

@@ -32,37 +32,23 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	if b.sync.GetDeleteExcluded() {
 		b.delete = cmp.Or(b.delete, "own")
 	}
+	if err := b.checkEmptyValues(); err != nil {
+		return nil, err
+	}
 	switch {
-	case b.flagSet.Changed("backup-suffix") && b.sync.GetBackupSuffix() == "" && b.backupDir == "":
-		return nil, cli.Usagef("--backup-suffix is empty, so no file would be kept")
 	case b.sync.GetIgnoreErrors() && b.delete == "":
 		return nil, cli.Usagef("--ignore-errors needs --delete; a run always continues after a file has failed")
 	case b.sync.GetUpdate() && b.ifExists != "" && b.ifExists != "overwrite":
 		return nil, cli.Usagef("--update replaces older files; it cannot be combined with --if-exists %s", b.ifExists)
-	case b.flagSet.Changed("backup-dir") && b.backupDir == "":
-		return nil, cli.Usagef("--backup-dir is empty, so no file would be kept")
-	case b.flagSet.Changed("archive-dir") && b.archiveDir == "":
-		return nil, cli.Usagef("--archive-dir is empty, so no file would be kept")
 	case (b.sync.GetRemoveSource() || b.archiveDir != "") && b.delete != "":
 		return nil, cli.Usagef("--remove-source and --archive-dir cannot be combined with --delete: the next run would delete the copies")
 	case b.sync.GetOutbox() && !b.removesSource():
 		return nil, cli.Usagef("--outbox needs --remove-source; a sync that keeps its sources copies a missing file again")
-	case b.flagSet.Changed("max-size") && b.maxSize == 0:
-		return nil, cli.Usagef("--max-size must be at least 1")
 	case b.sync.GetMaxDelete() != "" && b.delete == "":
 		return nil, cli.Usagef("--max-delete needs --delete")
 	}
 	b.warnAboutSuffix()
-	m = proto.CloneOf(&b.sync)
-	m.IfExists = existsPolicy(b.ifExists)
-	m.StableFor = optionalDuration(b.stableFor)
-	m.Compare = cli.Enum[pb.Sync_Compare](pb.Sync_Compare_value, b.compare)
-	m.Delete = cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, b.delete)
-	m.Links = cli.Enum[pb.Sync_Links](pb.Sync_Links_value, b.links)
-	if m.Notifications, err = cli.ParseNotifications(b.notifyRun); err != nil {
-		return nil, err
-	}
-	if m.Webhook, err = b.requests.hook(); err != nil {
+	if m, err = b.settings(); err != nil {
 		return nil, err
 	}
 
@@ -97,32 +83,74 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 		return nil, err
 	}
 
-	if b.upload.GetInplace() {
-		if !to.Scheme().InPlace {
-			return nil, cli.Usagef("--inplace needs a DST on an SFTP or FTP server")
-		}
-		m.Template.Direction = pb.Transfer_UPLOAD
-		m.Template.Upload = &pb.Upload{Inplace: true}
-	}
-	if m.BackupDir, err = b.folderBeside(to, "DST", b.backupDir, "--backup-dir"); err != nil {
+	if err := b.addFolderSettings(ctx, m, from, to); err != nil {
 		return nil, err
-	}
-	if m.ArchiveDir, err = b.folderBeside(from, "SRC", b.archiveDir, "--archive-dir"); err != nil {
-		return nil, err
-	}
-	if b.flagSet.Changed("checksum-file") {
-		s, err := b.Target.Session(ctx, b.App)
-		if err != nil {
-			return nil, err
-		}
-		if m.Checksums, err = b.checksums(ctx, s, m.GetTemplate().GetSource()); err != nil {
-			return nil, err
-		}
 	}
 	if b.removesSource() && from.Scheme().IsLocal() && from.remote == "" && !strings.Contains(source, "://") && endsInDots(source) {
 		m.Template.Source.Url = urlIn(from.URL(), ".") // the node refuses a link without the dot
 	}
 	return m, nil
+}
+
+// settings returns the values of the flags that do not depend on the folders.
+func (b *syncBuilder) settings() (m *pb.Sync, err error) {
+	m = proto.CloneOf(&b.sync)
+	m.IfExists = existsPolicy(b.ifExists)
+	m.StableFor = optionalDuration(b.stableFor)
+	m.Compare = cli.Enum[pb.Sync_Compare](pb.Sync_Compare_value, b.compare)
+	m.Delete = cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, b.delete)
+	m.Links = cli.Enum[pb.Sync_Links](pb.Sync_Links_value, b.links)
+	if m.Notifications, err = cli.ParseNotifications(b.notifyRun); err != nil {
+		return nil, err
+	}
+	if m.Webhook, err = b.requests.hook(); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// addFolderSettings adds the values of the flags that depend on the folders.
+func (b *syncBuilder) addFolderSettings(ctx context.Context, m *pb.Sync, from, to operand) (err error) {
+	if b.upload.GetInplace() {
+		if !to.Scheme().InPlace {
+			return cli.Usagef("--inplace needs a DST on an SFTP or FTP server")
+		}
+		m.Template.Direction = pb.Transfer_UPLOAD
+		m.Template.Upload = &pb.Upload{Inplace: true}
+	}
+	if m.BackupDir, err = b.folderBeside(to, "DST", b.backupDir, "--backup-dir"); err != nil {
+		return err
+	}
+	if m.ArchiveDir, err = b.folderBeside(from, "SRC", b.archiveDir, "--archive-dir"); err != nil {
+		return err
+	}
+	if b.flagSet.Changed("checksum-file") {
+		s, err := b.Target.Session(ctx, b.App)
+		if err != nil {
+			return err
+		}
+		if m.Checksums, err = b.checksums(ctx, s, m.GetTemplate().GetSource()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkEmptyValues refuses values that would turn their flags off.
+func (b *syncBuilder) checkEmptyValues() error {
+	switch {
+	case b.flagSet.Changed("backup-suffix") && b.sync.GetBackupSuffix() == "" && b.backupDir == "":
+		return cli.Usagef("--backup-suffix is empty, so no file would be kept")
+	case b.flagSet.Changed("backup-dir") && b.backupDir == "":
+		return cli.Usagef("--backup-dir is empty, so no file would be kept")
+	case b.flagSet.Changed("archive-dir") && b.archiveDir == "":
+		return cli.Usagef("--archive-dir is empty, so no file would be kept")
+	case b.flagSet.Changed("max-size") && b.maxSize == 0:
+		return cli.Usagef("--max-size must be at least 1")
+	case b.flagSet.Changed("keep-runs") && b.sync.GetKeepRuns() < 1:
+		return cli.Usagef("--keep-runs must be at least 1")
+	}
+	return nil
 }
 
 // folderBeside returns the URL for the value of a flag that names a folder on the server of an end, or ""

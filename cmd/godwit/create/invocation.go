@@ -24,6 +24,7 @@ const (
 	mvCmd
 	syncCmd
 	createCmd // sync create
+	setCmd    // sync set, which also has some flags of sync create; see [flag.isIn]
 	lsCmd
 	checkCmd
 	rmCmd
@@ -129,6 +130,7 @@ type options struct {
 	notifyRun                           []string
 	every                               cli.Duration
 	cron                                string
+	unset                               []string
 	replace                             bool
 
 	// Listings, comparisons and removals.

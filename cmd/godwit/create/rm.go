@@ -203,7 +203,7 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 		}
 	}
 	for _, t := range targets {
-		if err := r.remove(ctx, t, !asks || r.App.Structured()); err != nil {
+		if err := r.remove(ctx, t, !asks || r.Verbose || r.App.Structured()); err != nil {
 			return cli.WithLocation(err, t.shown())
 		}
 	}
@@ -339,7 +339,7 @@ func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error
 // report counts entries and prints their errors. With show it also lists the other entries. A reader that
 // closes the pipe does not end the removal.
 func (r *removal) report(t *removalTarget, entries []*pb.Entry, verb string, totals *pb.EntryTotals, show bool) error {
-	show = show && (!r.Quiet.Quiet || totals == &r.planned)
+	show = show && (!r.Quiet.Quiet || r.Verbose || totals == &r.planned)
 	return r.App.Stream(func(write func(string) error) (err error) {
 		for _, entry := range entries {
 			if entry.GetError() != nil {

@@ -90,6 +90,8 @@ type connector struct {
 	// servers and netrc are what loadServer has loaded.
 	servers map[serverKey]*server
 	netrc   login.Netrc
+	// onlyGivenLogins means that the environment must not replace the stored settings of a sync.
+	onlyGivenLogins bool
 }
 
 // loadServer reads the files and the environment for one end, once. A godwit server gets only the
@@ -112,7 +114,7 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 	if c.firstByte != 0 {
 		n.FirstByteTimeout = durationpb.New(c.firstByte)
 	}
-	if c.local() {
+	if c.local() && !c.onlyGivenLogins {
 		fromProxyVariables(n, a.Lookup)
 		c.netrc = login.ReadNetrc(a)
 		s.netrc = c.netrc
@@ -194,19 +196,27 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 func (s *server) connect(
 	at *pb.Endpoint, moreHeaders []string, mirrors []*pb.Endpoint,
 ) ([]*pb.Header, *pb.Network, error) {
-	headers, err := cli.ParseHeaders(slices.Concat(s.headers, moreHeaders))
+	headers, err := s.headersFor(at, moreHeaders)
 	if err != nil {
 		return nil, nil, err
+	}
+	network, err := s.withSSH(at, mirrors, headers)
+	return headers, network, err
+}
+
+// headersFor is connect without the network settings.
+func (s *server) headersFor(at *pb.Endpoint, moreHeaders []string) ([]*pb.Header, error) {
+	headers, err := cli.ParseHeaders(slices.Concat(s.headers, moreHeaders))
+	if err != nil {
+		return nil, err
 	}
 	bare, userinfo := place.CutLogin(at.GetUrl())
 	at.Url = bare
 	credentials, err := s.loginFor(bare, userinfo)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	headers = s.cookies.Add(login.Add(headers, credentials), bare)
-	network, err := s.withSSH(at, mirrors, headers)
-	return headers, network, err
+	return s.cookies.Add(login.Add(headers, credentials), bare), nil
 }
 
 // limit gives an endpoint the limits of the command, unless it and its mirrors are local.
@@ -294,6 +304,10 @@ func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
 		}
 		server, err := c.loadServer(s, shared)
 		if err != nil {
+			return err
+		}
+		if c.onlyGivenLogins {
+			at.Headers, err = server.headersFor(at, nil)
 			return err
 		}
 		at.Headers, at.Network, err = server.connect(at, nil, nil)

@@ -52,7 +52,7 @@ folders could not be listed.`,
 	cmd.RunE = c.handler(func(ctx context.Context, args []string) error {
 		return submit.SyncResult(c.syncFolders(ctx, args))
 	})
-	cmd.AddCommand(newSyncCreate(a), newSyncRun(a))
+	cmd.AddCommand(newSyncCreate(a), newSyncSet(a), newSyncRun(a))
 	return cmd
 }
 
@@ -86,11 +86,11 @@ With --dry-run, list what a run with these settings would do, and store nothing.
 }
 
 func (c *syncCommand) createSync(ctx context.Context, args []string) error {
-	switch {
-	case args[0] == "":
+	if args[0] == "" {
 		return cli.Usagef("NAME is empty")
-	case c.local() && (c.every != 0 || c.cron != ""):
-		return cli.Usagef("--every and --cron need --server: without a server no process would start the runs")
+	}
+	if err := c.checkSchedule(); err != nil {
+		return err
 	}
 	want, err := c.syncs.build(ctx, args[1], args[2])
 	if err != nil {
@@ -106,21 +106,67 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 		want.Every = optionalDuration(c.every)
 		want.Cron = c.cron
 		runNow := !c.local() && c.cron == ""
+		var old *pb.Sync
+		if c.replace {
+			old, _ = s.Sync(ctx, args[0]) // the sync may be new
+		}
 		m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: c.replace, Run: runNow})
 		if err != nil {
 			if cli.Describe(err).GetCode() == string(errcode.IDConflict) && !c.replace {
-				return cli.WithAdvice(err, "Choose another name, or change the settings with --replace.")
+				return cli.WithAdvice(err, "Choose another name, change some settings with 'godwit sync set', or all with --replace.")
 			}
 			return err
 		}
-		if secret := m.GetWebhook().GetSecret(); secret != "" && a.Format == cli.Table {
-			fmt.Fprintf(a.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
-		}
+		c.warnOfDropped(ctx, s, old)
+		c.printSecret(m)
 		if c.local() && a.Format == cli.Table {
 			fmt.Fprintf(a.Stderr, "To start a run: %s\n", submit.SyncCommandLine(&c.Target, "run", m.GetName()))
 		}
 		return progress.PrintSync(a, m)
 	})
+}
+
+func (c *syncCommand) checkSchedule() error {
+	if c.local() && (c.every != 0 || c.cron != "") {
+		return cli.Usagef("--every and --cron need --server: without a server no process would start the runs")
+	}
+	return nil
+}
+
+// warnOfDropped names the settings that a sync has lost since it was old, which may be nil.
+func (c *syncCommand) warnOfDropped(ctx context.Context, s *session.Session, old *pb.Sync) {
+	if old == nil || (old.GetDryRun() && !old.GetOnlyDryRuns()) { // a dry run stores no settings
+		return
+	}
+	now, err := s.Sync(ctx, old.GetName())
+	if dropped := progress.SettingsOnlyIn(old, now); err == nil && dropped != "" {
+		c.App.Warn("--replace has dropped " + dropped + "; 'godwit sync set' keeps the settings that are not given")
+	}
+}
+
+func (c *syncCommand) printSecret(m *pb.Sync) {
+	if secret := m.GetWebhook().GetSecret(); secret != "" && c.App.Format == cli.Table {
+		fmt.Fprintf(c.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+	}
+}
+
+// runFailed starts a run of the files that have failed.
+func (c *command) runFailed(ctx context.Context, s *session.Session, name string) (*pb.Sync, error) {
+	if len(c.filesFrom) > 0 {
+		return nil, cli.Usagef("--failed cannot be combined with --files-from")
+	}
+	last, err := s.Sync(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if last.GetStatus() == pb.Sync_COMPLETED && !last.GetDryRun() {
+		return nil, submit.ErrNoFailures
+	}
+	m, err := s.RunSyncFailed(ctx, name, c.sync.GetDryRun())
+	if n := int(last.GetPendingDeletions()); err == nil && n > 0 {
+		c.App.Warn("only a whole run deletes the " + cli.Counted(n, "file", "files") + " that the last run has kept: " + submit.SyncCommandLine(&c.Target, "run", name))
+	}
+	return m, err
 }
 
 func newSyncRun(a *cli.App) *cobra.Command {
@@ -129,15 +175,20 @@ func newSyncRun(a *cli.App) *cobra.Command {
 		Short: "Start a run, after an unfinished one, and follow it",
 		Example: `  godwit sync run nightly
   godwit sync run nightly --dry-run
+  godwit sync run nightly --failed
   echo 2026/a.csv | godwit sync run inbox --files-from - --server http://127.0.0.1:7480 --detach`,
 	}
 	c := assemble(newInvocation(a))
 	fs := cmd.Flags()
 	fs.BoolVar(&c.sync.DryRun, "dry-run", false, "list what the run would do, and change nothing")
+	failed := fs.Bool("failed", false, "copy only the files that failed in the last run")
 	fs.StringArrayVar(&c.filesFrom, "files-from", nil,
 		"copy only the paths listed in this `file`, without listing SRC; - for standard input (repeatable)")
 	fs.BoolVar(&c.from0, "from0", false, "the paths of --files-from end in zero bytes")
 	return submit.SyncCommand(&c.Runner, cmd, true, func(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) {
+		if *failed {
+			return c.runFailed(ctx, s, name)
+		}
 		if len(c.filesFrom) == 0 {
 			return s.RunSync(ctx, name, c.sync.GetDryRun())
 		}

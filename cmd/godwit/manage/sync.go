@@ -21,7 +21,7 @@ import (
 // SyncCommands returns the commands for syncs that exist.
 func SyncCommands(a *cli.App) []*cobra.Command {
 	return []*cobra.Command{
-		newSyncLs(a), newSyncExplain(a), newSyncReport(a), newSyncVerify(a),
+		newSyncLs(a), newSyncExplain(a), newSyncHistory(a), newSyncReport(a), newSyncVerify(a),
 		session.NewVerb(a, session.Verb[*pb.Sync]{
 			Use:     "show NAME",
 			Short:   "Show the settings of a sync and its current or last run",
@@ -43,7 +43,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 			Do:      cancelSync,
 			Print:   progress.PrintSync,
 		}),
-		session.NewVerb(a, session.Removal("rm NAME", "Remove a sync with its index and report; the files stay", "  godwit sync rm nightly",
+		session.NewVerb(a, session.Removal("rm NAME", "Remove a sync with its index and history; the files stay", "  godwit sync rm nightly",
 			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "watch NAME",

@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -29,10 +30,14 @@ func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *
 
 func newSyncReport(a *cli.App) *cobra.Command {
 	var only []string
+	var number int32
 	cmd := entriesCommand(a, &cobra.Command{
 		Use:   "report NAME",
-		Short: "List what the last run did with each file",
+		Short: "List what a run did with each file",
+		Long: `List what the last run that was not a dry run did with each file. Earlier runs keep only the files
+that they copied, deleted, removed or failed on; 'godwit sync history' has their numbers.`,
 		Example: `  godwit sync report nightly --only failed
+  godwit sync report nightly --run 12 --only deleted
   godwit sync report nightly -o csv > report.csv`,
 	}, func(ctx context.Context, s *session.Session, name string) error {
 		outcomes := make([]pb.SyncEntry_Outcome, len(only))
@@ -46,8 +51,12 @@ func newSyncReport(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return progress.PrintSyncEntries(a, m.GetArchiveDir() != "", s.SyncEntries(ctx, name, outcomes...))
+		run := reportedRun(m.GetRuns(), number)
+		noteRun(a, m, run, number != 0)
+		entries := s.SyncRunEntries(ctx, name, cmp.Or(number, run.GetRun()), outcomes...)
+		return progress.PrintSyncEntries(a, m.GetArchiveDir() != "", entries)
 	})
+	cmd.Flags().Int32Var(&number, "run", 0, "list the run with this `number`")
 	cmd.Flags().StringSliceVar(&only, "only", nil, "list only these `outcomes`: "+outcomeWords)
 	return cmd
 }

@@ -1,7 +1,6 @@
 package manage
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -55,7 +54,7 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 		{"source at", accountText(m.GetTemplate().GetSource())},
 		{"destination", destination},
 		{"destination at", accountText(m.GetTemplate().GetDestination())},
-		{"options", syncOptions(m)},
+		{"options", strings.Join(progress.SyncOptions(m), " ")},
 		{"schedule", syncSchedule(m)},
 		{"configured by", m.GetConfiguredBy()},
 		{"next run", cli.Stamp(m.GetNextRunTime())},
@@ -85,54 +84,4 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 	}
 	cli.PrintProperties(w, rows)
 	progress.PrintSyncFailures(w, m)
-}
-
-// syncOptions returns the settings that differ from the defaults, as flags.
-func syncOptions(m *pb.Sync) string {
-	var words []string
-	add := func(set bool, flag string, value ...string) {
-		if set {
-			words = append(words, strings.TrimSpace("--"+flag+" "+cli.QuoteAll(value)))
-		}
-	}
-	f := m.GetFilter()
-	for _, pattern := range f.GetInclude() {
-		add(true, "include", pattern)
-	}
-	for _, pattern := range f.GetExclude() {
-		add(true, "exclude", pattern)
-	}
-	add(f.GetMinSize() > 0, "min-size", fmt.Sprint(f.GetMinSize()))
-	add(f.GetMaxSize() > 0, "max-size", fmt.Sprint(f.GetMaxSize()))
-	add(f.GetMinAge() != nil, "min-age", f.GetMinAge().AsDuration().String())
-	add(f.GetMaxAge() != nil, "max-age", f.GetMaxAge().AsDuration().String())
-	add(m.GetCompare() != pb.Sync_VERSION, "compare", cli.Lowered(m.GetCompare()))
-	add(m.GetIfExists() != pb.ExistsPolicy_OVERWRITE || m.GetRemoveSource(), "if-exists", cli.Lowered(m.GetIfExists()))
-	add(m.GetDelete() == pb.Sync_OWN, "delete")
-	add(m.GetDelete() == pb.Sync_ALL, "delete=all")
-	add(m.GetMaxDelete() != "", "max-delete", m.GetMaxDelete())
-	add(m.GetBackupDir() != "", "backup-dir", cli.ShownPlace(m.GetBackupDir()))
-	add(m.GetBackupSuffix() != "", "backup-suffix", m.GetBackupSuffix())
-	add(m.GetRemoveSource(), "remove-source")
-	add(m.GetOutbox(), "outbox")
-	add(m.GetArchiveDir() != "", "archive-dir", cli.ShownPlace(m.GetArchiveDir()))
-	add(m.GetStableFor() != nil, "stable-for", m.GetStableFor().AsDuration().String())
-	add(m.GetDeleteExcluded(), "delete-excluded")
-	add(m.GetIgnoreErrors(), "ignore-errors")
-	add(m.GetUpdate(), "update")
-	add(m.GetEmptyDirs(), "empty-dirs")
-	add(m.GetSkipArchived(), "skip-archived")
-	add(m.GetSortFirst(), "sort-first")
-	add(m.GetAnyIndex(), "any-index")
-	add(m.GetTemplate().GetNoMetadata(), "no-metadata")
-	add(m.GetLinks() != pb.Sync_SKIP, "links", cli.Lowered(m.GetLinks()))
-	add(m.GetPerms(), "perms")
-	add(m.GetOnlyDryRuns(), "dry-run")
-	add(m.GetTemplate().GetLimitRate() > 0, "limit-rate", fmt.Sprint(m.GetTemplate().GetLimitRate()))
-	add(m.GetTemplate().GetLimitRateSchedule() != "", "limit-rate", m.GetTemplate().GetLimitRateSchedule())
-	add(m.GetTemplate().GetTotalRate() != "", "total-rate", m.GetTemplate().GetTotalRate())
-	limits := cmp.Or(m.GetTemplate().GetSource().GetHostLimits(), m.GetTemplate().GetDestination().GetHostLimits())
-	add(limits.GetConnections() > 0, "host-connections", fmt.Sprint(limits.GetConnections()))
-	add(limits.GetRequestRate() > 0, "request-rate", fmt.Sprint(limits.GetRequestRate()))
-	return strings.Join(words, " ")
 }

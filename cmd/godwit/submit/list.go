@@ -31,8 +31,10 @@ const (
 
 // outcome is the result of one transfer.
 type outcome struct {
-	want *pb.Transfer
-	last *pb.Transfer
+	// listed means that listRun.completed was called.
+	listed bool
+	want   *pb.Transfer
+	last   *pb.Transfer
 	// done reports that the transfer had already completed and its result still exists.
 	done bool
 	err  error
@@ -59,8 +61,9 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*pb.Trans
 	started := time.Now()
 	display := progress.NewDisplay(r.App, r.Quiet, len(outcomes))
 	l := &listRun{
-		session: s,
-		display: display,
+		session:   s,
+		display:   display,
+		completed: r.fileLister(display),
 		acquirer: acquirer{
 			session:      s,
 			note:         display.Note,
@@ -109,10 +112,12 @@ func ballast(transfers int) []byte {
 
 // listRun submits and follows many transfers.
 type listRun struct {
-	session  *session.Session
-	display  progress.Display
-	acquirer acquirer
-	wait     bool
+	// completed is called once for each transfer that the command has followed to its completion.
+	completed func(*pb.Transfer)
+	session   *session.Session
+	display   progress.Display
+	acquirer  acquirer
+	wait      bool
 	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
 	// attempted.
 	maxListed int
@@ -242,6 +247,10 @@ func (l *listRun) follow(ctx context.Context, chunk []*outcome) {
 		if o := byID[t.GetId()]; o != nil {
 			o.why = lastReason(o.why, o.last, t)
 			o.last = t
+			if t.GetStatus() == pb.Transfer_COMPLETED && !o.listed {
+				o.listed = true
+				l.completed(t)
+			}
 		}
 		l.display.Show(t)
 	}

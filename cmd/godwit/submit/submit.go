@@ -25,6 +25,8 @@ type Runner struct {
 	App    *cli.App
 	Target session.Target
 	Quiet  progress.Verbosity
+	// Verbose lists each file, even with Quiet.
+	Verbose bool
 	// CustomID reports that the user chose the id. FromStdin reports that the source is standard
 	// input, so a repeated command cannot resume the transfer.
 	CustomID, FromStdin bool
@@ -190,7 +192,7 @@ func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 	}
 	r.printWarnings(progress.Name(t), t)
 	return r.App.Print(t, func(w io.Writer) {
-		if !r.Quiet.Quiet {
+		if !r.Quiet.Quiet || r.Verbose {
 			fmt.Fprintln(w, progress.Summary(first, t, elapsed))
 			r.printAnswerHint(w, t)
 		}

@@ -98,21 +98,25 @@ func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, nam
 	}
 }
 
-// ErrNoPaths ends a [SyncCommand] successfully without a run.
-var ErrNoPaths = errors.New("the list has no paths, so no run was started")
+// These errors end a [SyncCommand] successfully without a run.
+var (
+	ErrNoPaths    = errors.New("the list has no paths, so no run was started")
+	ErrNoFailures = errors.New("no file failed in the last run, so no run was started")
+)
 
 // SyncCommand sets up cmd to call start and then follow the run of the sync. works reports whether
 // start makes the run proceed, so that the command must keep it going if there is no server.
 func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	a := r.App
 	r.AddFlags(cmd)
+	cmd.Flags().BoolVarP(&r.Verbose, "verbose", "v", false, VerboseUsage)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := r.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
 			return r.Target.With(ctx, a, func(s *session.Session) error {
 				m, err := start(s, ctx, args[0])
 				switch {
-				case errors.Is(err, ErrNoPaths):
+				case errors.Is(err, ErrNoPaths), errors.Is(err, ErrNoFailures):
 					r.note("godwit: " + err.Error())
 					return nil
 				case client.CodeOf(err) == string(errcode.State):
@@ -190,7 +194,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	}
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
-		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
+		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && (!f.Quiet.Quiet || f.Verbose) {
 			changes := f.session.SyncRunEntries(ctx, m.GetName(), last.GetRun(), syncChanges(last)...)
 			if err := progress.PrintSyncEntries(f.App, last.GetArchiveDir() != "", changes); err != nil {
 				return err
@@ -271,11 +275,13 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	display := progress.NewSync(out, time.Now())
 	defer display.Close()
 	warned := false
+	files := changeLister{Runner: f.Runner, session: f.session, display: display, later: map[string]bool{}}
 	for m, err := range f.session.WatchSync(ctx, name, run) {
 		if err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
 		last = m
+		files.update(ctx, m)
 		stuck := m.GetError() != nil || f.orphaned(m) || (f.session.Hosting() && !f.works)
 		if m.GetStatus() == pb.Sync_PAUSED && stuck {
 			break
