@@ -46,7 +46,7 @@ func TestStreamIsDeliveredWholeAndOnce(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		b.putContent("", "a", "hello")
-		b.untilEnded("a")
+		b.awaitTransfer("a")
 		b.putContent(errcode.State, "a", "other")
 		again := b.want("", "TransferService/CreateTransfer", create)
 		if got, err := os.ReadFile(file); string(got) != "hello" || again.field("status") != "COMPLETED" {
@@ -67,7 +67,8 @@ func TestStreamToAWebServer(t *testing.T) {
 		b := startBad(t, nil)
 		received := make(chan string, 10)
 		server := startServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPut {
+			body, _ := io.ReadAll(r.Body)
+			if r.Method == http.MethodPut {
 				received <- string(body)
 			}
 		}))
@@ -76,7 +77,8 @@ func TestStreamToAWebServer(t *testing.T) {
 		b.want("", "TransferService/CreateTransfer", create)
 		b.putContent(errcode.SizeShort, "a", "hell")
 		b.putContent("", "a", "hello")
-		if ended := b.untilEnded("a"); len(received) != 1 || <-received != "hello" {
+		ended := b.awaitTransfer("a")
+		if len(received) != 1 || <-received != "hello" {
 			t.Errorf("the server lacks the content of %s", ended.body)
 		}
 		b.want("", "TransferService/CreateTransfer", create)
@@ -97,4 +99,10 @@ func TestListByKind(t *testing.T) {
 		}
 		b.want(errcode.Filter, "TransferService/ListTransfers", `{"kinds": ["sync"]}`)
 	})
+}
+
+// awaitTransfer returns a transfer when it has ended.
+func (b *badNode) awaitTransfer(id string) answer {
+	b.t.Helper()
+	return b.until("TransferService/GetTransfer", fmt.Sprintf(`{"id": %q}`, id), func(a answer) bool { return a.field("finishTime") != nil })
 }

@@ -43,7 +43,7 @@ func TestEventOutlivesItsTransfer(t *testing.T) {
 		for path, status := range map[string]string{"/f": "COMPLETED", "/missing": "FAILED"} {
 			h := newHook(t, refuseFirstCall)
 			b.want("", "TransferService/CreateTransfer", b.downloadOf(status, path, ", "+h.field()))
-			b.untilEnded(status)
+			b.awaitTransfer(status)
 			b.want("", "TransferService/DeleteTransfer", fmt.Sprintf(`{"id": %q}`, status))
 			data := h.repeatedEvent("godwit.transfer.finished", status)
 			if data.field("status") != status || strings.Contains(data.body, "whsec_") {

@@ -123,6 +123,7 @@ func TestEveryFieldIsRecorded(t *testing.T) {
 
 // showDeep is show without addresses.
 func showDeep(s transfer.State) string {
+	s.Spec.Webhook = nil // it is compared as a part of the spec
 	var out strings.Builder
 	for _, a := range s.History {
 		fmt.Fprintf(&out, "attempt: %+v ", *a.Err)

@@ -38,7 +38,6 @@ func newCompletionCreate(a *cli.App) *cobra.Command {
 		Long: `Create a completion group. Add transfers with 'godwit get --completion-group ID' or
 'godwit completion add', then enable the group. When all members have ended, the group triggers its
 task once: it calls a webhook, runs a configured command or starts more transfers.
-
 A group without a task only waits for its members.
 
 Webhook requests are signed (Standard Webhooks). Without --webhook-secret-file, godwit generates a
