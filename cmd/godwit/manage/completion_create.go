@@ -38,6 +38,7 @@ func newCompletionCreate(a *cli.App) *cobra.Command {
 		Long: `Create a completion group. Add transfers with 'godwit get --completion-group ID' or
 'godwit completion add', then enable the group. When all members have ended, the group triggers its
 task once: it calls a webhook, runs a configured command or starts more transfers.
+
 A group without a task only waits for its members.
 
 Webhook requests are signed (Standard Webhooks). Without --webhook-secret-file, godwit generates a
@@ -81,7 +82,7 @@ func (c *completionCommand) addFlags(cmd *cobra.Command) {
 	fs.StringVar(&c.submit, "submit", "", "start a transfer from this template `file` for each completed member; - for standard input")
 	cli.AddWord(cmd, &c.policy, "policy", "", "when to trigger the task (default all-finished)", "all-finished", "all-succeeded", "quorum")
 	fs.Int32Var(&c.quorum, "quorum", 0, "number of members that must complete with --policy quorum")
-	fs.StringVar(&c.deadline, "deadline", "", "cancel unfinished members at this `time`: RFC 3339, or from now, such as 24h or 7d")
+	fs.StringVar(&c.deadline, "deadline", "", "cancel unfinished members at this `time`: RFC 3339, or 24h or 7d")
 	fs.StringVar(&c.autoEnable, "auto-enable-after", "", "enable the group automatically after this `duration`, such as 1h")
 	fs.BoolVar(&c.noStart, "no-start-on-enable", false, "do not start idle members when the group is enabled")
 	fs.BoolVar(&c.again, "again", false, "replace the group with this ID if it has ended")
