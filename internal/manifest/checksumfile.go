@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"fmt"
 	"net/url"
 	"path"
 	"regexp"
@@ -26,11 +27,22 @@ type checksumLine struct {
 // taggedLine matches the lines of BSD systems and OpenSSL: SHA256 (NAME) = HEX.
 var taggedLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w/-]+) ?\((.+)\) ?= ?(\S+)$`) })
 
+// powerShellRow matches a row of Get-FileHash, as a table or from Export-Csv: ALGORITHM HEX PATH. PowerShell
+// ends a cell that is too wide with an ellipsis.
+var powerShellRow = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^"?(MD5|SHA\d{1,3})["\s,;]+([[:xdigit:]]{16,}(?:\.\.\.|…)?)["\s,;]+(.+?)"?$`)
+})
+
+// powerShellItem matches the same three values as Format-List prints them.
+var powerShellItem = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`Algorithm +: (\w+)\s+Hash +: (\w+)\s+Path +: `)
+})
+
 // maxUnpackedChecksums bounds a compressed file of checksums after decompression, in bytes.
 const maxUnpackedChecksums = 256 << 20
 
-// ParseChecksumFile reads the output of sha256sum and similar programs, of BSD systems and of
-// OpenSSL, and Gentoo's DIGESTS and Manifest files; the file may be compressed with gzip. Lines without
+// ParseChecksumFile reads the output of sha256sum and similar programs, of BSD systems, OpenSSL and
+// Get-FileHash, and Gentoo's DIGESTS and Manifest files; the file may be compressed with gzip. Lines without
 // a supported checksum, such as those of a signature, are skipped.
 func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 	text, err := decode(saved, maxUnpackedChecksums)
@@ -39,7 +51,7 @@ func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 	}
 	file := ChecksumFile{byName: map[string][]checksumLine{}}
 	section := ""
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(powerShellItem().ReplaceAllString(string(text), "$1 $2 ")) {
 		switch line = strings.TrimFunc(line, isBlank); {
 		case strings.HasPrefix(line, "#"):
 			if strings.HasSuffix(line, " HASH") { // BLAKE2B and SHA512 have the same length
@@ -47,11 +59,28 @@ func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 			}
 		case strings.HasPrefix(line, "DIST "):
 			file.addManifestLine(strings.Fields(line))
+		case powerShellRow().MatchString(line):
+			if err := file.addPowerShellRow(powerShellRow().FindStringSubmatch(line)[1:]); err != nil {
+				return ChecksumFile{}, err
+			}
 		default:
 			file.addLine(line, section)
 		}
 	}
 	return file, nil
+}
+
+// addPowerShellRow adds the cells of a match of powerShellRow.
+func (f ChecksumFile) addPowerShellRow(cells []string) error {
+	for _, cell := range cells {
+		if strings.HasSuffix(cell, "...") || strings.HasSuffix(cell, "…") {
+			return fmt.Errorf("the table of Get-FileHash is cut off at %.100q; save it with Get-FileHash FILES | Export-Csv sums.csv", cell)
+		}
+	}
+	if sum, err := readDigest(strings.ToLower(cells[0]), cells[1]); err == nil {
+		f.add(sum, strings.ReplaceAll(cells[2], `\`, "/"))
+	}
+	return nil
 }
 
 // addManifestLine adds the words of "DIST NAME SIZE ALGORITHM HEX ALGORITHM HEX".

@@ -17,6 +17,8 @@ func TestChecksumFile(t *testing.T) {
 			other + "  ./net/gtk/x.iso\n" + other + "  ./x.iso\nSHA256HEX  ./net/x.iso\n" + other + "  old/net/x.iso",
 			other + "  ./gtk/x.iso\nSHA256HEX  ./x.iso",
 			"DIST x.iso 7 BLAKE2S " + other + " SHA256 SHA256HEX\n", "x.iso\tSHA256HEX", "x.iso: SHA256HEX",
+			"\r\nAlgorithm  Hash  Path\r\n---------  ----  ----\r\nSHA256     " + strings.ToUpper(sha256Sum.Digits) + "   C:\\My Files\\x.iso   \r\n",
+			`"SHA256","SHA256HEX","C:\x.iso"`, "Algorithm : SHA256\r\nHash      : SHA256HEX\r\nPath      : C:\\x.iso\r\n",
 		},
 		"":        {"SHA256HEX  y.iso", "<html>", "BLAKE3 (x.iso) = SHA256HEX"},
 		"invalid": {"SHA256HEX  a/x.iso\n" + other + "  b/x.iso"},
@@ -31,6 +33,14 @@ func TestChecksumFile(t *testing.T) {
 			if err != nil || got != expand(want) {
 				t.Errorf("%q: %s, %v", text, got, err)
 			}
+		}
+	}
+}
+
+func TestTruncatedTableOfPowerShell(t *testing.T) {
+	for _, row := range []string{`SHA256 SHA256HEX C:\Users\a...`, `SHA512 SHA256HEX… C:\x.iso`} {
+		if _, err := ParseChecksumFile([]byte(expand(row))); err == nil || !strings.Contains(err.Error(), "cut off") {
+			t.Errorf("%s: %v", row, err)
 		}
 	}
 }

@@ -71,9 +71,7 @@ func (p *patternParser) parse(text string) ([]pattern, error) {
 			return nil, err
 		}
 		all = append(all, one)
-		if p.exclude {
-			all = append(all, one.otherSpellings()...)
-		}
+		all = append(all, one.otherSpellings()...)
 	}
 	if len(all) == 0 {
 		return nil, errors.New("names no file or folder")

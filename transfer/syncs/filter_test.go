@@ -71,16 +71,26 @@ func TestPatterns(t *testing.T) {
 // Where a pattern has two readings, it selects the smaller set of files.
 func TestExclusionsMatchMoreThanInclusions(t *testing.T) {
 	for pattern, path := range map[string]string{
-		"logs/*.gz":  "app/logs/a.gz",
-		"{a/b,c}":    "d/c",
-		"{1234}":     "{1234}/a",
-		"caf\u00e9":  "cafe\u0301/a",
-		"cafe\u0301": "caf\u00e9/a",
+		"logs/*.gz": "app/logs/a.gz",
+		"{a/b,c}":   "d/c",
+		"{1234}":    "{1234}/a",
 	} {
 		for _, f := range []Filter{{Include: []string{pattern}}, {Exclude: []string{pattern}}} {
 			if compiled(t, f).SelectsPath(path) {
 				t.Errorf("%+v selects %s", f, path)
 			}
+		}
+	}
+}
+
+func TestPatternsMatchBothFormsOfAnAccent(t *testing.T) {
+	for pattern, folder := range map[string]string{"/caf\u00e9/*": "cafe\u0301/", "/cafe\u0301/*": "caf\u00e9/"} {
+		included := compiled(t, Filter{Include: []string{pattern}})
+		if !included.SelectsPath(folder+"a") || included.SkipsFolder(folder) {
+			t.Errorf("%+q does not include %+q", pattern, folder)
+		}
+		if compiled(t, Filter{Exclude: []string{pattern}}).SelectsPath(folder + "a") {
+			t.Errorf("%+q does not exclude %+q", pattern, folder)
 		}
 	}
 }

@@ -38,6 +38,9 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 		}
 	}
 	text := fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must end in a slash)", n)
+	if i := slices.IndexFunc(missing, textfile.IsUntidyPath); i >= 0 {
+		text += fmt.Sprintf("; %q has a backslash or white space around it", missing[i])
+	}
 	resumed := m.GetRemoveSource() && m.GetRun() > 1
 	switch {
 	case !f.once:

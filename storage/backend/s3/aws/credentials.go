@@ -95,7 +95,7 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 	switch keys := env.Credentials; {
 	case server.Profile != "" && !roleFromEnvironment:
 	case keys.HasKeys() && !roleFromEnvironment:
-		return sdk.CredentialsProviderFunc(func(context.Context) (sdk.Credentials, error) { return keys, nil }), nil
+		return staticProvider(keys), nil
 	case !keys.HasKeys() && (roleFromEnvironment || os.Getenv("AWS_ACCESS_KEY_ID") != ""):
 		return nil, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must both be set")
 	}
@@ -104,6 +104,9 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 		options = append(options, config.WithSharedConfigProfile(p.name))
 	}
 	cfg, err := config.LoadDefaultConfig(ctx, options...)
+	if path := fileWithBOM(); path != "" && p.isMissingFrom(&cfg) {
+		return p.keysDespiteBOM(path)
+	}
 	switch {
 	case err != nil:
 		return nil, err
@@ -117,6 +120,10 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 		return nil, nil
 	}
 	return cfg.Credentials, nil
+}
+
+func staticProvider(keys sdk.Credentials) sdk.CredentialsProvider {
+	return sdk.CredentialsProviderFunc(func(context.Context) (sdk.Credentials, error) { return keys, nil })
 }
 
 func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {

@@ -16,6 +16,8 @@ import (
 
 	"golang.org/x/net/http/httpproxy"
 	"gopkg.in/ini.v1"
+
+	"godwit/internal/textfile"
 )
 
 // Settings are the AWS settings of a process, except for its credentials. They can be encoded as
@@ -171,18 +173,21 @@ func filePath(variable, name string) string {
 
 // loadFile reads one of the AWS files. A missing file is empty.
 func loadFile(path string) (*ini.File, error) {
-	file, err := ini.LoadSources(ini.LoadOptions{
+	saved, err := os.ReadFile(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
+		return ini.Empty(), nil
+	case err != nil:
+		return nil, err
+	}
+	return ini.LoadSources(ini.LoadOptions{
 		AllowNestedValues:        true,
 		SkipUnrecognizableLines:  true,
 		InsensitiveKeys:          true,
 		SpaceBeforeInlineComment: true,
 		PreserveSurroundedQuote:  true,
 		IgnoreContinuation:       true,
-	}, path)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return ini.Empty(), nil
-	}
-	return file, err
+	}, textfile.Normalize(saved))
 }
 
 // get returns a setting without quotes, or "".
