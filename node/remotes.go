@@ -67,7 +67,7 @@ func (d *doctor) remotesOf(store *record.Store, rules auth.Rules) {
 			case err != nil:
 				d.note(area, subject, err, "")
 			case r.SecretErr != nil:
-				d.add(area, subject, SeverityWarning, r.SecretErr.Message+"; give it again with 'godwit remote set --secret-file'")
+				d.add(area, subject, SeverityWarning, r.SecretErr.Message+"; give it again with 'godwit remote set NAME --secret-file FILE'")
 			case rules.CheckRemote(&r) != nil:
 				d.add(area, subject, SeverityWarning, "a service cannot use the remote: "+rules.CheckRemote(&r).Message)
 			default:

@@ -59,7 +59,7 @@ func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
 		{"get -q $URL/a $DIR/e --checksum sha512:abc", "sha512 has 128 hexadecimal digits, but this value has 3 characters [checksum.invalid]\n"},
 		{"get -q $URL/a $DIR/f --checksum-file $DIR/SUMS", "$DIR/SUMS has no entry for f [checksum.invalid]\n"},
 		{"ls $DIR/none/", "$DIR/none/: there is no such file or folder [source.not_found]\n  Check the URL or path of the source.\n"},
-		{"transfer show nightly", "there is no transfer with the ID nightly [transfer.not_found]\n  Check the ID with 'godwit transfer ls'.\n"},
+		{"transfer show nightly", "there is no transfer with the ID nightly [transfer.not_found]\n  Check the ID with 'godwit transfer ls --data-dir $DIR/data'.\n"},
 	} {
 		if got, want := outputOf(t, dir, strings.Fields(expand(c.command))...), "godwit: "+expand(c.want); got != want {
 			t.Errorf("%s:\ngot  %q\nwant %q", c.command, got, want)

@@ -41,7 +41,7 @@ func systemMounts() (points []string) {
 // inside the source, it is a folder error. Otherwise it is an error, because a run would fill the wrong disk or
 // delete what is on the missing one.
 func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry) (mounts []string, folderErrs []syncs.FolderError, err *errcode.Error) {
-	const forget = "remove the sync with 'godwit sync rm'"
+	const forget = "remove the sync with 'godwit sync rm NAME'"
 	mounts = m.Points()
 	for _, point := range known {
 		if slices.Contains(mounts, point) {

@@ -69,7 +69,9 @@ func (a *App) ReadOnce(path string) ([]byte, error) {
 }
 
 // Warn prints a warning on standard error.
-func (a *App) Warn(text string) { fmt.Fprintln(a.Stderr, "godwit: warning: "+Printable(text)) }
+func (a *App) Warn(text string) {
+	fmt.Fprintln(a.Stderr, "godwit: warning: "+Printable(a.WithTarget(text)))
+}
 
 // IsTerminal reports whether a stream is a terminal.
 func IsTerminal(stream any) bool {

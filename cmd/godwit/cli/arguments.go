@@ -8,22 +8,52 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 // maxSuggestions is how many similar commands an error names.
 const maxSuggestions = 2
 
-// SimilarCommands returns the subcommands of which a word may be a misspelling. They must have its
-// first letter, because all short words are within two edits of each other.
+// synonyms has the words that users try for subcommands. The first row whose command exists applies.
+var synonyms = []struct{ command, words string }{
+	{"show", "status info describe inspect get view stat"},
+	{"rm", "delete del remove destroy forget"},
+	{"run", "start trigger restart rerun retry"},
+	{"pause", "stop suspend disable"},
+	{"cancel", "stop abort kill"},
+	{"resume", "continue unpause enable"},
+	{"set", "edit update change modify configure"},
+	{"watch", "wait follow tail attach"},
+	{"verify", "check"},
+	{"create", "add"},
+}
+
+// Synonym returns the subcommand for which a word is another name, or "".
+func Synonym(cmd *cobra.Command, word string) string {
+	for _, s := range synonyms {
+		isMeant := func(sub *cobra.Command) bool { return sub.Name() == s.command }
+		if cmd.HasParent() && hasWord(s.words, word) && slices.ContainsFunc(cmd.Commands(), isMeant) {
+			return s.command
+		}
+	}
+	return ""
+}
+
+// SimilarCommands returns the subcommands of which a word may be a synonym or a misspelling. A misspelling must keep
+// the first letter, because all short words are within two edits of each other.
 func SimilarCommands(cmd *cobra.Command, word string) []string {
+	if meant := Synonym(cmd, word); meant != "" {
+		return []string{meant}
+	}
 	cmd.SuggestionsMinimumDistance = 2
 	return slices.DeleteFunc(cmd.SuggestionsFor(word), func(name string) bool {
 		return !strings.HasPrefix(strings.ToLower(word), name[:1])
 	})
 }
 
-// UnknownCommand returns the error for a word that is not a subcommand, with the most similar ones.
-func UnknownCommand(cmd *cobra.Command, word string) error {
+// UnknownCommand returns the error for a word that is not a subcommand, with the most similar ones. rest has
+// the arguments after the word.
+func UnknownCommand(cmd *cobra.Command, word string, rest ...string) error {
 	for _, c := range foreignCommands {
 		if !cmd.HasParent() && hasWord(c.names, word) {
 			return Usagef("unknown command %q; %s", word, c.advice)
@@ -31,7 +61,7 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	}
 	var near []string
 	for _, s := range SimilarCommands(cmd, word) {
-		near = append(near, cmd.CommandPath()+" "+s)
+		near = append(near, CorrectedCommand(cmd, s, rest))
 	}
 	for _, group := range cmd.Commands() {
 		switch sub, _, err := group.Find([]string{word}); {
@@ -54,6 +84,22 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	return Usagef("unknown command %q; %s", word, hint)
 }
 
+// CorrectedCommand returns the command line of a subcommand. It keeps a single name among the arguments if the
+// subcommand accepts that; other arguments may have secrets.
+func CorrectedCommand(cmd *cobra.Command, name string, args []string) string {
+	sub, _, _ := cmd.Find([]string{name}) // the caller has found it
+	list, _, _ := cmd.Find([]string{"ls"})
+	switch {
+	case !cmd.HasParent():
+		return sub.CommandPath()
+	case len(args) == 0 && name == "show" && list != cmd:
+		return list.CommandPath()
+	case len(args) == 1 && request.CheckID(args[0]) == nil && sub.ValidateArgs(args) == nil:
+		return sub.CommandPath() + " " + args[0]
+	}
+	return cmd.CommandPath() + " " + sub.Use
+}
+
 // Group returns a command that only holds subcommands.
 func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
@@ -63,7 +109,7 @@ func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Com
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return UnknownCommand(cmd, args[0])
+				return UnknownCommand(cmd, args[0], args[1:]...)
 			}
 			return Usagef("a command is missing; see '%s --help'", cmd.CommandPath())
 		},

@@ -41,7 +41,7 @@ var outcomes = map[string]outcome{
 	client.CodeInterrupted:  {exit: 130},
 	client.CodeCanceled:     {exit: 1},
 	client.CodeUnreachable:  {6, "Check that the godwit service is running, and the scheme, host and port of --server."},
-	client.CodeNotReady:     {1, "Wait if the node is starting. A drained node becomes ready after 'godwit node uncordon'."},
+	client.CodeNotReady:     {1, "Wait if the node is starting. A drained node becomes ready after 'godwit node uncordon NAME'."},
 	client.CodeAuth:         {3, "Pass a token with --api-token-file, and a certificate with --tls-cert and --tls-key if the service requires one."},
 	client.CodeIncompatible: {6, "Check --server: the server there is not godwit, or runs another version."},
 }
@@ -176,13 +176,13 @@ func (a *App) printError(m *pb.Error, advice string, withCode bool) {
 	if message == "" {
 		message = "failed"
 	}
-	fmt.Fprintf(a.Stderr, "godwit: %s", Printable(message))
+	fmt.Fprintf(a.Stderr, "godwit: %s", Printable(a.WithTarget(message)))
 	if withCode && m.GetCode() != CodeUsage && m.GetCode() != CodeInterrupted {
 		fmt.Fprintf(a.Stderr, " [%s]", Printable(m.GetCode()))
 	}
 	fmt.Fprintln(a.Stderr)
 	if advice != "" && !strings.Contains(message, advice) {
-		fmt.Fprintf(a.Stderr, "  %s\n", advice)
+		fmt.Fprintf(a.Stderr, "  %s\n", a.WithTarget(advice))
 	}
 }
 

@@ -14,8 +14,9 @@ import (
 // FlagError returns the error for flags that cannot be parsed, with one piece of advice.
 func (a *App) FlagError(cmd *cobra.Command, err error) error {
 	a.Command = cmd
-	if !cmd.HasParent() && cmd.Flags().NArg() > 0 {
-		return UnknownCommand(cmd, cmd.Flags().Arg(0))
+	isGroup := !cmd.HasParent() || (cmd.HasSubCommands() && cmd.Use == cmd.Name())
+	if args := cmd.Flags().Args(); isGroup && len(args) > 0 {
+		return UnknownCommand(cmd, args[0], args[1:]...)
 	}
 	failed := "" // the flag whose value is missing or invalid
 	var about interface{ GetFlag() *pflag.Flag }

@@ -177,7 +177,9 @@ var lookalikes = []struct {
 var foreignCommands = []struct{ names, advice string }{
 	{"download fetch pull copyurl wget curl", "use 'godwit get'"},
 	{"upload push send", "use 'godwit put'"},
-	{"copy copyto scp", "use 'godwit cp', or for a folder 'godwit cp -r'"},
+	{"copy", "for the new and changed files of a folder, use 'godwit sync SRC DST'; for single files, 'godwit cp'"},
+	{"copyto", "use 'godwit cp SRC DST --if-exists overwrite', which replaces DST"},
+	{"scp", "use 'godwit cp', or for a folder 'godwit cp -r'"},
 	{"move moveto rename", "use 'godwit mv', or for a folder 'godwit mv -r'"},
 	{"delete deletefile del remove unlink", "to remove files, use 'godwit rm'"},
 	{"purge", "to remove a folder with all its files, use 'godwit rm -r'"},

@@ -57,6 +57,9 @@ folders could not be listed.`,
 }
 
 func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
+	if err := c.refuseGuessedCommand(ctx, args[0], args[1]); err != nil {
+		return err
+	}
 	want, err := c.syncs.build(ctx, args[0], args[1])
 	if err != nil {
 		return err

@@ -66,10 +66,20 @@ func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session
 	}
 	lastLine := ""
 	return func(g *pb.CompletionGroup) {
+		if lastLine == "" {
+			adviseEnabling(c.a, g)
+		}
 		if line := cli.JoinParts(completionStatusLine(g), deliveryFailure(ctx, s, g.GetTask())); line != lastLine {
 			lastLine = line
 			fmt.Fprintf(c.a.Stderr, "%s: %s\n", cli.Printable(g.GetId()), line)
 		}
+	}
+}
+
+// adviseEnabling says what an open group waits for, unless it is enabled automatically.
+func adviseEnabling(a *cli.App, g *pb.CompletionGroup) {
+	if g.GetStatus() == pb.CompletionGroup_OPEN && autoEnableText(g) == "" && !a.Structured() {
+		fmt.Fprintln(a.Stderr, a.WithTarget("The group accepts members until it is enabled: godwit completion enable "+cli.Quote(g.GetId())))
 	}
 }
 

@@ -82,7 +82,7 @@ func createRemotes(ctx context.Context, a *cli.App, s *session.Session, found []
 		table := &cli.TextTable{}
 		table.AddTitles("SECTION", "STATUS", "NOTES")
 		for _, o := range outcomes {
-			table.Add(o.Section, o.Status, strings.Join(o.Notes, "; "))
+			table.Add(o.Section, o.Status, a.WithTarget(strings.Join(o.Notes, "; ")))
 		}
 		table.Print(w)
 	})

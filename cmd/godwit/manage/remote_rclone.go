@@ -99,6 +99,7 @@ func (c rcloneConfig) convert(out *importedRemote) {
 		out.notes = []string{"the name of a remote has only letters, digits, hyphens and underscores; rename the section"}
 	default:
 		s.remote.Name = name
+		s.noteHostKey()
 		if name != out.section {
 			s.notes = append(s.notes, "named "+name)
 		}
@@ -296,7 +297,6 @@ func (s *rcloneSection) login() {
 func (s *rcloneSection) sftp(readFile fileReader) {
 	s.refuse("ssh", "socks_proxy", "http_proxy")
 	s.remote.Url = "sftp://" + s.server("") + "/~/"
-	s.notes = append(s.notes, "the host key must be in known_hosts, or be set with 'godwit remote set --host-key'")
 	s.login()
 	key := strings.ReplaceAll(s.take("key_pem"), `\n`, "\n")
 	if file := s.take("key_file"); key == "" && file != "" && !s.takeBool("key_use_agent") {
@@ -313,6 +313,18 @@ func (s *rcloneSection) sftp(readFile fileReader) {
 	default:
 		s.remote.Secret = &pb.RemoteSecret{PrivateKey: key}
 	}
+}
+
+// noteHostKey says how to give a named remote the host key, which rclone does not check by default.
+func (s *rcloneSection) noteHostKey() {
+	if !place.SchemeOf(s.remote.GetUrl()).SSH {
+		return
+	}
+	command := "godwit remote set " + s.remote.GetName() + " --host-key FINGERPRINT"
+	if s.remote.GetSecret() != nil { // a new host key needs the secret again
+		command += " --secret-file FILE"
+	}
+	s.notes = append(s.notes, "the host key must be in known_hosts, or be set with '"+command+"'")
 }
 
 func checkPrivateKey(key string) error {

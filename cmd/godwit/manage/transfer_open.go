@@ -26,7 +26,7 @@ URL expires, anyone who has it can read this one file. It ends early if your tok
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(t.Servers) == 0 {
-				return cli.Usagef("the URL needs a server; pass --server, or read with 'godwit transfer cat'")
+				return cli.Usagef("the URL needs a server; pass --server, or read with 'godwit transfer cat ID'")
 			}
 			ttl, err := cli.ParseDuration(validity)
 			if err != nil {

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// targetFlags say where a command finds its state.
+var targetFlags = []string{"server", "namespace", "data-dir", "api-token-file", "tls-ca", "tls-cert", "tls-key"}
+
+// advisedCommand matches a subcommand in quotes or after a colon, up to the punctuation that follows it.
+var advisedCommand = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?m)('|: |then )godwit ([a-z]+ [a-z]+(?: [^\s',;]+)*)('|[,;] |$)`)
+})
+
+// WithTarget adds to the subcommands that a text advises the flags with which they reach the same server or
+// data folder as this command.
+func (a *App) WithTarget(text string) string {
+	if a.Command == nil {
+		return text
+	}
+	return advisedCommand().ReplaceAllStringFunc(text, func(match string) string {
+		parts := advisedCommand().FindStringSubmatch(match)
+		flags := a.missingTargetFlags(strings.Fields(parts[2]))
+		if len(flags) == 0 {
+			return match
+		}
+		return parts[1] + "godwit " + parts[2] + " " + QuoteAll(flags) + parts[3]
+	})
+}
+
+func (a *App) missingTargetFlags(words []string) (flags []string) {
+	advised, _, err := a.Command.Root().Find(words[:2])
+	if err != nil || advised.Name() != words[1] || slices.Contains(words, "--help") {
+		return nil
+	}
+	args := a.flagArguments() // parsing may have failed
+	for i, arg := range args {
+		typed, value, joined := strings.Cut(arg, "=")
+		if !joined && i+1 < len(args) {
+			value = args[i+1]
+		}
+		name, long := strings.CutPrefix(typed, "--")
+		if typed == "-n" && a.Given("server") {
+			name = "namespace"
+		} else if !long {
+			continue
+		}
+		flag := advised.Flag(name)
+		if flag == nil || !slices.Contains(targetFlags, name) || slices.Contains(words, "--"+name) || slices.Contains(words, "-"+flag.Shorthand) {
+			continue
+		}
+		if name == "server" && strings.ContainsAny(value, "@?") { // it may have a secret
+			value = "URL"
+		}
+		flags = append(flags, typed, value)
+	}
+	return flags
+}
