@@ -54,7 +54,7 @@ const (
 	formatHostLimits = 9
 	// formatStreams is the format of records with a stream or an event that readers of format 9 do not know.
 	formatStreams = 10
-	// FormatHistory is the format of syncs that choose the length of their history, and of bound runs of some paths.
+	// FormatHistory is the format of syncs with done files or a chosen length of their history, and of bound runs of some paths.
 	FormatHistory = formatStreams
 	// NewestFormat is the newest format that this version knows.
 	NewestFormat = formatStreams
@@ -116,7 +116,7 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
-	if s.KeepRuns != 0 {
+	if s.KeepRuns != 0 || s.DoneFile != "" {
 		return max(template, FormatHistory)
 	}
 	if s.Outbox || s.Binding != nil {

@@ -37,6 +37,9 @@ func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result,
 }
 
 func (w *worker) rearmPage(ctx context.Context, c *syncs.RearmPage) (syncs.Result, *errcode.Error) {
+	if c.Run.Step == syncs.StepCopyDone || c.Run.Step == syncs.StepRemoveDone {
+		return w.releasePage(ctx, c)
+	}
 	ref := c.Ref
 	err := w.cfg.UsePages(ctx, func() error {
 		entries, err := w.pages.Get(ctx, c.Ref)

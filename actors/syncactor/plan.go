@@ -27,15 +27,19 @@ const maxPageDelay = 30 * time.Second
 func (w *worker) lister(syncer *syncio.Syncer, c *syncs.StartPlan, report func(any)) *syncio.Lister {
 	lister := syncer.Lister()
 	lister.SplitPoints = w.pages.SplitPoints(c.Index)
-	lister.Retry = retry.Policy{
-		Retries:   c.Spec.Template.Retries,
-		Retryable: retry.IsTemporary,
-		Backoff:   retry.Jitter(time.Second, maxPageDelay),
-		Waiting: func(cause error, _ time.Duration) {
-			report(syncs.PlanDelayed{Plan: c.Plan, Err: backend.AsError(cause)})
-		},
+	lister.Retry = listingPolicy(c.Spec)
+	lister.Retry.Waiting = func(cause error, _ time.Duration) {
+		report(syncs.PlanDelayed{Plan: c.Plan, Err: backend.AsError(cause)})
 	}
 	return lister
+}
+
+func listingPolicy(spec *syncs.Spec) retry.Policy {
+	return retry.Policy{
+		Retries:   spec.Template.Retries,
+		Retryable: retry.IsTemporary,
+		Backoff:   retry.Jitter(time.Second, maxPageDelay),
+	}
 }
 
 // plan plans a run from its cursor, and reports each page when it is stored. It returns nil only if the
@@ -94,6 +98,9 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			return err
 		}
 		if c.Run.DryRun {
+			if err := w.releaseDoneFiles(ctx, &c.Pass, c.Index, page.Entries); err != nil {
+				return backend.AsError(err)
+			}
 			if err := w.compare(ctx, syncer, &c.Spec.Template, page.Entries); err != nil {
 				return err
 			}

@@ -34,6 +34,13 @@ func (p *planner) all(ctx context.Context, index syncs.Table) iter.Seq2[*syncs.P
 // index that it has to change.
 func (p *planner) named(ctx context.Context, index syncs.Table, paths []string) iter.Seq2[*syncs.Page, error] {
 	return func(yield yieldPage) {
+		if p.rules.DoneFile != "" {
+			var err error
+			if paths, err = p.lister.WithDeliveries(ctx, paths); err != nil {
+				yield(nil, err)
+				return
+			}
+		}
 		start := p.input.From.After
 		_, rest := splitAfter(paths, start)
 		for ref, err := range p.pages.Refs(ctx, index, pages.Query{After: start}) {
@@ -81,6 +88,9 @@ func (p *planner) merge(ctx context.Context, source iter.Seq[syncs.File], index 
 		input.Destination = p.lister.ListDestination(ctx, input.From.After)
 	}
 	for page, err := range syncs.Plan(p.rules, input) {
+		if err == nil && p.rules.DoneFile != "" {
+			err = p.withhold(ctx, page)
+		}
 		if !yield(page, err) || err != nil {
 			return false
 		}

@@ -45,6 +45,8 @@ type inbox struct {
 	// named has the paths in the accepted events, and taken the files that the recipient has found.
 	named []string
 	taken files
+	// afterCall, unless it is nil, follows each call to a server.
+	afterCall func()
 }
 
 func inInbox(t *testing.T, test func(*inbox)) {
@@ -122,7 +124,12 @@ func (in *inbox) start() {
 		in.Fatal(invalid)
 	}
 	l := &life{around: func(_ context.Context, do func() error) (err error) {
-		in.change(func() { err = do() })
+		in.change(func() {
+			err = do()
+			if in.afterCall != nil {
+				in.afterCall()
+			}
+		})
 		return err
 	}}
 	l.steps.Store(never)

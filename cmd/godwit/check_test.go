@@ -80,3 +80,12 @@ func TestRecentTimeDoesNotMakeFilesEqual(t *testing.T) {
 	wantInOutput(t, w.exits(t, 0, "sync", "a", "b", "--dry-run"), "1 changed")
 	wantInOutput(t, w.exits(t, 0, "sync", "a", "b"), "1 changed")
 }
+
+func TestCheckOneWay(t *testing.T) {
+	const check = "check --one-way a b"
+	playSituations(t, []situation{
+		{name: "extra files", before: "a/x=1 b/x=1 b/old/y=2", commands: check, says: "1 file is equal"},
+		{name: "other differences", before: "a/x=1 a/z=3 b/x=11 b/y=2", commands: check, code: 7, says: "1 missing, 1 different"},
+		{name: "only extra files are selected", before: "a/x=1 b/y=2", commands: check + " --include y", code: 4},
+	})
+}

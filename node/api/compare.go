@@ -23,7 +23,8 @@ func (s *service) ComparePlaces(ctx context.Context, req *connect.Request[pb.Com
 		return e
 	}
 	counts := &pb.ComparisonCounts{}
-	return check.Compare(ctx, s.places(ctx), from, to, spec, busy, func(findings []check.Finding) error {
+	settings := check.Spec{Spec: spec, OneWay: req.Msg.GetOneWay()}
+	return check.Compare(ctx, s.places(ctx), from, to, settings, busy, func(findings []check.Finding) error {
 		return out.send(&pb.ComparePlacesResponse{Differences: translate.Differences(findings, counts), Counts: counts})
 	})
 }

@@ -364,7 +364,9 @@ func runActivity(run *syncs.Run) string {
 		return "was canceled"
 	case run.Status == syncs.StatusPaused:
 		return fmt.Sprintf("is paused with %s left", counted(counts.Pending.Files+counts.Removable+counts.Done[syncs.Unstable].Files, "file"))
-	case run.Step == syncs.StepRemove:
+	case run.Step == syncs.StepCopyDone:
+		return "is copying the markers (--done-file)"
+	case run.Step == syncs.StepRemove, run.Step == syncs.StepRemoveDone:
 		return fmt.Sprintf("is removing %s from the source", counted(counts.Removable, "copied file"))
 	case run.Step == syncs.StepCopy && !run.StableAt.IsZero():
 		return "waits for files to become stable (--stable-for)"

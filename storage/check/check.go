@@ -23,6 +23,13 @@ import (
 // chunkSize is how many paths a comparison holds at a time.
 const chunkSize = 1000
 
+// Spec has the settings of a comparison.
+type Spec struct {
+	syncs.Spec
+	// OneWay ignores the files and folders that only the destination has.
+	OneWay bool
+}
+
 // Finding is the result of comparing one path. If Err is set, Result is unknown.
 type Finding struct {
 	Path   string
@@ -34,7 +41,7 @@ type Finding struct {
 // passes the findings to report, many at a time. A missing destination counts as empty. The policy is for
 // the errors of [backend.IsBusy].
 func Compare(
-	ctx context.Context, backends *backend.Resolver, from, to backend.Location, spec syncs.Spec, busy retry.Policy, report func([]Finding) error,
+	ctx context.Context, backends *backend.Resolver, from, to backend.Location, spec Spec, busy retry.Policy, report func([]Finding) error,
 ) error {
 	opts := backend.ListOptions{AnyIndex: spec.AnyIndex}
 	describe := func(at backend.Location) (backend.Info, error) {
@@ -86,17 +93,18 @@ func Compare(
 // checker compares two trees.
 type checker struct {
 	source, destination *filetree.Tree
-	spec                *syncs.Spec
+	spec                *Spec
 	rules               *syncs.Rules
 	pool                *filework.Pool
 	busy                retry.Policy
 }
 
 // newChecker applies the access rules to two locations.
-func newChecker(backends *backend.Resolver, from, to backend.Location, spec syncs.Spec, busy retry.Policy) (*checker, error) {
+func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec, busy retry.Policy) (*checker, error) {
 	spec.Template.Source = from.End
 	spec.Template.Destination = to.End
 	rules := spec.Rules(1, time.Now())
+	rules.OneWay = spec.OneWay
 	if e := rules.Filter.Err(); e != nil {
 		return nil, e
 	}

@@ -43,7 +43,7 @@ func (c *checker) judge(ctx context.Context, it *filework.Item, e *syncs.Entry) 
 		From:     c.source,
 		To:       c.destination,
 		Path:     e.Path,
-		Spec:     c.spec,
+		Spec:     &c.spec.Spec,
 		Listed:   cmp.Or(e.Source, source),
 		Version:  source,
 		Replaced: destination,

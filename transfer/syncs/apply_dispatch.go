@@ -232,7 +232,7 @@ func (m *machine) fill() {
 			}
 			p := m.assign()
 			if p == nil {
-				m.call(RearmPage{m.pass(), d.queue[0]})
+				m.call(RearmPage{Pass: m.pass(), Ref: d.queue[0], Index: m.activity.index})
 				return
 			}
 			d.window = append(d.window, p)
@@ -268,22 +268,7 @@ func (m *machine) findOpen(position int64) (i int, found bool) {
 
 // needsBatch reports whether a page has work for the activity.
 func (m *machine) needsBatch(ref PageRef) bool {
-	if m.activity.kind == abortActivity {
-		return false
-	}
-	switch m.run().Step {
-	case StepRetry:
-		return ref.Counts.Done[Failed].Files > 0
-	case StepStable:
-		return ref.Counts.Done[Unstable].Files > 0
-	case StepRemove:
-		return ref.Counts.Removable > 0
-	case StepDelete:
-		return ref.Counts.Deletable.Files > 0
-	case StepUnblock:
-		return ref.Counts.Blocked > 0
-	}
-	return ref.Counts.Pending.Files > 0
+	return m.activity.kind != abortActivity && m.run().Step.hasWork(&ref.Counts)
 }
 
 // windowIsFull reports whether the next page must wait.

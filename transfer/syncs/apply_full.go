@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"net/http"
+	"slices"
 
 	"godwit/transfer/errcode"
 )
@@ -12,7 +13,10 @@ import (
 // removesAfterFailure reports whether the active run, which is being aborted, has yet to remove sources.
 func (m *machine) removesAfterFailure() bool {
 	run := m.Last()
-	if m.Work.Ending != StatusFailed || run.Err == nil || !m.Spec.RemoveSource || run.DryRun || run.Step == StepRemove {
+	if m.Work.Ending != StatusFailed || run.Err == nil || !m.Spec.RemoveSource || run.DryRun {
+		return false
+	}
+	if steps := finalSteps(&m.Spec); slices.Index(steps, run.Step) >= slices.Index(steps, StepRemove) {
 		return false
 	}
 	return run.Err.Code == errcode.StoreFull || run.Err.Status == http.StatusInsufficientStorage

@@ -101,10 +101,11 @@ type (
 		After string
 		Limit int
 	}
-	// RearmPage applies [Rules.Rearm] to a page. Answered by PageRearmed.
+	// RearmPage applies [Rules.Rearm] or a [Release] to a page. Answered by PageRearmed.
 	RearmPage struct {
 		Pass
-		Ref PageRef
+		Ref   PageRef
+		Index Table
 	}
 	// AppendPages extends a table of a run. Answered by PagesAppended.
 	AppendPages struct {

@@ -123,6 +123,11 @@ type Entry struct {
 	// Opened means that the run may have opened the source, and has not copied it. The file then never counts
 	// as vanished.
 	Opened bool
+	// Withheld means that a file lacks its done file or a done file lacks its files, with the outcome Ignored, or
+	// that a done file waits for their copies, with the outcome Unstable.
+	Withheld bool
+	// Owed means that files of this done file may have been delivered, so it is copied even if they are gone.
+	Owed bool
 	// Variant selects the id of the transfer that copies the file; see [Variants].
 	Variant uint8
 	// Sighting is nil unless the sync waits for stable files.
@@ -287,7 +292,13 @@ type Counts struct {
 	UnremovedBytes int64
 	// Renamed counts the removed sources that needed no copy.
 	Renamed Amount
+	// Withheld counts the done files among the unstable entries that wait for the copies of their files.
+	// Unpaired counts the files without a done file, and the done files without a file.
+	Withheld, Unpaired int64
 }
+
+// changing returns the number of files whose sources may still be changing.
+func (c Counts) changing() int64 { return c.Done[Unstable].Files - c.Withheld }
 
 // Count adds an entry of a run.
 func (c *Counts) Count(e *Entry, run int64) {
@@ -313,6 +324,11 @@ func (c *Counts) Count(e *Entry, run int64) {
 		}
 	}
 	c.countMove(e, run)
+	if e.awaitsFiles() {
+		c.Withheld++
+	} else if e.Withheld {
+		c.Unpaired++
+	}
 	if e.Blocked() {
 		c.Blocked++
 	}
@@ -352,6 +368,8 @@ func (c *Counts) Add(o Counts) {
 	c.Removing += o.Removing
 	c.Removed += o.Removed
 	c.Stripped += o.Stripped
+	c.Withheld += o.Withheld
+	c.Unpaired += o.Unpaired
 	c.Renamed.add(o.Renamed)
 	c.UnremovedBytes += o.UnremovedBytes
 	c.Misnamed += o.Misnamed
@@ -375,6 +393,8 @@ func (c *Counts) Subtract(o Counts) {
 	c.Removing -= o.Removing
 	c.Removed -= o.Removed
 	c.Stripped -= o.Stripped
+	c.Withheld -= o.Withheld
+	c.Unpaired -= o.Unpaired
 	c.Renamed.add(negated(o.Renamed))
 	c.UnremovedBytes -= o.UnremovedBytes
 	c.Misnamed -= o.Misnamed

@@ -33,6 +33,8 @@ type Filter struct {
 // concurrent use.
 type Selection struct {
 	Filter
+	// Done matches the done files, to which only the exclusions apply.
+	Done             DonePattern
 	include, exclude patternSet
 	err              *errcode.Error
 }
@@ -66,6 +68,7 @@ func compilePatterns(texts []string, exclude bool) (patternSet, *errcode.Error) 
 // Selection compiles the filter of a spec, and checks its patterns against the two folders.
 func (s *Spec) Selection() Selection {
 	selection := s.Filter.Compile()
+	selection.Done = parseDonePattern(s.DoneFile)
 	selection.err = cmp.Or(
 		s.Filter.checkRelativeTo(s.Template.Source.URL(), "source"),
 		s.Filter.checkRelativeTo(s.Template.Destination.URL(), "destination"),
@@ -87,6 +90,10 @@ func (s *Selection) Err() *errcode.Error { return s.err }
 
 // SelectsPath reports whether the patterns and Files select the path of a file.
 func (s *Selection) SelectsPath(path string) bool {
+	if s.err == nil && s.Done.Matches(path) {
+		folder := path[:strings.LastIndexByte(path, '/')+1]
+		return !s.exclude.matches(path) && (folder == "" || !s.SkipsFolder(folder))
+	}
 	if s.err != nil || (len(s.Files) > 0 && !s.lists(path) && !s.listsFolderOf(path, "/")) {
 		return false
 	}

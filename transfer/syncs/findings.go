@@ -60,6 +60,9 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 			add("the destination was empty, but earlier runs have left %s there; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Destination.Scheme()))
 		}
 	}
+	if run.Counts.Unpaired > 0 {
+		add("--done-file leaves %s for a later run: a file needs its marker %s, and a marker needs a file", files(run.Counts.Unpaired), spec.DoneFile)
+	}
 	if run.Counts.Stripped > 0 {
 		add("the move has left behind attributes of %s, such as tags, metadata or the storage class, "+
 			"because the destination cannot have them or the credentials may not read them", files(run.Counts.Stripped))

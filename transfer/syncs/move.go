@@ -22,7 +22,8 @@ func (r *Rules) Collectable(e *Entry) bool {
 		return false
 	}
 	proven := e.Synced.Proven || e.Synced.Source.Kind == content.Link
-	return r.Outbox || (proven && e.Synced.Announced && !e.ArrivedIn(r.Run))
+	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path) // StepRemoveDone follows the early events
+	return r.Outbox || (proven && e.Synced.Announced && eventEnded)
 }
 
 // ArrivedIn reports whether the event of a run names the entry.
@@ -35,6 +36,11 @@ func (s *Synced) AllowsRemoval() bool { return s.isArrival() && !s.Superseded }
 
 func (e *Entry) removable() bool {
 	return e.Action == RemoveSource || (e.inSync() && e.Synced.AllowsRemoval() && !e.Removed)
+}
+
+func (e *Entry) armRemoval() {
+	e.Action = RemoveSource
+	e.Copied = e.Outcome == New || e.Outcome == Changed
 }
 
 func (c *Counts) countMove(e *Entry, run int64) {

@@ -28,19 +28,20 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 		reason += "; correct the errors, or pass --ignore-errors to delete in spite of them"
 	}
 	deleted := run.Step == StepDelete || run.Step == StepUnblock
+	final := nextFinalStep(spec, run)
 	switch {
 	case run.DryRun && verdict == Refused:
 		return "", statusOf(run), "a run would delete nothing, because " + reason
 	case run.DryRun:
 		return "", statusOf(run), reason
-	case run.Step == StepCopy && run.leavesUnstable():
+	case run.Step == StepCopy && run.leavesUnstable() && counts.changing() > 0:
 		return StepStable, "", ""
 	case (run.Step == StepCopy || run.Step == StepStable) && counts.Done[Failed].Files > counts.Blocked:
 		return StepRetry, "", ""
 	case run.Step == StepDelete && counts.Blocked > 0:
 		return StepUnblock, "", ""
-	case spec.RemoveSource && run.Step != StepRemove && counts.Removable > 0:
-		return StepRemove, "", ""
+	case final != "" && !deleted:
+		return final, "", ""
 	case deleted, counts.Deletable.Files == 0:
 		return "", statusOf(run), unstableReason(spec, run)
 	case verdict == Proceed:
@@ -53,6 +54,51 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 		reason += "; raise --max-delete to make room for the files that have failed"
 	}
 	return "", StatusIncomplete, "nothing was deleted, because " + reason
+}
+
+// finalSteps returns the steps that follow the copying of files, apart from deletions. A recipient may take files
+// as soon as it sees their done file, so their sources are removed first. One that waits for events does not, and
+// the events of StepRemove have to name the done files.
+func finalSteps(spec *Spec) []Step {
+	switch {
+	case !spec.RemoveSource:
+		return []Step{StepCopyDone}
+	case spec.DoneFile == "":
+		return []Step{StepRemove}
+	case spec.awaitsEvents():
+		return []Step{StepCopyDone, StepRemove, StepRemoveDone}
+	}
+	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
+}
+
+// nextFinalStep returns the next of the final steps that has work, or "".
+func nextFinalStep(spec *Spec, run *Run) Step {
+	steps := finalSteps(spec)
+	for _, step := range steps[slices.Index(steps, run.Step)+1:] {
+		if step.hasWork(&run.Counts) {
+			return step
+		}
+	}
+	return ""
+}
+
+// hasWork reports whether the step concerns any of the counted entries.
+func (s Step) hasWork(c *Counts) bool {
+	switch s {
+	case StepRetry:
+		return c.Done[Failed].Files > 0
+	case StepStable:
+		return c.changing() > 0
+	case StepCopyDone:
+		return c.Withheld > 0
+	case StepRemove, StepRemoveDone:
+		return c.Removable > 0
+	case StepDelete:
+		return c.Deletable.Files > 0
+	case StepUnblock:
+		return c.Blocked > 0
+	}
+	return c.Pending.Files > 0
 }
 
 // avoidsFolderErrors reports whether the plan is known to have no deletion in a folder with an error. That does not hold for a
@@ -96,6 +142,9 @@ func unstableReason(spec *Spec, run *Run) string {
 	if !run.leavesUnstable() {
 		return ""
 	}
+	if run.Counts.changing() == 0 {
+		return "a marker counts as unstable, and is not copied, until all its files have arrived"
+	}
 	reason := "unstable files have changed during the run or are open for writing; run it again when the writing has ended"
 	if spec.IfExists == request.IfExistsFail && run.Counts.Arrived > run.Counts.Removed {
 		reason += ", with --backup-suffix '.{time}' to keep the copies of their earlier content, or --if-exists overwrite to replace them"
@@ -111,9 +160,8 @@ func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
 			entries[i].Fail(errNoRoom())
 			changed = true
 		}
-		if step == StepRemove && e.removable() {
-			entries[i].Action = RemoveSource
-			entries[i].Copied = e.Outcome == New || e.Outcome == Changed
+		if step == StepRemove && e.removable() && !r.Filter.Done.Matches(e.Path) {
+			entries[i].armRemoval()
 			changed = true
 		}
 		if e.Action != NoAction || e.Source == nil || !triesAgain(&e, step) {
@@ -121,6 +169,7 @@ func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
 		}
 		if again, _ := r.Decide(e.Path, e.Source, e.Destination, &e); again.Action != NoAction || step == StepStable {
 			again.Opened = e.Opened
+			r.withholdDoneFile(&again)
 			again.Variant = e.Variant
 			entries[i] = again
 			changed = true
@@ -133,7 +182,7 @@ func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
 func triesAgain(e *Entry, step Step) bool {
 	switch {
 	case step == StepStable:
-		return e.Outcome == Unstable
+		return e.Outcome == Unstable && !e.Withheld
 	case step == StepRemove, e.Outcome != Failed:
 		return false
 	case step == StepUnblock:

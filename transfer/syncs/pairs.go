@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"iter"
+	"slices"
 	"strings"
 
 	"godwit/transfer/content"
@@ -15,10 +16,16 @@ import (
 func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onFolderError func(FolderError)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		broken := false
+		var unread []FolderError // folders of the destination that matter only if the source has files in them
 		errorAt := func(destination bool) func(string, *errcode.Error) {
 			return func(folder string, err *errcode.Error) {
 				broken = broken || folder == ""
-				onFolderError(FolderError{Folder: folder, AtDestination: destination, Err: err})
+				folderErr := FolderError{Folder: folder, AtDestination: destination, Err: err}
+				if r.OneWay && destination && folder != "" {
+					unread = append(unread, folderErr)
+				} else {
+					onFolderError(folderErr)
+				}
 			}
 		}
 		p := &planner{rules: r, hasFolder: hasFolder, index: &index{}}
@@ -35,7 +42,15 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			s, sourceKnown := p.source.take(path)
 			d, destinationKnown := p.destination.take(path)
 			switch {
-			case !sourceKnown, !destinationKnown, !r.Filter.SelectsPath(path):
+			case !sourceKnown, !r.Filter.SelectsPath(path):
+			case !destinationKnown && s != nil:
+				for _, folderErr := range unread {
+					if strings.HasPrefix(path, folderErr.Folder) {
+						onFolderError(folderErr)
+					}
+				}
+				unread = slices.DeleteFunc(unread, func(e FolderError) bool { return e.Folder <= path })
+			case !destinationKnown, r.OneWay && s == nil && d != nil:
 			case s == nil && d == nil && p.findsListedFolder(path):
 			case s != nil && IsMarker(r.SourceScheme, path, s.Size):
 			case !yield(Entry{Path: path, Source: s, Destination: d}):

@@ -46,12 +46,12 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false
 	}
-	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting}
+	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting, Owed: last.owed()}
 	if r.LooksUp() && r.attempted(last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 	}
-	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil
+	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil || e.Owed
 }
 
 // resembles reports whether two observations of one file show no change. One of them may be less exact.

@@ -27,7 +27,7 @@ func (s *Spec) RenamesFolders() bool {
 		filter.Include = nil
 	}
 	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
-	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0
+	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0 || s.DoneFile != ""
 	return s.mayRename() && movesAll && !examinesFiles
 }
 

@@ -82,6 +82,8 @@ type Rules struct {
 	Started time.Time
 	// Partial is that of the run's [Scope].
 	Partial bool
+	// OneWay makes [Rules.Pairs] omit the files and folders that only the destination has.
+	OneWay bool
 	// HandsOver means that the copies of a move may have a recipient, who takes them away. That alone
 	// allows no removal; see [Rules.Collectable].
 	HandsOver bool
@@ -103,6 +105,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.Synced = last.Synced
 		e.Differed = destination != nil && last.differed()
 		e.Sighting = last.Sighting
+		e.Owed = source != nil && last.owed()
 	}
 	if r.RemoveSource && !e.Synced.isArrival() {
 		e.Synced = nil
@@ -139,7 +142,8 @@ func (r *Rules) Excludes(path string, source *content.Version) bool {
 		meant := f.listsFolderOf(path, "") && f.matches(path)
 		return f.Err() == nil && !meant
 	}
-	return source != nil && source.Kind == content.Regular && !f.needsVersion(source) && !f.selectsVersion(source, r.Started)
+	limited := source != nil && source.Kind == content.Regular && !f.Done.Matches(path)
+	return limited && !f.needsVersion(source) && !f.selectsVersion(source, r.Started)
 }
 
 // LooksUp reports whether the run asks the destination for the paths of the source, instead of listing it.
@@ -260,9 +264,12 @@ func (r *Rules) isOwn(e *Entry) bool {
 	return e.Synced.Destination.Same(e.Destination)
 }
 
-// protects reports whether a file that only the destination has is a backup, or is outside the limits
-// of size and age.
+// protects reports whether a file that only the destination has is a backup, is outside the limits
+// of size and age, or may be the done file of files that are not selected.
 func (r *Rules) protects(e *Entry) bool {
+	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
+		return e.Synced == nil && r.Filter.Restricts()
+	}
 	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.selectsVersion(e.original(), r.Started))
 }
 
@@ -289,6 +296,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	case r.skips(s) && !r.renamesLink(e), IsMarker(r.SourceScheme, e.Path, s.Size):
 		e.repeat(Skipped)
 		return
+	case r.Filter.Done.Matches(e.Path): // the limits apply to its files
 	case !exact && r.Filter.needsVersion(s): // decided below
 	case !r.Filter.selectsVersion(s, r.Started):
 		e.ignore()

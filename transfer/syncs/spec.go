@@ -106,6 +106,8 @@ type Options struct {
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
 	// Outbox means that a copy which has disappeared from the destination was collected by its recipient.
 	Outbox bool `option:"outbox"`
+	// DoneFile is the text of a [DonePattern]; "" if files need no marker.
+	DoneFile string `option:"done_file"`
 }
 
 // CheckName checks the name of a sync.
@@ -266,6 +268,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		normalizeArchiveDir,
 		checkFolderVariables,
 		checkStableFor,
+		checkDoneFile,
 		normalizeLists,
 		checkOverlap,
 		checkSchedule,

@@ -44,7 +44,7 @@ func (r *Rules) StableIn(e *Entry) time.Duration {
 
 // observe updates the sighting of an entry, and reports whether its source is stable, or is about to be.
 func (r *Rules) observe(e *Entry) bool {
-	if r.StableFor == 0 || e.hasSyncedSource() {
+	if r.StableFor == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
 		e.Sighting = nil
 		return true
 	}
@@ -71,7 +71,7 @@ func (m *machine) awaitStable() {
 		run.StableAt = m.Now.UTC().Add(m.activity.spec.StableFor)
 	}
 	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",
-		run.StableAt.Format(time.RFC3339), files(run.Counts.Done[Unstable].Files))
+		run.StableAt.Format(time.RFC3339), files(run.Counts.changing()))
 	m.activity.due = run.StableAt
 	m.persist()
 }

@@ -65,6 +65,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 		Source:      ends.GetSource(),
 		Destination: ends.GetDestination(),
 		Content:     c.content,
+		OneWay:      c.oneWay,
 		Links:       cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links),
 		SortFirst:   c.sync.GetSortFirst(),
 		AnyIndex:    c.sync.GetAnyIndex(),
@@ -87,6 +88,9 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 					return err
 				}
 				counts = response.GetCounts()
+				if c.oneWay && counts.GetExtra() > 0 {
+					return errNoOneWay
+				}
 				for _, d := range response.GetDifferences() {
 					if err := c.writeDifference(write, d); err != nil {
 						return err
@@ -137,6 +141,8 @@ func (c *checkCommand) missingDestination(err error, to operand, arg string) err
 }
 
 const noWildcards = "'godwit check' takes no wildcards. Name the folders, and select files with --include PATTERN."
+
+var errNoOneWay = &cli.Error{Code: client.CodeIncompatible, Message: "the server is too old for --one-way"}
 
 var errNothingSelected = &cli.Error{
 	Code:    string(errcode.SourceMissing),

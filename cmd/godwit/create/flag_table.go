@@ -158,6 +158,13 @@ func (inv *invocation) flagTable() []flagGroup {
 				usage:  "read both files, and rely on no checksum or time",
 			},
 			{
+				name:   "one-way",
+				value:  &inv.oneWay,
+				in:     checkCmd,
+				common: checkCmd,
+				usage:  "ignore files that only DST has",
+			},
+			{
 				name:   "recursive",
 				short:  "r",
 				value:  &inv.recursive,
@@ -198,6 +205,13 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    mvCmd | syncCmds,
 				on:    folders,
 				usage: "take a copy that has disappeared from DST for collected, and do not send it again",
+			},
+			{
+				name:  "done-file",
+				value: &inv.sync.DoneFile,
+				in:    mvCmd | syncCmds,
+				on:    folders,
+				usage: "take a file only when its marker exists; the `pattern` is like {name}.done, {stem}.ok or _SUCCESS",
 			},
 			{
 				name:  "archive-dir",

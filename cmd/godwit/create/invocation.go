@@ -134,10 +134,10 @@ type options struct {
 	replace                             bool
 
 	// Listings, comparisons and removals.
-	after        string
-	listStyle    cli.ListStyle
-	content, yes bool
-	glob         bool
+	after                string
+	listStyle            cli.ListStyle
+	content, oneWay, yes bool
+	glob                 bool
 }
 
 func newInvocation(a *cli.App) *invocation {

@@ -394,6 +394,9 @@ func syncProblems(m *pb.Sync) string {
 	var failed, unstable, unlisted, kept string
 	if n := int(m.GetCounts().GetUnstable()); n > 0 {
 		unstable = cli.Counted(n, "file is", "files are") + " still changing"
+		if m.GetDoneFile() != "" {
+			unstable += " or held back"
+		}
 	}
 	if n := int(m.GetCounts().GetFailed()); n > 0 {
 		failed = cli.Counted(n, "file", "files") + " failed"

@@ -1,0 +1,97 @@
+package syncactor
+
+import (
+	"context"
+	"iter"
+
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// withhold applies the rules of done files to a page that was just planned.
+func (p *planner) withhold(ctx context.Context, page *syncs.Page) error {
+	found, err := p.lister.FindDoneFiles(ctx, p.rules.NeededDoneFiles(page))
+	if err != nil {
+		return err
+	}
+	p.rules.Withhold(page, found)
+	return nil
+}
+
+// releasePage takes the place of rearmPage in the steps for done files.
+func (w *worker) releasePage(ctx context.Context, c *syncs.RearmPage) (syncs.Result, *errcode.Error) {
+	var entries []syncs.Entry
+	failure := w.cfg.UsePages(ctx, func() (err error) {
+		entries, err = w.pages.Get(ctx, c.Ref)
+		return err
+	})
+	if failure != nil {
+		return nil, failure
+	}
+	if err := w.releaseDoneFiles(stepContext(ctx, &c.Pass), &c.Pass, c.Index, entries); err != nil {
+		return nil, backend.AsError(err)
+	}
+	var result syncs.PageRearmed
+	failure = w.cfg.UsePages(ctx, func() (err error) {
+		result.Ref, err = w.pages.Put(ctx, c.Run.Number, entries)
+		return err
+	})
+	return result, failure
+}
+
+// releaseDoneFiles gives an action to each done file among the entries that need not wait for its files.
+func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index syncs.Table, entries []syncs.Entry) error {
+	if pass.Spec.DoneFile == "" {
+		return nil
+	}
+	rules := pass.Rules()
+	step := pass.Run.Step
+	if pass.Run.DryRun {
+		step = syncs.StepCopyDone
+	}
+	syncer, err := w.cfg.NewSyncer(pass.Spec, rules)
+	if err != nil {
+		return err
+	}
+	syncer.Emptied = true
+	return retry.Do(ctx, listingPolicy(pass.Spec), func() error {
+		release := rules.NewRelease(entries, step)
+		if release == nil {
+			return nil
+		}
+		err := release.Recall(w.entriesAfter(ctx, index, release.Span.After))
+		if err != nil {
+			return err
+		}
+		source := syncer.Lister().ListSpan(ctx, release.Span)
+		if pass.Run.DryRun {
+			err = release.Predict(source)
+		} else {
+			err = release.Compare(source, w.entriesAfter(ctx, pass.Run.Table, release.Span.After))
+		}
+		if err == nil {
+			release.Apply()
+		}
+		return err
+	})
+}
+
+// entriesAfter yields the pages of a table that have paths beyond after. It skips lost pages, so their
+// files count as not copied.
+func (w *worker) entriesAfter(ctx context.Context, table syncs.Table, after string) iter.Seq2[[]syncs.Entry, error] {
+	return func(yield func([]syncs.Entry, error) bool) {
+		for page, err := range w.pages.Pages(ctx, table, pages.Query{After: after}) {
+			switch {
+			case pages.IsLost(err):
+			case err != nil:
+				yield(nil, backend.StoreError(err))
+				return
+			case !yield(page.Entries, nil):
+				return
+			}
+		}
+	}
+}

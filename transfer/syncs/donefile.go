@@ -1,0 +1,117 @@
+package syncs
+
+import (
+	"path"
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// The variables of a [DonePattern].
+const (
+	nameVariable = "{name}"
+	stemVariable = "{stem}"
+)
+
+// maxDonePattern is the longest [DonePattern] in bytes.
+const maxDonePattern = 255
+
+// DonePattern relates files to their done files, the markers with which a writer declares them complete. With a
+// variable, the done file is beside its files. A fixed name covers its folder and all subfolders. The zero
+// value matches nothing.
+type DonePattern struct{ prefix, variable, suffix string }
+
+func parseDonePattern(text string) DonePattern {
+	for _, variable := range []string{nameVariable, stemVariable} {
+		if prefix, suffix, found := strings.Cut(text, variable); found {
+			return DonePattern{prefix: prefix, variable: variable, suffix: suffix}
+		}
+	}
+	return DonePattern{prefix: text}
+}
+
+func checkDoneFile(s *Spec) *errcode.Error {
+	p := parseDonePattern(s.DoneFile)
+	literal := p.prefix + p.suffix
+	var problem string
+	switch {
+	case s.DoneFile == "":
+		return nil
+	case literal == "":
+		problem = "every file would be a marker"
+	case strings.ContainsAny(literal, "{}*?"), strings.HasSuffix(p.prefix, "$"):
+		problem = "the pattern can have one variable and no wildcards"
+	case strings.Contains(literal, "/"):
+		problem = "a marker must be in the folder of its files"
+	case len(s.DoneFile) > maxDonePattern, CheckPath(s.DoneFile) != nil:
+		problem = "the pattern is not a valid file name"
+	default:
+		return nil
+	}
+	return errcode.Invalid(errcode.Field, "done_file", "%s; use a form such as '{name}.done', '{stem}.ok' or _SUCCESS", problem)
+}
+
+// Matches reports whether a path is that of a done file.
+func (p DonePattern) Matches(file string) bool {
+	if p == (DonePattern{}) {
+		return false
+	}
+	_, name := path.Split(file)
+	if p.variable == "" {
+		return name == p.prefix
+	}
+	return len(name) > len(p.prefix)+len(p.suffix) && strings.HasPrefix(name, p.prefix) && strings.HasSuffix(name, p.suffix)
+}
+
+// For returns the paths at which a done file would cover a file. A done file has none.
+func (p DonePattern) For(file string) []string {
+	if p.Matches(file) {
+		return nil
+	}
+	if p.variable == "" {
+		paths := []string{p.prefix}
+		for i := range len(file) {
+			if file[i] == '/' {
+				paths = append(paths, file[:i+1]+p.prefix)
+			}
+		}
+		return paths
+	}
+	folder, name := path.Split(file)
+	if dot := strings.LastIndexByte(name, '.'); dot > 0 && p.variable == stemVariable {
+		name = name[:dot]
+	}
+	return []string{folder + p.prefix + name + p.suffix}
+}
+
+// scope returns the text with which the paths of all files of a done file begin.
+func (p DonePattern) scope(doneFile string) string {
+	folder, name := path.Split(doneFile)
+	return folder + name[len(p.prefix):len(name)-len(p.suffix)]
+}
+
+// Span returns a range that has all files of one or more done files.
+func (p DonePattern) Span(doneFiles []string) Span {
+	first := p.scope(doneFiles[0])
+	span := Span{last: first}
+	for _, doneFile := range doneFiles {
+		scope := p.scope(doneFile)
+		first = min(first, scope)
+		if span.EndsBefore(scope) || strings.HasPrefix(span.last, scope) {
+			span.last = scope
+		}
+	}
+	for lastChar := range first {
+		span.After = strings.TrimSuffix(first[:lastChar], "/")
+	}
+	return span
+}
+
+// Span is a range of paths.
+type Span struct {
+	// After precedes the range, which ends with the paths that begin with last.
+	After, last string
+}
+
+// EndsBefore reports whether a path follows the range.
+func (s Span) EndsBefore(path string) bool { return path > s.last && !strings.HasPrefix(path, s.last) }

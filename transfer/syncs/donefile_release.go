@@ -1,0 +1,215 @@
+package syncs
+
+import (
+	"cmp"
+	"iter"
+	"strings"
+
+	"godwit/transfer/content"
+)
+
+// Release decides which done files of a page are copied in the step StepCopyDone, or removed in StepRemoveDone. It
+// needs a new listing of their files, because that of the plan may be older than a done file.
+type Release struct {
+	// Span is the part of the source and of the tables that matters.
+	Span Span
+
+	rules *Rules
+	step  Step
+	// deliveries are keyed by the path of the done file.
+	deliveries map[string]*delivery
+}
+
+// fileStates is a set of states that the files of a done file have.
+type fileStates uint8
+
+const (
+	// fileArrived: the destination has received the file.
+	fileArrived fileStates = 1 << iota
+	// fileLate: the file should have arrived, but has not.
+	fileLate
+	// fileLeft: the settings leave the file at the source for now.
+	fileLeft
+	// fileUnremoved: the source still has a file that has arrived.
+	fileUnremoved
+	// fileExcluded: the file is not part of the sync.
+	fileExcluded
+)
+
+// delivery is a done file with the states of its files.
+type delivery struct {
+	entry *Entry
+	files fileStates
+	// movedEarlier means that the previous run has moved one of the files, and endedEarlier the done file.
+	movedEarlier, endedEarlier bool
+}
+
+// NewRelease returns the release for the entries of a page, or nil if the step has no done file to decide about.
+func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
+	release := &Release{rules: r, step: step, deliveries: map[string]*delivery{}}
+	var paths []string
+	for i := range entries {
+		e := &entries[i]
+		due := (step == StepCopyDone && e.awaitsFiles()) || (step == StepRemoveDone && e.removable())
+		if due && r.Filter.Done.Matches(e.Path) {
+			release.deliveries[e.Path] = &delivery{entry: e}
+			paths = append(paths, e.Path)
+		}
+	}
+	if len(paths) == 0 {
+		return nil
+	}
+	release.Span = r.Filter.Done.Span(paths)
+	return release
+}
+
+// Recall reads the index, because the previous run may have moved files whose done file its listing had missed.
+func (r *Release) Recall(index iter.Seq2[[]Entry, error]) error {
+	for entries, err := range index {
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			if d := r.deliveries[e.Path]; d != nil {
+				d.endedEarlier = e.Removed
+			}
+			for _, d := range r.covering(e.Path) {
+				d.movedEarlier = d.movedEarlier || e.Removed
+			}
+		}
+		if n := len(entries); n > 0 && r.Span.EndsBefore(entries[n-1].Path) {
+			break
+		}
+	}
+	return nil
+}
+
+// Compare merges a listing of the source with the results that the run has so far.
+func (r *Release) Compare(source iter.Seq[File], results iter.Seq2[[]Entry, error]) error {
+	table := newIndex(results, r.Span.After)
+	defer table.stop()
+	for f := range source {
+		for len(table.rest) > 0 && table.rest[0].Path < f.Path {
+			r.passUnlisted(table)
+		}
+		e, _ := table.take(f.Path)
+		if err := r.noteListed(&f, r.rules.progressOf(e, &f.Version)); err != nil {
+			return err
+		}
+	}
+	for len(table.rest) > 0 && !r.Span.EndsBefore(table.rest[0].Path) {
+		r.passUnlisted(table)
+	}
+	return table.err
+}
+
+// Predict is Compare for a dry run, which assumes that all copies succeed.
+func (r *Release) Predict(source iter.Seq[File]) error {
+	for f := range source {
+		if err := r.noteListed(&f, fileArrived); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// passUnlisted takes the next entry, whose file the source does not have.
+func (r *Release) passUnlisted(table *index) {
+	switch e, _ := table.take(table.rest[0].Path); {
+	case e.inSync():
+		r.note(e.Path, fileArrived)
+	case e.OutcomeIn(r.rules.Run) == Failed:
+		r.note(e.Path, fileLate)
+	}
+}
+
+// noteListed notes an item of the listing. progress is its state if it is a selected file.
+func (r *Release) noteListed(f *File, progress fileStates) error {
+	rules := r.rules
+	path := cmp.Or(f.Original, f.Path)
+	oldEnough := Filter{MinAge: rules.Filter.MinAge}
+	switch {
+	case f.Err != nil && f.Path == "":
+		return f.Err
+	case f.Err != nil:
+		r.noteUnreadable(f.Path)
+	case !rules.Filter.SelectsPath(path), rules.skips(&f.Version):
+		r.note(path, fileExcluded)
+	case !oldEnough.selectsVersion(&f.Version, rules.Started):
+		r.note(path, fileLeft)
+	case rules.Excludes(path, &f.Version):
+		r.note(path, fileExcluded)
+	default:
+		r.note(path, progress)
+	}
+	return nil
+}
+
+// noteUnreadable holds back the done files that may have files in a folder.
+func (r *Release) noteUnreadable(folder string) {
+	r.note(folder, fileLate)
+	for path, d := range r.deliveries {
+		if strings.HasPrefix(path, folder) {
+			d.files |= fileLate
+		}
+	}
+}
+
+// progressOf returns the state of a selected file that the source has. Its entry may be nil.
+func (r *Rules) progressOf(e *Entry, listed *content.Version) fileStates {
+	switch {
+	case e == nil || e.Removed:
+		return fileLate
+	case e.Outcome == Ignored && !e.Withheld && r.Filter.needsVersion(listed) && r.Filter.MinAge == 0:
+		return fileExcluded
+	case e.Outcome == Ignored, e.Outcome == Skipped && (r.RemoveSource || e.Err != nil):
+		return fileLeft
+	case e.Outcome == Skipped: // the settings prefer the file of the destination
+		return fileArrived
+	case !e.inSync() || e.Synced == nil:
+		return fileLate
+	case r.Compare == CompareSize && e.Synced.Destination.Size == listed.Size && !r.RemoveSource:
+	case r.SourceChanged(*listed, e.Synced.Source):
+		return fileLate
+	}
+	return fileArrived | fileUnremoved
+}
+
+func (r *Release) note(path string, state fileStates) {
+	for _, d := range r.covering(path) {
+		d.files |= state
+	}
+}
+
+func (r *Release) covering(path string) (found []*delivery) {
+	for _, doneFile := range r.rules.Filter.Done.For(path) {
+		if d := r.deliveries[doneFile]; d != nil {
+			found = append(found, d)
+		}
+	}
+	return found
+}
+
+// Apply gives the done files their actions, in the entries that [Rules.NewRelease] was given.
+func (r *Release) Apply() {
+	for _, d := range r.deliveries {
+		if r.step == StepCopyDone {
+			r.decideCopy(d)
+		} else if d.files&(fileLate|fileLeft|fileUnremoved) == 0 {
+			d.entry.armRemoval()
+		}
+	}
+}
+
+func (r *Release) decideCopy(d *delivery) {
+	e := d.entry
+	e.Owed = e.Owed || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
+	switch {
+	case d.files&fileLate != 0:
+	case e.Owed && d.files&fileLeft == 0:
+		*e, _ = r.rules.Decide(e.Path, e.Source, e.Destination, e)
+	default:
+		e.ignore()
+		e.Withheld = d.files == 0
+	}
+}
