@@ -15,9 +15,9 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpproxy"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 	"gopkg.in/ini.v1"
-
-	"godwit/internal/textfile"
 )
 
 // Settings are the AWS settings of a process, except for its credentials. They can be encoded as
@@ -180,6 +180,10 @@ func loadFile(path string) (*ini.File, error) {
 	case err != nil:
 		return nil, err
 	}
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), saved)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
 	return ini.LoadSources(ini.LoadOptions{
 		AllowNestedValues:        true,
 		SkipUnrecognizableLines:  true,
@@ -187,7 +191,7 @@ func loadFile(path string) (*ini.File, error) {
 		SpaceBeforeInlineComment: true,
 		PreserveSurroundedQuote:  true,
 		IgnoreContinuation:       true,
-	}, textfile.Normalize(saved))
+	}, text)
 }
 
 // get returns a setting without quotes, or "".
