@@ -78,6 +78,7 @@ func SyncOptions(m *pb.Sync) []string {
 	add(m.GetBackupSuffix() != "", "backup-suffix", m.GetBackupSuffix())
 	add(m.GetRemoveSource(), "remove-source")
 	add(m.GetOutbox(), "outbox")
+	add(m.GetDoneFile() != "", "done-file", m.GetDoneFile())
 	add(m.GetArchiveDir() != "", "archive-dir", cli.ShownPlace(m.GetArchiveDir()))
 	add(m.GetStableFor() != nil, "stable-for", m.GetStableFor().AsDuration().String())
 	add(m.GetDeleteExcluded(), "delete-excluded")
