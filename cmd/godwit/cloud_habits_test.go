@@ -55,6 +55,8 @@ func TestPastedSASURL(t *testing.T) {
 		{1, "names no blob", []string{"cp", file, fake.Endpoint + "/" + query}},
 		{2, "remote create", []string{"mv", file, folder}},
 		{2, "remote create", []string{"cp", file, folder, "--if-exists", "skip"}},
+		{2, "remote create", []string{"cp", file, folder, "--if-exists", "fail"}},
+		{2, command, []string{"remote", "create", "azure", folder}},
 		{1, "permission to write", []string{"cp", file, fake.Endpoint + "/bucket/g?sr=c&sp=r&sig=hidden"}},
 	} {
 		if got := w.exits(t, c.code, c.args...); !strings.Contains(got, c.want) || strings.Contains(got, "hidden") {

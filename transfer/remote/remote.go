@@ -9,6 +9,7 @@ import (
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 )
 
 // MaxAge is how long a node uses a remote without reading its record again.
@@ -116,6 +117,9 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 	}
 	if e := RefuseSignature(root, "url"); e != nil {
 		return "", e
+	}
+	if signed, ok := sasurl.Parse(root); ok {
+		return "", errcode.Invalid(errcode.URLInvalid, "url", "a SAS URL belongs in the secret of a remote; %s", signed.Advice())
 	}
 	folder, e := place.ParseFolder(root, "url")
 	switch {

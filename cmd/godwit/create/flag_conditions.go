@@ -10,6 +10,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 )
 
 // use is a transfer together with the command that creates it. The conditions of flags are checked
@@ -112,6 +113,15 @@ var (
 			return !u.sendsTo(place.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
 		},
 		otherwise: "on an HTTP server, which decides itself whether it replaces a file",
+		essential: true,
+	}
+	canFailIfBlobExists = condition{
+		holds: func(u use) bool {
+			_, signed := sasurl.Parse(u.GetDestination().GetUrl())
+			return !signed || canFailIfExists.holds(u)
+		},
+		otherwise: "on a SAS URL, whose blob is always replaced; save the URL in FILE, " +
+			`run "godwit remote create azure az://CONTAINER/ --secret-file FILE", and copy to azure:PATH`,
 		essential: true,
 	}
 )

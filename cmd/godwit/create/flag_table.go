@@ -443,7 +443,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				words:  existsWords,
 				in:     putCmd | cpCmd,
 				common: putCmd | cpCmd,
-				needs:  []condition{notStdout, canFailIfExists},
+				needs:  []condition{notStdout, canFailIfBlobExists, canFailIfExists},
 				usage:  "what to do if the destination exists (default fail; over HTTP the server decides)",
 			},
 			{
