@@ -5724,7 +5724,7 @@ components:
           type: string
         template:
           $ref: '#/components/schemas/Transfer'
-          description: Required. The template for the transfer of each file. Its source and destination are the two folders. Its headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels apply to every file. Its limitRate applies to the whole run.
+          description: 'Needed by CreateSync: the template for the transfer of each file. Its source and destination are the two folders. Its headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels apply to every file. Its limitRate applies to the whole run.'
         unlistedFolders:
           description: 'Output only: the number of folders that could not be listed.'
           format: int32
@@ -5742,8 +5742,6 @@ components:
         webhook:
           $ref: '#/components/schemas/Webhook'
           description: 'The task at the end of each run: a webhook, or the name of a command in the nodes'' configuration.'
-      required:
-        - template
       type: object
     SyncCounts:
       description: SyncCounts has a number of files for each outcome; see SyncEntry.Outcome.

@@ -11,10 +11,10 @@ import (
 // [syncs.Entry.ChangedIn]. Until the run has ended they include the unstable files, which it may yet copy.
 func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only []syncs.Outcome) iter.Seq2[[]syncs.Entry, error] {
 	active := !run.Status.Ended()
-	pages := Query{After: after, Where: func(c syncs.Counts) bool {
+	hasChanges := func(c syncs.Counts) bool {
 		return c.Changes() > 0 || (active && c.Done[syncs.Unstable].Files > 0)
-	}}
-	return s.report(ctx, run, only, pages, func(e *syncs.Entry) bool {
+	}
+	return s.report(ctx, run, only, Query{After: after, Where: hasChanges}, func(e *syncs.Entry) bool {
 		return (after == "" || e.Path > after) && (e.ChangedIn(run.Number) || (active && e.Outcome == syncs.Unstable))
 	})
 }

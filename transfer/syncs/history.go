@@ -93,9 +93,19 @@ func (s *State) remember(run *Run) {
 	}}
 	past.Cursor.Findings.Extra = run.Cursor.Findings.Extra
 	past.Table = slices.DeleteFunc(slices.Clone(run.Table), func(ref PageRef) bool { return ref.Counts.Changes() == 0 })
-	changes := past.Table.Counts().Changes()
-	past.Compact = changes <= MaxRunChanges && past.Table.Len() <= 1+2*changes/pageEntries
+	past.Compact = isCompact(past.Table)
 	s.Past = slices.Concat([]PastRun{past}, s.Past)
+}
+
+// isCompact reports whether rewriting the changes in a table would save little.
+func isCompact(table Table) bool {
+	const fewPages = 8
+	counts := table.Counts()
+	changes := counts.Changes()
+	if table.Len() <= fewPages && counts.Entries() <= 2*changes {
+		return true
+	}
+	return changes <= MaxRunChanges && table.Len() <= 1+2*changes/pageEntries
 }
 
 // trimHistory drops the oldest runs that exceed a limit. Runs that have failed without changing a file are

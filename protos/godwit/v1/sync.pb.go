@@ -343,7 +343,7 @@ type Sync struct {
 	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and
 	// destination when empty.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Required. The template for the transfer of each file. Its source and destination are the two
+	// Needed by CreateSync: the template for the transfer of each file. Its source and destination are the two
 	// folders. Its headers, network, objectHeaders, priority, costPolicy, connections, partSize,
 	// retries and labels apply to every file. Its limitRate applies to the whole run.
 	Template *Transfer   `protobuf:"bytes,2,opt,name=template,proto3" json:"template,omitempty"`
