@@ -8,8 +8,11 @@ import (
 	"net/http/httptest"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"godwit/transfer/errcode"
 )
 
 // maxFirstLoad bounds the bytes that a browser loads before it shows a screen: half a second at
@@ -91,6 +94,22 @@ func TestFilesInsertNoMarkup(t *testing.T) {
 				t.Errorf("%s has %s", name, markup)
 			}
 		}
+	}
+}
+
+func TestAdviceIsForCodesThatExist(t *testing.T) {
+	key := regexp.MustCompile(`'([a-z]+\.[a-z_]+)': `)
+	found := 0
+	for name, f := range files() {
+		for _, match := range key.FindAllSubmatch(f.plain, -1) {
+			found++
+			if !slices.ContainsFunc(errcode.Codes(), func(info errcode.Info) bool { return string(info.Code) == string(match[1]) }) {
+				t.Errorf("%s has advice for the unknown code %s", name, match[1])
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("this test does not recognize the advice")
 	}
 }
 

@@ -13,6 +13,7 @@ import { caller, identify, may, namespaceAddress } from './lib/session.js';
 const sections = {
   transfers: { label: 'Transfers', list: './transfers/list.js', detail: './transfers/detail.js', method: 'TransferService/ListTransfers' },
   files: { label: 'Files', list: './files/browse.js', detail: './files/start.js', method: 'PlaceService/ListEntries' },
+  copies: { label: 'Copies', list: './syncs/list.js', detail: './syncs/detail.js', method: 'SyncService/ListSyncs' },
   syncs: { label: 'Syncs', list: './syncs/list.js', detail: './syncs/detail.js', method: 'SyncService/ListSyncs' },
   remotes: { label: 'Remotes', list: './remotes/list.js', method: 'RemoteService/ListRemotes' },
   warm: { label: 'Warm sets', list: './warm/list.js', detail: './warm/detail.js', method: 'WarmService/ListWarmSets' },

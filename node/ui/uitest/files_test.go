@@ -357,14 +357,14 @@ func TestStartClearsOnlyOwnOldCompletedCopies(t *testing.T) {
 		p.press("Dry run")
 		p.press(verb + " now")
 		p.shows(".summary", "Completed")
-		return value[string](p, `document.querySelector('h1').innerText`)
+		return value[string](p, `location.hash.split('/').pop()`)
 	}
 	old := start("Copy")
 	backdate := fmt.Sprintf("for (const s of message.syncs) if (s.name > %q && s.name <= %q) s.finishTime = new Date(0)", recent, old)
 	p.do(amend("ListSyncs", backdate), advanceClock(365*24*time.Hour))
 	start("Move")
-	p.goTo("#/syncs?show=once")
-	p.until(`document.querySelector('.syncs') && !%s`, control(old))
+	p.goTo("#/copies")
+	p.until(`document.querySelector('.syncs') && !document.querySelector('[href$=%q]')`, old)
 	for name := range kept { // they precede old in the order of removal
 		_, err := ml.Sync(t.Context(), name)
 		check(t, err)

@@ -151,6 +151,16 @@ func (p *tab) picture(name string) {
 	check(p.t, os.WriteFile(filepath.Join(folder, name+".png"), run(p, "screenshot", chromedp.FullScreenshot(100)), 0o600))
 }
 
+// pictures is like picture, for a phone and for a laptop.
+func (p *tab) pictures(name string) {
+	p.t.Helper()
+	for _, width := range []int64{390, 1366} {
+		p.do(chromedp.EmulateViewport(width, 768))
+		p.fits()
+		p.picture(fmt.Sprintf("%s-%d", name, width))
+	}
+}
+
 // poorContrast lists texts whose contrast to what is behind them is below 4.5:1, as
 // WCAG 2.2 computes it.
 const poorContrast = `(() => {

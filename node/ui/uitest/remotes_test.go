@@ -105,6 +105,10 @@ func TestMoveFromSFTPToS3AndBack(t *testing.T) {
 		t.Errorf("the bucket has %q", objects)
 	}
 	p.goTo("#/files?from=lake:&to=box:back")
+	p.upload("sent.txt")
+	if got := p.save("sent.txt"); got != "uploaded" {
+		t.Errorf("the saved object has %q", got)
+	}
 	p.open("from", oddName+"/")
 	p.press("Select " + oddName)
 	move()

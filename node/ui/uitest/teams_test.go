@@ -93,7 +93,7 @@ func TestRoleDecidesWhatIsOffered(t *testing.T) {
 	p.pressAndLoad("Go to your namespace")
 	p.shows("tbody", "model.bin")
 	p.shows(".identity", "Namespace\nml\nRole\nviewer")
-	p.wantControls("header nav", "Transfers", "Syncs", "Remotes", "Warm sets", "Groups", "Links")
+	p.wantControls("header nav", "Transfers", "Copies", "Syncs", "Remotes", "Warm sets", "Groups", "Links")
 	p.wantControls("tbody", "model.bin")
 	p.press("model.bin")
 	p.shows("main", "History")

@@ -6,10 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	cdpbrowser "github.com/chromedp/cdproto/browser"
-	"github.com/chromedp/chromedp"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
@@ -189,19 +185,9 @@ func TestDownloadACompletedFile(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 300_000})
 	s := sharedServer(t)
 	name := unique("report") + ".bin"
-	folder := t.TempDir()
 	s.download(t, name, origin.URL("/report"), name)
 	p := visit(t, behindProxy(t, s), "#/transfers?search="+name)
-	p.do(command(cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{
-		Behavior: cdpbrowser.SetDownloadBehaviorBehaviorAllow, DownloadPath: folder, EventsEnabled: new(true),
-		BrowserContextID: chromedp.FromContext(p.ctx).BrowserContextID,
-	}))
-	p.press("Download " + name)
-	select {
-	case <-p.downloaded:
-	case <-time.After(waitTimeout):
-		t.Fatalf("the browser has saved nothing\n%s", p.text("body"))
-	}
+	folder := p.download("Download " + name)
 	verify(t, origin, filepath.Join(folder, name))
 	check(t, os.Remove(filepath.Join(s.files, name)))
 	p.press("Download " + name)

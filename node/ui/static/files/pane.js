@@ -1,10 +1,16 @@
 // One side of the file browser: the entries of a folder, or without a place the file roots and remotes.
 
+import { needsLogin } from '../lib/advice.js';
 import { Failure } from '../lib/api.js';
 import { $, h } from '../lib/dom.js';
 import { bytes } from '../lib/format.js';
-import { asFolder, below, listFolder, mayHaveSecret, parent } from '../lib/places.js';
+import { splitLogin, takesLogin } from '../lib/login.js';
+import { asFolder, below, endpoint, listFolder, mayHaveSecret, parent } from '../lib/places.js';
+import { may } from '../lib/session.js';
 import { address, empty, ignoreDoubleClick, when } from '../lib/widgets.js';
+import { editRemote } from '../remotes/edit.js';
+import { saveButton } from '../transfers/download.js';
+import { upload } from './upload.js';
 
 const pageSize = 200; // entries
 
@@ -51,11 +57,12 @@ class Pane {
       this.#enter(page, event.target.elements[this.#side].value);
     };
     return h('section', { id: this.#side, class: 'pane' },
-      h('h2', {}, label),
+      h('div', { class: 'heading' }, h('h2', {}, label), this.#uploadButton(page)),
       h('form', { onsubmit },
         h('button', { type: 'button', 'aria-label': `Up from the ${label.toLowerCase()}`, disabled: !this.place, onclick: () => this.#enter(page, parent(this.place)) }, '↑ Up'),
         h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, REMOTE:PATH or URL', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off' }),
         h('button', { 'aria-label': `Open the ${label.toLowerCase()}` }, 'Open')),
+      h('small', { class: 'whole-path' }, h('bdi', {}, this.place)),
       h('div', { class: 'entries', tabindex: 0, role: 'region', 'aria-label': `${label} folder` }, this.place ? this.#folder(page, selectable) : this.#places(page)),
       selectable && this.#selectors(page),
       this.#pager(page));
@@ -103,9 +110,37 @@ class Pane {
     if (!this.#listing) return empty('Loading …');
     const { entries, error } = this.#listing;
     if (error?.code === 'source.not_found' && this.#side === 'to') return empty('This folder is empty or does not exist yet. A copy creates it.');
-    if (error) return h('p', { class: 'bad', role: 'alert' }, error.message);
+    if (error) return this.#failure(page, error);
     if (entries.length === 0) return empty(this.#starts.length > 0 ? 'No more names follow.' : 'This folder is empty.');
     return h('ul', {}, entries.toSorted((a, b) => b.dir - a.dir).map((entry) => this.#row(page, entry, selectable)));
+  }
+
+  // A remote keeps a login, so that copies and later runs have it too.
+  #failure(page, error) {
+    const refused = takesLogin(this.place) && (needsLogin(error) || error.code === 'list.denied' || error.hostKey);
+    const alert = h('p', { class: 'bad', role: 'alert' }, error.message);
+    if (!refused || !may('RemoteService/CreateRemote')) return alert;
+    const onclick = async () => {
+      const added = await editRemote(null, splitLogin(this.place));
+      if (added) this.#enter(page, `${added.name.trim()}:`);
+    };
+    return [error.hostKey ? h('p', {}, 'This server is new.') : alert, h('p', {}, h('button', { class: 'primary', onclick }, 'Log in …'))];
+  }
+
+  #uploadButton(page) {
+    const { place } = this;
+    const readOnly = page.places.some((known) => known.readOnly && place.startsWith(known.place));
+    if (!place || readOnly || !may('TransferService/CreateTransfer')) return null;
+    const onclick = ({ target }) => (this.typed === place ? target.nextSibling.click() : page.say('Open the folder first.', true));
+    const onchange = ({ target }) => {
+      const files = [...target.files];
+      target.value = ''; // or choosing the same file again would be no change
+      page.attempt('Upload', () => upload(page, place, files));
+    };
+    return [
+      h('button', { 'aria-label': `Upload into the ${this.#label.toLowerCase()}`, onclick }, 'Upload …'),
+      h('input', { type: 'file', multiple: true, hidden: true, onchange }),
+    ];
   }
 
   #row(page, entry, selectable) {
@@ -119,7 +154,8 @@ class Pane {
       selectable && h('input', { type: 'checkbox', 'aria-label': `Select ${path}`, checked: this.selected.has(path), disabled: Boolean(obstacle), onchange }),
       mayBeFolder(entry) ? this.#link(page, asFolder(below(this.place, path)), path) : h('span', { class: 'entry' }, h('bdi', {}, path)),
       h('small', {}, obstacle || (entry.size && bytes(entry.size))),
-      h('small', { class: 'modified' }, when(entry.modTime)));
+      h('small', { class: 'modified' }, when(entry.modTime)),
+      h('span', { class: 'save' }, !entry.dir && !obstacle && saveButton(page, endpoint(below(this.place, path)), path)));
   }
 
   #selectors(page) {

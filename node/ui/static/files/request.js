@@ -4,6 +4,7 @@
 import { isBucketURL } from '../lib/format.js';
 import { endpoint } from '../lib/places.js';
 import { pageOrigin } from '../syncs/describe.js';
+import { itemLabel } from '../syncs/title.js';
 
 export const verbs = {
   copy: { label: 'Copy', ifExists: 'FAIL', purpose: 'Copies the files once.' },
@@ -25,7 +26,7 @@ export function settingsOf({ verb, from, to, items, places }, { ifExists, delete
     emptyDirs: !isBucketURL(places.find(({ place }) => to.startsWith(place))?.url ?? to),
   };
   if (deletes) sync.delete = deletes;
-  if (verb !== 'sync') sync.template.labels = { origin: pageOrigin };
+  if (verb !== 'sync') sync.template.labels = { origin: pageOrigin, item: items[0] && itemLabel(items[0]) };
   if (verb !== 'move') return sync;
   sync.removeSource = true;
   sync.removeSourceDirs = true;

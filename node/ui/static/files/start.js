@@ -4,11 +4,13 @@
 import { Failure, call } from '../lib/api.js';
 import { field } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
-import { inZone, secondsBetween, withoutFlags } from '../lib/format.js';
+import { secondsBetween } from '../lib/format.js';
 import { asFolder, knownPlaces } from '../lib/places.js';
 import { need } from '../lib/session.js';
 import { address, facts, ignoreDoubleClick } from '../lib/widgets.js';
 import { finishedOnce, listSyncs } from '../syncs/describe.js';
+import { cronField, deletesField, ifExistsField, scheduleField, scheduleOf } from '../syncs/options.js';
+import { syncAddress } from '../syncs/title.js';
 import { source } from './pane.js';
 import { dryRun, lossText, previewView, sameLosses } from './preview.js';
 import { randomName, settingsOf, verbs } from './request.js';
@@ -16,10 +18,6 @@ import { randomName, settingsOf, verbs } from './request.js';
 const create = 'SyncService/CreateSync';
 const keepFinished = 7 * 86_400; // seconds for which a completed copy or move stays in the list, at least
 const reviewTime = 60_000; // ms for which a corrected result counts as current
-const policies = [['FAIL', 'Keep it, and report a failure'], ['SKIP', 'Keep it'], ['OVERWRITE', 'Replace it']];
-const deleteModes = [['', 'Keep them'], ['OWN', 'Delete those that this sync has written or adopted'], ['ALL', 'Delete all of them']];
-const schedules = [['', 'On request'], ['900s', 'Every 15 minutes'], ['3600s', 'Every hour'], ['86400s', 'Every 24 hours'], ['cron', 'Cron expression']];
-const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
 
 export const title = (page) => verbs[page.id].label;
 
@@ -65,8 +63,8 @@ function optionsForm(page) {
   });
   const menu = (props) => field({ ...props, disabled: page.busy, onchange: discard });
   return h('form', { onsubmit },
-    menu({ name: 'ifExists', label: 'If a different file exists', options: policies, value: verbs[job.verb].ifExists }),
-    job.verb === 'sync' && menu({ name: 'deletes', label: 'Files that only the destination has', options: deleteModes }),
+    menu({ ...ifExistsField, value: verbs[job.verb].ifExists }),
+    job.verb === 'sync' && menu(deletesField),
     h('button', { class: !page.preview && 'primary' }, 'Dry run'));
 }
 
@@ -81,8 +79,8 @@ function startForm(page) {
   return h('form', { onsubmit: submitter(page, (values, signal) => start(page, values, signal)) },
     job.verb === 'sync' && h('div', {},
       kept({ name: 'name', label: 'Name of the sync', required: true, pattern: '[A-Za-z0-9][\\w\\-]{0,63}', hint: 'Letters, digits, - and _' }),
-      kept({ name: 'schedule', label: 'Later runs', options: schedules }),
-      entered.schedule === 'cron' && kept({ name: 'cron', label: 'Cron expression', required: true, placeholder: '0 3 * * *', hint: `In the time zone ${timeZone}` })),
+      kept(scheduleField),
+      entered.schedule === 'cron' && kept(cronField)),
     h('p', {}, h('button', { class: loss ? 'danger' : 'primary', onclick: ignoreDoubleClick }, `${verbs[job.verb].label} now${loss && `: ${loss}`}`)));
 }
 
@@ -97,7 +95,7 @@ const submitter = (page, action) => async (event) => {
     await action(values, page.closed);
   } catch (error) {
     if (!(error instanceof Failure) && !page.closed.aborted) throw error;
-    page.problem = withoutFlags(error.message);
+    page.problem = error.message;
   }
   page.busy = false;
   page.draw();
@@ -107,12 +105,11 @@ async function start(page, { name, schedule, cron }, signal) {
   // The index of an existing sync could lead to another result than the dry run had.
   if (name && await exists(name, signal)) throw new Failure(409, { message: `A sync named ${name} exists. Choose another name.` });
   await confirmPreview(page, signal);
-  const sync = { ...page.preview.settings, name: name ?? page.job.name, cron: cron && inZone(cron.trim(), timeZone) };
-  if (schedule && !cron) sync.every = schedule;
+  const sync = { ...page.preview.settings, name: name ?? page.job.name, ...scheduleOf({ schedule, cron }) };
   const created = await call(create, { sync, run: true, preview: page.preview.id }, signal);
   page.preview = undefined;
   source.selected.clear();
-  location.replace(address('syncs', sync.name));
+  location.replace(syncAddress(created));
   await clearFinished(created).catch((error) => {
     if (!(error instanceof Failure)) throw error; // the next start tries again
   });

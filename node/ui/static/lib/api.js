@@ -1,5 +1,7 @@
 // Calls of the API. The token is sent in a header, never in a URL.
 
+import { explain } from './advice.js';
+
 const base = new URL('../', document.baseURI);
 const tokenKey = 'godwit-token';
 
@@ -21,9 +23,18 @@ export const token = {
 
 // Failure is an error of the API. The status is 0 if the server did not respond.
 export class Failure extends Error {
-  constructor(status, { code = '', message = '', field = '' }) {
-    super(message);
-    Object.assign(this, { status, code, field });
+  #detail;
+
+  constructor(status, detail, advice) {
+    const { code = '', message = '', field = '', webErrorStatus, hostKey } = detail;
+    super(explain({ code, message, webErrorStatus }, advice));
+    Object.assign(this, { status, code, field, webErrorStatus, hostKey });
+    this.#detail = detail;
+  }
+
+  // withAdvice returns the failure with the advice of one screen, by error code.
+  withAdvice(advice) {
+    return new Failure(this.status, this.#detail, advice);
   }
 
   // A transient failure may be gone at the next attempt, such as that of a starting node.

@@ -4,23 +4,25 @@ import { Failure } from './api.js';
 import { h, render } from './dom.js';
 
 // ask opens a dialog and resolves to the values of its fields, or to null if the user dismisses it.
-// A required dialog cannot be dismissed. submit, if given, receives the values first; if it throws
-// a Failure, the dialog shows the message and stays open. fields may be a function of the values so far.
+// A required dialog cannot be dismissed. submit, if given, receives the values first, and a signal for the closing of the
+// dialog; if it throws a Failure, the dialog shows the message and stays open. fields may be a function of the values so far.
 export function ask({ title, text, content, problem, action, danger, required, fields = [], submit }) {
   const dialog = document.createElement('dialog');
   dialog.setAttribute('aria-labelledby', 'question');
   document.body.append(dialog);
   return new Promise((resolve) => {
+    const lifetime = new AbortController();
     let busy = false;
     let entered = {};
     let message = problem;
     const oninput = (event) => {
-      entered = valuesOf(event.currentTarget);
+      entered = { ...entered, ...valuesOf(event.currentTarget) }; // a field that is hidden for a while keeps its value
       draw();
     };
     const currentFields = () => (Array.isArray(fields) ? fields : fields(entered))
-      .map((props) => (props.type === 'checkbox' ? { ...props, checked: entered[props.name] ?? props.checked } : props));
+      .map((props) => (props.type === 'checkbox' ? { ...props, checked: entered[props.name] ?? props.checked } : { ...props, value: entered[props.name] ?? props.value }));
     const close = (values) => {
+      lifetime.abort();
       dialog.onclose = null;
       dialog.close();
       dialog.remove();
@@ -31,16 +33,19 @@ export function ask({ title, text, content, problem, action, danger, required, f
       if (busy) return;
       const values = valuesOf(event.target);
       busy = true;
+      message = undefined;
+      draw();
       try {
-        await submit?.(values);
+        await submit?.(values, lifetime.signal);
         close(values);
       } catch (error) {
-        if (!(error instanceof Failure)) throw error;
+        if (!(error instanceof Failure) && !lifetime.signal.aborted) throw error;
         message = error.message;
-        draw();
       } finally {
         busy = false;
       }
+      draw();
+      dialog.scrollTop = dialog.scrollHeight;
     };
     const draw = () => render(dialog, [h('form', { onsubmit, oninput },
       h('h2', { id: 'question' }, title),
@@ -48,7 +53,8 @@ export function ask({ title, text, content, problem, action, danger, required, f
       content && h('div', { key: 'content' }, content),
       currentFields().map(field),
       message && h('p', { key: 'problem', class: 'bad', role: 'alert' }, message),
-      h('p', { class: 'buttons' },
+      busy && h('p', { key: 'busy', role: 'status' }, 'Waiting for the server …'),
+      h('p', { key: 'buttons', class: 'buttons' },
         !required && h('button', { type: 'button', onclick: () => close(null) }, 'Go back'),
         h('button', { class: danger ? 'danger' : 'primary' }, action)))]);
     dialog.onclose = () => (required ? dialog.showModal() : close(null));

@@ -50,18 +50,6 @@ const cronText = (cron) => `cron ${cron.replace(zonePrefix, '')} (${cron.match(z
 // inZone gives a time zone to a cron expression that has none.
 export const inZone = (cron, zone) => (zonePrefix.test(cron) ? cron : `CRON_TZ=${zone} ${cron}`);
 
-const pageAdvice = [
-  [/keep both with --backup-suffix \S+ or replace it with --if-exists overwrite/, 'or start again under Files and choose “Replace it”'],
-  ['repeat the move with --if-exists overwrite', 'start again under Files and choose “Replace it”'],
-  [/source and destination overlap; .* do not use --delete/,
-    'The destination is inside the source. Choose another one, or select items that do not contain it. A sync that deletes files is not possible there.'],
-  [/source and destination overlap; .* without -r/,
-    'The destination is the source or a folder above it. Choose another one. For a folder above, you can also select items that are not named like the folder they leave. A sync that deletes files is not possible there.'],
-];
-
-// withoutFlags replaces advice for the command line where the page has its own way.
-export const withoutFlags = (message) => pageAdvice.reduce((text, [flags, advice]) => text.replace(flags, advice), message);
-
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 
 // tally is "3 new, 1 failed" for { new: 3, changed: 0, failed: 1 }. It omits the parts of the skipped count.
@@ -86,5 +74,5 @@ export const isBucketURL = (url) => /^(s3|az|gs):\/\//i.test(url);
 
 const lastName = (path) => path.replace(/\/+$/, '').split('/').pop();
 
-// The key of an object is literal.
-export const fileName = (url) => (isBucketURL(url) ? lastName(url) : decoded(lastName(url.split(/[?#]/)[0])));
+// The key of an object is literal, and the URL of a local file has no query or fragment.
+export const fileName = (url) => (isBucketURL(url) ? lastName(url) : decoded(lastName(url.startsWith('file:') ? url : url.split(/[?#]/)[0])));

@@ -25,7 +25,8 @@ export class Page {
   #outcome; // of the last action
 
   // prepare(signal) runs before the screen, and its failures are handled like those of run.
-  constructor({ module, id, params }, prepare) {
+  constructor({ section, module, id, params }, prepare) {
+    this.section = section;
     this.#module = module;
     this.#prepare = prepare;
     this.id = id;

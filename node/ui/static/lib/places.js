@@ -2,6 +2,7 @@
 
 import { listAll } from './api.js';
 import { isBucketURL } from './format.js';
+import { loginHeader, splitLogin } from './login.js';
 import { caller } from './session.js';
 import { stream } from './stream.js';
 
@@ -10,7 +11,11 @@ export const isEncoded = (place) => /^\w+:\/\//.test(place) && !isBucketURL(plac
 
 const encodePath = (path) => path.split('/').map(encodeURIComponent).join('/');
 
-export const endpoint = (place) => ({ url: place.startsWith('/') ? `file://${encodePath(place)}` : place });
+export function endpoint(place) {
+  if (place.startsWith('/')) return { url: `file://${encodePath(place)}` };
+  const { url, user, password } = splitLogin(place);
+  return user || password ? { url, headers: [loginHeader(user, password)] } : { url };
+}
 
 export const asFolder = (place) => (/^$|^[\w-]+:$|\/$/.test(place) ? place : `${place}/`);
 

@@ -1,13 +1,15 @@
 // The dialog that adds or changes a remote. Each field is named after its path in the message.
 
-import { call } from '../lib/api.js';
+import { Failure, call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
+import { isSFTP, splitLogin } from '../lib/login.js';
+import { Trial } from './trial.js';
 
 const masked = { type: 'password', autocomplete: 'new-password' };
 
 // schemes matches the URLs to which a field applies.
 const allFields = [
-  { name: 'url', label: 'URL of the folder', required: true, hint: 'Such as s3://bucket/folder/ or sftp://host/folder/' },
+  { name: 'url', label: 'URL of the folder', required: true, hint: 'Such as s3://bucket/folder/ or sftp://user@host/folder/' },
   { name: 's3.endpoint', label: 'Endpoint', schemes: /^(s3|az|gs):/i, hint: 'The URL of the server, unless it is the default' },
   { name: 's3.region', label: 'Region', schemes: /^s3:/i },
   { name: 'user', label: 'User or account', schemes: /^(?!s3:|file:)\w+:/i },
@@ -17,7 +19,7 @@ const allFields = [
   { name: 'secret.password', label: 'Password', schemes: /^(s?ftp|http|webdav)\w*:/i, ...masked },
   { name: 'secret.token', label: 'Or a bearer token', schemes: /^(http|webdav)s?:/i, ...masked },
   { name: 'secret.privateKey', label: 'Or a private key without a passphrase', schemes: /^sftp:/i, rows: 2, class: 'masked' },
-  { name: 'hostKey', label: 'Host key', schemes: /^sftp:/i, placeholder: 'SHA256:…' },
+  { name: 'hostKey', label: 'Host key', schemes: /^sftp:/i, placeholder: 'SHA256:…', hint: 'Leave it empty to be shown the fingerprint of the server' },
   { name: 'caCertificates', label: 'CA certificates', schemes: /^(s3|az|gs|https|webdavs|ftps):/i, rows: 2, hint: 'PEM; only for a private CA' },
   { name: 'readOnly', label: 'Read-only', type: 'checkbox' },
 ];
@@ -27,22 +29,45 @@ const clearField = { name: 'clearSecret', label: 'Remove the stored secret', typ
 const isSecret = (path) => path.startsWith('secret.');
 const valueAt = (remote, path) => path.split('.').reduce((part, name) => part?.[name], remote) ?? '';
 
-// editRemote adds a remote if none is given. It resolves to null if the user goes back.
-export const editRemote = (remote) => ask({
-  title: remote ? `Edit ${remote.name}` : 'Add a remote',
-  text: remote?.secretKind ? `Leave the secret empty to keep the stored ${remote.secretKind}.` : 'The secret is stored encrypted and never shown.',
-  action: 'Save',
-  fields: ({ url = remote?.url ?? '' }) => fieldsFor(remote, url.trim()),
-  submit: (values) => (remote ? update(remote, values) : call('RemoteService/CreateRemote', { remote: messageOf(values) })),
-});
+// editRemote adds a remote if none is given; draft has its first values. It resolves to null if the user goes back.
+export function editRemote(remote, draft = remote) {
+  const trial = new Trial();
+  return ask({
+    title: remote ? `Edit ${remote.name}` : 'Add a remote',
+    text: remote?.secretKind ? `Leave the secret empty to keep the stored ${remote.secretKind}.` : 'The secret is stored encrypted and never shown.',
+    action: 'Save',
+    fields: ({ url = draft?.url ?? '', hostKey = draft?.hostKey ?? '' }) => [
+      !remote && nameField, ...fieldsFor(draft, url.trim()), remote?.secretKind && clearField, ...trial.fields(url.trim(), hostKey.trim()),
+    ].filter(Boolean),
+    submit: async (entered, signal) => {
+      const values = settingsIn(entered);
+      const wanted = messageOf(values);
+      if (isSFTP(wanted.url) && (!remote || wanted.secret)) values.hostKey = await trial.run(wanted, entered, signal);
+      await (remote ? update(remote, values) : call('RemoteService/CreateRemote', { remote: messageOf(values) }));
+    },
+  });
+}
+
+// settingsIn returns the values of the remote's own fields, with a login moved out of the URL.
+function settingsIn(entered) {
+  const names = [nameField, ...allFields, clearField].map(({ name }) => name).filter((name) => name in entered);
+  const values = Object.fromEntries(names.map((name) => [name, entered[name]]));
+  const { url, user, password } = splitLogin(values.url.trim());
+  if (user && values.user?.trim() && user !== values.user.trim()) {
+    throw new Failure(400, { message: 'The URL and the field “User or account” name different users. Remove one of them.' });
+  }
+  if (user) values.user = user;
+  if (password) values['secret.password'] ||= password;
+  return { ...values, url };
+}
 
 function fieldsFor(remote, url) {
-  const fields = allFields
+  return allFields
     .filter(({ name, schemes }) => !schemes || schemes.test(url) || valueAt(remote, name))
     .map(({ schemes, ...props }) => ({
+      placeholder: props.name === 'user' && splitLogin(url).user,
       autocomplete: 'off', spellcheck: 'false', ...props, [props.type === 'checkbox' ? 'checked' : 'value']: valueAt(remote, props.name),
     }));
-  return [!remote && nameField, ...fields, remote?.secretKind && clearField].filter(Boolean);
 }
 
 // Only a password may begin or end with a space. A text area drops carriage returns.

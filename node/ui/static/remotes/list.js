@@ -1,5 +1,6 @@
 // The list of remotes.
 
+import { explain } from '../lib/advice.js';
 import { Failure } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { listFolder, listRemotes } from '../lib/places.js';
@@ -34,7 +35,7 @@ const columns = (page) => [
     h('small', {}, r.url, r.s3?.endpoint && ` at ${r.s3.endpoint}`)]],
   ['Login', 'labeled', (r) => [r.user, r.secretKind].filter(Boolean).join(', ') || 'none'],
   ['Access', 'time labeled', (r) => (r.readOnly ? 'read-only' : 'read and write')],
-  ['Status', 'status', (r) => (r.error ? failed(r.error) : page.tests.get(version(r)) ?? badge('idle', 'Not tested'))],
+  ['Status', 'status', (r) => (r.error ? failed(explain(r.error)) : page.tests.get(version(r)) ?? badge('idle', 'Not tested'))],
   ['Action', 'action', (r) => h('div', { class: 'buttons' },
     may(listEntries) && h('button', { 'aria-label': `Test ${r.name}`, onclick: () => test(page, r) }, 'Test'),
     may('RemoteService/UpdateRemote') && h('button', { 'aria-label': `Edit ${r.name}`, onclick: () => edit(page, r) }, 'Edit'),
@@ -47,7 +48,7 @@ const columns = (page) => [
 // The result of a test holds only for the settings that were tested.
 const version = (remote) => `${remote.name} ${remote.updateTime}`;
 
-const failed = (error) => [badge('failed', 'Failed'), h('small', { role: 'alert' }, error.message)];
+const failed = (message) => [badge('failed', 'Failed'), h('small', { role: 'alert' }, message)];
 
 async function edit(page, remote) {
   if (await editRemote(remote)) page.reload();
@@ -64,6 +65,6 @@ async function test(page, remote) {
     show(badge('completed', 'Can be listed'));
   } catch (error) {
     if (!(error instanceof Failure) && !page.closed.aborted) throw error;
-    show(failed(error));
+    show(failed(error.message));
   }
 }

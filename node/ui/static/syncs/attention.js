@@ -5,6 +5,7 @@ import { h } from '../lib/dom.js';
 import { count } from '../lib/format.js';
 import { address, link } from '../lib/widgets.js';
 import { listSyncs, needsAttention, pollDelay, statusBadge, why } from './describe.js';
+import { sectionOf, syncLink } from './title.js';
 
 const pollInterval = 30_000; // ms
 const maxShown = 10;
@@ -29,6 +30,11 @@ export function watchSyncs(page) {
   load();
 }
 
-export const troubledSyncs = ({ troubledSyncs: syncs }) => syncs.length > 0 && h('section', { key: 'syncs', class: 'approval' },
-  h('h2', {}, link(address('syncs', null, { show: 'attention' }), count(syncs.length, 'sync'))),
-  syncs.slice(0, maxShown).map((sync) => h('div', {}, link(address('syncs', sync.name), sync.name), ' ', statusBadge(sync), ' ', why(sync))));
+const headings = { syncs: (n) => count(n, 'sync'), copies: (n) => (n === 1 ? '1 copy or move' : `${n} copies and moves`) };
+
+export const troubledSyncs = (page) => Object.entries(headings).map(([section, heading]) => {
+  const syncs = page.troubledSyncs.filter((sync) => sectionOf(sync) === section);
+  return syncs.length > 0 && h('section', { key: section, class: 'approval' },
+    h('h2', {}, link(address(section, null, { show: 'attention' }), heading(syncs.length))),
+    syncs.slice(0, maxShown).map((sync) => h('div', {}, syncLink(sync), ' ', statusBadge(sync), ' ', why(sync))));
+});

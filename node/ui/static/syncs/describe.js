@@ -1,11 +1,13 @@
 // The status and progress of a sync, and its actions, as the list and the detail screen show them.
 
-import { listAll } from '../lib/api.js';
+import { explain } from '../lib/advice.js';
+import { call, listAll } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, tally } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { actionButton, badge, bar } from '../lib/widgets.js';
 import { runPreviewed } from './run.js';
+import { titleOf } from './title.js';
 
 const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed' };
 
@@ -26,7 +28,7 @@ export const needsAttention = (sync) => !sync.paused && (sync.overdue || ['INCOM
 // These functions take a sync, which describes its last run, or one of its earlier runs.
 export const active = (run) => run.status === 'RUNNING' || run.status === 'PAUSED';
 export const statusBadge = (run) => badge(tones[run.status], run.status === 'IDLE' ? 'Not run yet' : capitalized(run.status));
-export const why = (run) => [run.overdue && 'overdue', run.dryRun && 'dry run', run.error?.message ?? run.reason].filter(Boolean).join('; ');
+export const why = (run) => [run.overdue && 'overdue', run.dryRun && 'dry run', run.error ? explain(run.error) : run.reason].filter(Boolean).join('; ');
 export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
 
 // preview returns the dry run that was requested last, unless something has come after it.
@@ -41,27 +43,38 @@ export function progress(sync) {
   const p = sync.progress;
   const [done, total] = Number(p.bytesTotal) > 0 ? [Number(p.bytesDone), Number(p.bytesTotal)] : [p.filesDone, p.filesTotal];
   return [
-    bar(`Progress of ${sync.name}`, done, total),
+    bar(`Progress of ${titleOf(sync)}`, done, total),
     h('small', {}, `${p.filesDone.toLocaleString()} of ${count(p.filesTotal, 'file')}, ${bytes(p.bytesDone)} of ${bytes(p.bytesTotal)}${p.listing ? '; still listing' : ''}`),
   ];
 }
 
 export const syncButton = (page, sync, text, verb, options = {}) => actionButton(page, {
-  text, subject: sync.name, method: `SyncService/${verb}Sync`, ...options, request: { name: sync.name, ...options.request },
+  text, subject: titleOf(sync), method: `SyncService/${verb}Sync`, ...options, request: { name: sync.name, ...options.request },
 });
 
-const mayDestroy = (sync) => !sync.onlyDryRuns
+export const mayDestroy = (sync) => !sync.onlyDryRuns
   && (sync.removeSource || Boolean(sync.archiveDir) || ['OWN', 'ALL'].includes(sync.delete) || !['FAIL', 'SKIP'].includes(sync.ifExists));
 
 // runButton requests a run, which also resumes a paused one.
-function runButton(page, sync, text) {
-  if (!mayDestroy(sync)) return syncButton(page, sync, text, text);
-  const label = `${text} ${sync.name}`;
+const runButton = (page, sync, text) => startButton(page, sync, text, async () => {
+  const { name } = sync;
+  const current = await call('SyncService/GetSync', { name }); // the settings may have been edited since the last poll
+  await (mayDestroy(current) ? runPreviewed(page, current, text) : page.act(`${text} ${titleOf(sync)}`, `SyncService/${text}Sync`, { name }));
+});
+
+export function retryButton(page, sync) {
+  const possible = sync.status === 'INCOMPLETE' && sync.counts.failed > 0 && sync.unlistedFolders === 0 && !sync.paused && !sync.dryRun;
+  const text = 'Retry failed files';
+  return possible && startButton(page, sync, text, () => runPreviewed(page, sync, text, { failed: true }));
+}
+
+function startButton(page, sync, text, start) {
+  const label = `${text} ${titleOf(sync)}`;
   const onclick = async () => {
     if (page.previewing) return;
     page.previewing = true;
     try {
-      await page.attempt(label, () => runPreviewed(page, sync, text));
+      await page.attempt(label, start);
     } catch (error) {
       if (!page.closed.aborted) throw error;
     } finally {
@@ -76,6 +89,7 @@ const scheduleWarning = { text: 'Scheduled runs replace, delete or remove files 
 // mainButton offers the most likely action.
 export function mainButton(page, sync) {
   if (finishedOnce(sync)) return null;
+  if (sync.status === 'PAUSED' && !mayDestroy(sync) && !may('SyncService/RunSync')) return syncButton(page, sync, 'Resume', 'Resume');
   if (sync.status === 'PAUSED') return runButton(page, sync, 'Resume');
   if (sync.paused) return syncButton(page, sync, 'Resume', 'Resume', { confirm: mayDestroy(sync) && (sync.every || sync.cron) && scheduleWarning });
   return active(sync) ? syncButton(page, sync, 'Pause', 'Pause') : runButton(page, sync, 'Run');

@@ -1,23 +1,29 @@
-// The files of a sync's last run: deletions that wait for approval, failures by cause, and the
-// files with one outcome. The parameters outcome and code of the address select the files.
+// The files of a sync's runs: deletions that wait for approval, failures by cause, and the
+// files with one outcome. The parameters run, outcome and code of the address select the files.
 
+import { explain } from '../lib/advice.js';
 import { Failure } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, count, lower, withoutFlags } from '../lib/format.js';
+import { bytes, capitalized, count, lower } from '../lib/format.js';
 import { stream } from '../lib/stream.js';
-import { address, chip, table } from '../lib/widgets.js';
+import { chip, table } from '../lib/widgets.js';
 import { active, preview, syncButton } from './describe.js';
+import { syncAddress } from './title.js';
 
 const maxFiles = 500; // in one list
 
-// The counts that are outcomes. The report cannot list the files of the others.
-const listed = ['new', 'changed', 'repaired', 'adopted', 'unchanged', 'deleted', 'skipped', 'vanished', 'failed', 'unstable'];
+// The counts whose files a report lists. That of an earlier run has only the changes.
+const changes = ['failed', 'deleted', 'changed', 'repaired', 'new', 'removed'];
+const listed = [...changes, 'adopted', 'unchanged', 'skipped', 'vanished', 'unstable'];
+
+// runAddress leads to the most important files of a run.
+export const runAddress = (sync, { run, counts }) => syncAddress(sync, { run, outcome: changes.find((name) => counts[name] > 0)?.toUpperCase() ?? '' });
 
 // loadReport reads the lists that the page shows, once for each end of a run.
 export async function loadReport(page) {
   const { sync, params, signal } = page;
   const run = shownRun(page);
-  if (active(run) || run.run === 0 || currentReport(page)) return;
+  if (!run || active(run) || run.run === 0 || currentReport(page)) return;
   const outcome = params.get('outcome');
   const [deletions, selected] = await Promise.all([
     sync.status === 'NEEDS_APPROVAL' && readFiles(sync, sync, 'DELETED', null, signal),
@@ -26,8 +32,12 @@ export async function loadReport(page) {
   page.report = { version: versionOf(sync), deletions, selected };
 }
 
-// shownRun is the run whose outcomes the page shows. Failures by cause are those of the sync's last run.
-const shownRun = ({ sync, params }) => (!params.has('code') && preview(sync)) || sync;
+// shownRun is the run whose outcomes the page shows, or undefined if it has left the history. Failures by
+// cause are those of the sync's last run.
+function shownRun({ sync, params }) {
+  if (params.has('run')) return sync.runs.find(({ run }) => run === Number(params.get('run')));
+  return (!params.has('code') && preview(sync)) || sync;
+}
 
 const versionOf = (sync) => [sync.run, sync.status, sync.finishTime, sync.previewRun, preview(sync)?.status].join();
 const currentReport = ({ sync, report }) => (report?.version === versionOf(sync) ? report : undefined);
@@ -35,30 +45,32 @@ const currentReport = ({ sync, report }) => (report?.version === versionOf(sync)
 // readFiles returns the first files with an outcome and, if given, an error code.
 export async function readFiles(sync, { run }, outcome, code, signal) {
   const files = [];
+  const removals = outcome === 'REMOVED'; // a removed source has the outcome of its copy
+  const wanted = (entry) => (removals ? entry.sourceRemoved : !code || entry.error?.code === code);
   try {
-    for await (const { entries } of stream('SyncService/ListSyncEntries', { name: sync.name, run, outcomes: [outcome] }, signal)) {
-      files.push(...entries.filter((entry) => !code || entry.error?.code === code));
+    for await (const { entries } of stream('SyncService/ListSyncEntries', { name: sync.name, run, outcomes: removals ? [] : [outcome] }, signal)) {
+      files.push(...entries.filter(wanted));
       if (files.length > maxFiles) break;
     }
   } catch (error) {
     if (!(error instanceof Failure) || error.transient) throw error;
     return { outcome, files: [], error };
   }
-  return { outcome, files: files.slice(0, maxFiles), more: files.length > maxFiles };
+  return { run, outcome, files: files.slice(0, maxFiles), more: files.length > maxFiles };
 }
 
 export function fileList(sync, label, list) {
   if (!list) return h('p', {}, 'Loading the files …');
-  const { outcome, files, more, error } = list;
+  const { run, outcome, files, more, error } = list;
   if (error) return h('p', { class: 'bad' }, error.message);
   if (files.length === 0) return h('p', {}, 'The report has no such files, or has expired.');
   const columns = [
-    ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, withoutFlags(file.error.message))]],
+    ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, explain(file.error))]],
     ['Size', 'size number', (file) => Number(file.size) > 0 && bytes(file.size)], // 0 also means unknown
   ];
   return [
     h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label }, table({ label, kind: 'files', columns, items: files })),
-    more && h('p', {}, `These are the first ${maxFiles} files. To list all: `, h('code', {}, `godwit sync report ${sync.name} --only ${lower(outcome)}`)),
+    more && h('p', {}, `These are the first ${maxFiles} files. To list all: `, h('code', {}, `godwit sync report ${sync.name}${outcome === 'REMOVED' ? '' : ` --only ${lower(outcome)}`} --run ${run}`)),
   ];
 }
 
@@ -82,7 +94,7 @@ export function approval(page) {
 export function failures({ sync }) {
   if (sync.failures.length === 0) return null;
   const columns = [
-    ['Cause', 'name', ({ error }) => [link(sync, error.code), h('small', {}, withoutFlags(error.message))]],
+    ['Cause', 'name', ({ error }) => [link(sync, error.code), h('small', {}, explain(error))]],
     ['Files', 'size number labeled', (failure) => failure.count.toLocaleString()],
     ['Example', 'labeled', (failure) => h('bdi', {}, failure.path)],
   ];
@@ -91,23 +103,26 @@ export function failures({ sync }) {
     table({ label: 'Failed files by cause', kind: 'failures', columns, items: sync.failures, key: ({ error }) => error.code }));
 }
 
-const link = (sync, code) => h('a', { href: address('syncs', sync.name, { outcome: 'FAILED', code }) }, code);
+const link = (sync, code) => h('a', { href: syncAddress(sync, { outcome: 'FAILED', code }) }, code);
 
-// outcomes shows the counts of the last run. Each count opens and closes the list of its files.
+// outcomes shows the counts of one run. Each count opens and closes the list of its files.
 export function outcomes(page) {
   const { sync, params } = page;
   const run = shownRun(page);
+  if (!run) return h('p', { class: 'attention' }, `Run ${params.get('run')} is not in the history.`);
+  const listable = [sync.run, sync.previewRun].includes(run.run) ? listed : changes;
   const counts = Object.entries(run.counts).filter(([, n]) => n > 0);
   const selected = params.get('outcome');
   if (active(run) || (counts.length === 0 && !selected)) return null;
   const outcomeChip = ([name, n]) => {
-    if (!listed.includes(name)) return h('span', { key: name }, `${capitalized(name.replace(/[A-Z]/, ' $&'))} `, h('b', {}, n.toLocaleString()));
+    if (!listable.includes(name)) return h('span', { key: name }, `${capitalized(name.replace(/[A-Z]/, ' $&'))} `, h('b', {}, n.toLocaleString()));
     const current = name === lower(selected) && !params.has('code');
-    return chip(capitalized(name), n, address('syncs', sync.name, { outcome: current ? '' : name.toUpperCase() }), current);
+    return chip(capitalized(name), n, syncAddress(sync, { run: params.get('run') ?? '', outcome: current ? '' : name.toUpperCase() }), current);
   };
   return h('section', { key: 'outcomes', class: 'outcomes' },
     h('h2', {}, run.dryRun ? `What a run would do (dry run ${run.run})` : `Files of run ${run.run}`),
     h('nav', { class: 'filters', 'aria-label': 'Files by outcome' }, counts.map(outcomeChip)),
+    run.omittedFiles > 0 && h('p', { class: 'attention' }, `The report is too large to keep whole, and lacks ${count(run.omittedFiles, 'file')}.`),
     params.has('code') && h('p', {}, `Failed with ${params.get('code')}:`),
     selected && fileList(sync, `${capitalized(selected)} files`, currentReport(page)?.selected));
 }

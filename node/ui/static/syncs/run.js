@@ -4,20 +4,25 @@
 import { dryRunLoss, previewView, resultOf } from '../files/preview.js';
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
+import { titleOf } from './title.js';
 
 const method = 'SyncService/RunSync';
 
-export async function runPreviewed(page, { name }, text) {
-  const label = `${text} ${name}`;
+const retryAdvice = { 'state.conflict': 'Choose Run or Resume instead.' };
+
+// With failed, the run covers only the failed files, and the user always sees its dry run.
+export async function runPreviewed(page, sync, text, { failed } = {}) {
+  const { name } = sync;
+  const label = failed ? text : `${text} ${titleOf(sync)}`;
   page.say(`${label}: comparing the folders …`);
-  const started = await call(method, { name, dryRun: true });
+  const started = await call(method, { name, failed, dryRun: true }).catch((error) => { throw failed ? error.withAdvice(retryAdvice) : error; });
   page.reload();
   const preview = await resultOf(started, page.closed);
   const loss = dryRunLoss(preview);
-  if (loss && !await ask({ title: `${label}?`, content: previewView(preview), action: `${text} now: ${loss}`, danger: true })) {
+  if ((loss || failed) && !await ask({ title: `${label}?`, content: previewView(preview), action: `${text} now${loss && `: ${loss}`}`, danger: Boolean(loss) })) {
     page.say(`${label}: nothing was started.`);
     return;
   }
-  await call(method, { name, preview: preview.id });
+  await call(method, { name, failed, preview: preview.id });
   page.say(`${label}: done.`);
 }

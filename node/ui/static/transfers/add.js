@@ -4,9 +4,11 @@ import { Failure, call } from '../lib/api.js';
 import { ask, field } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { count, fileName } from '../lib/format.js';
+import { splitLogin } from '../lib/login.js';
 import { below, endpoint, isEncoded, knownPlaces, listFolder, mayHaveSecret } from '../lib/places.js';
 import { need } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
+import { trustServer } from '../remotes/hostkey.js';
 import { headersField, lines, parseHeaders, parseRate, priorityField, rateField } from './options.js';
 
 const create = 'TransferService/CreateTransfer';
@@ -68,7 +70,7 @@ function placeButton({ place }) {
 }
 
 // An escaped slash in a URL must not lead into another folder.
-const nameOf = (url) => (isEncoded(url) ? fileName(url).replaceAll('/', '_') : url.replace(/^[\w-]+:/, '').split('/').pop());
+const nameOf = (url) => (isEncoded(url) ? fileName(splitLogin(url).url).replaceAll('/', '_') : url.replace(/^[\w-]+:/, '').split('/').pop());
 
 const destinationOf = (url, place, single) => (single && !/[/:]$/.test(place) ? place : below(place, nameOf(url) || 'index.html'));
 
@@ -86,6 +88,7 @@ function transferOf(url, form, single) {
     group: form.group.value.trim(), completionGroup: form.completionGroup.value.trim(), priority: form.priority.value,
     limitRate: parseRate(form.limitRate.value), ifExists: form.overwrite.checked ? 'OVERWRITE' : 'FAIL', headers: parseHeaders(form.headers.value),
   };
+  t.source.headers?.push(...t.headers.splice(0));
   if (form.startTime.value) t.startTime = new Date(form.startTime.value).toISOString();
   if (form.sha256.value) t.checksums = { sha256: form.sha256.value.toLowerCase() };
   return t;
@@ -100,20 +103,26 @@ function confirmOverwrite(urls, form) {
   });
 }
 
+const storable = ({ value }) => (mayHaveSecret(value.trim()) ? '' : value.trim());
+
 async function submit(page, form) {
   const urls = lines(form.urls.value);
   if (form.overwrite.checked && !await confirmOverwrite(urls, form)) return;
   const rejected = [];
+  const hostKeys = new Map();
   let created;
   Object.assign(page, { busy: true, problem: undefined, folder: undefined });
   page.draw();
   for (const url of urls) {
     try {
       if (await isFolder(url)) {
-        page.folder ??= address('files', 'copy', { from: url, to: form.destination.value.trim() });
+        page.folder ??= address('files', 'copy', { from: url, to: storable(form.destination) });
         throw new Failure(400, { field: 'transfer.source', message: `${url} is a folder.` });
       }
-      created = await call(create, { transfer: transferOf(url, form, urls.length === 1) });
+      const transfer = transferOf(url, form, urls.length === 1);
+      await trustServer(transfer.source, hostKeys);
+      await trustServer(transfer.destination, hostKeys);
+      created = await call(create, { transfer });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       rejected.push(url);
@@ -122,7 +131,7 @@ async function submit(page, form) {
   }
   page.busy = false;
   if (rejected.length === 0) {
-    localStorage.setItem(lastDestinationKey, form.destination.value.trim());
+    localStorage.setItem(lastDestinationKey, storable(form.destination));
     location.hash = address('transfers', urls.length === 1 && created.id);
     return;
   }

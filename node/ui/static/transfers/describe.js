@@ -1,5 +1,6 @@
 // The name, status and progress of a transfer, as the screens show them.
 
+import { explain } from '../lib/advice.js';
 import { bytes, capitalized, duration, fileName, lower, secondsBetween } from '../lib/format.js';
 import { badge } from '../lib/widgets.js';
 
@@ -9,11 +10,19 @@ export const needsAttention = (t) => t.status === 'PAUSED' && t.pauseReasons.inc
 export const statusText = (status) => (status === 'IDLE' ? 'Not started' : capitalized(status));
 export const statusBadge = (t) => (needsAttention(t) ? badge('attention', 'Needs attention') : badge(lower(t.status), statusText(t.status)));
 
+// serverOf returns the end whose URL and headers can be changed.
+export const serverOf = (t) => (t.direction === 'UPLOAD' ? t.destination : t.source);
+
+export const explainError = (t) => explain(t.error, {
+  'dest.exists': 'Add the transfer again with another name, or allow overwriting.',
+  'login.refused': t.source?.remote || t.destination?.remote ? undefined : 'The server needs a valid user and password.',
+});
+
 // why says in a few words why a transfer does not run.
 export function why(t) {
   if (t.waitReason) return t.waitReason; // includes the time at which the transfer resumes
   const reasons = t.status === 'PAUSED' ? t.pauseReasons.filter((r) => r !== 'APPLICATION' && r !== 'RECOVERABLE_ERROR').map(lower) : [];
-  if (t.error && t.status !== 'COMPLETED') reasons.push(t.error.message);
+  if (t.error && t.status !== 'COMPLETED') reasons.push(explainError(t));
   if (t.cancelReason) reasons.push(t.cancelReason);
   if (t.skipped) reasons.push('skipped: the destination exists');
   const wait = t.retryTime && !ended(t) ? secondsBetween(Date.now(), t.retryTime) : 0;
@@ -23,7 +32,7 @@ export function why(t) {
 
 // name is the file name of a download's destination or of an upload's source.
 export function name(t) {
-  const end = t.direction === 'UPLOAD' && !t.upload?.spooled ? t.source : t.destination;
+  const end = t.direction === 'UPLOAD' && t.source && !t.upload?.spooled ? t.source : t.destination;
   return fileName(end?.url ?? '') || t.id;
 }
 

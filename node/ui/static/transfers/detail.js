@@ -6,9 +6,10 @@ import { bytes, capitalized, count, duration, lower, moment, secondsBetween, spe
 import { history, observe, rate } from '../lib/rate.js';
 import { address, bar, chart, facts, link, timeline } from '../lib/widgets.js';
 import { buttons } from './actions.js';
-import { amount, destination, done, ended, name, percent, sending, statusBadge, timeLeft, total, why } from './describe.js';
+import { amount, destination, done, ended, explainError, name, needsAttention, percent, sending, statusBadge, timeLeft, total, why } from './describe.js';
 import { downloadButton } from './download.js';
 import { editButton } from './edit.js';
+import { loginForm } from './login.js';
 
 const explainInterval = 3000; // ms, while the transfer runs
 
@@ -48,12 +49,21 @@ export function view(page) {
     h('p', {}, h('a', { href: '#/transfers' }, 'All transfers')),
     h('h1', {}, h('bdi', {}, name(t))),
     h('p', {}, statusBadge(t), ' ', amount(t)),
-    h('ul', { class: 'reasons' }, page.reasons.map((reason) => h('li', {}, reason))),
+    h('ul', { class: 'reasons' }, reasons(page).map((reason) => h('li', {}, reason))),
     h('p', { class: 'buttons' }, downloadButton(page, t), editButton(page, t), buttons(page, [t])),
-    storedRanges(t), figures(t),
+    loginForm(page, t), storedRanges(t), figures(t),
     h('h2', {}, 'History'), timeline(events(t)), speedChart(t),
     h('h2', {}, 'Details'), details(t), lastResponse(t),
   ];
+}
+
+// reasons replaces those of the server that may advise commands. The history has the whole message of an error.
+function reasons(page) {
+  const t = page.transfer;
+  if (t.status === 'IDLE') return [t.upload?.spooled ? 'The transfer waits for its content.' : 'The transfer has not been started.'];
+  if (!t.error) return page.reasons;
+  if (needsAttention(t)) return [explainError(t), 'Correct the URL or the login, and resume the transfer.'];
+  return page.reasons.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
 }
 
 function storedRanges(t) {
@@ -73,6 +83,7 @@ function figures(t) {
   return facts([
     ['Speed', current !== undefined && speed(current)],
     ['Time left', left && `${left}, until ${moment(Date.now() + ((total(t) - done(t)) / current) * 1000)}`],
+    ['Fails at', needsAttention(t) && t.attentionDeadline && moment(t.attentionDeadline)],
     ['Node', t.owner?.node],
     ['Duration', t.finishTime && duration(secondsBetween(t.createTime, t.finishTime))],
     ['Transferred twice', ended(t) && repeated > 0 && bytes(repeated)],

@@ -1,4 +1,4 @@
-// Saves the file of a completed download on the user's device.
+// Saves the file of a completed download, or a file in a place, on the user's device.
 
 import { apiURL, call, send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
@@ -19,5 +19,17 @@ async function download(t) {
   const { path } = await call(linkContent, { id: t.id, ttl: linkLifetime });
   // If the file is gone, the browser would report a failed download without the reason.
   await (await send(path, {})).body.cancel();
-  Object.assign(document.createElement('a'), { href: apiURL(path), download: name(t) }).click();
+  saveLink(path, name(t));
+}
+
+const saveLink = (path, fileName) => Object.assign(document.createElement('a'), { href: apiURL(path), download: fileName }).click();
+
+// saveButton is absent for an endpoint with a login of its own, which a link cannot carry.
+export function saveButton(page, { url, headers }, fileName) {
+  const label = `Save ${fileName}`;
+  const save = async () => {
+    const { path } = await call(linkContent, { url, ttl: linkLifetime });
+    saveLink(path, fileName);
+  };
+  return may(linkContent) && !headers && h('button', { 'aria-label': label, onclick: () => page.attempt(label, save) }, 'Save');
 }

@@ -4,13 +4,13 @@ import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { may } from '../lib/session.js';
-import { lossOf, name, needsAttention } from './describe.js';
-import { formatRate, headersField, parseHeaders, parseRate, priorityField, rateField } from './options.js';
+import { lossOf, name, needsAttention, serverOf } from './describe.js';
+import { formatRate, headersField, parseHeaders, parseRate, priorityField, rateFieldOf } from './options.js';
 
 const update = 'TransferService/UpdateTransfer';
 
 // How a stopped transfer continues after the change.
-const continuations = {
+export const continuations = {
   PAUSED: { label: 'Resume after saving', method: 'TransferService/ResumeTransfer' },
   FAILED: { label: 'Retry after saving', method: 'TransferService/RetryTransfer' },
 };
@@ -29,7 +29,7 @@ async function edit(page, t, label) {
     title: label, action: 'Save', text: !stopped && 'To change the URL or the headers, pause the transfer first.',
     fields: [
       ...(stopped ? requestFields(t) : []),
-      { ...rateField, value: formatRate(t.limitRate), ...(t.limitRateSchedule && { placeholder: t.limitRateSchedule, hint: 'A rate replaces the schedule; 0 means no limit.' }) },
+      rateFieldOf(t),
       { ...priorityField, value: t.priority },
       ...(continuation ? [{ name: 'proceed', label: continuation.label, type: 'checkbox', hint: loss && `The transfer ${loss}.`, checked: !loss && (t.status === 'FAILED' || needsAttention(t)) }] : []),
     ],
@@ -43,7 +43,7 @@ async function edit(page, t, label) {
 // The fields start empty, because the API never returns headers or the query of a URL.
 const requestFields = (t) => [
   {
-    name: 'url', label: 'New URL', spellcheck: 'false', autocomplete: 'off', placeholder: (t.direction === 'UPLOAD' ? t.destination : t.source)?.url,
+    name: 'url', label: 'New URL', spellcheck: 'false', autocomplete: 'off', placeholder: serverOf(t)?.url,
     hint: 'Leave empty to keep the URL. Credentials are not sent to another host.',
   },
   { ...headersField, hint: 'Each replaces the header of the same name. A name without a value removes the header.' },

@@ -7,6 +7,7 @@ import { observe, rate } from '../lib/rate.js';
 import { may } from '../lib/session.js';
 import { address, bar, chart, chip, empty, link, pager, searchBox, table } from '../lib/widgets.js';
 import { troubledSyncs, watchSyncs } from '../syncs/attention.js';
+import { isCopyName } from '../syncs/title.js';
 import { buttons } from './actions.js';
 import { amount, destination, name, percent, statusBadge, statusText, timeLeft, total, why } from './describe.js';
 import { downloadButton } from './download.js';
@@ -129,7 +130,8 @@ function ends(t) {
   return [
     h('small', { title: t.source?.url }, `${capitalized(t.kind)} from `, source),
     h('small', { title: destination(t) }, 'to ', shortPlace(destination(t))),
-    t.sync && h('small', {}, 'for the sync ', h('a', { href: address('syncs', t.sync) }, t.sync)),
+    t.sync && h('small', {}, isCopyName(t.sync)
+      ? h('a', { href: address('copies', t.sync) }, 'part of a copy or move') : ['for the sync ', h('a', { href: address('syncs', t.sync) }, t.sync)]),
   ];
 }
 

@@ -8,6 +8,11 @@ export const priorityField = { name: 'priority', label: 'Priority', options: [['
 export const rateField = { name: 'limitRate', label: 'Rate limit in MiB per second', type: 'number', min: 0, step: 'any', placeholder: 'No limit' };
 export const headersField = { name: 'headers', label: 'Headers, one per line', rows: 2, spellcheck: 'false', placeholder: 'Name: value' };
 
+// rateFieldOf shows the limit of a transfer or of a sync's template.
+export const rateFieldOf = ({ limitRate, limitRateSchedule }) => ({
+  ...rateField, value: formatRate(limitRate), ...(limitRateSchedule && { placeholder: limitRateSchedule, hint: 'A rate replaces the schedule; 0 means no limit.' }),
+});
+
 export const lines = (text) => text.split('\n').map((line) => line.trim()).filter(Boolean);
 
 export const parseRate = (text) => String(Math.ceil(text * mebibyte));

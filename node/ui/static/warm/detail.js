@@ -1,5 +1,6 @@
 // One warm set, with the outcome of each URL. The parameter outcome of the address filters the URLs.
 
+import { explain } from '../lib/advice.js';
 import { call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, fileName, lower, schedule } from '../lib/format.js';
@@ -27,7 +28,7 @@ export function view(page) {
   return [
     h('p', {}, h('a', { href: '#/warm' }, 'All warm sets')),
     h('h1', {}, name),
-    h('p', { class: 'summary' }, statusBadge(set), ' ', set.error?.message),
+    h('p', { class: 'summary' }, statusBadge(set), ' ', set.error && explain(set.error)),
     h('ul', { class: 'reasons' }, set.listWarnings.map((warning) => h('li', {}, warning))),
     h('p', { class: 'buttons' }, runButton(page, set), actionButton(page, {
       text: 'Delete', subject: name, method: 'WarmService/DeleteWarmSet', request: { name }, done: () => location.assign('#/warm'),
@@ -64,7 +65,7 @@ const columns = [
     return [item.transfer ? link(address('transfers', item.transfer), name) : h('bdi', {}, name), h('small', {}, item.url)];
   }],
   ['Outcome', 'status', (item) => [
-    badge(tones[outcomeOf(item)], capitalized(outcomeOf(item))), h('small', {}, [item.error, ...item.warnings].filter(Boolean).map((e) => e.message).join('; '))]],
+    badge(tones[outcomeOf(item)], capitalized(outcomeOf(item))), h('small', {}, [item.error, ...item.warnings].filter(Boolean).map((e) => explain(e)).join('; '))]],
   ['Size', 'size number', (item) => item.destination && bytes(item.size)],
   ['Downloaded', 'time labeled', (item) => when(item.time)],
 ];

@@ -1,5 +1,6 @@
 // The list of warm sets.
 
+import { explain } from '../lib/advice.js';
 import { call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { schedule, tally } from '../lib/format.js';
@@ -29,7 +30,7 @@ export function view(page) {
 
 const columns = (page) => [
   ['Name', 'name', (set) => [link(address('warm', set.name), set.name), h('small', {}, `to ${set.download.destination.url}`)]],
-  ['Status', 'status', (set) => [statusBadge(set), h('small', {}, set.error?.message)]],
+  ['Status', 'status', (set) => [statusBadge(set), h('small', {}, set.error && explain(set.error))]],
   ['Files', 'progress', (set) => tally(set.counts)],
   ['Last run', 'time labeled', (set) => when(set.runTime)],
   ['Next run', 'time labeled', (set) => [when(set.nextRunTime), ' ', h('small', {}, schedule(set))]],

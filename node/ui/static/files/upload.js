@@ -1,0 +1,75 @@
+// Uploads files from the user's device into a folder. Only a file that the user has confirmed is replaced.
+
+import { Failure, call, send, watch } from '../lib/api.js';
+import { ask } from '../lib/dialog.js';
+import { h } from '../lib/dom.js';
+import { bytes, count, moment } from '../lib/format.js';
+import { below, endpoint, listFolder } from '../lib/places.js';
+import { ended, why } from '../transfers/describe.js';
+
+// An upload continues while the user looks at other screens.
+const { signal } = new AbortController();
+
+export async function upload(page, folder, files) {
+  const items = [];
+  for (const file of files) {
+    const place = below(folder, file.name);
+    items.push({ file, place, existing: await findFile(place, file.name) });
+  }
+  if (!await confirmReplacing(folder, items.filter(({ existing }) => existing))) return;
+  const problems = [];
+  const warn = (event) => event.preventDefault();
+  window.addEventListener('beforeunload', warn);
+  for (const [i, item] of items.entries()) {
+    page.say(`Uploading ${item.file.name} (${bytes(item.file.size)}, file ${i + 1} of ${items.length}). Keep this tab open.`);
+    await uploadFile(item).catch((error) => problems.push(`${item.file.name}: ${error.message}`));
+  }
+  window.removeEventListener('beforeunload', warn);
+  const summary = `Uploaded ${items.length - problems.length} of ${count(items.length, 'file')}.`;
+  page.say(summary, problems.length > 0);
+  if (problems.length > 0) ask({ title: summary, content: listView(problems), action: 'Close', required: true });
+}
+
+const listView = (texts) => h('ul', { class: 'reasons' }, texts.map((text) => h('li', {}, h('bdi', {}, text))));
+
+// findFile returns undefined for a file that cannot be listed. Its upload then replaces nothing.
+async function findFile(place, name) {
+  try {
+    const { entries } = await listFolder(place, { limit: 1, signal });
+    return entries.find(({ path }) => path === name);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return undefined;
+  }
+}
+
+function confirmReplacing(folder, items) {
+  if (items.length === 0) return true;
+  const describe = ({ existing: { path, size, modTime } }) => [path, size && bytes(size), modTime && `modified ${moment(modTime)}`].filter(Boolean).join(', ');
+  const action = `Replace ${count(items.length, 'file')}`;
+  return ask({ title: `${action}?`, text: `${folder} already has:`, content: listView(items.map(describe)), action, danger: true });
+}
+
+async function uploadFile({ file, place, existing }) {
+  if (existing && JSON.stringify(existing) !== JSON.stringify(await findFile(place, file.name))) {
+    throw new Failure(409, { message: 'The file in the folder has changed since you were asked, so it was kept.' });
+  }
+  const transfer = { destination: endpoint(place), upload: { stream: true }, expectedSize: file.size, ifExists: existing ? 'OVERWRITE' : 'FAIL' };
+  const { id } = await call('TransferService/CreateTransfer', { transfer });
+  try {
+    await send(`v1/transfers/${id}/content`, { method: 'PUT', type: 'application/octet-stream', body: file });
+  } catch (error) {
+    await call('TransferService/CancelTransfer', { id, reason: 'the browser could not send the file' }).catch(() => {}); // the first error says more
+    throw error;
+  }
+  await completion(id);
+}
+
+async function completion(id) {
+  for await (const { transfer: t } of watch(`transfers/${id}`, {}, signal)) {
+    if (t.status === 'COMPLETED') return;
+    if (ended(t)) throw new Failure(409, { message: why(t) || 'The upload was canceled.' });
+    if (t.status === 'PAUSED') break;
+  }
+  throw new Failure(409, { message: 'The file was received, but is not in the folder yet. Follow it under Transfers.' });
+}

@@ -1,0 +1,50 @@
+// What a user of the page can do about an error, by its code.
+
+const checkLogin = 'Check the user and the password or key. Those of a remote are under Remotes.';
+const checkAddress = 'Check the host and the port, and that the server is running.';
+const chooseName = 'Choose another name.';
+
+const advice = {
+  'auth.denied': 'Sign in with a token whose role allows this.',
+  'checksum.mismatch': 'Check that the checksum belongs to this version of the file.',
+  'dest.busy': 'Wait for the other transfer, or cancel it under Transfers.',
+  'dest.exists': 'To overwrite it, choose “Replace it” for “If a different file exists”.',
+  'dest.invalid': 'Choose another destination. For a subfolder of the source, select items that do not contain it. '
+    + 'For a folder above, select items that are not named like the folder they leave. Neither works for a sync that deletes.',
+  'dns.not_found': 'Check the spelling of the host name.',
+  'egress.denied': 'Ask the operator of godwit to allow this address.',
+  'filter.invalid': 'Write one pattern per line, such as *.csv. An exclusion wins over an inclusion.',
+  'list.denied': 'Check the login and the permissions of the folder.',
+  'login.refused': checkLogin,
+  'name.collision': 'Rename or exclude one of the two files.',
+  'net.connect': checkAddress,
+  'net.timeout': checkAddress,
+  'path.denied': 'Choose a folder that Files offers, or ask the operator of godwit to allow this one.',
+  'remote.exists': chooseName,
+  'remote.in_use': 'Delete its syncs, copies and warm sets first, and let its transfers end.',
+  'remote.not_found': 'Check the name under Remotes.',
+  'remote.read_only': 'Choose another place, or clear “Read-only” under Remotes.',
+  'remote.secret': 'Enter the secret again under Remotes.',
+  'ssh.host_key': 'Ask the operator of that server for its fingerprint, and enter it as the host key under Remotes.',
+  'store.denied': 'Check the permissions, or the credentials under Remotes.',
+  'store.full': 'Free up space at the destination.',
+  'sync.not_previewed': 'Run it again, and review the new dry run.',
+  'tls.verify': 'If a private CA has signed the certificate, add the server with that CA under Remotes.',
+};
+
+export const needsLogin = (error) => error?.code === 'login.refused' || (error?.code === 'http.status' && error.webErrorStatus === 'UNAUTHORIZED');
+
+// A message states the cause first. Clauses with advice may follow.
+const clausesOf = (message) => message.split(/(?=[;.] )/);
+const namesCommand = (clause) => /\s--?[a-z]|godwit (sync|remote|transfer|whoami)\b/.test(clause);
+
+// explain returns the cause of an error with the advice for its code. The server's advice stays if it needs no
+// command line, or if the page has none. own has the advice of one screen.
+export function explain({ code, message, webErrorStatus }, own = {}) {
+  const key = needsLogin({ code, webErrorStatus }) ? 'login.refused' : code;
+  const remedy = own[key] ?? advice[key];
+  const clauses = clausesOf(message);
+  const end = clauses.findIndex((clause, i) => i > 0 && namesCommand(clause));
+  if (!remedy || (end < 0 && clauses.length > 1)) return message;
+  return `${end < 0 ? message : clauses.slice(0, end).join('')}. ${remedy}`;
+}

@@ -1,0 +1,105 @@
+// The dialog that changes a sync. It sends only what has changed, so settings without a field stay.
+
+import { call } from '../lib/api.js';
+import { ask } from '../lib/dialog.js';
+import { h } from '../lib/dom.js';
+import { capitalized, schedule } from '../lib/format.js';
+import { may } from '../lib/session.js';
+import { formatRate, lines, parseRate, rateFieldOf } from '../transfers/options.js';
+import { active, finishedOnce, mayDestroy } from './describe.js';
+import { cronField, deletesField, ifExistsField, scheduleField, scheduleOf } from './options.js';
+import { isCopy, titleOf } from './title.js';
+
+const update = 'SyncService/UpdateSync';
+
+// The paths of the settings that each field changes.
+const paths = {
+  schedule: ['every', 'cron'], cron: ['every', 'cron'], ifExists: ['ifExists'], deletes: ['delete'],
+  include: ['filter.include'], exclude: ['filter.exclude'], limitRate: ['template.limitRate'],
+};
+const decidesOnFiles = ['ifExists', 'deletes', 'include', 'exclude'];
+
+const patterns = { rows: 2, spellcheck: 'false', autocapitalize: 'off' };
+const pauseField = {
+  name: 'pause', type: 'checkbox', checked: true, label: 'Pause, so that I can review a dry run first',
+  hint: 'Otherwise the next run, which may start at once, replaces, deletes or removes files without one.',
+};
+
+export function editButton(page, sync) {
+  if (!may(update) || finishedOnce(sync)) return null;
+  const label = `Edit ${titleOf(sync)}`;
+  return h('button', { key: 'Edit', 'aria-label': label, onclick: () => page.attempt(label, () => edit(page, sync.name, label)) }, 'Edit');
+}
+
+async function edit(page, name, title) {
+  const sync = await call('SyncService/GetSync', { name });
+  const before = valuesOf(sync);
+  const saved = await ask({
+    title, action: 'Save', text: active(sync) && 'Changing which files are copied, replaced or deleted cancels the current run.',
+    fields: (entered) => fieldsFor(sync, { ...before, ...entered }).filter(Boolean).map((props) => ({ value: before[props.name], ...props })),
+    submit: (entered) => save(sync, { ...before, ...entered }),
+  });
+  if (saved) page.say(saved.pause ? 'Saved and paused. Choose Dry run, and then Resume.' : 'Saved.');
+}
+
+const valuesOf = (sync) => ({
+  schedule: sync.cron ? 'cron' : sync.every ?? '',
+  cron: sync.cron,
+  ifExists: sync.ifExists,
+  deletes: ['OWN', 'ALL'].includes(sync.delete) ? sync.delete : '',
+  include: sync.filter.include.join('\n'),
+  exclude: sync.filter.exclude.join('\n'),
+  limitRate: formatRate(sync.template.limitRate),
+});
+
+const changedFields = (sync, values) => Object.entries(valuesOf(sync)).filter(([name, value]) => values[name] !== value).map(([name]) => name);
+
+// offering adds the current value to a menu that lacks it.
+function offering(menu, value, text) {
+  return !value || menu.options.some(([known]) => known === value) ? menu : { ...menu, options: [...menu.options, [value, capitalized(text)]] };
+}
+
+function fieldsFor(sync, values) {
+  const common = [offering(ifExistsField, sync.ifExists, sync.ifExists), rateFieldOf(sync.template), needsReview(sync, values) && pauseField];
+  if (isCopy(sync)) return common;
+  return [
+    offering(scheduleField, sync.every, schedule(sync)),
+    values.schedule === 'cron' && { ...cronField, ...(sync.cron && { hint: 'In server time, unless it begins with CRON_TZ=ZONE' }) },
+    { name: 'include', label: 'Only these files', hint: 'One pattern per line, such as *.csv; empty for all files', ...patterns },
+    { name: 'exclude', label: 'Except these files', ...patterns },
+    !sync.removeSource && deletesField,
+    ...common,
+  ];
+}
+
+// needsReview reports whether a run that nobody requests could destroy other files after the change than before.
+function needsReview(sync, values) {
+  const unattended = !sync.paused && (values.schedule !== '' || active(sync));
+  const newlyScheduled = values.schedule !== '' && !sync.every && !sync.cron;
+  const otherFiles = changedFields(sync, values).some((name) => decidesOnFiles.includes(name));
+  return unattended && (newlyScheduled || otherFiles) && mayDestroy({ ...sync, ifExists: values.ifExists, delete: values.deletes });
+}
+
+const messageOf = (sync, values) => ({
+  name: sync.name,
+  ...(sync.cron && values.schedule === 'cron' ? { cron: values.cron.trim() } : scheduleOf(values)), // an expression keeps its time zone
+  ifExists: values.ifExists,
+  delete: values.deletes || undefined,
+  filter: { include: lines(values.include), exclude: lines(values.exclude) },
+  template: { limitRate: parseRate(values.limitRate) },
+});
+
+async function save(sync, values) {
+  const { name } = sync;
+  const mask = new Set(changedFields(sync, values).flatMap((field) => paths[field]));
+  if (mask.size === 0) return;
+  if (values.pause) await call('SyncService/PauseSync', { name });
+  try {
+    await call(update, { sync: messageOf(sync, values), updateMask: [...mask].join() });
+  } catch (error) {
+    // After a transient failure the change may have been stored, and resuming a run would start another one.
+    if (values.pause && (error.transient || active(sync))) error.message += ' The sync is paused.';
+    else if (values.pause) await call('SyncService/ResumeSync', { name });
+    throw error;
+  }
+}

@@ -1,0 +1,34 @@
+// Copies and moves are syncs with generated names. The page titles them by what they copy, and lists them apart.
+
+import { count, fileName } from '../lib/format.js';
+import { address, link } from '../lib/widgets.js';
+
+export const isCopyName = (name) => /^(get|cp|mv|copy|move)-[0-9a-f]{16}$/.test(name);
+export const isCopy = (sync) => Boolean(sync.oneOff) && isCopyName(sync.name);
+
+export const sectionOf = (sync) => (isCopy(sync) ? 'copies' : 'syncs');
+export const syncAddress = (sync, params) => address(sectionOf(sync), sync.name, params);
+export const syncLink = (sync) => link(syncAddress(sync), titleOf(sync));
+
+const maxLabel = 60; // characters, of up to 4 bytes each
+
+// itemLabel makes a path fit into the label "item". The API does not return the paths of a selection.
+export function itemLabel(path) {
+  const characters = [...path.replace(/[\p{C}\p{Z}]/gu, ' ')];
+  return characters.slice(0, maxLabel).join('') + (characters.length > maxLabel ? '…' : '');
+}
+
+const folderName = ({ url, remote }) => (remote ? `${fileName(url)} (${remote})` : fileName(url));
+
+function subject({ template, filter }) {
+  const { item } = template.labels;
+  const n = filter?.fileCount;
+  if (item) return n > 1 ? `${item} and ${n - 1} more` : item;
+  return `${n > 0 ? `${count(n, 'item')} of ` : ''}${folderName(template.source)}`;
+}
+
+// A sync whose record cannot be read has no template.
+export function titleOf(sync) {
+  if (!isCopy(sync) || !sync.template) return sync.name;
+  return `${sync.removeSource ? 'Move' : 'Copy'} of ${subject(sync)} to ${folderName(sync.template.destination)}`;
+}

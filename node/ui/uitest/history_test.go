@@ -1,0 +1,69 @@
+package uitest
+
+import (
+	"slices"
+	"testing"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+func TestRetryTheFailedFilesOfAMove(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("retry")
+	title := "Move of " + name + " to archive"
+	s.write(t, name+"/"+name+"/first", name+"/"+name+"/both", name+"/archive/both")
+	p := visit(t, s, "#/files/move"+s.between(name+"/"+name, name+"/archive"))
+	p.press("Dry run")
+	p.press("Move now")
+	p.shows(".summary", "Incomplete")
+	p.pictures("move")
+	p.press("Copies")
+	p.rowShows(title, "1 failed")
+	p.pictures("copies")
+	p.press(title)
+
+	s.write(t, name+"/"+name+"/later")
+	p.press("Edit " + title)
+	p.fill("ifExists", "OVERWRITE")
+	p.press("Save")
+	p.press("Retry failed files " + title)
+	p.shows("dialog .changed", "both")
+	p.pictures("retry")
+	p.press("Retry failed files now: replace 1 file and remove 1 file from the source")
+	p.shows(".summary", "Completed")
+	s.wantFiles(t, name, map[string]string{"archive/both": name + "/both", "archive/later": ""})
+
+	p.press("Files of run #1")
+	p.shows(".outcomes", "Files of run 1")
+	p.shows(".outcomes .files", "both")
+	p.press("Removed 1")
+	p.shows(".outcomes .files", "first")
+	p.pictures("history")
+}
+
+func TestEditKeepsOtherSettingsOfASync(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("edited")
+	filter := &pb.SyncFilter{Exclude: []string{"*.tmp"}, MinSize: 1}
+	s.createSync(t, &pb.Sync{Name: name, Cron: "0 3 29 2 *", Filter: filter}, s.place(name+"/from/"))
+	p := visit(t, s, "#/syncs/"+name)
+	edit := func(field, text, shown string) *pb.Sync {
+		p.press("Edit " + name)
+		p.fill(field, text)
+		p.pictures("edit")
+		p.press("Save")
+		p.shows("main", shown)
+		got, err := s.Sync(t.Context(), name)
+		check(t, err)
+		return got
+	}
+	got := edit("cron", "0 4 29 2 *", "0 4 29 2 * (server time)")
+	if got.GetPaused() || got.GetFilter().GetMinSize() != 1 || !slices.Equal(got.GetFilter().GetExclude(), filter.GetExclude()) {
+		t.Errorf("after a new schedule, the sync is %v", got)
+	}
+	if got := edit("deletes", "ALL", "all files that the source does not have"); !got.GetPaused() {
+		t.Error("the schedule would delete files without a preview")
+	}
+}
