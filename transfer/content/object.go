@@ -126,6 +126,8 @@ func (o *Object) LeftBehind(d Distance, user textproto.MIMEHeader) []string {
 	n.add(d < ToFile && o.Hidden == UnknownTags, "any tags, which these credentials may not read")
 	n.add(d == ToFile && len(metadata) > 0, "its metadata")
 	n.add(d == ToOtherKind && hasCapitals, "the capitals in the names of its metadata")
+	n.add(d == ToOtherKind && hasCaseTwins(metadata), "one of two metadata values whose names differ only in case")
+	n.add(d == ToOtherKind && hasFragileSpace(o.Metadata.User), "the line breaks and outer spaces of its metadata")
 	n.add(d < ToFile && o.Hidden == UnknownCase, "any capitals in the names of its metadata, which only a listing shows")
 	n.add(d >= ToOtherKind && o.CustomTime != "", "its custom time")
 	n.add(d == ToOtherKind && o.BlobType != "", "its type ("+o.BlobType+")")
@@ -134,6 +136,25 @@ func (o *Object) LeftBehind(d Distance, user textproto.MIMEHeader) []string {
 	n.add(toOtherServer && hasOwnClass && user.Get("X-Amz-Storage-Class") == "", "its storage class")
 	n.add(toOtherServer && o.Key != "" && user.Get("X-Amz-Server-Side-Encryption") == "", "its encryption key")
 	return n
+}
+
+// hasCaseTwins reports whether two names differ only in case.
+func hasCaseTwins(names []string) bool {
+	folded := map[string]bool{}
+	for _, name := range names {
+		folded[strings.ToLower(name)] = true
+	}
+	return len(folded) < len(names)
+}
+
+// hasFragileSpace reports whether a value has white space that an HTTP header does not keep.
+func hasFragileSpace(metadata map[string]string) bool {
+	for _, value := range metadata {
+		if value != strings.TrimSpace(value) || strings.ContainsAny(value, "\r\n") {
+			return true
+		}
+	}
+	return false
 }
 
 // userMetadata returns the user metadata without the modification time, which every copy keeps in its own way.
