@@ -21,7 +21,7 @@ func streamTo(id, url, fields string) string {
 func (b *badNode) putContent(want errcode.Code, id, content string, headers ...string) {
 	b.t.Helper()
 	got := b.send(http.MethodPut, "/v1/transfers/"+id+"/content", content, headers...)
-	if got.code() != want || (want == "" && got.status != http.StatusAccepted) {
+	if got.code() != want || got.status >= http.StatusInternalServerError || (want == "" && got.status != http.StatusAccepted) {
 		b.t.Fatalf("PUT to %s with %q: %d %s, want %q", id, headers, got.status, got.body, want)
 	}
 }
@@ -76,6 +76,7 @@ func TestStreamToAWebServer(t *testing.T) {
 		create := streamTo("a", server.URL+"/a", `, "expectedSize": 5`)
 		b.want("", "TransferService/CreateTransfer", create)
 		b.putContent(errcode.SizeShort, "a", "hell")
+		b.putContent(errcode.SizeExceeded, "a", "hello!")
 		b.putContent("", "a", "hello")
 		ended := b.awaitTransfer("a")
 		if len(received) != 1 || <-received != "hello" {

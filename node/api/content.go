@@ -68,6 +68,10 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}
 	status := known.Code.Info().HTTP
+	wrongSize := known.Code == errcode.SizeShort || known.Code == errcode.SizeExceeded
+	if wrongSize && r.Method == http.MethodPut {
+		status = http.StatusBadRequest // the caller is the source, and would retry after a server error
+	}
 	if known.Code == errcode.NoResult {
 		if snap, err := s.engine.Get(ctx, id); err == nil && snap.State.Phase == transfer.PhaseCanceled {
 			status = http.StatusGone
