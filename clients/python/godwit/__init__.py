@@ -41,6 +41,7 @@ Place = str | Object
 _BLOCK_SIZE = 1 << 20
 _FRAME_HEADER = struct.Struct(">BI")
 _END_OF_STREAM = 2
+_MIN_POLL_TIMEOUT = 5  # seconds that a node gets to respond, however short the wait
 _RETRY_STATUSES = (429, 502, 503, 504)
 
 
@@ -114,15 +115,21 @@ class Client:
         """Send bytes, a path or the rest of a binary file. Return the transfer once the service has the content.
 
         The SHA-256 of the content is part of the request, so other content under the same id is an id.conflict.
+        Raise Failed if the transfer was canceled.
         """
         with _open_seekable(content) as file:
             start = file.tell()
             sha256, size = _digest(file)
+            if start > 0 and size == 0:
+                raise ValueError("the file is positioned at its end; call seek(0) before the upload")
             fields["checksums"] = {"sha256": sha256, **fields.get("checksums", {})}
             fields["upload"] = {**fields.get("upload", {}), "stream": True}
-            fields.setdefault("expected_size", size)
+            if "expectedSize" not in fields:
+                fields.setdefault("expected_size", size)
             created = self._create(id, destination=_endpoint(destination), **fields)
             transfer = self._retry(lambda: self._put_content(created["id"], file, start, size))
+        if transfer["status"] == "CANCELED":
+            raise _failure(f"transfer {transfer['id']}", transfer)
         if "webhook" in created:  # only that response has a generated secret
             transfer["webhook"] = created["webhook"]
         return transfer
@@ -144,9 +151,10 @@ class Client:
         """Return a transfer when it has completed. Raise Failed if it fails or is canceled.
 
         All waits outlast an outage of the service, and raise Timeout after timeout seconds. With 0 they look once.
+        A silent node can add five seconds.
         """
         ends = ("COMPLETED", "FAILED", "CANCELED")
-        transfer = self._poll(lambda: self._post("TransferService/GetTransfer", {"id": id}), ends, timeout)
+        transfer = self._poll(lambda limit: self._post("TransferService/GetTransfer", {"id": id}, limit), ends, timeout)
         if transfer["status"] != "COMPLETED":
             raise _failure(f"transfer {id}", transfer)
         return transfer
@@ -167,7 +175,7 @@ class Client:
     def wait_group(self, id: str, *, timeout: float | None = None) -> Object:
         """Return a group when its task has succeeded and all members, or its quorum, have completed."""
         method = "CompletionService/GetCompletionGroup"
-        group = self._poll(lambda: self._post(method, {"id": id}), ("DONE", "FAILED"), timeout)
+        group = self._poll(lambda limit: self._post(method, {"id": id}, limit), ("DONE", "FAILED"), timeout)
         members = group.get("members", {})
         complete = group["policy"] == "QUORUM" or members.get("completed", 0) == members.get("total", 0)
         if group["status"] != "DONE" or not complete:
@@ -186,9 +194,9 @@ class Client:
         Raise Failed if any file has failed, or if deletions need approval.
         """
 
-        def look() -> Object:
+        def look(limit: float) -> Object:
             nonlocal run
-            state = self._first_message("SyncService/WatchSync", {"name": name, "run": run})
+            state = self._first_message("SyncService/WatchSync", {"name": name, "run": run}, limit)
             run = state.get("run", 0)
             return state
 
@@ -241,12 +249,12 @@ class Client:
                     raise
             time.sleep(next(delays))
 
-    def _poll(self, look: Callable[[], Object], ends: Sequence[str], timeout: float | None) -> Object:
+    def _poll(self, look: Callable[[float], Object], ends: Sequence[str], timeout: float | None) -> Object:
         deadline = math.inf if timeout is None else time.monotonic() + timeout
         delays = _delays()
         while True:
             try:
-                state = look()
+                state = look(max(deadline - time.monotonic(), _MIN_POLL_TIMEOUT))
             except Error as error:
                 if not error.retryable:
                     raise
@@ -260,17 +268,18 @@ class Client:
                 raise Timeout("wait.timeout", reason)
             time.sleep(min(next(delays), remaining))
 
-    def _post(self, method: str, request: Object) -> Object:
+    def _post(self, method: str, request: Object, timeout: float = math.inf) -> Object:
         body = json.dumps(request).encode()
-        with self._request("POST", f"/godwit.v1.{method}", body, {"Content-Type": "application/json"}) as response:
+        headers = {"Content-Type": "application/json"}
+        with self._request("POST", f"/godwit.v1.{method}", body, headers, timeout) as response:
             return _parse(response.read())
 
-    def _first_message(self, method: str, request: Object) -> Object:
+    def _first_message(self, method: str, request: Object, timeout: float) -> Object:
         """Return the first message of a Connect stream."""
         body = json.dumps(request).encode()
         frame = _FRAME_HEADER.pack(0, len(body)) + body
         headers = {"Content-Type": "application/connect+json"}
-        with self._request("POST", f"/godwit.v1.{method}", frame, headers) as response:
+        with self._request("POST", f"/godwit.v1.{method}", frame, headers, timeout) as response:
             flags, length = _FRAME_HEADER.unpack(_read_exactly(response, _FRAME_HEADER.size))
             message = _parse(_read_exactly(response, length))
             if flags & _END_OF_STREAM:
@@ -279,13 +288,13 @@ class Client:
 
     @contextlib.contextmanager
     def _request(
-        self, verb: str, path: str, body: bytes | Iterator[bytes], headers: Mapping[str, str]
+        self, verb: str, path: str, body: bytes | Iterator[bytes], headers: Mapping[str, str], timeout: float = math.inf
     ) -> Iterator[http.client.HTTPResponse]:
         """Send one request. After a failure, the next request goes to the next server."""
         index = self._current
         server = self._servers[index]
         try:
-            with _network_errors(server.netloc), contextlib.closing(self._connection(server)) as connection:
+            with _network_errors(server.netloc), contextlib.closing(self._connection(server, timeout)) as connection:
                 connection.connect()
                 # A node that refuses a request stops reading it, and the response has the reason.
                 with contextlib.suppress(BrokenPipeError, ConnectionResetError):
@@ -297,10 +306,11 @@ class Client:
             self._current = (index + 1) % len(self._servers)
             raise
 
-    def _connection(self, server: urllib.parse.SplitResult) -> http.client.HTTPConnection:
+    def _connection(self, server: urllib.parse.SplitResult, timeout: float) -> http.client.HTTPConnection:
+        timeout = min(timeout, self._socket_timeout)
         if server.scheme == "https":
-            return http.client.HTTPSConnection(server.netloc, timeout=self._socket_timeout, context=self._ssl_context)
-        return http.client.HTTPConnection(server.netloc, timeout=self._socket_timeout)
+            return http.client.HTTPSConnection(server.netloc, timeout=timeout, context=self._ssl_context)
+        return http.client.HTTPConnection(server.netloc, timeout=timeout)
 
 
 def verify_webhook(secret: str, headers: Mapping[str, str], body: bytes, *, tolerance: float = 300) -> Object:
@@ -338,6 +348,8 @@ def _parse_server(url: str) -> urllib.parse.SplitResult:
 
 
 def _endpoint(place: Place) -> Object:
+    if isinstance(place, os.PathLike):
+        raise TypeError("a place is a URL; for a path on the service's machine, pass path.as_uri()")
     return {"url": place} if isinstance(place, str) else place
 
 
@@ -429,6 +441,8 @@ def _refusal(status: int, failure: Any) -> Error:
     with contextlib.suppress(LookupError, TypeError):
         detail = failure["details"][0]["debug"]
         return Error(detail["code"], detail.get("message", ""), detail.get("field", ""), detail.get("retryable", False))
+    if status == 413:
+        return Error("request.too_large", "a proxy has refused the body with status 413; raise its size limit")
     if status in _RETRY_STATUSES:
         return Error("server.unreachable", f"the response has status {status}", retryable=True)
     return Error("server.incompatible", f"the response has status {status}; check that the server is godwit")

@@ -122,7 +122,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.server.deliveries.append((self.headers, self.body()))
-        self.respond(200)
+        self.respond(413 if self.path.startswith("/limited/") else 200)
 
     def body(self):
         return self.rfile.read(int(self.headers["Content-Length"]))

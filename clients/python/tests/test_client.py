@@ -1,12 +1,15 @@
 import contextlib
+import io
 import os
 import pathlib
 import pickle
+import socket
 import subprocess
 import sys
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import caller
 from servers import SECRET, TIMEOUT, Cluster, Web, until
@@ -109,7 +112,31 @@ class ClientTest(unittest.TestCase):
         self.raises("id.conflict", self.client.upload, b"two", self.web.url + "/a", id="repeated")
         self.assertEqual(self.web.uploads, {"/a": [b"one"]})
 
+    def test_upload_of_a_file_that_was_not_rewound(self):
+        file = io.BytesIO()
+        file.write(b"content")
+        self.assertRaisesRegex(ValueError, "seek", self.client.upload, file, self.url + "/a")
+        file.seek(0)
+        self.wait(self.client.upload(file, self.url + "/a", expectedSize=7))
+
+    def test_upload_that_was_canceled(self):
+        fields = {"id": "canceled", "start_time": "2100-01-01T00:00:00Z"}
+        self.client.upload(b"a", self.url + "/a", **fields)
+        self.client.cancel("canceled")
+        self.raises("transfer.canceled", self.wait, fields)
+        self.raises("transfer.canceled", self.client.upload, b"a", self.url + "/a", **fields)
+
+    def test_timeout_of_a_wait_applies_to_a_silent_node(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent, mock.patch("godwit._MIN_POLL_TIMEOUT", 0.01):
+            client = godwit.Client(f"http://127.0.0.1:{silent.getsockname()[1]}")
+            for wait in client.wait, client.wait_group, client.wait_sync:
+                with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+                    self.raises("wait.timeout", wait, "a", timeout=0)
+                self.assertEqual(connect.call_args.args[1], 0.01)
+
     def test_errors(self):
+        self.assertRaisesRegex(TypeError, "as_uri", self.client.download, self.web.url, self.folder / "a")
+        self.raises("request.too_large", godwit.Client(self.web.url + "/limited").upload, b"a", self.url + "/a")
         error = self.raises("path.denied", self.client.upload, b"", self.cluster.folder.as_uri() + "/a")
         self.assertEqual(error.field, "transfer.destination.url")
         self.raises("transfer.not_found", self.client.wait, "unknown")
