@@ -145,6 +145,8 @@ func (b *syncBuilder) checkEmptyValues() error {
 		return cli.Usagef("--backup-dir is empty, so no file would be kept")
 	case b.flagSet.Changed("archive-dir") && b.archiveDir == "":
 		return cli.Usagef("--archive-dir is empty, so no file would be kept")
+	case b.flagSet.Changed("done-file") && b.sync.GetDoneFile() == "":
+		return cli.Usagef("--done-file is empty, so no file would wait for a marker")
 	case b.flagSet.Changed("max-size") && b.maxSize == 0:
 		return cli.Usagef("--max-size must be at least 1")
 	case b.flagSet.Changed("keep-runs") && b.sync.GetKeepRuns() < 1:

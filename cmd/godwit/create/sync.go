@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -163,7 +164,7 @@ func (c *command) runFailed(ctx context.Context, s *session.Session, name string
 		return nil, err
 	}
 	if last.GetStatus() == pb.Sync_COMPLETED && !last.GetDryRun() {
-		return nil, submit.ErrNoFailures
+		return nil, cmp.Or(c.checkEarlierFailures(ctx, s, last), submit.ErrNoFailures)
 	}
 	m, err := s.RunSyncFailed(ctx, name, c.sync.GetDryRun())
 	if n := int(last.GetPendingDeletions()); err == nil && n > 0 {

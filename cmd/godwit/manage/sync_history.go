@@ -78,6 +78,9 @@ func noteRun(a *cli.App, m *pb.Sync, run *pb.SyncRun, chosen bool) {
 	case run != nil:
 		fmt.Fprintf(a.Stderr, "This is run %d. Run %d has not ended yet.\n", run.GetRun(), m.GetRuns()[0].GetRun())
 	}
+	if e := run.GetError(); e != nil {
+		a.Warn(fmt.Sprintf("run %d stopped: %s [%s]", run.GetRun(), e.GetMessage(), e.GetCode()))
+	}
 	if n := int(run.GetOmittedFiles()); n > 0 {
 		a.Warn("the history lacks " + cli.Counted(n, "file", "files") + " of this large run; it keeps deleted and failed files first")
 	}
