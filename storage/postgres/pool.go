@@ -49,6 +49,9 @@ func (p pool) acquire(ctx context.Context) (borrowed[*pgconn.PgConn], error) {
 	}
 	for {
 		conn, err := from.acquire(ctx)
+		if isFull(err) && from == p.leases { // a pooler hides its limit, so the other lane may have used it up
+			conn, err = p.others.acquire(ctx)
+		}
 		if err != nil || conn.IdleDuration() < pingAfter {
 			return conn, err
 		}

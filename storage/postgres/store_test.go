@@ -225,6 +225,11 @@ func TestConnectionLimits(t *testing.T) {
 			t.Errorf("with %d others: crowded = %t, %v", others, got, err)
 		}
 		conn.Release()
+		if others == 3 { // no connection is left for leases
+			conn, err = s.pool.acquire(storage.WithPriority(t.Context(), storage.PriorityLease))
+			check(t, err)
+			conn.Release()
+		}
 	}
 	wantError(t, get(t.Context(), open(t, url), "k"), storage.ErrUnavailable, "raise max_connections")
 }
