@@ -85,6 +85,9 @@ func beginsWithObject(message, url string) bool {
 	return p.Scheme().HasBuckets() && strings.HasPrefix(message, p.Name()+":")
 }
 
+// vanishedAdvice is for a transfer or a sync that has disappeared while a command waited for it.
+const vanishedAdvice = "It was deleted, or a failover or restore of the state store has undone its creation. Create it again."
+
 // adviceFor returns what to do about the error of a transfer, or "" if the advice of its code fits.
 func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 	login := r.loginFlags(flagPrefix(t, e.Message))
@@ -93,6 +96,8 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 		return "Ask the receiver what has arrived. To send the file again: " + r.retryCommand(t.GetId()) + "."
 	case code == errcode.MaybeDuplicate:
 		return "Check on the server whether the upload arrived. If it did not: " + r.retryCommand(t.GetId()) + "."
+	case code == errcode.NotFound && t.GetStatus() != pb.Transfer_STATUS_UNSPECIFIED:
+		return vanishedAdvice
 	case errcode.HasAdvice(e.Message):
 		return ""
 	case (code == errcode.Login || t.GetError().GetWebErrorStatus() == "UNAUTHORIZED") && len(login) > 0:

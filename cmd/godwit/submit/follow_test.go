@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -25,6 +27,16 @@ func TestEarlierCommandsAreNoRetries(t *testing.T) {
 	for retries, want := range map[*int32]bool{nil: true, new(int32(2)): true, new(int32(0)): false} {
 		if transfer := (&pb.Transfer{Attempts: 3, Retries: retries}); hasRetried(transfer) != want {
 			t.Errorf("%v: want %t", transfer, want)
+		}
+	}
+}
+
+func TestAdviceForAVanishedTransfer(t *testing.T) {
+	r := &Runner{App: &cli.App{}}
+	missing := &client.Error{Code: "transfer.not_found"}
+	for status, want := range map[pb.Transfer_Status]string{pb.Transfer_RUNNING: vanishedAdvice, pb.Transfer_STATUS_UNSPECIFIED: ""} {
+		if got := r.adviceFor(&pb.Transfer{Status: status}, missing); got != want {
+			t.Errorf("%s: %q, want %q", status, got, want)
 		}
 	}
 }

@@ -277,6 +277,9 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	warned := false
 	files := changeLister{Runner: f.Runner, session: f.session, display: display, later: map[string]bool{}}
 	for m, err := range f.session.WatchSync(ctx, name, run) {
+		if last != nil && client.CodeOf(err) == string(errcode.SyncNotFound) {
+			err = cli.WithAdvice(err, vanishedAdvice)
+		}
 		if err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
