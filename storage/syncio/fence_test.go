@@ -191,3 +191,16 @@ func TestEarlierCopyIsNotTakenForALostWrite(t *testing.T) {
 	p.run("f=changed")
 	p.to.expect(map[string]string{"f": "six"})
 }
+
+// A rollback of the state store makes a run forget its copy, and the source changes before the next attempt.
+func TestForgottenCopyIsNotTakenForANewVersion(t *testing.T) {
+	p := newPair(t, "s3", "s3")
+	p.from.put("f", "one")
+	entries := p.plan()
+	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	p.from.put("f", "two")
+	p.spec.Template.RateLimit = 1 << 30 // rules out a copy on the server
+	p.finish(entries, syncio.Hooks{}, "f=new")
+	p.run("f=changed")
+	p.to.expect(map[string]string{"f": "two"})
+}

@@ -60,6 +60,9 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 // published ends the entry after a write that the backend has confirmed with info.
 func (c *copier) published(ctx context.Context, read filetree.Digest, info backend.Info) error {
 	x := c.destination
+	// An attempt that a rollback of the state store has forgotten may have written the listed version.
+	changed := c.listed != nil && c.rules.SourceChanged(*c.listed, read.Version)
+	doubtful := (c.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
 	switch {
 	case info.ETag == "":
 		written, err := x.written(ctx, c.Path)
@@ -67,9 +70,9 @@ func (c *copier) published(ctx context.Context, read filetree.Digest, info backe
 			return err
 		}
 		c.succeed(read, written)
-	case c.maybeWritten && x.Scheme.HasBuckets() && !info.HasCRC64 && c.rules.RemoveSource:
+	case doubtful && c.rules.RemoveSource:
 		return c.verifier.existing(ctx, read)
-	case c.maybeWritten && x.Scheme.HasBuckets() && !info.HasCRC64:
+	case doubtful:
 		// The object was recognized by its token alone, which all attempts of a run share.
 		c.succeedUnread(c.listed, info)
 	default:
