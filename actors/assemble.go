@@ -304,15 +304,16 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 		return next
 	}
 	entities := &entity.Config{
-		Self:       self,
-		Alone:      alone,
-		Records:    s.records,
-		Retention:  cfg.retention(),
-		Logger:     cfg.Logger,
-		Random:     cfg.Random,
-		OtherOwner: claims.OtherOwner,
-		NewScope:   newScope,
-		Lists:      registry,
+		Self:        self,
+		Alone:       alone,
+		Records:     s.records,
+		MayRollBack: cfg.RemoteRecords,
+		Retention:   cfg.retention(),
+		Logger:      cfg.Logger,
+		Random:      cfg.Random,
+		OtherOwner:  claims.OtherOwner,
+		NewScope:    newScope,
+		Lists:       registry,
 	}
 	transfers := &children.Transfers{Engine: childEngine{s}, Logger: cfg.Logger, Random: cfg.Random}
 	return &shardactor.Config{
@@ -322,6 +323,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Alone:       alone,
 			OnDemand:    cfg.OnDemand,
 			Checkpoint:  cfg.checkpoint(),
+			MayRollBack: cfg.RemoteRecords,
 			Records:     s.records,
 			Claims:      claims,
 			Stores:      cfg.stores(),
@@ -348,9 +350,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Spool:       s.spool,
 			CallTimeout: cfg.CallTimeout,
 			AwaitLease:  func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
-			CreateTask: func(ctx context.Context, state *task.State) error {
-				return groups.CreateTask(ctx, s.router, cfg.Sealer, state)
-			},
+			CreateTask:  groups.TaskCreator{Config: entities, Cluster: s.router}.Create,
 		},
 		Entities: entities,
 		Groups:   &groupactor.Config{Config: entities, Cluster: s.allNodes()},
@@ -381,6 +381,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 				OnDemand:    cfg.OnDemand,
 				Stores:      cfg.stores(),
 				Pages:       s.pagesOfRuns(),
+				RolledBack:  s.recovery.isRecent,
 				Admission:   s.actors.Slots.PID,
 				Links:       cfg.Links,
 				Memory:      cfg.memory,

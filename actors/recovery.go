@@ -3,6 +3,8 @@ package actors
 import (
 	"context"
 	"errors"
+	"sync/atomic"
+	"time"
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/sharding/ownership"
@@ -13,6 +15,9 @@ import (
 	"godwit/storage/pages"
 )
 
+// recoveryTime is how long after a rollback a node may still be loading its shards.
+const recoveryTime = time.Minute
+
 // recovery implements [ownership.Recovery].
 type recovery struct {
 	*rollback.Detector
@@ -20,6 +25,8 @@ type recovery struct {
 	journal     *rollback.Journal
 	checkpoints *rollback.Checkpoints
 	report      func(key string)
+	// began is when the last rollback was found, or nil.
+	began atomic.Pointer[time.Time]
 }
 
 // newRecovery returns the recovery of a node. The records of cfg must be unguarded.
@@ -36,6 +43,7 @@ func (s *System) newRecovery(cfg *Config) *recovery {
 // Restore implements [ownership.Recovery].
 func (r *recovery) Restore(ctx context.Context, key string) error {
 	defer r.Reset()
+	r.began.Store(new(time.Now()))
 	if r.report != nil {
 		r.report(key)
 	}
@@ -43,6 +51,11 @@ func (r *recovery) Restore(ctx context.Context, key string) error {
 		return nil
 	}
 	return errors.Join(r.checkpoints.Restore(ctx), r.journal.Restore(ctx))
+}
+
+func (r *recovery) isRecent() bool {
+	began := r.began.Load()
+	return began != nil && time.Since(*began) < recoveryTime
 }
 
 // reportLostPage tells the other nodes about a missing page, because its writer may have noticed no rollback.

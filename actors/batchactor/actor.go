@@ -115,7 +115,9 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 	}
 	inherited := l.Record.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
 	byCommand := record.LeftByCommand(l.Record.Envelope, l.cfg.Self.Node, true) // a sync that runs resumes its batches
-	l.report(batch.Recovered{Record: rec, Held: inherited && (l.cfg.OnDemand || byCommand)})
+	// After a rollback, the sync may have recorded a result that the batch has forgotten.
+	held := l.cfg.RolledBack() || (inherited && (l.cfg.OnDemand || byCommand))
+	l.report(batch.Recovered{Record: rec, Held: held})
 	return nil
 }
 

@@ -24,7 +24,9 @@ import (
 // Config is the configuration that the batches of a node share, also with their syncs.
 type Config struct {
 	*entity.Config
-	Cluster entity.Requester
+	// RolledBack reports whether this node has recently found a rollback of the state store.
+	RolledBack func() bool
+	Cluster    entity.Requester
 	// OnDemand means that syncs and batches of an earlier incarnation wait until a user resumes
 	// them.
 	OnDemand bool

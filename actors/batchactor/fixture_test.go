@@ -104,6 +104,7 @@ func (f *fixture) start() {
 	records := (&storagetest.Faults{Hook: f.hook}).Records(f.records)
 	f.host = entitytest.NewHost(f.T, records, fmt.Sprint("life-", f.lives))
 	cfg := &batchactor.Config{
+		RolledBack:  func() bool { return false },
 		Config:      f.host.Config,
 		Cluster:     busySync{},
 		Stores:      ends.Stores{Backends: f.backends},

@@ -97,6 +97,9 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 		recent:    a.body.GetMembers(),
 		inMarkers: !a.body.GetSealedMembers(),
 	}
+	if a.state.Phase == completion.PhaseEnabled { // it decides again
+		a.state.Unsuccessful = nil
+	}
 	a.report(completion.Recovered{})
 	if a.state.Phase.Ended() && time.Now().After(a.ExpiresAt(a.state.Finished)) {
 		a.report(completion.Delete{})
@@ -302,6 +305,8 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *membersRead:
 		a.onMembersRead(msg)
+	case *pageWritten:
+		a.Pending = append([]any{entity.Save{}, msg}, a.Pending...)
 	case *pageSaved:
 		a.onPageSaved(msg)
 	case *membersFound:

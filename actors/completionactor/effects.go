@@ -31,6 +31,8 @@ func (a *aggregator) Perform(ctx actor.Context, effect any) {
 		a.readMembers(ctx)
 	case savePage:
 		a.savePage(ctx)
+	case *pageWritten:
+		a.confirmPage(ctx, e.page)
 	case completion.CheckMembers:
 		a.checkMembers(ctx, false)
 	case completion.StartMembers:
@@ -113,8 +115,14 @@ func (a *aggregator) cancelMembers(ctx actor.Context, ids []string) {
 // submitTask creates the record of a task, and retries until it exists.
 func (a *aggregator) submitTask(ctx actor.Context, id string, spec task.Spec, then completion.Event) {
 	state := task.State{ID: id, Spec: spec, CompletionGroup: a.At.ID}
+	tasks := groups.TaskCreator{Config: a.cfg.Config, Cluster: a.cfg.Cluster}
+	flush := a.Flusher(ctx, func() {
+		if a.state.Phase == completion.PhaseEnabled { // an earlier attempt may have succeeded
+			a.Queue(entity.Save{})
+		}
+	})
 	a.Go(ctx, func(c context.Context) any {
-		if err := groups.CreateTask(c, a.cfg.Cluster, a.cfg.Records.Sealer, &state); err != nil {
+		if err := tasks.Create(c, &state, flush); err != nil {
 			a.cfg.Logger.WarnContext(c, "task not created", slog.String("task", id), slog.Any("error", err))
 			return nil
 		}

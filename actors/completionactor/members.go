@@ -33,6 +33,10 @@ type (
 		name    string
 		members int
 	}
+	// pageWritten reports a page that a rollback may have lost, and is then the effect that looks for it.
+	pageWritten struct{ page *pageSaved }
+	// pageLost leaves the members in the record, until the next one joins.
+	pageLost    struct{}
 	membersRead struct{ ids []string }
 	// removePages deletes all pages and markers.
 	removePages  struct{}
@@ -51,7 +55,21 @@ func (a *aggregator) savePage(ctx actor.Context) {
 		if err != nil {
 			return nil // this actor is being stopped
 		}
-		return &pageSaved{joined: joined, name: name, members: len(ids)}
+		page := &pageSaved{joined: joined, name: name, members: len(ids)}
+		if a.cfg.MayRollBack {
+			return &pageWritten{page}
+		}
+		return page
+	})
+}
+
+// confirmPage reads a page back after a write of the group's record, as groups.TaskCreator does for a task.
+func (a *aggregator) confirmPage(ctx actor.Context, page *pageSaved) {
+	a.Await(ctx, func(c context.Context) any {
+		if _, err := a.cfg.Records.ReadPages(c, a.At.ID, []string{page.name}); err != nil {
+			return &pageLost{}
+		}
+		return page
 	})
 }
 

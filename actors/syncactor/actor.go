@@ -35,6 +35,9 @@ type logic struct {
 func New(cfg *Config, start entity.Start) actor.Actor {
 	l := &logic{cfg: cfg}
 	l.Shell = entity.New(cfg.Config.Config, start, l)
+	if cfg.Checkpoints != nil {
+		l.Read = cfg.readRestored
+	}
 	return l
 }
 
@@ -211,7 +214,7 @@ func (l *logic) HandleResult(_ actor.Context, msg any) {
 func (l *logic) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case syncs.Call:
-		w := l.currentWorker()
+		w := l.currentWorker(ctx)
 		report := l.Reporter(ctx)
 		before := l.checkpointFor(e)
 		l.Go(ctx, func(context.Context) any {
@@ -219,7 +222,7 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 			return w.execute(w.ctx, e, report)
 		})
 	case syncs.StartPlan:
-		w := l.currentWorker()
+		w := l.currentWorker(ctx)
 		report := l.Reporter(ctx)
 		l.Go(ctx, func(context.Context) any {
 			return syncs.PlanEnded{Plan: e.Plan, Err: w.plan(w.ctx, &e, report)}
@@ -255,9 +258,10 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 	}
 }
 
-func (l *logic) currentWorker() *worker {
+func (l *logic) currentWorker(ctx actor.Context) *worker {
 	if l.worker == nil {
 		l.worker = newWorker(l.Scope, l.cfg, l.At.ID, l.sync.Created)
+		l.worker.flush = l.Flusher(ctx, func() { l.Queue(entity.Save{}) })
 	}
 	return l.worker
 }

@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/internal/sharding/rollback"
 	"godwit/actors/record"
+	"godwit/storage"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -20,11 +21,40 @@ type checkpoint struct {
 	refs syncs.Table
 }
 
-// needsCheckpoint reports whether a call begins to remove sources that an event must name, or creates such events.
+// lastCheckpoint describes the last checkpoint of an activity. The actor uses it only between calls.
+type lastCheckpoint struct {
+	// The plan of the step had planned pages.
+	step     syncs.Step
+	planned  int64
+	tooLarge bool
+	pages    pages.Backup
+}
+
+// covers reports whether another checkpoint would protect no more files of a run.
+func (c *lastCheckpoint) covers(run *syncs.Run) bool {
+	return c.step == run.Step && (c.planned == run.Table.Len() || c.tooLarge)
+}
+
+// cachedPages reads only the pages that a backup lacks.
+type cachedPages struct {
+	pages.Objects
+	cache pages.Backup
+}
+
+func (p cachedPages) Get(ctx context.Context, key string) (storage.Record, error) {
+	if body := p.cache[key]; body != nil {
+		return storage.Record{Key: key, Body: body}, nil
+	}
+	return p.Objects.Get(ctx, key)
+}
+
+// needsCheckpoint reports whether a call begins to copy or remove files that an event must name, or creates
+// such events. If a source disappears after its copy, only the plan leads to that copy.
 func (w *worker) needsCheckpoint(call syncs.Call) bool {
 	switch c := call.(type) {
 	case syncs.PollBatches:
-		return !w.checkpointed && c.Pass.Run.Step == syncs.StepRemove && c.Pass.Spec.Task != nil
+		creates := slices.ContainsFunc(c.Requests, func(r syncs.BatchRequest) bool { return r.Op == syncs.CreateBatch })
+		return creates && c.Pass.Spec.RemoveSource && c.Pass.Spec.Task != nil && !w.checkpointed.covers(&c.Pass.Run)
 	case syncs.Announce:
 		return true
 	case syncs.WrapUp:
@@ -38,8 +68,8 @@ func (l *logic) checkpointFor(call syncs.Call) *checkpoint {
 	if l.cfg.Checkpoints == nil || !l.worker.needsCheckpoint(call) {
 		return nil
 	}
-	l.worker.checkpointed = true
 	run := l.sync.Last()
+	l.worker.checkpointed = lastCheckpoint{step: run.Step, planned: run.Table.Len(), pages: l.worker.checkpointed.pages}
 	refs := slices.Concat(l.sync.Index, run.Table, run.Earlier.Table, l.sync.Work.Done)
 	for _, b := range l.sync.Work.Open {
 		if b.Result != nil {
@@ -57,17 +87,25 @@ func (w *worker) keep(ctx context.Context, c *checkpoint) {
 	}
 	const problem = "arrivals are not protected against a rollback of the state store"
 	at := record.Address{Kind: record.KindSync, ID: w.name}
+	cached := pages.Open(cachedPages{w.cfg.Pages, w.checkpointed.pages}, w.prefix)
 	w.tryPages(ctx, problem, func() (err error) {
-		c.Pages, err = w.pages.Backup(ctx, rollback.MaxCheckpointBytes, c.refs)
+		c.Pages, err = cached.Backup(ctx, rollback.MaxCheckpointBytes, c.refs)
 		switch {
 		case pages.IsLost(err):
 			w.detectRollback(ctx)
 		case errors.Is(err, pages.ErrTooLarge), err == nil && !w.cfg.Checkpoints.Keep(at, &c.Checkpoint):
 			w.warn(ctx, problem, errcode.Errorf(errcode.Quota, "%v", pages.ErrTooLarge))
+			w.checkpointed.tooLarge = true
 			return nil
+		case err == nil:
+			w.checkpointed.pages = c.Pages
 		}
 		return err
 	})
+}
+
+func (c *Config) readRestored(ctx context.Context, at record.Address) (*record.Entity, *errcode.Error) {
+	return c.Checkpoints.Read(ctx, c.Records, at)
 }
 
 // detectRollback reads the record of the sync. If the store has lost a write of that record, the read makes

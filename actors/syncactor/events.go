@@ -47,7 +47,7 @@ func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, tab
 func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table syncs.Table) (events int, _ error) {
 	for event, err := range arrivals.Events(w.arrivals(ctx, table, arrivals.After())) {
 		if err == nil {
-			err = groups.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &event)
+			err = w.createTask(ctx, &event)
 		}
 		if err != nil && !record.IsUnreadable(backend.AsError(err)) { // an unreadable task exists
 			return 0, err
@@ -55,6 +55,10 @@ func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement,
 		events++
 	}
 	return events, nil
+}
+
+func (w *worker) createTask(ctx context.Context, state *task.State) error {
+	return groups.TaskCreator{Config: w.cfg.Config.Config, Cluster: w.cfg.Cluster}.Create(ctx, state, w.flush)
 }
 
 // arrivals yields the pages of a table that may have arrivals after a path.

@@ -92,6 +92,7 @@ func (f *fixture) start() {
 	host := entitytest.NewHost(f.T, records, fmt.Sprint("life-", f.lives))
 	stores := ends.Stores{Backends: f.backends}
 	batches := &batchactor.Config{
+		RolledBack:  func() bool { return false },
 		Config:      host.Config,
 		Cluster:     host,
 		OnDemand:    f.onDemand,

@@ -7,8 +7,8 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/copying/tracing"
-	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -30,8 +30,8 @@ type worker struct {
 	name, prefix string
 	pages        *pages.Store
 	spans        tracing.Runs
-	// checkpointed means that the activity has made a checkpoint. Only the actor uses it.
-	checkpointed bool
+	flush        owner.Flush
+	checkpointed lastCheckpoint
 	// confirmMounts fails if a disk has been unmounted since checkMounts.
 	confirmMounts func() *errcode.Error
 }
@@ -118,7 +118,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		w.removeTransfers(ctx)
 	}
 	for _, t := range c.Tasks {
-		if err := groups.CreateTask(ctx, w.cfg.Cluster, w.cfg.Records.Sealer, &t); err != nil {
+		if err := w.createTask(ctx, &t); err != nil {
 			w.warn(ctx, "task not created", backend.AsError(err))
 		}
 	}

@@ -225,7 +225,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 	out.Attempt.Err = d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
 		m := &member.State
 		if m.Phase != transfer.PhaseCompleted {
-			return checkEnded(c, m)
+			return d.checkEnded(ctx, c, m)
 		}
 		spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.ShownDestination(&m.Spec), t.CompletionGroup, t.ID))
 		if err != nil {

@@ -85,10 +85,11 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	if err != nil {
 		return nil, err
 	}
+	canceled := c.Canceled
 	r := newReport(c, t.ID)
 	r.ids = ids
-	return r, d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
-		if err := checkEnded(c, &member.State); err != nil {
+	err = d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+		if err := d.checkEnded(ctx, c, &member.State); err != nil {
 			return err
 		}
 		r.count(&member.State)
@@ -106,14 +107,35 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 		}
 		return nil
 	})
+	if err != nil {
+		return r, err
+	}
+	return r, r.checkCanceled(canceled)
 }
 
-// checkEnded postpones a task while a member is unfinished that had completed when the group fired. That
-// happens if the state store has gone back in time.
-func checkEnded(c *groups.Completion, member *transfer.State) *errcode.Error {
-	id := member.Spec.ID
-	if member.Phase.Terminal() || c.State.Spec.Policy == completion.Quorum || slices.Contains(c.State.Unsuccessful, id) {
+// checkCanceled postpones a task while a member is unfinished and fewer are canceled than when the group fired.
+// A failed member may have been retried, but only a rollback of the state store revives a canceled one.
+func (r *report) checkCanceled(canceled int) *errcode.Error {
+	g := r.group
+	if g.Canceled >= canceled || g.Completed+g.Failed+g.Canceled == r.counted || g.State.Spec.Policy == completion.Quorum {
 		return nil
+	}
+	return errcode.Errorf(errcode.StoreUnavailable, "the state store has lost the cancellation of a member, which must end again")
+}
+
+// checkEnded postpones a task while a member is unfinished that had ended when the group fired. That
+// happens if the state store has gone back in time.
+func (d *Deliverer) checkEnded(ctx context.Context, c *groups.Completion, member *transfer.State) *errcode.Error {
+	id := member.Spec.ID
+	if member.Phase.Terminal() || c.State.Spec.Policy == completion.Quorum {
+		return nil
+	}
+	idle := member.Phase == transfer.PhaseIdle && member.Spec.CompletionGroup == c.State.Spec.ID
+	if !idle && slices.Contains(c.State.Unsuccessful, id) { // it may have been retried
+		return nil
+	}
+	if idle && c.State.Spec.StartOnEnable { // a group that has fired starts no members
+		_, _ = d.Cluster.Request(ctx, &message.Command{ID: id, Event: transfer.Start{}}) // the next attempt repeats it
 	}
 	return errcode.Errorf(errcode.StoreUnavailable, "the state store has lost the end of member %s, which must end again", id)
 }

@@ -25,9 +25,14 @@ func (t *transferActor) announce(ctx actor.Context) {
 	if t.state.Spec.Webhook != nil && t.state.Phase.Terminal() {
 		tasks = append(tasks, t.webhookTask())
 	}
+	flush := t.Flusher(ctx, func() {
+		if t.state.Phase.Terminal() && !t.state.Announced && !t.state.Purging {
+			t.Queue(transfer.Persist{})
+		}
+	})
 	t.Go(ctx, func(c context.Context) any {
 		for i := range tasks {
-			if err := t.cfg.CreateTask(c, &tasks[i]); err != nil {
+			if err := t.cfg.CreateTask(c, &tasks[i], flush); err != nil {
 				t.cfg.Logger.WarnContext(c, "notification not sent", slog.String("transfer", t.ID), slog.Any("error", err))
 			}
 		}

@@ -83,8 +83,10 @@ type Config struct {
 	LastType func(ctx context.Context, spec *request.Spec) string
 	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
 	Publish func(id string, s *record.Snapshot)
+	// MayRollBack means that the state store can lose its last writes, and with them a whole takeover.
+	MayRollBack bool
 	// CreateTask records a task if there is none with its id.
-	CreateTask func(ctx context.Context, state *task.State) error
+	CreateTask func(ctx context.Context, state *task.State, flush owner.Flush) error
 	// Spool has the sources that were written for one transfer only.
 	Spool *spool.Spool
 	// CallTimeout is the timeout of store requests that are not retried, such as removing a spooled

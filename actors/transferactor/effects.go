@@ -234,7 +234,8 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 		Header:      to.Header,
 		NoCRC64:     t.state.Gen.ServerSide,
 	}
-	mayHaveParts := t.epoch > 1 && !t.state.Phase.Terminal() && !t.state.Traits.InOrder
+	inherited := t.epoch > 1
+	mayHaveParts := !t.state.Phase.Terminal() && !t.state.Traits.InOrder
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
 		do = t.cleanUp
@@ -249,7 +250,12 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 		opts.Metadata = to.Metadata
 		opts.Inherited = to.Inherited
 		up, err := store.Begin(c, to.At, opts)
-		if err == nil && mayHaveParts {
+		if t.cfg.MayRollBack && !opts.Retry && storage.KindOf(err) == storage.ErrExists { // a forgotten owner may have begun
+			inherited = true
+			opts.Retry = true
+			up, err = store.Begin(c, to.At, opts)
+		}
+		if err == nil && inherited && mayHaveParts {
 			up, err = withoutParts(c, store, up, to.At, opts)
 		}
 		if err != nil {

@@ -22,10 +22,10 @@ type resultSearch struct {
 	publishing []parts.Part
 }
 
-// resultSearch returns nil unless the transfer is a download that has had another owner. A move compares
+// resultSearch returns nil unless the transfer is a download that may have had another owner. A move compares
 // an existing destination with its source instead.
 func (t *transferActor) resultSearch() *resultSearch {
-	if t.epoch <= 1 || t.uploads() || t.state.Spec.RemoveSource {
+	if (t.epoch <= 1 && !t.cfg.MayRollBack) || t.uploads() || t.state.Spec.RemoveSource {
 		return nil
 	}
 	if _, ofSync := syncs.SyncOfTransfer(t.ID); ofSync { // an index needs the version that was copied

@@ -21,6 +21,8 @@ type Config struct {
 	Self    ownership.Owner
 	Alone   bool
 	Records *record.Store
+	// MayRollBack means that the state store can lose its last writes while the node runs.
+	MayRollBack bool
 	// Retention is how long ended entities are kept.
 	Retention record.Retention
 	Logger    *slog.Logger

@@ -45,6 +45,8 @@ type Shell struct {
 	Start
 	// Record is the record as it was last read or written.
 	Record *record.Entity
+	// Read reads the record for each load. A logic may replace it before the actor starts.
+	Read func(context.Context, record.Address) (*record.Entity, *errcode.Error)
 
 	cfg   *Config
 	logic Logic
@@ -52,7 +54,7 @@ type Shell struct {
 
 // New returns the actor that runs a logic.
 func New(cfg *Config, start Start, logic Logic) *Shell {
-	e := &Shell{Start: start, cfg: cfg, logic: logic}
+	e := &Shell{Start: start, Read: cfg.Records.ReadEntity, cfg: cfg, logic: logic}
 	e.Actor = owner.New(e, cfg.NewScope)
 	return e
 }
@@ -88,7 +90,7 @@ func (e *Shell) Receive(ctx actor.Context) {
 func (e *Shell) Load(ctx actor.Context) {
 	e.Go(ctx, func(c context.Context) any {
 		msg := &recordLoaded{}
-		msg.rec, msg.err = e.cfg.Records.ReadEntity(c, e.At)
+		msg.rec, msg.err = e.Read(c, e.At)
 		if msg.err == nil {
 			msg.owner = e.cfg.OtherOwner(c, msg.rec.Envelope)
 		}

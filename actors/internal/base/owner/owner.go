@@ -92,6 +92,8 @@ func (a *Actor) Receive(ctx actor.Context) {
 		a.Step(ctx)
 	case *workResult:
 		a.onResult(ctx, msg)
+	case *flush:
+		a.onFlush(ctx, msg)
 	case *crashed:
 		if msg.scope == a.Scope {
 			panic(msg.cause)
@@ -198,6 +200,10 @@ func (a *Actor) Step(ctx actor.Context) {
 	for a.owns && !a.awaiting && len(a.Pending) > 0 {
 		next := a.Pending[0]
 		a.Pending = a.Pending[1:]
+		if f, ok := next.(*flush); ok {
+			close(f.done)
+			continue
+		}
 		switch r, ok := next.(Reply); {
 		case !ok:
 			a.logic.Execute(ctx, next)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/pages"
+	"godwit/transfer/errcode"
 )
 
 const (
@@ -26,7 +28,7 @@ const (
 	restoreRetries = 5
 )
 
-// Checkpoint is the state of a move that has removed sources, or is about to. Without that state no event
+// Checkpoint is the state of a move that has copied or removed sources, or is about to. Without that state no event
 // would name their copies, and a recipient who clears the destination would destroy them.
 type Checkpoint struct {
 	// Sync is the body of the record, which had the sequence number Sequence.
@@ -41,10 +43,14 @@ func (c *Checkpoint) expired() bool {
 }
 
 // supersedes reports whether a stored sync is an earlier state of the one in the checkpoint.
-func (c *Checkpoint) supersedes(stored *recordpb.Sync, sequence uint64) bool {
+func (c *Checkpoint) supersedes(rec *record.Entity) bool {
+	stored := &recordpb.Sync{}
+	if rec.Envelope.GetSequence() >= c.Sequence || proto.Unmarshal(rec.Body, stored) != nil {
+		return false
+	}
 	same := proto.Equal(stored.GetCreated(), c.Sync.GetCreated())
 	later := stored.GetUpdated().AsTime().After(c.Sync.GetUpdated().AsTime())
-	return same && !later && sequence < c.Sequence
+	return same && !later
 }
 
 // Checkpoints has the last checkpoint of each move of a node. It is safe for concurrent use.
@@ -86,12 +92,33 @@ func (s *Checkpoints) Restore(ctx context.Context) error {
 		if c.expired() {
 			continue
 		}
-		err := retry.Do(ctx, retry.Soon(restoreRetries, nil, s.Records.Random), func() error { return s.restore(ctx, at, c) })
-		if err != nil {
+		if err := s.restoreWithRetry(ctx, at, c); err != nil {
 			failures = append(failures, fmt.Errorf("restore sync %s: %w", at.ID, err))
 		}
 	}
 	return errors.Join(failures...)
+}
+
+// Read returns the record of a sync, after restoring its checkpoint if necessary. Another rollback may have
+// undone [Checkpoints.Restore].
+func (s *Checkpoints) Read(ctx context.Context, records *record.Store, at record.Address) (*record.Entity, *errcode.Error) {
+	s.mu.Lock()
+	c := s.kept[at]
+	s.mu.Unlock()
+	for range restoreRetries {
+		rec, failure := records.ReadEntity(ctx, at)
+		if failure != nil || c == nil || c.expired() || !c.supersedes(rec) {
+			return rec, failure
+		}
+		if err := s.restoreWithRetry(ctx, at, c); err != nil && ctx.Err() == nil {
+			records.Logger.WarnContext(ctx, "sync is not restored", slog.String("sync", at.ID), slog.Any("error", err))
+		}
+	}
+	return records.ReadEntity(ctx, at)
+}
+
+func (s *Checkpoints) restoreWithRetry(ctx context.Context, at record.Address, c *Checkpoint) error {
+	return retry.Do(ctx, retry.Soon(restoreRetries, nil, s.Records.Random), func() error { return s.restore(ctx, at, c) })
 }
 
 func (s *Checkpoints) restore(ctx context.Context, at record.Address, c *Checkpoint) error {
@@ -100,11 +127,7 @@ func (s *Checkpoints) restore(ctx context.Context, at record.Address, c *Checkpo
 	if failure != nil {
 		return failure
 	}
-	stored := &recordpb.Sync{}
-	if err := proto.Unmarshal(rec.Body, stored); err != nil {
-		return err
-	}
-	if !c.supersedes(stored, rec.Envelope.GetSequence()) {
+	if !c.supersedes(rec) {
 		return nil
 	}
 	if err := c.Pages.Restore(ctx, s.Pages); err != nil {
@@ -115,6 +138,8 @@ func (s *Checkpoints) restore(ctx context.Context, at record.Address, c *Checkpo
 	if err != nil {
 		return err
 	}
-	_, err = s.Records.Write(ctx, rec.Key, rec.Version, body)
-	return err
+	if _, err := s.Records.Write(ctx, rec.Key, rec.Version, body); err != nil {
+		return err
+	}
+	return c.Pages.Restore(ctx, s.Pages) // another rollback may have come before that write
 }

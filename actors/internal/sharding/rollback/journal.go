@@ -55,11 +55,14 @@ func (j *Journal) Get(ctx context.Context, key string) (storage.Record, error) {
 	began := time.Now()
 	for {
 		page, err := j.Objects.Get(ctx, key)
-		if storage.KindOf(err) != storage.ErrNotFound || !j.mayWait(began) {
+		if storage.KindOf(err) != storage.ErrNotFound {
 			return page, err
 		}
 		j.RestoreIfWritten(ctx, key)
 		j.Lost(ctx, key)
+		if !j.mayWait(began) {
+			return j.Objects.Get(ctx, key)
+		}
 		if err := retry.Sleep(ctx, pagePoll); err != nil {
 			return page, &storage.Error{Op: "get", Name: key, Kind: storage.ErrUnavailable, Err: err}
 		}

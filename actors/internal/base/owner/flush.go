@@ -1,0 +1,44 @@
+package owner
+
+import (
+	"context"
+
+	"github.com/asynkron/protoactor-go/actor"
+)
+
+// Flush makes an actor write its record, and waits for the write. It fails only when ctx ends, which must
+// derive from the actor's scope. It must not be called in [Actor.Await].
+type Flush func(ctx context.Context) error
+
+// flush is the message of a Flush, and then the pending effect that follows its write.
+type flush struct {
+	scope      *Scope
+	queueWrite func()
+	done       chan struct{}
+}
+
+// Flusher returns the Flush for the actor's goroutines. queueWrite runs in the actor.
+func (a *Actor) Flusher(ctx actor.Context, queueWrite func()) Flush {
+	self := ctx.Self()
+	root := ctx.ActorSystem().Root
+	current := a.Scope
+	return func(c context.Context) error {
+		msg := &flush{scope: current, queueWrite: queueWrite, done: make(chan struct{})}
+		root.Send(self, msg)
+		select {
+		case <-msg.done:
+			return nil
+		case <-c.Done():
+			return context.Cause(c)
+		}
+	}
+}
+
+func (a *Actor) onFlush(ctx actor.Context, msg *flush) {
+	if msg.scope != a.Scope || msg.scope.Err() != nil {
+		return
+	}
+	msg.queueWrite()
+	a.Queue(msg)
+	a.Step(ctx)
+}

@@ -1,0 +1,225 @@
+package systemtest
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/internal/requests/groups"
+	"godwit/actors/record"
+	"godwit/internal/speedtest"
+	"godwit/internal/webhook"
+	"godwit/storage"
+	"godwit/storage/storagetest"
+	"godwit/transfer"
+	"godwit/transfer/completion"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// forgetfulStore loses the first record whose key has a part, like a rollback that undoes only that write.
+type forgetfulStore struct {
+	storage.RecordStore
+	part string
+	once *sync.Once
+}
+
+func (s forgetfulStore) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
+	version, err := s.RecordStore.Create(ctx, key, body)
+	if err == nil && strings.Contains(key, s.part) {
+		s.once.Do(func() { err = s.Delete(ctx, key, version) })
+	}
+	return version, err
+}
+
+// forgetfulNode starts a node with a forgetfulStore and the completion group "g". The first delivery fails.
+func (b *bubble) forgetfulNode(part string) (*actors.System, *receiver) {
+	r := &receiver{answer: func(n int) (webhook.Answer, error) {
+		if n == 1 {
+			return webhook.Answer{}, &errcode.Error{Code: errcode.WebhookStatus, Status: http.StatusServiceUnavailable}
+		}
+		return webhook.Answer{Status: http.StatusOK}, nil
+	}}
+	once := &sync.Once{}
+	b.config = func(cfg *actors.Config) {
+		cfg.TaskActions = r.outlets()
+		cfg.RemoteRecords = true
+		cfg.Records = forgetfulStore{cfg.Records, part, once}
+	}
+	sys := b.node()
+	if _, _, err := sys.CreateCompletion(b.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished, Task: hookTask()}); err != nil {
+		b.Fatal(err)
+	}
+	return sys, r
+}
+
+func TestRollbackLosesNoTaskOfATransfer(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		sys, r := b.forgetfulNode("/k/")
+		b.create(sys, b.spec("a", notified), true)
+		settle(time.Minute)
+		if got := r.ids(); len(got) != 2 {
+			t.Errorf("the deliveries are %q, want two", got)
+		}
+	})
+}
+
+func TestRollbackLosesNoTaskOfAGroup(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		sys, r := b.forgetfulNode("/k/")
+		b.create(sys, b.spec("a", inGroup("g")), true)
+		if _, err := sys.EnableCompletion(b.Context(), "g"); err != nil {
+			t.Fatal(err)
+		}
+		settle(time.Minute)
+		if got := r.ids(); len(got) != 2 {
+			t.Errorf("the deliveries are %q, want two", got)
+		}
+	})
+}
+
+// TestRollbackLosesNoEvent goes back to before the event's task at each of the following writes.
+func TestRollbackLosesNoEvent(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	for writes := range 4 {
+		t.Run(fmt.Sprint(writes), func(t *testing.T) {
+			inInbox(t, func(in *inbox) {
+				var mu sync.Mutex
+				var restore func()
+				in.hook = func(c storagetest.Call) storagetest.Fault {
+					mu.Lock()
+					defer mu.Unlock()
+					switch {
+					case restore == nil && c.Op == storagetest.OpCreate && strings.Contains(c.Name, "/k/"):
+						restore = in.records.Snapshot()
+					case restore != nil && c.Op == storagetest.OpSwap:
+						if writes == 0 {
+							restore()
+						}
+						writes--
+					}
+					return storagetest.Fault{}
+				}
+				in.failsOver = true
+				in.put("a")
+				in.start()
+				in.change(func() { in.status = http.StatusServiceUnavailable })
+				if _, err := in.sys.Syncs().Run(in.Context(), "s", false); err != nil {
+					t.Fatal(err)
+				}
+				settle(10 * time.Second)
+				in.change(func() { in.status = http.StatusOK })
+				_, _ = in.sys.Syncs().Get(in.Context(), "s") // a failover without an outage may show only in the next read
+				settle(5 * time.Minute)
+				in.change(func() {
+					if len(in.taken) != 1 {
+						t.Error("no event has named the file")
+					}
+				})
+			})
+		})
+	}
+}
+
+func TestRollbackLosesNoPageOfMembers(t *testing.T) {
+	speedtest.Full(t)
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		const members = 1005
+		sys, _ := b.forgetfulNode(record.MemberPrefix)
+		for i := range members {
+			if err := groups.Join(b.Context(), sys.Internals().Router, "g", fmt.Sprint("m", i)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, err := b.records.List(b.Context(), record.MemberPrefix, "", members); err != nil || len(got) != 1 {
+			t.Errorf("the pages are %q, want one in place of the lost one: %v", got, err)
+		}
+	})
+}
+
+func TestTaskWaitsForALostCancellation(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		sys, r := b.forgetfulNode("no key")
+		r.answer = nil
+		b.create(sys, b.spec("a", inGroup("g")), false)
+		settle(time.Second)
+		idle, err := b.records.Get(b.Context(), record.TransferKey("a"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.command(sys, "a", transfer.Cancel{})
+		settle(time.Second)
+		canceled, _ := b.records.Get(b.Context(), idle.Key)
+		if _, err := b.records.CompareAndSwap(b.Context(), idle.Key, idle.Body, canceled.Version); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := sys.EnableCompletion(b.Context(), "g"); err != nil {
+			t.Fatal(err)
+		}
+		settle(10 * time.Second)
+		b.command(sys, "a", transfer.Cancel{})
+		settle(10 * time.Minute)
+		if len(r.ids()) != 1 || r.last().Canceled != 1 {
+			t.Errorf("the deliveries are %q, want one that reports the member as canceled", r.ids())
+		}
+	})
+}
+
+// TestRollbackLosesNoCopy loses a run that has copied a file, which the partner then takes back.
+func TestRollbackLosesNoCopy(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.failsOver = true
+		in.stalls = "large"
+		in.start()
+		restore := in.records.Snapshot()
+		in.put("a", "large")
+		in.request()
+		in.change(func() { delete(in.from.nodes, inboxDir+"a") })
+		restore()
+		settle(10 * time.Second)
+		in.change(func() { in.stalls = "" })
+		settle(time.Minute)
+		in.want(in.request(), syncs.StatusSucceeded, "", "large a")
+	})
+}
+
+// TestRollbackDuringARecovery loses the restored state of an inbox again, before the node's next lease.
+func TestRollbackDuringARecovery(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		var restore func()
+		var recovering, restored atomic.Bool
+		in.hook = func(c storagetest.Call) storagetest.Fault {
+			switch {
+			case c.Op != storagetest.OpSwap:
+			case strings.HasSuffix(c.Name, "/s/s") && recovering.Swap(false):
+				restored.Store(true)
+			case c.Name == ownLease && restored.Swap(false):
+				restore()
+			}
+			return storagetest.Fault{}
+		}
+		in.failsOver = true
+		in.status = http.StatusServiceUnavailable
+		in.start()
+		restore = in.records.Snapshot()
+		in.put("a")
+		in.request()
+		restore()
+		recovering.Store(true)
+		settle(20 * time.Second)
+		in.change(func() { in.status = http.StatusOK })
+		settle(5 * time.Minute)
+		in.want(in.request(), syncs.StatusSucceeded, "", "a")
+	})
+}
