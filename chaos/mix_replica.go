@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/record"
+	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -55,7 +56,7 @@ func (r *mixReplica) promote() {
 }
 
 func (r *mixReplica) release(ctx context.Context) {
-	_ = nodes.Idle(ctx, replicaRest) // only the time differs
+	_ = nodes.Idle(ctx, history.ReplicaRest) // only the time differs
 	r.unpin()
 }
 
@@ -99,6 +100,19 @@ func (r *mixReplica) replicated(key string) []byte {
 func (r *mixReplica) hasEnd(id string, status pb.Transfer_Status) bool {
 	key := record.TransferKey(id)
 	return r == nil || proxy.Describe(key, r.replicated(key)).Phase == status.String()
+}
+
+// hasEndOfGroup reports whether no rollback can undo the end of a completion group, and its task is not being repeated.
+func (r *mixReplica) hasEndOfGroup(id string, task pb.Task_Status) bool {
+	if r == nil {
+		return true
+	}
+	stored := &recordpb.CompletionGroup{}
+	envelope, err := record.OpenEnvelope(r.replicated(record.Address{Kind: record.KindCompletion, ID: id}.Key()))
+	if err != nil || proto.Unmarshal(envelope.GetBody(), stored) != nil {
+		return false
+	}
+	return stored.GetFinished() != nil && task != pb.Task_PENDING && task != pb.Task_RUNNING
 }
 
 // lastRun returns the last run in the record of a sync, or nil, and whether it has ended and its tasks exist.

@@ -277,13 +277,13 @@ func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) 
 		TaskStatus: g.GetTask().GetStatus().String(),
 		Attempts:   int(g.GetTask().GetAttempts()),
 	}
-	ended := client.CompletionEnded(g.GetStatus())
+	ended := client.CompletionEnded(g.GetStatus()) && l.m.replica.hasEndOfGroup(s.id, g.GetTask().GetStatus())
 	l.mu.Lock()
 	was := s.shown
 	s.shown = shown
 	s.ended = ended
 	l.mu.Unlock()
-	if shown.Status != was.Status || shown.Task != was.Task || shown.TaskStatus != was.TaskStatus || shown.Attempts != was.Attempts {
+	if ended || shown.Status != was.Status || shown.Task != was.Task || shown.TaskStatus != was.TaskStatus || shown.Attempts != was.Attempts {
 		shown.Members = s.members
 		shown.Final = ended
 		l.m.rec.Add(history.Event{Group: &shown})

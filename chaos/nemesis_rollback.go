@@ -47,6 +47,9 @@ func strikeRollback(m *mix, dice *mathrand.Rand) *strike {
 	}
 }
 
+// lastRequests is how long the requests of a killed node may still be on their way to the store.
+const lastRequests = 2 * time.Second
+
 func strikeRestore(m *mix, dice *mathrand.Rand) *strike {
 	s := strikeRollback(m, dice)
 	if s == nil {
@@ -57,12 +60,10 @@ func strikeRestore(m *mix, dice *mathrand.Rand) *strike {
 		for _, n := range m.c.Nodes() {
 			m.kill(n)
 		}
+		_ = nodes.Idle(ctx, lastRequests) // only the time differs
 		m.replica.promote()
 		return m.c.Each(ctx, m.c.Nodes(), func(n *nodes.Node, ctx context.Context) error { return m.revive(ctx, n, false) })
 	}
 	s.begin = func(context.Context) (undo, error) { return restore, nil }
 	return s
 }
-
-// replicaRest is how long a new replica keeps up with the store. Without that time, no write would last.
-const replicaRest = 2 * time.Second

@@ -70,6 +70,11 @@ func process(s float64, step string, wanted bool) history.Event {
 	return at(s, history.Event{Process: &history.Process{Step: step, Wanted: wanted}})
 }
 
+// rollback returns a fault that undoes the writes between two times.
+func rollback(from, to int) history.Event {
+	return history.Event{At: time.Duration(from) * time.Second, End: time.Duration(to)*time.Second + history.ReplicaRest, Fault: &history.Fault{Kind: history.FaultRollback}}
+}
+
 // promiseCase is a history together with the verdict that it must get for one promise.
 type promiseCase struct {
 	id, name string

@@ -64,7 +64,7 @@ func oneEffect(v *view) Result {
 		}
 		ids[d.Group] = d.Webhook
 		for id, status := range d.Members {
-			if !terminal(status) && !v.undone(id, "CANCELED", "FAILED") {
+			if status == "IDLE" || (!terminal(status) && !v.undone(id, "FAILED")) {
 				r.violate(e.At, d.Group, "it was told that %s is %s", id, status)
 			}
 		}

@@ -93,13 +93,13 @@ func announcedOnce(v *view, end *history.Event) Result {
 	slices.SortStableFunc(named, func(a, b history.File) int { return len(b.CRC) - len(a.CRC) })
 	unnamed := slices.Clone(end.Inbox.Arrived)
 	for _, n := range named {
-		i := slices.IndexFunc(unnamed, func(f history.File) bool {
+		fits := func(f history.File) bool {
 			return f.Path == n.Path && f.Size == n.Size && (n.CRC == "" || f.CRC == n.CRC)
-		})
-		switch {
+		}
+		switch i := slices.IndexFunc(unnamed, fits); {
 		case i >= 0:
 			unnamed = slices.Delete(unnamed, i, i+1)
-		case !v.rolledBack(0, end.At):
+		case !v.rolledBack(0, end.At), !slices.ContainsFunc(end.Inbox.Arrived, fits):
 			r.violate(end.At, n.Path, "it was announced with %d bytes more often than it has arrived", n.Size)
 		}
 	}

@@ -47,6 +47,8 @@ func TestPromisesOfInbox(t *testing.T) {
 		{"S21", "two ids", Violated, ends(nil, both, told("x", "taken", both...), told("y", "taken", whole))},
 		{"S21", "one for the other", Violated, ends(nil, both, told("x", "taken", whole), told("y", "taken", whole))},
 		{"S21", "one id with two lists", Violated, ends(nil, both, told("x", "taken", both...), told("x", "taken", whole))},
+		{"S21", "two ids after a rollback", Held, ends(nil, both, rollback(3, 4), told("x", "taken", both...), told("y", "taken", whole))},
+		{"S21", "invented after a rollback", Violated, ends(nil, both, rollback(3, 4), told("x", "taken", whole, reused, renamed))},
 		{"S21", "refused", Violated, ends(nil, both, told("x", "refused", both...))},
 		{"L7", "empty", Held, ends(nil, both)},
 		{"L7", "not empty", Violated, ends(list{reused}, both)},

@@ -120,7 +120,7 @@ func takenFromEnded(v *view) Result {
 	tables := v.executedPuts(history.OwnersKey)
 	for i := 1; i < len(tables); i++ {
 		e := tables[i]
-		if v.rolledBack(tables[i-1].At, e.End) {
+		if v.lost(tables[i-1].At, e.End) {
 			continue
 		}
 		for _, owner := range tables[i-1].Store.Owners {
@@ -136,7 +136,7 @@ func takenFromEnded(v *view) Result {
 		var renewed time.Duration
 		for _, e := range writes {
 			s := e.Store
-			if e.Node == node && s.Told/100 == 2 {
+			if e.Node == node && s.Told/100 == 2 && !v.lost(e.At, e.End) {
 				renewed = e.At
 			}
 			if age := e.End - renewed; s.Revoked && !s.PortRefused && age < leaseValid {

@@ -62,7 +62,7 @@ func oneOwner(v *view) Result {
 				r.violate(e.At, key, "%s wrote it without a condition", e.Node)
 			}
 			switch {
-			case before == nil || before.Epoch == 0 || s.Epoch == 0 || v.rolledBack(since, e.End):
+			case before == nil || before.Epoch == 0 || s.Epoch == 0 || v.lost(since, e.End):
 			case s.Epoch < before.Epoch:
 				r.violate(e.At, key, "%s wrote epoch %d after %s had written epoch %d", s.Owner, s.Epoch, before.Owner, before.Epoch)
 			case s.Epoch == before.Epoch && s.Incarnation != before.Incarnation:

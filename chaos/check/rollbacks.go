@@ -12,23 +12,36 @@ func (v *view) struck(kind string, from, to time.Duration) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool { return e.Fault.Is(kind) && e.At <= to && from <= e.Until() })
 }
 
-// rolledBack reports whether a rollback may have undone a write between from and to.
+// rolledBack reports whether a rollback or the recovery from it falls between from and to.
 func (v *view) rolledBack(from, to time.Duration) bool {
 	return v.struck(history.FaultRollback, from, to)
 }
 
-// forgotten reports whether a sync may not know that a file is its own: the source has had the file only
-// between two observations, and a rollback may have undone the record of its copy.
-func (v *view) forgotten(sync, path string) bool {
-	wrote := func(c *history.Change) bool { return slices.Contains(c.Written, path) }
-	return slices.ContainsFunc(v.rounds, func(r *round) bool {
-		return r.ID == sync && r.rolledBack && r.source[path] == 0 && slices.ContainsFunc(r.changes, wrote)
+// lost reports whether a rollback may have undone a write between from and to.
+func (v *view) lost(from, to time.Duration) bool { return v.rolledBack(from+history.ReplicaRest, to) }
+
+// forgotten reports whether a sync may not know that a version of a file is its own: no observation has found
+// it at the destination before the source lost it, and a rollback may have undone the plan to copy it.
+func (v *view) forgotten(sync, path string, version int) bool {
+	observed := slices.ContainsFunc(v.rounds, func(r *round) bool {
+		return r.ID == sync && r.source[path] == version && r.Files[path] == version
 	})
+	var written time.Duration
+	for _, e := range v.Changes {
+		switch c := e.Change; {
+		case c.Sync != sync:
+		case c.Version == version:
+			written = e.At
+		case c.Version > version && slices.Contains(c.Removed, path):
+			return !observed && v.lost(written, e.Until())
+		}
+	}
+	return false
 }
 
-// undone reports whether a rollback may have undone a write that gave a transfer one of some phases.
-func (v *view) undone(id string, phases ...string) bool {
+// undone reports whether a rollback may have undone a write that gave a transfer a phase.
+func (v *view) undone(id, phase string) bool {
 	return slices.ContainsFunc(v.Stores, func(e *history.Event) bool {
-		return slices.Contains(phases, e.Store.Phase) && idOf(e.Store.Key) == id && v.rolledBack(e.At, e.End)
+		return e.Store.Phase == phase && idOf(e.Store.Key) == id && v.lost(e.At, e.End)
 	})
 }

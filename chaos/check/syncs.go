@@ -135,7 +135,7 @@ func mirrored(v *view) Result {
 			}
 		}
 		for _, path := range sortedKeys(run.Files) {
-			if run.Status == "COMPLETED" && run.source[path] == 0 && run.foreign[path] == 0 && !run.revived[path] && !v.forgotten(run.ID, path) {
+			if run.Status == "COMPLETED" && run.source[path] == 0 && run.foreign[path] == 0 && !run.revived[path] && !v.forgotten(run.ID, path, run.Files[path]) {
 				r.violate(run.at, run.ID, "run %d is COMPLETED, and has kept %q, which its source lacks", run.Run, path)
 			}
 		}

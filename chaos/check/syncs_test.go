@@ -137,6 +137,8 @@ func TestPromisesOfLeases(t *testing.T) {
 		{"S18", "restarted", Held, events{renewed, shared, lease(3, "a", history.Store{Incarnation: "a2"}), table(4, "b", "b1")}},
 		{"S18", "not revoked", Violated, events{renewed, shared, table(10, "b", "b1")}},
 		{"S18", "revoked afterwards", Violated, events{renewed, shared, table(9, "b", "b1"), lease(10, "b", revoked)}},
+		{"S18", "renewal undone", Held, events{renewed, shared, rollback(7, 9), lease(8, "a", *renewed.Store), lease(10, "b", revoked)}},
+		{"S18", "renewed after a rollback", Violated, events{renewed, shared, rollback(6, 7), lease(8, "a", *renewed.Store), lease(10, "b", revoked)}},
 		{"S18", "revoked early", Violated, events{renewed, shared, lease(3, "b", revoked)}},
 	} {
 		tc.check(t)

@@ -298,3 +298,7 @@ type Finding struct {
 	// Wrong is set if the finding violates a promise.
 	Wrong bool `json:"wrong,omitempty"`
 }
+
+// ReplicaRest is the last part of a [FaultRollback], in which the new replica keeps up with the store. Without
+// that time, no write would last.
+const ReplicaRest = 2 * time.Second
