@@ -24,5 +24,5 @@ export async function runPreviewed(page, sync, text, { failed } = {}) {
     return;
   }
   await call(method, { name, failed, preview: preview.id });
-  page.say(`${label}: done.`);
+  page.say(`${label}: started.`);
 }
