@@ -63,6 +63,8 @@ func TestEditKeepsOtherSettingsOfASync(t *testing.T) {
 	if got.GetPaused() || got.GetFilter().GetMinSize() != 1 || !slices.Equal(got.GetFilter().GetExclude(), filter.GetExclude()) {
 		t.Errorf("after a new schedule, the sync is %v", got)
 	}
+	edit("cron", "CRON_TZ=Asia/Tokyo 0 5 29 2 *", "0 5 29 2 * (Asia/Tokyo)")
+	edit("cron", "0 6 29 2 *", "0 6 29 2 * (Asia/Tokyo)")
 	if got := edit("deletes", "ALL", "all files that the source does not have"); !got.GetPaused() {
 		t.Error("the schedule would delete files without a preview")
 	}

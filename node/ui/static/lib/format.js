@@ -45,10 +45,11 @@ export function moment(time) {
 export const schedule = ({ every, cron }) => (every ? `every ${duration(parseFloat(every))}` : cron ? cronText(cron) : 'on request');
 
 const zonePrefix = /^(?:CRON_)?TZ=(\S+)\s+/;
-const cronText = (cron) => `cron ${cron.replace(zonePrefix, '')} (${cron.match(zonePrefix)?.[1] ?? 'server time'})`;
+export const zoneOf = (cron) => cron.match(zonePrefix)?.[1];
+const cronText = (cron) => `cron ${cron.replace(zonePrefix, '')} (${zoneOf(cron) ?? 'server time'})`;
 
 // inZone gives a time zone to a cron expression that has none.
-export const inZone = (cron, zone) => (zonePrefix.test(cron) ? cron : `CRON_TZ=${zone} ${cron}`);
+export const inZone = (cron, zone) => (!zone || zonePrefix.test(cron) ? cron : `CRON_TZ=${zone} ${cron}`);
 
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 

@@ -3,7 +3,7 @@
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
-import { capitalized, schedule } from '../lib/format.js';
+import { capitalized, inZone, schedule, zoneOf } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { formatRate, lines, parseRate, rateFieldOf } from '../transfers/options.js';
 import { active, finishedOnce, mayDestroy } from './describe.js';
@@ -64,7 +64,7 @@ function fieldsFor(sync, values) {
   if (isCopy(sync)) return common;
   return [
     offering(scheduleField, sync.every, schedule(sync)),
-    values.schedule === 'cron' && { ...cronField, ...(sync.cron && { hint: 'In server time, unless it begins with CRON_TZ=ZONE' }) },
+    values.schedule === 'cron' && { ...cronField, ...(sync.cron && { hint: `In ${zoneOf(sync.cron) ?? 'server'} time, unless it begins with CRON_TZ=ZONE` }) },
     { name: 'include', label: 'Only these files', hint: 'One pattern per line, such as *.csv; empty for all files', ...patterns },
     { name: 'exclude', label: 'Except these files', ...patterns },
     !sync.removeSource && deletesField,
@@ -82,7 +82,7 @@ function needsReview(sync, values) {
 
 const messageOf = (sync, values) => ({
   name: sync.name,
-  ...(sync.cron && values.schedule === 'cron' ? { cron: values.cron.trim() } : scheduleOf(values)), // an expression keeps its time zone
+  ...(sync.cron && values.schedule === 'cron' ? { cron: inZone(values.cron.trim(), zoneOf(sync.cron)) } : scheduleOf(values)), // an expression keeps its time zone
   ifExists: values.ifExists,
   delete: values.deletes || undefined,
   filter: { include: lines(values.include), exclude: lines(values.exclude) },
