@@ -17,6 +17,9 @@ func (p *planner) withhold(ctx context.Context, page *syncs.Page) error {
 	if err != nil {
 		return err
 	}
+	if err := p.lister.FailBlockedDoneFiles(ctx, found); err != nil {
+		return err
+	}
 	p.rules.Withhold(page, found)
 	return nil
 }

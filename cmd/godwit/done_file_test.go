@@ -50,6 +50,26 @@ func TestDoneFiles(t *testing.T) {
 			after:    "b/x.csv=1 a/x.xml=2 a/x.ok= b/y=3 b/y.ok= b/x.xml=other",
 		},
 		{
+			name:     "a file stays if its marker cannot follow",
+			before:   "a/x=1 a/x.ok=new b/x.ok=old a/y=2 a/y.ok=same b/y.ok=same",
+			commands: move + "{name}.ok",
+			code:     7,
+			says:     `another "x.ok"`,
+			after:    "a/x=1 a/x.ok=new b/x.ok=old b/y=2 b/y.ok=same",
+		},
+		{
+			name:     "a marker that may replace another",
+			before:   "a/x=1 a/x.ok=new b/x.ok=older",
+			commands: move + "{name}.ok --if-exists overwrite",
+			after:    "a/ b/x=1 b/x.ok=new",
+		},
+		{
+			name:     "the warning explains the stem",
+			before:   "a/t.tar.gz=1 a/t.ok= b/",
+			commands: move + "{stem}.ok",
+			says:     "(a.tar.ok for a.tar.gz)",
+		},
+		{
 			name:     "a skipped file keeps its marker",
 			before:   "a/x=1 a/x.ok= b/x=other",
 			commands: move + "{stem}.ok --if-exists skip",

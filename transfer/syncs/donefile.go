@@ -84,6 +84,15 @@ func (p DonePattern) For(file string) []string {
 	return []string{folder + p.prefix + name + p.suffix}
 }
 
+// withExample returns the pattern for a message, which shows that a stem lacks only the last extension.
+func (p DonePattern) withExample() string {
+	text := p.prefix + p.variable + p.suffix
+	if p.variable != stemVariable {
+		return text
+	}
+	return text + " (" + p.prefix + "a.tar" + p.suffix + " for a.tar.gz)"
+}
+
 // scope returns the text with which the paths of all files of a done file begin.
 func (p DonePattern) scope(doneFile string) string {
 	folder, name := path.Split(doneFile)

@@ -58,7 +58,7 @@ func (r *Rules) requireDoneFile(e *Entry, found map[string]File) {
 		return
 	}
 	err := *failed.Err
-	err.Message = "cannot look up its marker: " + err.Message
+	err.Message = "cannot use its marker: " + err.Message
 	e.Run = r.Run
 	e.Fail(&err)
 }

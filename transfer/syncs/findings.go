@@ -61,7 +61,8 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		}
 	}
 	if run.Counts.Unpaired > 0 {
-		add("--done-file leaves %s for a later run: a file needs its marker %s, and a marker needs a file", files(run.Counts.Unpaired), spec.DoneFile)
+		add("--done-file leaves %s for a later run: a file needs its marker %s, and a marker needs a file; "+
+			"'godwit check SRC DST --one-way' lists what has not arrived", files(run.Counts.Unpaired), parseDonePattern(spec.DoneFile).withExample())
 	}
 	if run.Counts.Stripped > 0 {
 		add("the move has left behind attributes of %s, such as tags, metadata or the storage class, "+
