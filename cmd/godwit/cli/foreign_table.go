@@ -97,6 +97,8 @@ var flagHints = []flagHint{
 	{"max-time", "", "use --timeout 10m"},
 	{"m", "put", "use --timeout 10m"},
 	{"t", "get", "use --retries 5"},
+	{"failed", "sync", "omit it: every run retries the failed files; for only those, a named sync has 'godwit sync run NAME --failed'"},
+	{"listen", "serve", "use --api-addr"},
 	{"retry tries max-tries low-level-retries", "", "use --retries 5"},
 	{"bwlimit", "", "use --limit-rate 5000K for the 5000 of rsync and rclone: a plain number means bytes per second"},
 	{"max-download-limit", "", "use --limit-rate 10M, in bytes per second"},

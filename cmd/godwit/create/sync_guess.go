@@ -26,7 +26,11 @@ func (c *syncCommand) refuseGuessedCommand(ctx context.Context, word, name strin
 	}
 	hint := "see 'godwit sync --help'"
 	if similar := cli.SimilarCommands(cmd, word); len(similar) > 0 {
-		hint = fmt.Sprintf("did you mean '%s'?", cli.CorrectedCommand(cmd, similar[0], []string{name}))
+		line := cli.CorrectedCommand(cmd, similar[0], []string{name})
+		if word == "retry" {
+			line += " --failed"
+		}
+		hint = fmt.Sprintf("did you mean '%s'?", line)
 	}
 	return cli.Usagef("there is no command or folder %q; %s", word, hint)
 }

@@ -19,7 +19,8 @@ func newSyncSet(a *cli.App) *cobra.Command {
 		Use:   "set NAME",
 		Short: "Change some settings of a sync, and keep the others",
 		Long: `Change the given settings, and keep the others, the index and the history. No run is started.
-A repeatable flag such as --exclude replaces the whole list.
+A repeatable flag such as --exclude replaces the whole list. A sync that deletes or moves files
+drops exclusions only with --unset exclude.
 
 To change the source, a key, a certificate or a proxy, use 'godwit sync create --replace'.`,
 		Example: `  godwit sync set nightly --cron '0 4 * * *' --server http://127.0.0.1:7480
@@ -48,6 +49,9 @@ func (c *syncCommand) setSync(ctx context.Context, s *session.Session, name stri
 	}
 	values, err := c.newValues(ctx, old)
 	if err != nil {
+		return err
+	}
+	if err := c.checkDestruction(old, values, fields); err != nil {
 		return err
 	}
 	m, err := s.UpdateSync(ctx, values, fields...)

@@ -26,8 +26,8 @@ var settingFields = map[string]string{
 	"done-file":           "done_file",
 	"empty-dirs":          "empty_dirs",
 	"every":               "every",
-	"exclude":             "filter.exclude",
-	"exclude-from":        "filter.exclude",
+	"exclude":             excludeField,
+	"exclude-from":        excludeField,
 	"exec":                "exec",
 	"files-from":          "filter.files",
 	"header":              "*.headers",
@@ -76,8 +76,7 @@ func (inv *invocation) changedFields(old *pb.Transfer) ([]string, error) {
 			fields = append(fields, field)
 		}
 	}
-	for _, name := range strings.FieldsFunc(strings.Join(inv.unset, ","), func(r rune) bool { return r == ',' }) {
-		name = strings.TrimPrefix(name, "--")
+	for _, name := range inv.unsetNames() {
 		if err := inv.checkUnset(name); err != nil {
 			return nil, err
 		}
@@ -89,11 +88,21 @@ func (inv *invocation) changedFields(old *pb.Transfer) ([]string, error) {
 	return forEachEnd(fields, old)
 }
 
+// unsetNames returns the flags that --unset names.
+func (inv *invocation) unsetNames() []string {
+	names := strings.FieldsFunc(strings.Join(inv.unset, ","), func(r rune) bool { return r == ',' })
+	for i, name := range names {
+		names[i] = strings.TrimPrefix(name, "--")
+	}
+	return names
+}
+
 func (inv *invocation) checkUnset(name string) error {
 	field := settingFields[name]
 	switch {
 	case field == "" || name == "webhook-secret-file":
 		return cli.Usagef("--unset: %q is not a flag of this command that has a default", name)
+	case field == excludeField && (inv.isTyped("exclude") || inv.isTyped("exclude-from")): // replaces the list
 	case slices.ContainsFunc(inv.givenFlags(), func(f flag) bool { return settingFields[f.name] == field }):
 		return cli.Usagef("--%s is both given and unset", name)
 	case name == "storage-class":
