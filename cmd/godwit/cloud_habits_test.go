@@ -52,6 +52,7 @@ func TestPastedSASURL(t *testing.T) {
 		{2, command, []string{"cp", "-r", out, folder}},
 		{2, command, []string{"rm", "-r", "--yes", folder}},
 		{1, `write "azure:in/*"`, []string{"cp", fake.Endpoint + "/bucket/in/*" + query, out}},
+		{2, "backslash into a slash", []string{"cp", file, fake.Endpoint + "/bucket/in%5Cf" + query}},
 		{1, "names no blob", []string{"cp", file, fake.Endpoint + "/" + query}},
 		{2, "remote create", []string{"mv", file, folder}},
 		{2, "remote create", []string{"cp", file, folder, "--if-exists", "skip"}},

@@ -52,7 +52,7 @@ func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
 	for _, c := range []struct{ command, want string }{
 		{"get -fsSL $URL/404?token=sesame $DIR/a", "$URL/404: the server responded with 404 Not Found [http.status]\n  Check the URL.\n"},
 		{"get -q $URL/418 $DIR/b", "$URL/418: the server responded with 418 I'm a teapot [http.status]\n"},
-		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: the server responded with 403 Forbidden [http.status]\n  Check that the login has permission, and that a signed URL or the cookies have not expired.\n"},
+		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: the server responded with 403 Forbidden [http.status]\n  Check that the login has permission, and that a signed URL or the cookies have not expired. Quote a signed URL, because a shell may change it at & or %.\n"},
 		{"get -q https://$HOST/a $DIR/d --retries 0 --timeout 1d", "https://$HOST/a: the server $HOST responds with plain HTTP, not TLS; use http:// [tls.handshake]\n"},
 		{"get -q $URL/a $DIR/mine", "$DIR/mine already exists [dest.exists]\n  To keep it, pass --if-exists skip. To replace it with $URL/a, pass --if-exists overwrite, or --if-newer to do so only if the source has changed.\n"},
 		{"get -q $URL/401 $DIR/g -u ann:pw", "$URL/401: the server responded with 401 Unauthorized [http.status]\n  The server has refused the login: check the value of --user.\n"},

@@ -175,7 +175,8 @@ func adviceForStatus(t *pb.Transfer) string {
 	case status == "UNAUTHORIZED":
 		return fmt.Sprintf("The server requires a valid login: pass %suser USER:PASSWORD, or a token with %[1]sheader.", flagPrefix(t, t.GetError().GetMessage()))
 	case status == "FORBIDDEN":
-		return "Check that the login has permission, and that a signed URL or the cookies have not expired."
+		return "Check that the login has permission, and that a signed URL or the cookies have not expired. " +
+			"Quote a signed URL, because a shell may change it at & or %."
 	case sends && (status == "METHOD_NOT_ALLOWED" || status == "NOT_IMPLEMENTED"):
 		return "The server does not accept " + t.GetMethod() + " at this URL: check the URL, or choose another --method or --protocol."
 	case sends && (status == "NOT_FOUND" || status == "CONFLICT"):

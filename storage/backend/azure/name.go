@@ -8,6 +8,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"godwit/storage/backend/objstore"
+	"godwit/transfer/sasurl"
 )
 
 // maxKey is the limit for the name of a blob, in characters.
@@ -34,10 +35,8 @@ func (c *client) object(name string) (object, error) {
 		problem = "Azure accepts only names in UTF-8; rename or exclude the file"
 	case utf8.RuneCountInString(key) > maxKey:
 		problem = "Azure accepts no name of more than 1024 characters; rename or exclude the file"
-	case strings.Contains(key, `\`):
-		problem = "Azure turns a backslash into a slash; rename or exclude the file"
-	case strings.Contains(key+"/", "./"):
-		problem = "Azure drops the dot at the end of the name of a file or folder; rename or exclude it"
+	case sasurl.NameProblem(key) != "":
+		problem = sasurl.NameProblem(key)
 	default:
 		return object{client: c, name: name, api: parent.NewBlockBlobClient(key)}, nil
 	}

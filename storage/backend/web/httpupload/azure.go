@@ -23,6 +23,9 @@ func prepareBlob(d *upload.Upload, header http.Header) *upload.Failure {
 	if !ok || d.Method != http.MethodPut {
 		return nil
 	}
+	if problem := sasurl.NameProblem(signed.Path); problem != "" {
+		return &upload.Failure{Err: errcode.Errorf(errcode.PathInvalid, "%s", problem)}
+	}
 	if d.Size > maxBlob {
 		return &upload.Failure{Err: errcode.Errorf(errcode.UploadTooLarge, "Azure accepts at most 5000 MiB in one request; %s", signed.Advice())}
 	}
@@ -45,7 +48,7 @@ func explainBlob(d *upload.Upload, reply *Reply, e *errcode.Error) {
 	case signed.Path == "":
 		e.Message += "; the URL names no blob, so end its path with CONTAINER/ or CONTAINER/NAME, before the question mark"
 	case reply.Status == http.StatusForbidden:
-		e.Message += "; check that the SAS has not expired, covers this name, and has the permission to write (w)"
+		e.Message += "; check that the SAS was pasted unchanged, has not expired, covers this name, and has the permission to write (w)"
 	case reply.Status == http.StatusBadRequest, reply.Status == http.StatusRequestEntityTooLarge:
 		e.Message += "; " + signed.Advice()
 	}
