@@ -35,6 +35,7 @@ var schemes = []*Scheme{
 		Lists:          true,
 		Removes:        true,
 		MinPart:        64 << 10,
+		ChangesNames:   true,
 		StorageClasses: "Hot Cool Cold Archive",
 	},
 	{
@@ -208,6 +209,8 @@ type Scheme struct {
 	MinPart int64
 	// SecretUploads means that the id of an upload is enough to write to it, so that records seal the id.
 	SecretUploads bool
+	// ChangesNames means that the store changes backslashes and final dots in names.
+	ChangesNames bool
 	// InPlace means that a file can be written under its final name, on request.
 	InPlace bool
 	// Lists and Removes mean that folders can be listed, and files removed.

@@ -7,6 +7,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/sasurl"
 )
 
 const (
@@ -51,6 +52,9 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 	err := checkAt(r.SourceScheme, path)
 	if err == nil {
 		err = checkAt(r.DestinationScheme, path)
+	}
+	if err == nil && r.DestinationScheme.ChangesNames && sasurl.NameProblem(path) != "" {
+		err = errcode.Errorf(errcode.PathInvalid, "%s", sasurl.NameProblem(path))
 	}
 	tooLong := func(name string) bool { return len(name) > maxName }
 	if err == nil && r.Folders && tooLong(path) && slices.ContainsFunc(strings.Split(path, "/"), tooLong) {

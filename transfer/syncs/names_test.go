@@ -15,3 +15,14 @@ func TestNameThatFTPServersGarbleIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanRefusesNamesThatAzureWouldChange(t *testing.T) {
+	for destination, refused := range map[string]bool{"az://container/": true, "s3://bucket/": false} {
+		rules := Rules{SourceScheme: place.SchemeOf("gs://bucket/"), DestinationScheme: place.SchemeOf(destination)}
+		for _, path := range []string{"file.", `a\b`, "d./x"} {
+			if err := rules.CheckPath(path); (err != nil) != refused {
+				t.Errorf("%s in %s: got %v, want refused = %v", path, destination, err, refused)
+			}
+		}
+	}
+}
