@@ -15,12 +15,16 @@ import (
 // Each method asserts the type of its response, which the compiler cannot check. A server that
 // responds to every request with an empty message exercises all the assertions.
 func TestAnswersHaveTheExpectedTypes(t *testing.T) {
-	empty := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/proto")
+	empty := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		encoding := r.Header.Get("Content-Type")
+		w.Header().Set("Content-Type", encoding)
+		if encoding == "application/json" {
+			w.Write([]byte("{}"))
+		}
 	}))
 	defer empty.Close()
 	c := reflect.ValueOf(connectTo(t, empty.URL))
-	streams := []string{"Content", "Entries", "SyncEntries", "SyncRunEntries", "VerifySync", "ComparePlaces", "PlanRemoval"}
+	streams := []string{"Content", "Entries", "SyncChanges", "SyncEntries", "SyncRunEntries", "VerifySync", "ComparePlaces", "PlanRemoval"}
 	called := 0
 	for m, method := range c.Methods() {
 		// These return only after certain responses, or read streams.

@@ -20,7 +20,7 @@ func TestEveryFlagHasOneRow(t *testing.T) {
 				if f.in == 0 || f.common&^f.in != 0 {
 					t.Errorf("--%s is in the commands %b, and common in %b", f.name, f.in, f.common)
 				}
-				if f.in&k != 0 {
+				if f.isIn(k) {
 					rows[f.name]++
 				}
 			}
