@@ -22,6 +22,7 @@ const (
 	codeNoPrivilege        = "42501"
 	codeNoTable            = "42P01"
 	codeTableExists        = "42P07"
+	codeNoUniqueKey        = "42P10"
 	codeNoSetting          = "42704"
 	codeDiskFull           = "53100"
 	codeTooManyConnections = "53300"
@@ -111,6 +112,8 @@ func requestFailure(err error) *failure {
 		return &failure{storage.ErrFull, err}
 	case codeNoTable, codeNoSchema:
 		return &failure{storage.ErrUnavailable, fmt.Errorf("the state was removed from the database, and must be restored: %w", err)}
+	case codeNoUniqueKey:
+		return &failure{storage.ErrUnavailable, fmt.Errorf("godwit_records has no primary key; let pg_restore finish, or restore again: %w", err)}
 	case codeLockTimeout, codeQueryCanceled:
 		return &failure{storage.ErrUnavailable, err}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	insertRecord = `INSERT INTO {schema}.godwit_records (key, version, body) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`
+	insertRecord = `INSERT INTO {schema}.godwit_records (key, version, body) VALUES ($1, $2, $3) ON CONFLICT (key) DO NOTHING`
 	updateRecord = `UPDATE {schema}.godwit_records SET version = $2, body = $3 WHERE key = $1 AND version = $4`
 	deleteRecord = `DELETE FROM {schema}.godwit_records WHERE key = $1 AND version = $2`
 	findRecord   = `SELECT key FROM {schema}.godwit_records WHERE key = $1`

@@ -151,6 +151,14 @@ func TestSchemas(t *testing.T) {
 	wantError(t, create(t.Context(), one, "k"), storage.ErrUnavailable, "was removed")
 }
 
+func TestTableWithoutPrimaryKeyGetsNoDuplicates(t *testing.T) {
+	server := shared(t)
+	s := open(t, fresh(server.Addr))
+	check(t, create(t.Context(), s, "k"))
+	execute(t, server, "ALTER TABLE "+s.schema+".godwit_records DROP CONSTRAINT godwit_records_pkey")
+	wantError(t, create(t.Context(), s, "k"), storage.ErrUnavailable, "pg_restore")
+}
+
 func TestRefusals(t *testing.T) { checkRefusals(t, fresh(shared(t).Addr)) }
 
 func checkRefusals(t *testing.T, url string) {
