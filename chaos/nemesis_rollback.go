@@ -34,7 +34,7 @@ func strikeRollback(m *mix, dice *mathrand.Rand) *strike {
 	if !m.replica.freeze() {
 		return nil
 	}
-	promote := func(ctx context.Context) error {
+	promote := func(ctx context.Context) error { //nolint:unparam // the type undo has this result
 		m.replica.promote()
 		m.replica.release(ctx)
 		return nil

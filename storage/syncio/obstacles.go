@@ -39,7 +39,7 @@ func (p *pair) explainFailure(err *errcode.Error) *errcode.Error {
 func inTheWay(rules *syncs.Rules, what string) *errcode.Error {
 	remedy := "; remove it"
 	if rules.Delete == "" && !rules.RemoveSource {
-		remedy += ", or let 'godwit sync --delete' do that"
+		remedy += ", or let 'godwit sync --delete' do that if this sync wrote it"
 	}
 	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
 }

@@ -36,7 +36,7 @@ func listedPatterns(lines []string) (patterns []string) {
 func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {
 		if !utf8.ValidString(text) {
-			return cli.Usagef("%s is not UTF-8; select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
+			return cli.Usagef("%s is not UTF-8; save its list as UTF-8, or select such a name with a pattern that has ? for each other byte", cli.ShownPath(text))
 		}
 	}
 	patterns := syncs.Patterns{Filter: syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}}
