@@ -153,6 +153,7 @@ func detailOf(t *testing.T, err error) *pb.Error {
 
 // TestURLsAreSentAsGiven looks at the request line that the origin gets.
 func TestURLsAreSentAsGiven(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	var got atomic.Value
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

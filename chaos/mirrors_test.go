@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"godwit/client"
+	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -122,6 +123,7 @@ func TestMirrors(t *testing.T) {
 // TestRedirects redirects a download to a different origin. The content arrives, and no credentials
 // are sent to that origin.
 func TestRedirects(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	first := webtest.New(t, webtest.Options{Size: contentSize, Seed: 1})
 	second := webtest.New(t, webtest.Options{Size: contentSize, Seed: 1})

@@ -174,6 +174,7 @@ func (s *server) code(procedure, body string) string {
 
 // TestIdempotence repeats and contradicts requests.
 func TestIdempotence(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	finish := make(chan struct{})
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 14, Behavior: webtest.Behavior{

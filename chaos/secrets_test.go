@@ -145,6 +145,7 @@ func TestSecretsOfCommands(t *testing.T) {
 // TestWrongSecretsKey starts a server with a different key than its records were sealed with. The
 // transfers that need the key report that, and the server keeps running.
 func TestWrongSecretsKey(t *testing.T) {
+	speedtest.Full(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 13})
 	s := serve(t, nil)

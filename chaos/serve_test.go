@@ -135,6 +135,7 @@ func TestServeRefuses(t *testing.T) {
 // TestDiskFull downloads to a disk that is too small. No truncated file is published, the reason is
 // shown, and the download resumes when space is free.
 func TestDiskFull(t *testing.T) {
+	speedtest.Full(t)
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("a small disk can be made on Linux by root only")
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 func TestAnErrorNamesAllServers(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	gone := unusedURL(t)
 	bad := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusBadGateway)

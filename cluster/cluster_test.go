@@ -127,7 +127,7 @@ func TestHostThatVanishesIsDeadButNotGone(t *testing.T) {
 }
 
 func TestPartitionHeals(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for _, tc := range []struct {
 		name  string
 		lasts time.Duration

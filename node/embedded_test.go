@@ -100,7 +100,7 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 }
 
 func TestTheNextTakesOver(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 48 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
 	dir := t.TempDir()

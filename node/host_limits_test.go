@@ -126,7 +126,7 @@ func TestRequestRateOfARemoteReachesQueuedWork(t *testing.T) {
 }
 
 func TestHostsAndMetricsNameTheLimit(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	simulate(t, func(s *simulation) {
 		server := s.countingServer()
 		c := s.client(s.start("10.0.0.1", func(cfg *config.Config) {

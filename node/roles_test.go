@@ -194,7 +194,7 @@ func (p routeCall) refusal(t *testing.T, n *Node, token, namespace string) strin
 }
 
 func TestEveryRouteForEveryRoleAndNamespace(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	n := startNode(t, withRootToken(t, config.Config{}))
 	addNamespaces(t, n, &pb.Namespace{Name: "own"}, &pb.Namespace{Name: "foreign"})

@@ -72,7 +72,7 @@ func TestIdleClusterOnlyReads(t *testing.T) {
 // TestIdleNodes checks that an unreachable idle node keeps its lease while it is alive. After its
 // death, it loses the lease as quickly as a working node would.
 func TestIdleNodes(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	inCluster(t, 1, 3, func(c *testCluster) {
 		settle(time.Minute)

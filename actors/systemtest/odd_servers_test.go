@@ -48,7 +48,7 @@ type oddServer struct {
 // TestOddServers fetches from servers that each have one defect. Either the resulting file is
 // correct, or the failure names the cause.
 func TestOddServers(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	servers := oddServers()
 	if len(servers) < 40 {

@@ -215,7 +215,7 @@ func TestShareChangedResult(t *testing.T) {
 // TestShareLittleMemory makes transfers to S3 wait for the transfer that fetches their content. The
 // waiting transfers must leave enough memory for the parts of that transfer.
 func TestShareLittleMemory(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	const size, n = 11 << 20, 5
 	w := newWorld(t, "s3", size)

@@ -34,7 +34,7 @@ func (b *bubble) createMany(sys *actors.System, n int) []string {
 // TestThousand submits a thousand transfers together. All complete, and the number of running
 // transfers never exceeds the slots.
 func TestThousand(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly

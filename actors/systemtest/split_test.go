@@ -53,7 +53,7 @@ func (c *testCluster) accept(a, b, id string, start bool) (by string) {
 // TestClusterSplit cuts a cluster in two. Each half accepts and runs transfers for the shards that
 // it owns.
 func TestClusterSplit(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.split("n1", "n2")

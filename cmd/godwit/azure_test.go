@@ -49,7 +49,7 @@ func TestAzureFoldersGoWithTheirFiles(t *testing.T) {
 
 // The ids of another tool's blocks are too short to tell their parts, so the record has to.
 func TestAzureResumesBesideOtherBlocks(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	var fake azuretest.Fake
 	fake.CreateContainers("box")

@@ -170,7 +170,7 @@ func TestWildcardsAndFoldersOnEveryPlace(t *testing.T) {
 }
 
 func TestCopyOfAFolderLeavesSyncsAsTheyWere(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	t.Chdir(speedtest.MemoryDir(t))
 	writeFiles(t, "a", map[string]string{"x": "1", "slow": strings.Repeat("2", 300_000)})

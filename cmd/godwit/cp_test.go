@@ -66,7 +66,7 @@ func noise(seed byte, size int) []byte {
 func md5Flag(content []byte) string { return fmt.Sprintf("--checksum=md5:%x", md5.Sum(content)) }
 
 func TestCopyEveryPair(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	content := noise(1, 300_000)
 	destinations := placetest.Destinations(t, t.TempDir(), w.s3)
@@ -252,7 +252,7 @@ func TestCopyRefuses(t *testing.T) {
 }
 
 func TestServerCopiesInsideS3(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	small := noise(1, 1000)
 	large := noise(2, 5<<20+1)
 	refuse := func(call s3test.Call) s3test.Fault {

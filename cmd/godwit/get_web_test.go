@@ -125,7 +125,7 @@ func TestGetFollowsRedirectsWithLogins(t *testing.T) {
 }
 
 func TestGetFTPThroughAGateway(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	proxy := site(t, func(w http.ResponseWriter, r *http.Request) {
 		user, password, _ := r.BasicAuth()
 		switch r.URL.Path {

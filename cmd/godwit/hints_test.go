@@ -48,7 +48,7 @@ func checkAdvice(t *testing.T, cmd *cobra.Command, advice string) {
 }
 
 func TestHintsNameOnlyWhatTheCommandAccepts(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	a := &cli.App{Lookup: noVariables}
 	root := newRoot(a)
 	commands := []*cobra.Command{root}

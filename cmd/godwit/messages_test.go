@@ -209,7 +209,7 @@ func (s stopAt) Write(p []byte) (int, error) {
 }
 
 func TestCompletionWaitSaysWhyItsTaskIsPending(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	url := statusServer(t)
 	w.godwit(t, 0, "completion", "create", "g", "--webhook", url+"/503")

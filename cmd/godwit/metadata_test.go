@@ -185,7 +185,7 @@ func statCopy(t *testing.T, path ...string) fs.FileInfo {
 }
 
 func TestModificationTimesTravel(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	from := t.TempDir()
 	modified := time.Unix(1_000_000_000, 123_456_700)
@@ -228,7 +228,7 @@ func TestModificationTimesTravel(t *testing.T) {
 }
 
 func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	server := w.destination(t, "sftp")
 	modes := map[string]fs.FileMode{"large": 0o400}

@@ -22,7 +22,7 @@ func mustStat(t *testing.T, path string) fs.FileInfo {
 }
 
 func TestMoveWithinOnePlaceIsARename(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	for _, p := range placetest.Destinations(t, t.TempDir(), w.s3) {
 		if p.Folder == "" {

@@ -15,7 +15,7 @@ import (
 )
 
 func TestMoveRemovesOnlyProvenSources(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	destinations := placetest.Destinations(t, t.TempDir(), w.s3)
 	for i, from := range placetest.Sources(t, t.TempDir()) {

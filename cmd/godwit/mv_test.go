@@ -9,7 +9,7 @@ import (
 // TestMovesOfOtherTools has the situations in which rclone, the AWS CLI and rsync test moving, and the states in
 // which those tools end. They replace files by default, which godwit does only on request.
 func TestMovesOfOtherTools(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	playSituations(t, []situation{
 		// rclone, fs/sync
 		{
@@ -186,7 +186,7 @@ func TestMovesOfOtherTools(t *testing.T) {
 }
 
 func TestMove(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	playSituations(t, []situation{
 		{
 			name:     "folder named with a dot stays",

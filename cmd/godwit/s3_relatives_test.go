@@ -54,7 +54,7 @@ func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
 }
 
 func TestStoredChecksumVerifiesDownload(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for _, size := range []int{5, syncs.LargeFile + 1} {
 		w := newCopyWorld(t)
 		content := make([]byte, size)
@@ -80,7 +80,7 @@ func TestStoredChecksumVerifiesDownload(t *testing.T) {
 
 // The first page never comes, so only the timeout ends its request within the time of a test.
 func TestFirstByteTimeoutAppliesToBucketListings(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	placetest.PutObject(t, w.s3, "bucket/a/f", []byte("x"))
 	var stalls atomic.Bool

@@ -56,7 +56,7 @@ func TestRequestsForLargeFileOfSync(t *testing.T) {
 }
 
 func TestSyncSendsPartsInsteadOfOneLargeRequest(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	from, content := largeFolder(t)
 	for name, c := range map[string]struct {
 		flags []string

@@ -137,7 +137,7 @@ func TestSyncComparesUnknownObjects(t *testing.T) {
 }
 
 func TestStaleMD5OfABlob(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newCopyWorld(t)
 	fake := azuretest.Start(t, "box")
 	t.Setenv("AZURE_STORAGE_CONNECTION_STRING", azuretest.ConnectionString(fake.Endpoint))

@@ -112,7 +112,7 @@ func TestThrottlingIsNeitherSuccessNorAbsence(t *testing.T) {
 }
 
 func TestUnlistedWildcardDoesNotStopOtherSources(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	w := newThrottledWorld(t)
 	w.throttle("List", 1, math.MaxInt32, "")
 	out := w.cp(t, 7, "--retries", "0", "s3://bucket/d/a*", "d/b", "out/")

@@ -200,7 +200,7 @@ func TestBeginRetryWithoutPermission(t *testing.T) {
 
 // A part is repeated from its buffer: the source is read once.
 func TestPartIsRepeatedFromMemory(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	content := strings.Repeat("part ", 1<<18)
 	for name, fault := range map[string]s3test.Fault{
@@ -389,7 +389,7 @@ func TestCompleteOnAFolder(t *testing.T) {
 }
 
 func TestPartOfAnAbortedUploadWithoutAResponse(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	f := s3test.NewFake(t)
 	os := openObjects(t, s3.Config{Endpoint: f.Endpoint})

@@ -56,7 +56,7 @@ func TestProbeFindsLyingServer(t *testing.T) {
 }
 
 func TestProbeOnFake(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	f := s3test.NewFake(t)
 	cfg := s3.Config{Endpoint: f.Endpoint, Bucket: "bucket"}

@@ -293,7 +293,7 @@ func simulateSeed(seed uint64, s scenario, broken brokenRule) string {
 
 // TestBrokenRulesAreFound breaks one rule at a time, to prove that the simulation finds errors.
 func TestBrokenRulesAreFound(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	for name, tc := range map[string]struct {
 		scenario scenario
 		rule     brokenRule

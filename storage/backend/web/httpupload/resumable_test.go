@@ -276,7 +276,7 @@ func TestResumableUploadLosesReplies(t *testing.T) {
 }
 
 func TestResumableUploadIsForgotten(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
 		for _, status := range []int{http.StatusNotFound, http.StatusGone} {

@@ -228,7 +228,7 @@ func TestTusPartsAreOfUse(t *testing.T) {
 
 // Parts that the server has are not sent again, whichever node resumes the upload.
 func TestTusPartsAfterFailures(t *testing.T) {
-	speedtest.Slow(t)
+	speedtest.Full(t)
 	t.Parallel()
 	for name, faults := range map[string]resumabletest.Faults{
 		"cuts":             {CutAfter: 300_000, CutTimes: 30},
