@@ -33,6 +33,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if o.serveDiscard {
 		return serveDiscard(ctx)
 	}
+	if o.callAPI > 0 {
+		return callAPI(ctx, os.Getenv("GODWIT_SERVER"), o.callAPI, os.Stdin)
+	}
 	s, err := newStage(ctx, o, stderr)
 	defer s.close()
 	if err != nil {

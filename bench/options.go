@@ -43,6 +43,8 @@ type options struct {
 	transfers int
 	// serveDiscard is set in the process that is the discarding S3 server.
 	serveDiscard bool
+	// callAPI is set in the process that calls a service: the number of transfers in each call.
+	callAPI int
 }
 
 // parseOptions reads the command line.
@@ -67,6 +69,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&o.godwit, "godwit", "", "`binary` to measure (default: built from ./cmd/godwit)")
 	fs.StringVar(&o.against, "against", "", "compare with the godwit of this git `revision`, or with the binary at this absolute path, instead of other tools")
 	fs.BoolVar(&o.serveDiscard, serveDiscardFlag, false, "internal: be the S3 server that discards")
+	fs.IntVar(&o.callAPI, "call-api", 0, "internal: hand the list on standard input to a service, `n` downloads in each call")
 	if err := fs.Parse(args); err != nil {
 		return options{}, err
 	}

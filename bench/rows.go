@@ -148,7 +148,7 @@ func batchRows() []row {
 			files: manyFiles(10_000, 64*kib),
 			from:  web,
 			to:    local,
-			tools: batchTools(16),
+			tools: append(batchTools(16), apiTool("CreateTransfers", 1000), apiTool("single calls", 1)),
 		},
 		{
 			name:  "parallel",
@@ -171,6 +171,15 @@ func treeRows() []row {
 			from:  local,
 			to:    local,
 			tools: []tool{godwitSync, synced(rcloneSync), synced(rsync)},
+		},
+		{
+			name:      "local-unchanged",
+			title:     "Go's src between local folders, unchanged",
+			files:     goSource("src"),
+			from:      local,
+			to:        local,
+			tools:     []tool{godwitSync, synced(rcloneSync), synced(rsync)},
+			unchanged: true,
 		},
 		{
 			name:  "sync",

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"syscall"
 )
@@ -101,6 +102,9 @@ func (r row) prepare(ctx context.Context, s *stage, scale float64) (work workloa
 	result := filepath.Join(s.files, "result")
 	work.state = filepath.Join(s.files, "state")
 	work.cert = s.cert.certFile
+	if work.self, err = os.Executable(); err != nil {
+		return work, err
+	}
 	if err := errors.Join(makeEmpty(source), makeEmpty(result), r.files(ctx, source, scale)); err != nil {
 		return work, fmt.Errorf("make test files: %w", err)
 	}

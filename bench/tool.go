@@ -18,6 +18,8 @@ type workload struct {
 	state string
 	// cert is the PEM file of the origin's CA.
 	cert string
+	// self is the path of this program.
+	self string
 	// lists maps each tool to its input file, which lists the URLs of the files.
 	lists map[string]string
 }

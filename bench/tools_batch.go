@@ -41,15 +41,33 @@ func batchTools(parallel int) []tool {
 
 // parallelTools returns tools that fetch 64 files at a time. godwit uses a node with 64 slots.
 func parallelTools() []tool {
-	script := `"$1" serve --slots 64 --data-dir "$2" --file-root "$3" --egress-allow 127.0.0.0/8 --api-addr 127.0.0.1:0 >"$2/address" &
+	served := tool{"godwit serve --slots 64", []string{"godwit"}, func(p programs, work workload) []string {
+		return withService(p, work, 64, p["godwit"], "get", "-q", "--no-progress", "-i", "-", work.to.url)
+	}}
+	return append([]tool{served}, batchTools(64)[1:]...)
+}
+
+// apiTool returns a program that creates the downloads on a service, perCall in each call.
+func apiTool(method string, perCall int) tool {
+	return tool{"godwit serve, " + method, []string{"godwit"}, func(p programs, work workload) []string {
+		return withService(p, work, 32, work.self, "-call-api", strconv.Itoa(perCall))
+	}}
+}
+
+// withService returns a command line that starts a node, runs a caller and stops the node. The
+// caller gets the address in GODWIT_SERVER, and the list of downloads on standard input.
+func withService(p programs, work workload, slots int, caller ...string) []string {
+	script := `godwit=$1 state=$2 out=$3 list=$4 slots=$5
+		shift 5
+		"$godwit" serve --slots "$slots" --data-dir "$state" --file-root "$out" --egress-allow 127.0.0.0/8 \
+			--api-addr 127.0.0.1:0 >"$state/address" 2>"$state/node.log" &
 		node=$!
-		until [ -s "$2/address" ]; do sleep 0.01; done
-		"$1" get -q --no-progress --server "$(cat "$2/address")" -i "$4" "$3/"
+		until [ -s "$state/address" ]; do kill -0 $node && sleep 0.01 || exit; done
+		GODWIT_SERVER=$(cat "$state/address") "$@" <"$list"
 		status=$?
 		kill $node && wait $node && exit $status`
-	return append([]tool{{"godwit serve --slots 64", []string{"godwit"}, func(p programs, work workload) []string {
-		return shell(script, p["godwit"], work.state, work.to.folder, work.lists["godwit"])
-	}}}, batchTools(64)[1:]...)
+	args := []string{p["godwit"], work.state, work.to.folder, work.lists["godwit"], strconv.Itoa(slots)}
+	return shell(script, append(args, caller...)...)
 }
 
 // listFormats has the functions that format a line of an input file from a URL, a name and the
