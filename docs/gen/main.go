@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 
@@ -25,7 +26,7 @@ import (
 var templates embed.FS
 
 // generatedPages are the names of the pages in docs that have a template.
-var generatedPages = []string{"errors.md", "porting.md"}
+var generatedPages = []string{"errors.md", "dev/web-error-status.md"}
 
 func main() {
 	for _, name := range generatedPages {
@@ -46,8 +47,8 @@ func writePage(name string) error {
 
 // render executes the template of a page.
 func render(name string, codes codeList) ([]byte, error) {
-	file := name + ".tmpl"
-	t := template.New(file).Funcs(template.FuncMap{"listItem": listItem})
+	file := filepath.Base(name) + ".tmpl"
+	t := template.New(file).Funcs(template.FuncMap{"listItem": listItem, "outcome": outcome})
 	t, err := t.ParseFS(templates, file)
 	if err != nil {
 		return nil, err
@@ -75,37 +76,31 @@ func listItem(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// A codeList is the data of a template. Templates visit the groups of its methods in the order of
-// their keys.
+// outcome returns the exit code of an error, and for an error of the API its HTTP status and class.
+func outcome(c errcode.Info) string {
+	if c.HTTP == 0 {
+		return strconv.Itoa(c.Exit)
+	}
+	return fmt.Sprintf("%d/%d/%s", c.Exit, c.HTTP, c.Class)
+}
+
+// A codeList is the data of a template.
 type codeList []errcode.Info
 
-// ByExit groups the codes by exit code.
-func (l codeList) ByExit() map[int]codeList {
-	return groupBy(l, func(c errcode.Info) int { return c.Exit })
-}
-
-// ByKind groups the codes by the name of their class.
-func (l codeList) ByKind() map[string]codeList {
-	return groupBy(l, func(c errcode.Info) string { return c.Class.String() })
-}
-
-// ByHTTP groups the codes by the status of the API's response.
-func (l codeList) ByHTTP() map[int]codeList {
-	return groupBy(l, func(c errcode.Info) int { return c.HTTP })
+// WithCommandCodes returns the codes and those of the command line, in alphabetical order.
+func (l codeList) WithCommandCodes() codeList {
+	return slices.Concat(l, commandCodes).sorted()
 }
 
 // ByWebStatus groups the codes by their name in Windows.
 func (l codeList) ByWebStatus() map[string]codeList {
-	return groupBy(l, func(c errcode.Info) string { return c.WebStatus })
-}
-
-// groupBy returns the codes of each key in alphabetical order.
-func groupBy[K comparable](codes codeList, key func(errcode.Info) K) map[K]codeList {
-	sorted := slices.Clone(codes)
-	slices.SortFunc(sorted, func(a, b errcode.Info) int { return cmp.Compare(a.Code, b.Code) })
-	groups := map[K]codeList{}
-	for _, c := range sorted {
-		groups[key(c)] = append(groups[key(c)], c)
+	groups := map[string]codeList{}
+	for _, c := range l.sorted() {
+		groups[c.WebStatus] = append(groups[c.WebStatus], c)
 	}
 	return groups
+}
+
+func (l codeList) sorted() codeList {
+	return slices.SortedFunc(slices.Values(l), func(a, b errcode.Info) int { return cmp.Compare(a.Code, b.Code) })
 }

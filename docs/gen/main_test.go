@@ -28,7 +28,7 @@ func TestGeneratedPagesAreCurrent(t *testing.T) {
 	}
 }
 
-func TestCodesStandInTheirGroups(t *testing.T) {
+func TestCodesAreSorted(t *testing.T) {
 	codes := codeList{
 		{Code: "e", Class: errcode.Restart, Exit: 9, HTTP: 502, WebStatus: "TIMEOUT", Advice: "E."},
 		{Code: "d", Class: errcode.Transient, Exit: 1, HTTP: 502, WebStatus: "GONE", Advice: "D."},
@@ -37,13 +37,9 @@ func TestCodesStandInTheirGroups(t *testing.T) {
 		{Code: "a", Class: errcode.Restart, Exit: 1, HTTP: 502, WebStatus: "TIMEOUT", Advice: "A."},
 	}
 	for name, want := range map[string]string{
-		"errors.md": "### Exit code 1\n\n" +
-			"#### restart, HTTP 502\n\n- `a`: A.\n- `b`: B.\n\n" +
-			"#### restart, HTTP 504\n\n- `c`: C.\n\n" +
-			"#### transient, HTTP 502\n\n- `d`: D.\n\n" +
-			"### Exit code 9\n\n" +
-			"#### restart, HTTP 502\n\n- `e`: E.\n",
-		"porting.md": "| `GONE` | `b`, `d` |\n| `TIMEOUT` | `a`, `c`, `e` |\n",
+		"errors.md": "- `a` (1/502/restart): A.\n- `b` (1/502/restart): B.\n- `c` (1/504/restart): C.\n" +
+			"- `client.interrupted` (130): ",
+		"dev/web-error-status.md": "| `GONE` | `b`, `d` |\n| `TIMEOUT` | `a`, `c`, `e` |\n",
 	} {
 		if page := rendered(t, name, codes); !strings.Contains(page, want) {
 			t.Errorf("%s lacks\n%s\nin\n%s", name, want, page)
