@@ -17,6 +17,8 @@ var (
 	// end of the code.
 	shownCommand = regexp.MustCompile("(?m)(?:^|[`/ (])godwit ([a-z][^`|&;#<>\n)]*)")
 	shownFlag    = regexp.MustCompile(`^--?[a-zA-Z][a-z0-9-]*`)
+	// refusedFlag matches an example that shows the message for an unknown flag.
+	refusedFlag = regexp.MustCompile(`\$ godwit .*\ngodwit: unknown flag`)
 )
 
 // TestPagesShowCommandsThatExist checks that the subcommands and flags of all commands in the
@@ -38,6 +40,7 @@ func TestPagesShowCommandsThatExist(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := strings.ReplaceAll(string(content), "\\\n", " ")
+		text = refusedFlag.ReplaceAllString(text, "")
 		for _, code := range codeIn(text) {
 			for _, m := range shownCommand.FindAllStringSubmatch(code, -1) {
 				shown++
