@@ -73,8 +73,9 @@ func (g Guard) permit(ctx context.Context, use Use, url string) (context.Context
 			return ctx, nil, StoreError(err)
 		}
 		outer := ctx
+		lease := g.lease // the function would move all of g to the heap
 		ctx = storage.WithPrecondition(ctx, func() error {
-			if err := g.lease(outer, "write", name); err != nil {
+			if err := lease(outer, "write", name); err != nil {
 				return err
 			}
 			return storage.CheckPrecondition(outer)

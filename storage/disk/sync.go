@@ -1,10 +1,14 @@
 package disk
 
-import "os"
+import (
+	"os"
+	"syscall"
+)
 
 // SyncDir syncs a folder, so that files created, renamed or removed in it survive a power loss.
 func SyncDir(path string) error {
-	f, err := os.Open(path)
+	// Without O_NONBLOCK, package os sets and clears that flag, with four system calls.
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func (o *Backend) CloneFolder(ctx context.Context, model, at backend.Location) e
 			return err
 		}
 		mkdir := func() error { return p.Mkdir(p.base, mode.Perm()) }
-		err := o.syncs.Create(o.syncs.volumeOf(p.info), p.path, mkdir)
+		err := o.syncs.Create(o.syncs.volumeOfFolder(p.folder), p.path, mkdir)
 		if errors.Is(err, fs.ErrExist) {
 			return nil
 		}

@@ -48,6 +48,18 @@ type dirSync struct {
 // volume identifies a file system on a local disk. It is 0 for all other file systems.
 type volume uint64
 
+// memoryVolume stands for the file systems that have no disk, so that a sync does nothing.
+const memoryVolume = ^volume(0)
+
+// volumeOfFolder returns the volume of an open folder, which may be memoryVolume.
+func (s *dirSync) volumeOfFolder(f *folder) volume {
+	v := s.volumeOf(f.info)
+	if v == 0 && f.inMemory() {
+		return memoryVolume
+	}
+	return v
+}
+
 // newSubdir stands for the latest creation of a subdirectory. It is replaced, never changed.
 type newSubdir struct {
 	volume volume
@@ -104,6 +116,9 @@ func newDirSync() *dirSync {
 // Create calls mkdir, which creates a subdirectory of parent on the volume v. Anyone can fill it as soon
 // as it exists, because the next sync of parent or of a directory below it makes it durable.
 func (s *dirSync) Create(v volume, parent string, mkdir func() error) error {
+	if v == memoryVolume {
+		return mkdir()
+	}
 	s.noteCreation(v, parent, 1)
 	defer s.noteCreation(v, parent, -1)
 	return mkdir()
@@ -132,6 +147,10 @@ func (s *dirSync) Sync(dir string) error {
 // Commit syncs and renames files, and then syncs their directory, which is on the volume v. It
 // returns the error of the directory sync.
 func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
+	if v == memoryVolume {
+		renameAll(files)
+		return nil
+	}
 	round, before, joined := s.join(v, dir, files)
 	if joined {
 		return round.wait(dir)
@@ -144,15 +163,19 @@ func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
 	ctx := panics.WithSupervisor(context.Background(), func(*panics.Error) {})
 	round.panicked = panics.Call(ctx, func() error {
 		s.syncFiles(ctx, round, dir)
-		for _, f := range round.files {
-			f.rename()
-		}
+		renameAll(round.files)
 		s.syncDirs(ctx, round, dir)
 		return nil
 	})
 	s.finish(round)
 	close(round.done)
 	return round.wait(dir)
+}
+
+func renameAll(files []newFile) {
+	for _, f := range files {
+		f.rename()
+	}
 }
 
 // wait returns the error of a directory once the round has ended, or raises the round's panic.

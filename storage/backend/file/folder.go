@@ -14,8 +14,8 @@ import (
 // folderMaxAge is how long an open folder is shared before its path is opened again from its root.
 const folderMaxAge = time.Second
 
-// folderIdleTimeout is how long a folder stays open for the next step of an upload. If no step is
-// expected, the folder is closed immediately.
+// folderIdleTimeout is how long a folder stays open for the next step of an upload, or for the next
+// small file. If neither is expected, the folder is closed immediately.
 const folderIdleTimeout = 100 * time.Millisecond
 
 // folder is an open folder. Concurrent operations share it, because opening it costs more than
@@ -29,6 +29,8 @@ type folder struct {
 	// info identifies the folder, in case a different folder takes over its path.
 	info   fs.FileInfo
 	opened time.Time
+	// inMemory reports whether the file system has no disk.
+	inMemory func() bool
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
 	// uploads in it are expected to continue soon.
 	users   int
@@ -40,8 +42,10 @@ type folder struct {
 // newFolder takes ownership of root, also if it fails.
 func newFolder(root *os.Root) (*folder, error) {
 	f := &folder{Root: root, opened: time.Now()}
+	f.inMemory = sync.OnceValue(func() bool { return isInMemory(f.handle) })
 	var err error
-	if f.handle, err = root.Open("."); err == nil {
+	// Without nonBlock, package os sets and clears that flag, with four system calls.
+	if f.handle, err = root.OpenFile(".", os.O_RDONLY|nonBlock, 0); err == nil {
 		f.info, err = f.handle.Stat()
 	}
 	if err != nil {
@@ -66,6 +70,8 @@ type folders struct {
 	// expected to continue. idle has those folders, the last used at the end, and is guarded by mu.
 	keep int
 	idle []*folder
+	// lastPut is the folder of the latest Put. It may stay open even if keep is 0, and is guarded by mu.
+	lastPut *folder
 }
 
 func newFolders() *folders { return &folders{open: map[string]*folder{}} }
@@ -102,7 +108,7 @@ func (s *folders) add(path string, f *folder) {
 func (s *folders) release(f *folder) {
 	s.mu.Lock()
 	f.users--
-	kept := s.keep > 0 && s.open[f.key] == f
+	kept := (s.keep > 0 || f == s.lastPut) && s.open[f.key] == f
 	if f.users > 0 || (len(f.uploads) == 0 && !kept) {
 		s.closeLocked(f)
 		return
@@ -114,7 +120,7 @@ func (s *folders) release(f *folder) {
 	if len(f.uploads) == 0 {
 		s.idle = append(s.idle, f)
 	}
-	if len(s.idle) > s.keep {
+	if len(s.idle) > max(s.keep, 1) {
 		s.closeLocked(s.idle[0])
 		return
 	}
@@ -149,6 +155,13 @@ func (s *folders) closeLocked(f *folder) {
 	if unused {
 		f.closeFiles()
 	}
+}
+
+// expectPut keeps the folder open for the next small file.
+func (p *objectFolder) expectPut() {
+	p.folders.mu.Lock()
+	defer p.folders.mu.Unlock()
+	p.folders.lastPut = p.folder
 }
 
 // uploadBegun and uploadEnded record whether more steps of an upload are expected.

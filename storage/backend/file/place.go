@@ -163,7 +163,7 @@ func (o *Backend) rootOf(folder string) string {
 // makeSubfolder creates the folder p.base, unless the name exists.
 func (o *Backend) makeSubfolder(p *objectFolder, mode fs.FileMode) error {
 	mkdir := func() error { return o.makeFolder(p.Root, p.base, mode) }
-	if err := o.syncs.Create(o.syncs.volumeOf(p.info), p.path, mkdir); !errors.Is(err, fs.ErrExist) {
+	if err := o.syncs.Create(o.syncs.volumeOfFolder(p.folder), p.path, mkdir); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil

@@ -70,6 +70,8 @@ type completion struct {
 	file *os.File
 	// noJournal means that there is no journal to remove.
 	noJournal bool
+	// labeled means that this run has stored the token with the file.
+	labeled bool
 }
 
 func (c *completion) close() {
@@ -229,11 +231,12 @@ func (c *completion) setMetadata() error {
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
+	c.labeled = err == nil
 	modified := c.opts.Metadata.ModTime
 	if modified.IsZero() {
 		return nil
 	}
-	return c.Chtimes(c.up.ID, modified, modified)
+	return c.setTimes(c.up.ID, modified)
 }
 
 // publish renames the file to the object's name, if the precondition of ctx holds.
@@ -344,7 +347,12 @@ func (c *completion) describe() (backend.Info, error) {
 	if err != nil {
 		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
 	}
-	info := c.o.describe(c.file, stat)
+	var info backend.Info
+	if c.labeled && stat.Size() == c.opts.Size {
+		info = describeWithToken(stat, c.opts.Token)
+	} else {
+		info = c.o.describe(c.file, stat)
+	}
 	info.CRC64 = c.opts.CRC64
 	info.HasCRC64 = true
 	return info, nil

@@ -29,6 +29,7 @@ func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 		return backend.Info{}, err
 	}
 	defer p.Close()
+	p.expectPut()
 	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
 	c := &completion{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
@@ -55,7 +56,7 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 	var folderErr error
 	f.fail(c.writeWhole(content, c.mode(existing)))
 	if f.err == nil {
-		folderErr = c.o.syncs.Commit(c.o.syncs.volumeOf(c.info), c.path, f)
+		folderErr = c.o.syncs.Commit(c.o.syncs.volumeOfFolder(c.folder), c.path, f)
 	}
 	if f.err != nil {
 		c.removeOwnPartial()

@@ -44,6 +44,11 @@ func (o *Backend) isMissing(name string) bool {
 		_, err := os.Stat(name)
 		return errors.Is(err, fs.ErrNotExist)
 	}
+	if f := o.folders.acquire(filepath.Dir(name)); f != nil {
+		defer o.folders.release(f)
+		_, err := f.Lstat(filepath.Base(name))
+		return errors.Is(err, fs.ErrNotExist)
+	}
 	top, rest, err := o.openTop(filepath.Dir(name))
 	if err != nil {
 		return false
@@ -142,6 +147,10 @@ func (o *Backend) describe(f *os.File, info fs.FileInfo) backend.Info {
 	if err != nil {
 		token = ""
 	}
+	return describeWithToken(info, token)
+}
+
+func describeWithToken(info fs.FileInfo, token string) backend.Info {
 	return backend.Info{
 		Size:      info.Size(),
 		ModTime:   info.ModTime(),

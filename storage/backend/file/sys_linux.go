@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -26,6 +27,17 @@ func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, er
 		}
 		if !errors.Is(err, unix.EINTR) {
 			return nil, &fs.PathError{Op: "openat", Path: name, Err: err}
+		}
+	}
+}
+
+// setTimes sets the times of a file of the folder, never through a symbolic link.
+func (f *folder) setTimes(name string, t time.Time) error {
+	stamp := unix.NsecToTimespec(t.UnixNano())
+	for {
+		err := unix.UtimesNanoAt(int(f.handle.Fd()), name, []unix.Timespec{stamp, stamp}, unix.AT_SYMLINK_NOFOLLOW)
+		if !errors.Is(err, unix.EINTR) {
+			return os.NewSyscallError("utimensat", err)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // nonBlock is 0, because this platform uses no such open flag.
@@ -16,6 +17,8 @@ const nonBlock = 0
 func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	return f.OpenFile(name, flag, perm)
 }
+
+func (f *folder) setTimes(name string, t time.Time) error { return f.Chtimes(name, t, t) }
 
 // reserve and startWriteback do nothing on this platform; they are optimizations for Linux.
 func reserve(*os.File, int64) error { return nil }

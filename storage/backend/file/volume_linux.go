@@ -22,6 +22,12 @@ func volumeOf(info fs.FileInfo) volume {
 	return volume(stat.Dev)
 }
 
+// isInMemory reports whether f is on tmpfs.
+func isInMemory(f *os.File) bool {
+	var stat unix.Statfs_t
+	return unix.Fstatfs(int(f.Fd()), &stat) == nil && stat.Type == unix.TMPFS_MAGIC
+}
+
 // syncVolume makes everything on a volume durable, given one of its directories and the number of
 // bytes that the caller has written. It returns errSyncSeparately unless that is known to be as
 // reliable as a sync of each file, and other programs have little data to write.
@@ -33,7 +39,7 @@ func syncVolume(v volume, dir string, unwritten int64) error {
 	if !known || !foreignWrites.allows(before.pending-unwritten) {
 		return errSyncSeparately
 	}
-	f, err := os.OpenFile(dir, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	f, err := os.OpenFile(dir, os.O_RDONLY|unix.O_DIRECTORY|nonBlock, 0)
 	if err != nil {
 		return errSyncSeparately
 	}

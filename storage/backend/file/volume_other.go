@@ -13,3 +13,5 @@ func volumeOf(fs.FileInfo) volume { return 0 }
 func syncVolume(volume, string, int64) error { return errSyncSeparately }
 
 func writebackError(f *os.File) error { return f.Sync() }
+
+func isInMemory(*os.File) bool { return false }
