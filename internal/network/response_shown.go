@@ -30,13 +30,15 @@ const ChecksumPrefix = "X-Amz-Checksum-"
 // ShownResponse returns the part of a response that is safe to display.
 func ShownResponse(u *url.URL, status int, h http.Header) content.Response {
 	r := content.Response{ActualURL: place.RedactURL(u.String()), StatusCode: status}
-	names := shownHeaders()
+	shown := shownHeaders()
+	names := make([]string, 0, 16)
 	for name := range h {
-		if strings.HasPrefix(name, ChecksumPrefix) {
+		if slices.Contains(shown, name) || strings.HasPrefix(name, ChecksumPrefix) {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
+	r.Headers = slices.Grow(r.Headers, len(names))
 	for _, name := range names {
 		for _, v := range h[name] {
 			if name == "Content-Disposition" { // the file name is taken from here

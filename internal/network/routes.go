@@ -79,6 +79,9 @@ func Check(n place.Network) *errcode.Error {
 			return e
 		}
 	}
+	if n.Authorities == "" && n.Certificate == "" && n.Key == "" {
+		return nil
+	}
 	_, e := tlsConfig(nil, routeKey{authorities: n.Authorities, certificate: n.Certificate, key: n.Key})
 	return e
 }

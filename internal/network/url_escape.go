@@ -11,6 +11,9 @@ import (
 // commonly write although RFC 3986, section 3.3, forbids them. Otherwise package net/url would
 // re-encode the path from its decoded form, and so turn an encoded slash into a real one.
 func escapePath(raw string) string {
+	if !strings.ContainsFunc(raw, needsEscape) {
+		return raw
+	}
 	start := pathStart(raw)
 	end := len(raw)
 	if i := strings.IndexAny(raw[start:], "?#"); i >= 0 {
@@ -19,7 +22,7 @@ func escapePath(raw string) string {
 	var out strings.Builder
 	out.WriteString(raw[:start])
 	for i := start; i < end; i++ {
-		if c := raw[i]; c >= 0x80 || strings.IndexByte("\"<>^`{|}", c) >= 0 {
+		if c := raw[i]; needsEscape(rune(c)) {
 			fmt.Fprintf(&out, "%%%02X", c)
 		} else {
 			out.WriteByte(c)
@@ -27,6 +30,14 @@ func escapePath(raw string) string {
 	}
 	out.WriteString(raw[end:])
 	return out.String()
+}
+
+func needsEscape(r rune) bool {
+	switch r {
+	case '"', '<', '>', '^', '`', '{', '|', '}':
+		return true
+	}
+	return r >= 0x80
 }
 
 // pathStart returns the index at which the path begins, after any scheme and authority.

@@ -1,10 +1,10 @@
 package filecopy
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
+	"sync"
 
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -80,21 +80,18 @@ func ReadPrevious(ctx context.Context, b backend.Backend, at backend.Location) (
 	return webpage.Previous{Exists: true, Content: webpage.Content{Head: head}}, nil
 }
 
+var heads = sync.Pool{New: func() any { return new([webpage.HeadSize]byte) }}
+
 // peek returns the first bytes of a response, decompressed if they are encoded, and puts them back. It
-// stops reading once [webpage.Decided] reports true, so that a slow stream is not delayed.
+// stops reading once [webpage.Decided] reports true, so that a slow stream is not delayed. The result is
+// valid until the body is read.
 func peek(resp *backend.Response) ([]byte, error) {
 	encoded := resp.Validator.Encoding != ""
-	room := int64(webpage.HeadSize)
-	if resp.Length >= 0 && resp.Length < room {
-		room = resp.Length + 1 // to see the end
-	}
-	head := make([]byte, 0, room)
+	buffer := heads.Get().(*[webpage.HeadSize]byte)
+	head := buffer[:0]
 	decided := false
 	var err error
 	for err == nil && len(head) < webpage.HeadSize && !decided {
-		if len(head) == cap(head) { // the server has reported too small a size
-			head = append(make([]byte, 0, webpage.HeadSize), head...)
-		}
 		var n int
 		n, err = resp.Body.Read(head[len(head):cap(head)])
 		head = head[:len(head)+n]
@@ -103,7 +100,7 @@ func peek(resp *backend.Response) ([]byte, error) {
 	if err != nil && !errors.Is(err, io.EOF) && !decided {
 		return nil, err
 	}
-	resp.Body = &peeked{ReadCloser: resp.Body, head: bytes.NewReader(head), err: err}
+	resp.Body = &peeked{ReadCloser: resp.Body, buffer: buffer, head: head, err: err}
 	if encoded {
 		return webpage.Inflate(head), nil
 	}
@@ -113,15 +110,22 @@ func peek(resp *backend.Response) ([]byte, error) {
 // peeked is a body whose first bytes have been read; err is the error of that read, if any.
 type peeked struct {
 	io.ReadCloser
-	head *bytes.Reader
-	err  error
+	// head has the unread bytes of buffer, which returns to its pool with the last of them.
+	buffer *[webpage.HeadSize]byte
+	head   []byte
+	err    error
 }
 
 // Read implements io.Reader.
 func (b *peeked) Read(p []byte) (int, error) {
 	switch {
-	case b.head.Len() > 0:
-		return b.head.Read(p)
+	case len(b.head) > 0:
+		n := copy(p, b.head)
+		b.head = b.head[n:]
+		if len(b.head) == 0 {
+			heads.Put(b.buffer)
+		}
+		return n, nil
 	case b.err != nil:
 		return 0, b.err
 	}

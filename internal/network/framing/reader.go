@@ -57,7 +57,9 @@ type Reader struct {
 	informational bool
 	// buffer is the reused memory of rewritten.
 	buffer []byte
-	err    error
+	// lines is the memory for a header of the usual size.
+	lines [1 << 10]byte
+	err   error
 }
 
 // NewReader returns a Reader with a buffer of bufferSize bytes, which larger reads bypass. A header
@@ -144,8 +146,9 @@ func (r *Reader) checkStart() error {
 }
 
 // readLines reads up to an empty line, and returns the lines before it, each with a bare line feed.
+// They are valid until the next call.
 func (r *Reader) readLines(what string) ([]byte, error) {
-	lines := make([]byte, 0, min(r.in.Buffered(), 1<<10))
+	lines := r.lines[:0]
 	for total := 0; ; {
 		line, size, err := r.readLine(r.maxHeader - total)
 		switch {

@@ -60,7 +60,10 @@ func (c *Client) Close() { c.routes.Close() }
 // with the whole content.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	reads := req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead
-	if u, err := url.Parse(req.URL); err == nil && reads {
+	if !reads || !autoindex.MayBeNexus(req.URL) {
+		return c.OpenObserved(ctx, req, nil)
+	}
+	if u, err := url.Parse(req.URL); err == nil {
 		if usual := autoindex.NexusFile(u); usual != "" {
 			return c.openInNexus(ctx, req, u, usual)
 		}
@@ -94,7 +97,9 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	if e != nil {
 		return nil, e
 	}
-	c.confirmEnd(ctx, req, first, r)
+	if r.Length < 0 {
+		c.confirmEnd(ctx, req, first, r)
+	}
 	return r, nil
 }
 
@@ -139,7 +144,10 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	if req.Whole {
 		req.Offset = 0
 	}
-	home, e := network.ParseURL(cmp.Or(req.Home, req.URL))
+	home := u
+	if req.Home != "" && req.Home != req.URL {
+		home, e = network.ParseURL(req.Home)
+	}
 	h := hop{
 		url:         u,
 		method:      req.Method,

@@ -42,10 +42,11 @@ type confirmingBody struct {
 	err    error
 }
 
-// confirmEnd makes the body of a response fail if it ends without close_notify and was cut off.
+// confirmEnd makes the body of a response without a length fail if it ends without close_notify and
+// was cut off.
 func (c *Client) confirmEnd(ctx context.Context, req backend.Request, first hop, r *backend.Response) {
 	body, ok := r.Body.(network.OpenEnded)
-	if !ok || r.Length >= 0 {
+	if !ok {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -16,8 +16,11 @@ import (
 // URL. The identifier is the final URL, with its query replaced by a hash of the parameters that
 // select a file.
 func resourceOf(requested, final *url.URL) string {
+	if final == requested {
+		return content.NotRedirected
+	}
 	resource := backend.IdentifyURL(final)
-	if final == requested || resource == backend.IdentifyURL(requested) {
+	if resource == backend.IdentifyURL(requested) {
 		return content.NotRedirected
 	}
 	return resource

@@ -30,7 +30,7 @@ type trailedBody struct {
 // checkTrailer makes the body of r verify the digests that the header of the response announces for the
 // trailer. That requires the whole content, without an encoding.
 func checkTrailer(r *backend.Response, response *http.Response) {
-	if r.Offset != 0 || r.Length != r.Size || encodingOf(response.Header) != "" {
+	if len(response.Trailer) == 0 || r.Offset != 0 || r.Length != r.Size || encodingOf(response.Header) != "" {
 		return
 	}
 	digesters := map[string]*content.Digester{}

@@ -12,7 +12,7 @@ import (
 // Date is dated at its arrival (RFC 9110, section 6.6.1).
 func validatorOf(h http.Header, now time.Time) content.Validator {
 	v := content.Validator{
-		ETag:         h.Get("ETag"),
+		ETag:         h.Get("Etag"),
 		LastModified: h.Get("Last-Modified"),
 		Encoding:     encodingOf(h),
 		Date:         now.UTC().Truncate(time.Second),

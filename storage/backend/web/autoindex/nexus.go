@@ -22,6 +22,9 @@ func splitNexus(u *url.URL) (context, repository, path string, ok bool) {
 	return context, repository, path, ok
 }
 
+// MayBeNexus reports whether it is worth parsing a URL for [NexusFile].
+func MayBeNexus(rawURL string) bool { return strings.Contains(rawURL, nexusPages) }
+
 // NexusFile returns the URL at which Nexus usually has a file that its index shows at u. It returns ""
 // if u is not that of a file in such an index. [FindNexusFile] finds the files that are elsewhere.
 func NexusFile(u *url.URL) string {
