@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"godwit/internal/costtest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/disk"
@@ -271,4 +272,44 @@ func TestNewDirectoriesAreSyncedWithTheirContent(t *testing.T) {
 	}))
 	expect(1, "/a/new", nil, "/a", "/a/new")
 	expect(1, "/a/new", nil, "/a/new")
+}
+
+// A file system without a block device may be on a server. Only one in memory needs no syncs.
+func TestOnlyFilesInMemoryAreNotSynced(t *testing.T) {
+	for inMemory, want := range map[bool]int{false: 2, true: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			o, d := newSlowDisk(t, false)
+			o.syncs.volumeOf = func(fs.FileInfo) volume { return 0 }
+			name := filepath.Join(d.top, "file")
+			p, err := o.open(name, false)
+			must(t, err)
+			defer p.Close()
+			p.inMemory = func() bool { return inMemory }
+			_, err = o.Put(t.Context(), storagetest.At(name), []byte("x"), backend.CompleteOptions{Token: "tok", Size: 1})
+			must(t, err)
+			if _, err := os.Stat(name); err != nil || d.flushes != want {
+				t.Errorf("in memory %t: %d flushes, want %d; %v", inMemory, d.flushes, want, err)
+			}
+		})
+	}
+}
+
+func TestAllocationsOfPut(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the bound is for the system calls of Linux")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		const files = 50
+		o, d := newSlowDisk(t, false)
+		o.syncs.sync = func(string) error { return nil }
+		o.syncs.syncFile = func(*os.File) error { return nil }
+		content := make([]byte, 64<<10)
+		opts := backend.CompleteOptions{Token: "tok", Size: int64(len(content))}
+		before := costtest.Allocated()
+		for i := range files {
+			_, err := o.Put(t.Context(), storagetest.At(filepath.Join(d.top, fmt.Sprint(i))), content, opts)
+			must(t, err)
+		}
+		costtest.Allocated().Since(before).Check(t, files, costtest.Allocations{Count: 40, Bytes: 4 << 10})
+	})
 }

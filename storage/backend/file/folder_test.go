@@ -6,6 +6,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/storagetest"
 )
 
 // Concurrent operations share an open folder as long as its path leads to it, and it is closed
@@ -98,6 +101,38 @@ func TestFoldersAreClosed(t *testing.T) {
 		}
 		time.Sleep(2 * folderIdleTimeout)
 		if !isClosed(begun) {
+			t.Error("still open long after its last use")
+		}
+	})
+}
+
+// Small files that follow each other open their folder once. Only the last folder is kept, and not for long.
+func TestFolderStaysOpenForTheNextPut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, err := New(Config{})
+		must(t, err)
+		top := t.TempDir()
+		put := func(dir, base string) *folder {
+			at := storagetest.At(filepath.Join(top, dir, base))
+			_, err := o.Put(t.Context(), at, []byte("x"), backend.CompleteOptions{Token: "tok", Size: 1})
+			must(t, err)
+			return o.folders.lastPut
+		}
+		isClosed := func(f *folder) bool {
+			o.folders.mu.Lock()
+			defer o.folders.mu.Unlock()
+			return f.closed
+		}
+		first := put("a", "1")
+		if put("a", "2") != first {
+			t.Error("the folder was opened twice")
+		}
+		last := put("b", "1")
+		if !isClosed(first) {
+			t.Error("an earlier folder is still open")
+		}
+		time.Sleep(2 * folderIdleTimeout)
+		if !isClosed(last) {
 			t.Error("still open long after its last use")
 		}
 	})

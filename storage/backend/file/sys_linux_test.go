@@ -24,3 +24,14 @@ func TestMissingFeatures(t *testing.T) {
 		t.Error("a full disk is no missing feature")
 	}
 }
+
+func TestNotEveryFileSystemWithoutADeviceIsInMemory(t *testing.T) {
+	f, err := os.Open("/proc")
+	if err != nil {
+		t.Skip(err)
+	}
+	defer f.Close()
+	if isInMemory(f) {
+		t.Error("/proc counts as tmpfs")
+	}
+}
