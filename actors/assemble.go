@@ -156,6 +156,7 @@ func newSystem(cfg Config) *System {
 		Readers: s.readers,
 		Sealer:  cfg.Sealer,
 	})
+	s.owners.Updated = s.hub.OwnersChanged
 	s.sharing = watch.NewSharing(watch.SharingConfig{
 		Node:       cfg.Node,
 		Router:     s.router,

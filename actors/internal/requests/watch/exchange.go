@@ -14,7 +14,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// The hubs of all nodes exchange changes: each one polls the others.
+// The hubs of all nodes exchange changes: each one polls those that own its watched transfers.
 
 const (
 	// pollTimeout is how long a poll waits for changes.
@@ -27,12 +27,11 @@ const (
 	followerExpiry = 10 * time.Second
 )
 
-// updatePollers starts polling new nodes and stops polling nodes that are gone. If there are no
-// watches, it stops all polling. The caller holds mu.
+// updatePollers makes the hub poll exactly the nodes that own watched transfers. The caller holds mu.
 func (h *Hub) updatePollers() {
 	wanted := map[string]placement.Member{}
-	if len(h.watches) > 0 && !h.closed {
-		for _, node := range h.nodes {
+	for _, node := range h.nodes {
+		if !h.closed && h.demand[node.Name]+h.demand[allNodes] > 0 {
 			wanted[node.Name+" "+node.Incarnation] = node
 		}
 	}
@@ -47,16 +46,6 @@ func (h *Hub) updatePollers() {
 			ctx, stop := context.WithCancel(context.Background())
 			h.pollers[key] = stop
 			panics.Go(ctx, func() { h.poll(ctx, node) })
-		}
-	}
-}
-
-// rereadAll makes all watches read their transfers again. The caller holds mu.
-func (h *Hub) rereadAll() {
-	for w := range h.watches {
-		select {
-		case w.reread <- struct{}{}:
-		default:
 		}
 	}
 }
@@ -87,7 +76,7 @@ func (h *Hub) poll(ctx context.Context, node placement.Member) {
 		if fresh || missed {
 			missed = false
 			h.mu.Lock()
-			h.rereadAll()
+			h.reread(node.Name)
 			h.mu.Unlock()
 		}
 	}

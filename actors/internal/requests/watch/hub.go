@@ -33,6 +33,7 @@ type Config struct {
 // Cluster reaches the transfers and the nodes of a cluster. A *router.Router implements it.
 type Cluster interface {
 	Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error)
+	OwnerName(id string) string
 	Member(name string) (placement.Member, error)
 	Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
 }
@@ -42,8 +43,8 @@ type Lister interface {
 	List(ctx context.Context, q index.Query) (index.Page, error)
 }
 
-// Hub delivers snapshots of transfers to watches. While there are watches, it polls the hubs of all
-// other nodes for changes.
+// Hub delivers snapshots of transfers to watches. It polls the hubs of the nodes that own watched
+// transfers for changes.
 type Hub struct {
 	cfg Config
 	// own has the snapshots of this node's transfers, and all has the snapshots of all nodes.
@@ -53,7 +54,9 @@ type Hub struct {
 
 	mu      sync.Mutex
 	closed  bool
-	watches map[*Watch]struct{}
+	watches map[*Watch]*interest
+	// demand counts the watched transfers by the name of their owner.
+	demand map[string]int
 	// nodes are the other nodes. pollers has the function that stops each poller, by name and
 	// incarnation.
 	nodes   []placement.Member
@@ -68,7 +71,8 @@ func New(cfg Config) *Hub {
 		own:       own,
 		all:       &feed[*record.Snapshot]{},
 		followers: newFollowers(own, cfg.Sealer),
-		watches:   map[*Watch]struct{}{},
+		watches:   map[*Watch]*interest{},
+		demand:    map[string]int{},
 		pollers:   map[string]context.CancelFunc{},
 	}
 }
@@ -95,8 +99,8 @@ func (h *Hub) SetNodes(others []placement.Member) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.nodes = others
-	h.updatePollers()
-	h.rereadAll()
+	h.relocate()
+	h.reread(allNodes)
 }
 
 // Close stops the exchange with other nodes.
@@ -104,21 +108,7 @@ func (h *Hub) Close() {
 	h.mu.Lock()
 	h.closed = true
 	h.updatePollers()
-	h.rereadAll()
+	h.reread(allNodes)
 	h.mu.Unlock()
 	h.followers.close()
-}
-
-func (h *Hub) add(w *Watch) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.watches[w] = struct{}{}
-	h.updatePollers()
-}
-
-func (h *Hub) remove(w *Watch) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	delete(h.watches, w)
-	h.updatePollers()
 }

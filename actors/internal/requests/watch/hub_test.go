@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,14 +24,25 @@ import (
 // cluster reads transfers with get, and polls other nodes with follow, which is nil if there are none.
 type cluster struct {
 	Cluster
-	get    func(ctx context.Context, id string) (*record.Snapshot, error)
-	follow func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error)
+	// transfers has snapshots by id, whose nodes are the owners. Other transfers belong to the node a.
+	transfers *sync.Map
+	get       func(ctx context.Context, id string) (*record.Snapshot, error)
+	follow    func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error)
 }
 
 func newHub(c cluster) *Hub { return New(Config{Cluster: c, Alone: c.follow == nil}) }
 
 func (c cluster) Snapshot(ctx context.Context, request message.ForTransfer) (*record.Snapshot, error) {
 	return c.get(ctx, request.TransferID())
+}
+
+func (c cluster) OwnerName(id string) string {
+	if c.transfers != nil {
+		if snap, ok := c.transfers.Load(id); ok {
+			return snap.(*record.Snapshot).Node
+		}
+	}
+	return "a"
 }
 
 func (c cluster) Call(ctx context.Context, to placement.Member, _ string, req, res proto.Message) error {
@@ -45,18 +57,27 @@ func (c cluster) Call(ctx context.Context, to placement.Member, _ string, req, r
 type node struct {
 	name string
 	hub  *Hub
-	// transfers are those of both nodes, by id.
+	// transfers are those of all nodes, by id.
 	transfers *sync.Map
 	cut       bool
+	// polls counts the requests that the node has served.
+	polls atomic.Int64
 }
 
 // pair returns two nodes that poll each other.
 func pair(t *testing.T) (a, b *node) {
+	all := connected(t, "a", "b")
+	return all[0], all[1]
+}
+
+// connected returns the nodes of a cluster.
+func connected(t *testing.T, names ...string) (all []*node) {
 	transfers := &sync.Map{}
-	a = &node{name: "a", transfers: transfers}
-	b = &node{name: "b", transfers: transfers}
-	for _, n := range []*node{a, b} {
+	for _, name := range names {
+		n := &node{name: name, transfers: transfers}
+		all = append(all, n)
 		n.hub = newHub(cluster{
+			transfers: transfers,
 			get: func(_ context.Context, id string) (*record.Snapshot, error) {
 				if snap, ok := transfers.Load(id); ok {
 					return snap.(*record.Snapshot), nil
@@ -64,7 +85,8 @@ func pair(t *testing.T) (a, b *node) {
 				return nil, record.NotFound(id)
 			},
 			follow: func(ctx context.Context, to placement.Member, call *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
-				other := map[string]*node{"a": a, "b": b}[to.Name]
+				other := all[slices.Index(names, to.Name)]
+				other.polls.Add(1)
 				if n.cut || other.cut {
 					return nil, errors.New("not reached")
 				}
@@ -72,10 +94,15 @@ func pair(t *testing.T) (a, b *node) {
 			},
 		})
 		t.Cleanup(n.hub.Close)
+		var others []placement.Member
+		for _, other := range names {
+			if other != name {
+				others = append(others, placement.Member{Name: other, Incarnation: "1"})
+			}
+		}
+		n.hub.SetNodes(others)
 	}
-	a.hub.SetNodes([]placement.Member{{Name: "b", Incarnation: "1"}})
-	b.hub.SetNodes([]placement.Member{{Name: "a", Incarnation: "1"}})
-	return a, b
+	return all
 }
 
 // write changes a transfer of this node.
@@ -155,6 +182,65 @@ func TestFollowersAreForgotten(t *testing.T) {
 		time.Sleep(followerExpiry + pollTimeout)
 		if n := followers(); n != 0 {
 			t.Errorf("%d followers are left", n)
+		}
+	})
+}
+
+func TestOnlyOwnersArePolled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := connected(t, "a", "b", "c", "d", "e")
+		a, b, c, d := all[0], all[1], all[2], all[3]
+		wantPolled := func(when, want string) {
+			t.Helper()
+			synctest.Wait()
+			for _, n := range all {
+				n.polls.Store(0)
+			}
+			time.Sleep(3 * pollTimeout)
+			got := ""
+			for _, n := range all {
+				if n.polls.Load() > 0 {
+					got += n.name
+				}
+			}
+			if got != want {
+				t.Errorf("%s: the nodes %q are polled, want %q", when, got, want)
+			}
+		}
+		a.write("x", 1, transfer.PhaseRunning)
+		b.write("y", 1, transfer.PhaseRunning)
+		c.write("z", 1, transfer.PhaseRunning)
+		go func() {
+			w := a.hub.Watch([]string{"x", "y", "z"})
+			defer w.Close()
+			for t.Context().Err() == nil {
+				_, _ = w.Next(t.Context())
+			}
+		}()
+		wantPolled("at the start", "bc")
+		b.write("y", 2, transfer.PhaseCompleted)
+		wantPolled("after an end", "c")
+		d.write("z", 2, transfer.PhaseRunning)
+		a.hub.OwnersChanged()
+		wantPolled("after a move", "d")
+		everything := a.hub.Watch(nil)
+		wantPolled("with a watch of all transfers", "bcde")
+		everything.Close()
+		wantPolled("after that watch", "d")
+	})
+}
+
+// TestEndOnNewOwner: a transfer ends on a node that its follower does not poll yet.
+func TestEndOnNewOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		a.write("x", 1, transfer.PhaseRunning)
+		time.AfterFunc(time.Second, func() {
+			b.write("x", 2, transfer.PhaseCompleted)
+			a.hub.OwnersChanged()
+		})
+		if _, took := a.follow(t, "x"); took >= rereadInterval {
+			t.Error("only the regular read has found the end")
 		}
 	})
 }

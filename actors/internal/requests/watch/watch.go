@@ -117,7 +117,6 @@ func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
 		case err != nil:
 			return nil, err
 		case again:
-			w.readAgain()
 		case w.all && namespace.Of(snap.State.Spec.ID) != caller.Namespace(ctx):
 		case w.accept(snap):
 			return snap, nil
@@ -147,9 +146,11 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 				w.collect(ctx)
 			}
 		case <-w.reread:
+			w.readStale()
 			return nil, true, nil
 		case <-w.timer.C:
 			if w.rereadDue() {
+				w.readAgain()
 				return nil, true, nil
 			}
 		case <-ctx.Done():
@@ -230,16 +231,24 @@ func (w *Watch) rereadDue() bool {
 		time.Since(w.lastRead).Seconds()*rereadRate >= float64(w.hub.all.Len())
 }
 
-// readAgain starts to read all watched transfers again, except terminal ones.
+// readAgain starts to read all named transfers again, except terminal ones.
 func (w *Watch) readAgain() {
 	w.lastRead = time.Now()
 	w.skipQueued = false
+	w.unread = slices.Sorted(maps.Keys(w.unfinished))
+}
+
+// readStale starts to read the unfinished transfers whose changes may have been missed.
+func (w *Watch) readStale() {
+	w.skipQueued = false
+	w.unread = slices.DeleteFunc(w.hub.takeStale(w), func(id string) bool {
+		_, unfinished := w.unfinished[id]
+		return !unfinished
+	})
 	if w.all {
 		w.next = w.hub.pages()
 		w.list = nil
-		return
 	}
-	w.unread = slices.Sorted(maps.Keys(w.unfinished))
 }
 
 // nextListed returns the next transfer of the list; false at the end.
@@ -279,6 +288,8 @@ func (w *Watch) accept(snap *record.Snapshot) bool {
 		delete(w.unfinished, id)
 		if w.all {
 			delete(w.seen, id)
+		} else if snap.State.Phase != transfer.PhaseFailed { // a failed transfer may be retried
+			w.hub.release(w, id)
 		}
 	}
 	return true

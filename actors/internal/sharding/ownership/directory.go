@@ -5,6 +5,9 @@ import "sync/atomic"
 // Directory has the owners of all shards, as last known to this node. It is empty until the first
 // Update, and safe for concurrent use.
 type Directory struct {
+	// Updated, if not nil, is called after each Update. It must be set before the first one.
+	Updated func()
+
 	table  atomic.Pointer[Table]
 	keeper atomic.Pointer[Keeper]
 }
@@ -28,4 +31,9 @@ func (d *Directory) Refresh() {
 func (d *Directory) SetKeeper(k *Keeper) { d.keeper.Store(k) }
 
 // Update replaces the table.
-func (d *Directory) Update(t Table) { d.table.Store(&t) }
+func (d *Directory) Update(t Table) {
+	d.table.Store(&t)
+	if d.Updated != nil {
+		d.Updated()
+	}
+}

@@ -116,8 +116,13 @@ func (rt *Router) Serves(o ownership.Owner) bool {
 
 // Place returns the node that owns an id, or "" if there is none, and [Router.Serving].
 func (rt *Router) Place(id string) (node string, nodes int) {
+	return rt.OwnerName(id), rt.Serving()
+}
+
+// OwnerName returns the node that owns an id, or "" if there is none.
+func (rt *Router) OwnerName(id string) string {
 	m, _ := rt.owner(id)
-	return m.Name, rt.Serving()
+	return m.Name
 }
 
 // owner returns the member that has the shard of a transfer, or an error that wraps

@@ -1,0 +1,130 @@
+package watch
+
+import (
+	"maps"
+	"slices"
+)
+
+// interest is what one watch needs from other nodes. It is guarded by the mutex of the hub.
+type interest struct {
+	// owners has the name of the node of each transfer that may still change, or "" while it has none. A watch
+	// of all transfers has the one entry allKeys, with allNodes.
+	owners map[string]string
+	// stale has the keys of owners whose changes may have been missed. reread receives when it grows.
+	stale  map[string]struct{}
+	reread chan<- struct{}
+}
+
+// allNodes stands for the owner of allKeys. No node has this name.
+const allNodes = "*"
+
+func (in *interest) markStale(id string) {
+	in.stale[id] = struct{}{}
+	select {
+	case in.reread <- struct{}{}:
+	default:
+	}
+}
+
+func (h *Hub) ownerOf(id string) string {
+	if id == allKeys {
+		return allNodes
+	}
+	return h.cfg.Cluster.OwnerName(id)
+}
+
+// add starts polling the owners of the transfers of a watch.
+func (h *Hub) add(w *Watch) {
+	in := &interest{owners: map[string]string{}, stale: map[string]struct{}{}, reread: w.reread}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, id := range w.reader.keys {
+		in.owners[id] = h.ownerOf(id)
+	}
+	for _, owner := range in.owners {
+		h.demand[owner]++
+	}
+	h.watches[w] = in
+	h.updatePollers()
+}
+
+// remove undoes add.
+func (h *Hub) remove(w *Watch) {
+	h.release(w, w.reader.keys...)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.watches, w)
+}
+
+// release ends the interest of a watch in some transfers.
+func (h *Hub) release(w *Watch, ids ...string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	in := h.watches[w]
+	if in == nil {
+		return
+	}
+	before := len(h.demand)
+	for _, id := range ids {
+		if owner, ok := in.owners[id]; ok {
+			delete(in.owners, id)
+			h.lowerDemand(owner)
+		}
+	}
+	if len(h.demand) < before {
+		h.updatePollers()
+	}
+}
+
+// lowerDemand counts one followed transfer less on a node. The caller holds mu.
+func (h *Hub) lowerDemand(node string) {
+	h.demand[node]--
+	if h.demand[node] == 0 {
+		delete(h.demand, node)
+	}
+}
+
+// OwnersChanged makes the watches follow their transfers to other nodes.
+func (h *Hub) OwnersChanged() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.relocate()
+}
+
+// relocate looks up the owners of all followed transfers. The caller holds mu.
+func (h *Hub) relocate() {
+	for _, in := range h.watches {
+		for id, before := range in.owners {
+			if owner := h.ownerOf(id); owner != before {
+				h.lowerDemand(before)
+				h.demand[owner]++
+				in.owners[id] = owner
+				in.markStale(id)
+			}
+		}
+	}
+	h.updatePollers()
+}
+
+// reread makes the watches read the transfers of a node, or of allNodes, again. The caller holds mu.
+func (h *Hub) reread(node string) {
+	for _, in := range h.watches {
+		for id, owner := range in.owners {
+			if owner == node || owner == allNodes || node == allNodes {
+				in.markStale(id)
+			}
+		}
+	}
+}
+
+// takeStale returns the transfers that a watch must read again, and forgets them.
+func (h *Hub) takeStale(w *Watch) []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	in := h.watches[w]
+	if in == nil {
+		return nil
+	}
+	defer clear(in.stale)
+	return slices.Sorted(maps.Keys(in.stale))
+}
