@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"unicode/utf8"
 
@@ -78,22 +79,43 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 	"ListTransfersRequest": {"kinds"},
 }
 
+func isNewerOption(field protoreflect.FieldDescriptor) bool {
+	return slices.Contains(newerOptions[field.ContainingMessage().Name()], field.Name())
+}
+
+// outlined caches the results of outlinedFields.
+var outlined sync.Map
+
+// outlinedFields returns the fields of a message that are newer options or may contain one. No request
+// has a recursive type.
+func outlinedFields(m protoreflect.MessageDescriptor) []protoreflect.FieldDescriptor {
+	if known, ok := outlined.Load(m); ok {
+		return known.([]protoreflect.FieldDescriptor)
+	}
+	var found []protoreflect.FieldDescriptor
+	for n := range m.Fields().Len() {
+		field := m.Fields().Get(n)
+		nested := field.Message() != nil && !field.IsMap()
+		if isNewerOption(field) || (nested && len(outlinedFields(field.Message())) > 0) {
+			found = append(found, field)
+		}
+	}
+	outlined.Store(m, found)
+	return found
+}
+
 // outline is a JSON object that has null for each newer option of a message, and no other values.
 type outline map[string]any
 
 // with adds the newer options of m to the outline, which stays nil if there are none. The messages of a
 // list are merged.
 func (o outline) with(m protoreflect.Message) outline {
-	newer := newerOptions[m.Descriptor().Name()]
-	fields := m.Descriptor().Fields() // m.Range would allocate
-	for n := range fields.Len() {
-		field := fields.Get(n)
+	for _, field := range outlinedFields(m.Descriptor()) {
 		name := field.JSONName()
 		switch {
 		case !m.Has(field):
-		case slices.Contains(newer, field.Name()):
+		case isNewerOption(field):
 			o = o.set(name, nil)
-		case field.Message() == nil, field.IsMap():
 		case field.IsList():
 			list, _ := o[name].([1]outline)
 			items := m.Get(field).List()
