@@ -77,10 +77,12 @@ type spot struct {
 }
 
 func sourceSpot(f *file) spot {
-	return spot{of: f, url: f.transfer.GetSource().GetUrl(), isSource: true}
+	return spot{of: f, url: f.request.Source, isSource: true}
 }
 
-func destinationSpot(f *file) spot { return spot{of: f, url: translate.DestinationFile(f.transfer)} }
+func destinationSpot(f *file) spot {
+	return spot{of: f, url: translate.DestinationFile(f.request.Message())}
+}
 
 // endpointOf returns the end of a transfer at which the spot is.
 func (at spot) endpointOf(t *pb.Transfer) *pb.Endpoint {
@@ -91,7 +93,7 @@ func (at spot) endpointOf(t *pb.Transfer) *pb.Endpoint {
 }
 
 func (at spot) qualified() string {
-	return translate.ToAccount(at.endpointOf(at.of.transfer)).Qualify(at.url)
+	return translate.ToAccount(at.endpointOf(at.of.request.Options)).Qualify(at.url)
 }
 
 func (at spot) folder() spot {

@@ -263,7 +263,7 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 		}
 		repeated := false
 		if !f.nameless { // inspectSources compares the names that servers choose
-			if repeated, err = taken.add(name, origin{f.transfer.GetSource().GetUrl(), f.from.remote}); err != nil {
+			if repeated, err = taken.add(name, origin{f.request.Source, f.from.remote}); err != nil {
 				return err
 			}
 		}

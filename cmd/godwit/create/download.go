@@ -75,8 +75,12 @@ func (dl *downloader) prepare(f *file, folder address.Folder) error {
 	f.to = f.to.at(url)
 	f.required = slices.Clone(dl.checksum)
 	f.listed = f.entry.Checksums
-	f.transfer, err = dl.request(f)
-	return dl.places.Advise(err, f.from.typed)
+	t, err := dl.request(f)
+	if err != nil {
+		return dl.places.Advise(err, f.from.typed)
+	}
+	f.request = dl.requests.Pack(t)
+	return nil
 }
 
 // request makes the request for a file whose destination is chosen.
@@ -93,7 +97,7 @@ func (dl *downloader) request(f *file) (*pb.Transfer, error) {
 		}
 	}
 	if f.entry.Size > 0 {
-		t.ExpectedSize = &f.entry.Size
+		t.ExpectedSize = new(f.entry.Size)
 	}
 	return t, setDownloadID(t)
 }
@@ -117,19 +121,19 @@ func setDownloadID(t *pb.Transfer) error {
 
 // distinct merges repeated entries, and rejects different entries with the same destination.
 func (dl *downloader) distinct(all []*file) ([]*file, error) {
-	writers := map[string]*file{}
-	var kept []*file
+	writers := make(map[string]*file, len(all))
+	kept := make([]*file, 0, len(all))
 	for _, f := range all {
-		to := f.transfer.GetDestination().GetUrl()
-		key := address.Identity(to, f.transfer.GetDestination())
+		to := f.request.Destination
+		key := f.destinationKey()
 		if f.nameless { // its destination is not final
-			key += "\n" + f.transfer.GetId()
+			key += "\n" + f.request.ID
 		}
 		switch first := writers[key]; {
 		case first == nil:
 			writers[key] = f
 			kept = append(kept, f)
-		case first.transfer.GetId() != f.transfer.GetId():
+		case first.request.ID != f.request.ID:
 			what := "lines"
 			how := "add a tab and another name to one of the lines"
 			if dl.input == "" {
@@ -150,11 +154,11 @@ func (dl *downloader) distinct(all []*file) ([]*file, error) {
 func (dl *downloader) merge(first, again *file) error {
 	first.required = slices.Concat(first.required, again.required)
 	first.listed = slices.Concat(first.listed, again.listed)
-	if size := again.transfer.ExpectedSize; size != nil {
-		if own := first.transfer.GetExpectedSize(); own > 0 && own != *size {
+	if size := again.request.ExpectedSize; size != nil {
+		if own := first.request.ExpectedSize; own != nil && *own != *size {
 			return cli.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
 		}
-		first.transfer.ExpectedSize = size
+		first.request.ExpectedSize = size
 	}
 	a := first.entry
 	b := again.entry

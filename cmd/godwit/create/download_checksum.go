@@ -42,7 +42,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 	if dl.sums == "" || len(all) == 0 {
 		return nil
 	}
-	saved, err := dl.documents.read(ctx, s, "--checksum-file", dl.sums, all[0].transfer)
+	saved, err := dl.documents.read(ctx, s, "--checksum-file", dl.sums, all[0].request.Message())
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 		return cli.Unreadable("--checksum-file", err)
 	}
 	for _, f := range all {
-		sums, e := file.Find(f.transfer.GetSource().GetUrl(), place.Literal(f.transfer.GetDestination().GetUrl()))
+		sums, e := file.Find(f.request.Source, place.Literal(f.request.Destination))
 		switch {
 		case e != nil:
 			return e
@@ -71,9 +71,9 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 }
 
 // name returns the name of the result for messages.
-func (f *file) name() string {
-	return cli.Printable(path.Base(place.NameInStore(f.transfer.GetDestination().GetUrl())))
-}
+func (f *file) name() string { return resultName(f.request.Destination) }
+
+func resultName(url string) string { return cli.Printable(path.Base(place.NameInStore(url))) }
 
 // declareChecksums sets the expected checksums of a download: all that the user required, and the
 // strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
@@ -103,10 +103,15 @@ func (dl *downloader) declareChecksums(f *file) error {
 			dl.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
 		}
 	}
+	if len(declared) == 0 {
+		return nil
+	}
+	t := f.request.Message()
 	for _, sum := range declared {
-		if err := declareChecksum(f.transfer, sum.String()); err != nil {
+		if err := declareChecksum(t, sum.String()); err != nil {
 			return cli.WithLocation(err, f.name())
 		}
 	}
+	f.request = dl.requests.Pack(t)
 	return nil
 }

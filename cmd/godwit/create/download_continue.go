@@ -36,6 +36,8 @@ func (dl *downloader) continueFrom(all []*file) error {
 		return err
 	}
 	url, err := folder.Resolve(dl.partial, "")
-	all[0].transfer.ContinueFrom = &pb.Endpoint{Url: url}
+	t := all[0].request.Message()
+	t.ContinueFrom = &pb.Endpoint{Url: url}
+	all[0].request = dl.requests.Pack(t)
 	return err
 }

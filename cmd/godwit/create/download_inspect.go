@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
@@ -51,8 +50,7 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 // rename gives a download the file name that its server reports. If the request fails, the transfer
 // reports the error.
 func (dl *downloader) rename(ctx context.Context, s *session.Session, f *file) error {
-	t := f.transfer
-	asked := proto.CloneOf(f.transfer)
+	asked := f.request.Message()
 	// Send the checksums too, because a redirect from https to http is allowed only with a
 	// checksum.
 	for _, sum := range slices.Concat(f.required, f.listed) {
@@ -66,5 +64,5 @@ func (dl *downloader) rename(ctx context.Context, s *session.Session, f *file) e
 	if err != nil || found.GetFileName() == "" {
 		return ctx.Err()
 	}
-	return dl.setName(t, found.GetFileName())
+	return dl.setName(f.request, found.GetFileName())
 }

@@ -9,6 +9,7 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
@@ -26,33 +27,38 @@ func (dl *downloader) asksServerForName(from operand) bool {
 }
 
 // setName changes the last segment of a destination.
-func (dl *downloader) setName(t *pb.Transfer, name string) error {
-	folder, _ := path.Split(t.GetDestination().GetUrl())
-	t.Destination.Url = place.BelowURL(folder, name)
+func (dl *downloader) setName(r *submit.Request, name string) error {
+	folder, _ := path.Split(r.Destination)
+	r.Destination = place.BelowURL(folder, name)
+	t := r.Message()
 	if !dl.CustomID {
 		t.Id = ""
 	}
-	return setDownloadID(t)
+	err := setDownloadID(t)
+	r.ID = t.GetId()
+	return err
+}
+
+// destinationKey distinguishes destinations, even those with the same URL in different accounts.
+func (f *file) destinationKey() string {
+	return address.Identity(f.request.Destination, f.request.Options.GetDestination())
 }
 
 // colliding returns the downloads that share their destination with a different URL.
 func colliding(all []*file) []*file {
-	destination := func(f *file) string {
-		return address.Identity(f.transfer.GetDestination().GetUrl(), f.transfer.GetDestination())
-	}
-	firstID := map[string]string{}
+	firstID := make(map[string]string, len(all))
 	contested := map[string]bool{}
 	for _, f := range all {
-		if key := destination(f); firstID[key] == "" {
-			firstID[key] = f.transfer.GetId()
-		} else if firstID[key] != f.transfer.GetId() {
+		if key := f.destinationKey(); firstID[key] == "" {
+			firstID[key] = f.request.ID
+		} else if firstID[key] != f.request.ID {
 			contested[key] = true
 		}
 	}
 	if len(contested) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(f *file) bool { return !contested[destination(f)] })
+	return slices.DeleteFunc(slices.Clone(all), func(f *file) bool { return !contested[f.destinationKey()] })
 }
 
 // askOnCollision lets the servers name the files if several URLs end in the same word without an
@@ -75,7 +81,7 @@ func (dl *downloader) separateNameless(all []*file) error {
 		f.nameless = false
 	}
 	for _, f := range colliding(all) {
-		if !f.askedName || !dl.asksServerForName(operandAt(f.transfer.GetSource().GetUrl())) {
+		if !f.askedName || !dl.asksServerForName(operandAt(f.request.Source)) {
 			continue
 		}
 		name := f.name()
@@ -86,8 +92,8 @@ func (dl *downloader) separateNameless(all []*file) error {
 			stem = strings.TrimSuffix(name[:dot], ".tar")
 			extension = name[len(stem):]
 		}
-		sum := sha256.Sum256([]byte(f.transfer.GetSource().GetUrl()))
-		if err := dl.setName(f.transfer, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)); err != nil {
+		sum := sha256.Sum256([]byte(f.request.Source))
+		if err := dl.setName(f.request, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)); err != nil {
 			return err
 		}
 	}
@@ -98,15 +104,15 @@ func (dl *downloader) separateNameless(all []*file) error {
 // its URL. The hint gives the file name that the server offered, and is "" if that name is the
 // same.
 func nameHint(all []*file) func(*pb.Transfer) string {
-	byDestination := map[string]*file{}
+	namedAfterURL := map[string]bool{}
 	for _, f := range all {
 		if !f.named && !f.askedName {
-			byDestination[f.transfer.GetDestination().GetUrl()] = f
+			namedAfterURL[f.request.Destination] = true
 		}
 	}
 	return func(t *pb.Transfer) string {
-		f := byDestination[t.GetDestination().GetUrl()]
-		if f == nil {
+		to := t.GetDestination().GetUrl()
+		if t.GetResponse() == nil || !namedAfterURL[to] {
 			return ""
 		}
 		var response content.Response
@@ -114,9 +120,9 @@ func nameHint(all []*file) func(*pb.Transfer) string {
 			response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
 		}
 		offered := content.AnswerName(response, "")
-		if offered == "" || offered == f.name() {
+		if offered == "" || offered == resultName(to) {
 			return ""
 		}
-		return cli.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", f.name(), offered))
+		return cli.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", resultName(to), offered))
 	}
 }

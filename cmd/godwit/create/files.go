@@ -2,19 +2,20 @@ package create
 
 import (
 	"context"
+	"iter"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
 	"godwit/internal/manifest"
-	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 )
 
 // file is one copy that a command asks for.
 type file struct {
 	from, to operand
-	// transfer is the request, once it is made.
-	transfer *pb.Transfer
+	// request is nil until the file is prepared.
+	request *submit.Request
 
 	// nameInFolder is the path that the file gets if the destination is a folder; see targetName.
 	nameInFolder string
@@ -69,13 +70,7 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		}
 		c.Hint = nameHint(all)
 	}
-	transfers := make([]*pb.Transfer, len(all))
-	uses := make([]use, len(all))
-	for i, f := range all {
-		transfers[i] = f.transfer
-		uses[i] = use{Transfer: f.transfer, stdout: c.stdout.chosen, absolute: f.absolute, named: f.named}
-	}
-	if err := c.checkEffects(uses); err != nil {
+	if err := c.checkEffects(c.uses(all)); err != nil {
 		return err
 	}
 
@@ -87,23 +82,43 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		return cli.Usagef("--webhook sends an event for each file, so several files need --webhook-secret-file; " +
 			"for one event, use --completion-group")
 	case c.sync.GetDryRun():
-		return c.Preview(transfers)
+		return c.Preview(requestsOf(all))
 	case c.stdout.chosen:
-		return c.ToStdout(ctx, s, transfers[0])
+		return c.ToStdout(ctx, s, all[0].request.Message())
 	case isList:
-		return c.RunAll(ctx, s, transfers)
-	case r == downloads:
-		if err := c.RunOne(ctx, s, transfers[0]); err != nil {
-			return adviseOfFolder(ctx, s, transfers[0], err)
+		return c.RunAll(ctx, s, requestsOf(all))
+	}
+	t := all[0].request.Message()
+	if r == downloads {
+		if err := c.RunOne(ctx, s, t); err != nil {
+			return adviseOfFolder(ctx, s, t, err)
 		}
-		c.downloader.warnOfIndex(ctx, s, transfers[0])
+		c.downloader.warnOfIndex(ctx, s, t)
 		return nil
 	}
 	if all[0].from.isStream() {
 		c.FromStdin = true
-		if err := c.uploader.spool(ctx, s, transfers[0]); err != nil {
+		if err := c.uploader.spool(ctx, s, t); err != nil {
 			return err
 		}
 	}
-	return c.uploader.adviseLocalFile(all[0].from, c.RunOne(ctx, s, transfers[0]))
+	return c.uploader.adviseLocalFile(all[0].from, c.RunOne(ctx, s, t))
+}
+
+func (c *fileCopier) uses(all []*file) iter.Seq[use] {
+	return func(yield func(use) bool) {
+		for _, f := range all {
+			if !yield(use{Transfer: f.request.Message(), stdout: c.stdout.chosen, absolute: f.absolute, named: f.named}) {
+				return
+			}
+		}
+	}
+}
+
+func requestsOf(all []*file) []*submit.Request {
+	requests := make([]*submit.Request, len(all))
+	for i, f := range all {
+		requests[i] = f.request
+	}
+	return requests
 }

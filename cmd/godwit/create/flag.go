@@ -1,6 +1,7 @@
 package create
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -222,20 +223,13 @@ func (inv *invocation) checkSide(s *side, at operand) error {
 // checkEffects warns about each flag that has no effect on any transfer of the command. If the flag's
 // effect is essential, it returns an error instead. Values from environment variables cause
 // neither, because a variable is a default for many commands.
-func (inv *invocation) checkEffects(all []use) error {
-	if len(all) == 0 {
-		return nil
-	}
-	for i := range all {
-		all[i].flags = inv.flagSet
-		all[i].server = !inv.local()
-	}
+func (inv *invocation) checkEffects(all iter.Seq[use]) error {
 	for _, f := range inv.typedFlags() {
 		if on, isSwitch := f.value.(*bool); isSwitch && !*on {
 			continue
 		}
 		for _, need := range f.needs {
-			if slices.ContainsFunc(all, need.holds) {
+			if inv.meets(all, need) {
 				continue
 			}
 			if need.essential {
@@ -248,6 +242,20 @@ func (inv *invocation) checkEffects(all []use) error {
 		}
 	}
 	return nil
+}
+
+// meets reports whether a condition holds for any use, or there is no use.
+func (inv *invocation) meets(all iter.Seq[use], need condition) bool {
+	empty := true
+	for u := range all {
+		u.flags = inv.flagSet
+		u.server = !inv.local()
+		if need.holds(u) {
+			return true
+		}
+		empty = false
+	}
+	return empty
 }
 
 // checkS3Server refuses the flags that choose an S3 server if they do not apply to a place.

@@ -2,6 +2,7 @@ package create
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -111,7 +112,7 @@ func TestFlagsWithoutEffect(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := silent
-		if err := cmd.checkEffects(c.uses); err != nil {
+		if err := cmd.checkEffects(slices.Values(c.uses)); err != nil {
 			got = refused
 		} else if stderr.Len() > 0 {
 			got = warned

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -79,7 +80,7 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	if to.Scheme().HasHost() {
 		ends.Direction = pb.Transfer_UPLOAD
 	}
-	if err := b.checkEffects([]use{{Transfer: ends, folder: true}}); err != nil {
+	if err := b.checkEffects(slices.Values([]use{{Transfer: ends, folder: true}})); err != nil {
 		return nil, err
 	}
 

@@ -133,10 +133,12 @@ func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 				return err
 			}
 		}
-		if all, err = c.lists.followMetalinks(ctx, s, all); err != nil {
+		files, err := c.lists.followMetalinks(ctx, s, all)
+		if err != nil {
 			return err
 		}
-		return c.files.copy(ctx, s, downloads, all)
+		all = nil // a running list needs only the requests
+		return c.files.copy(ctx, s, downloads, files)
 	})
 }
 

@@ -219,7 +219,9 @@ func (r *listReader) dropDocumentLogin(f *file, document string) {
 		document = place.GetUrl()
 	}
 	bare, _ := place.CutLogin(document)
-	r.connector.dropCredentials(f.transfer, bare)
+	t := f.request.Message()
+	r.connector.dropCredentials(t, bare)
 	_, userinfo := place.CutLogin(f.entry.URL)
-	f.transfer.Headers = login.Add(f.transfer.GetHeaders(), userinfo)
+	t.Headers = login.Add(t.GetHeaders(), userinfo)
+	f.request = r.downloader.requests.Pack(t)
 }

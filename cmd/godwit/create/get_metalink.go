@@ -67,12 +67,13 @@ func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, al
 // itself if the Metalink goes to standard output, if the user has given the destination a Metalink
 // name, or if the Metalink is in a store (a folder or S3).
 func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
-	url := f.transfer.GetSource().GetUrl()
-	to := f.transfer.GetDestination().GetUrl()
+	url := f.request.Source
+	to := f.request.Destination
 	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(to)) || place.SchemeOf(url).IsStore() {
 		return []*file{f}, nil
 	}
-	saved, err := r.documents.read(ctx, s, "URL", r.places.Short(f.transfer.GetSource()), f.transfer)
+	t := f.request.Message()
+	saved, err := r.documents.read(ctx, s, "URL", r.places.Short(t.GetSource()), t)
 	if err != nil || !manifest.LooksLikeMetalink(saved) {
 		return []*file{f}, err
 	}
@@ -80,7 +81,7 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 	if err != nil {
 		return nil, err
 	}
-	if name, below, short := remote.Cut(r.places.Short(f.transfer.GetDestination())); short {
+	if name, below, short := remote.Cut(r.places.Short(t.GetDestination())); short {
 		to = name + ":/" + below
 	}
 	folder, _ := path.Split(to)

@@ -75,7 +75,7 @@ func parsePut(t *testing.T, args ...string) (*pb.Transfer, *file, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return all[0].transfer, all[0], nil
+	return all[0].request.Message(), all[0], nil
 }
 
 func TestPutRequest(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/request"
@@ -16,6 +17,7 @@ import (
 // requestBuilder converts the flags to the requests for a pair of operands.
 type requestBuilder struct {
 	*invocation
+	submit.Packer
 	connector *connector
 }
 

@@ -25,7 +25,7 @@ type uploader struct {
 }
 
 // prepare makes the request of an upload.
-func (u *uploader) prepare(f *file) (err error) {
+func (u *uploader) prepare(f *file) error {
 	presigned := string(outgoing.ProtocolS3)
 	switch {
 	case u.flagSet.Changed("idempotency-key") && u.upload.GetIdempotencyKey() == "":
@@ -35,10 +35,15 @@ func (u *uploader) prepare(f *file) (err error) {
 	case u.presigned != "" && u.upload.GetProtocol() == "":
 		u.upload.Protocol = presigned
 	}
-	if f.transfer, err = u.requests.build(uploads, f); err != nil {
+	t, err := u.requests.build(uploads, f)
+	if err != nil {
 		return err
 	}
-	return u.complete(f.transfer, f)
+	if err := u.complete(t, f); err != nil {
+		return err
+	}
+	f.request = u.requests.Pack(t)
+	return nil
 }
 
 // complete adds to a request what only uploads have. An upload of standard input gets no id,

@@ -149,17 +149,14 @@ func selectedTransfers(s *session.Session, ctx context.Context, filter *pb.ListT
 
 // finish starts transfers and waits until they have ended.
 func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []string, do func(*session.Session, context.Context, string) (*pb.Transfer, error)) error {
-	var started []*pb.Transfer
 	for _, id := range ids {
-		t, err := do(s, ctx, id)
-		if err != nil {
+		if _, err := do(s, ctx, id); err != nil {
 			return err
 		}
-		started = append(started, t)
 	}
 	err := w.run(ctx, s, ids)
 	if cli.StoppedWaiting(err) {
-		s.PauseAll(started...)
+		s.PauseAll(ids...)
 	}
 	return err
 }

@@ -77,12 +77,12 @@ func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map
 
 // PauseAll pauses the transfers of an interrupted command. Other commands that work on the
 // transfers resume them. On a server the transfers keep running.
-func (s *Session) PauseAll(transfers ...*pb.Transfer) {
+func (s *Session) PauseAll(ids ...string) {
 	if !s.Embedded() {
 		return
 	}
 	s.stopBy = time.Now().Add(stopTimeout)
-	if s.Hosting() && len(transfers) > MaxCalls {
+	if s.Hosting() && len(ids) > MaxCalls {
 		return // they stop with the node, which is faster than a write for each
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), s.stopBy)
@@ -92,13 +92,13 @@ func (s *Session) PauseAll(transfers ...*pb.Transfer) {
 	g.SetLimit(MaxCalls)
 	// Pause the newest first. Otherwise queued transfers would start in place of the paused
 	// transfers.
-	for _, t := range slices.Backward(transfers) {
+	for _, id := range slices.Backward(ids) {
 		if ctx.Err() != nil {
 			break
 		}
 		g.Go(func() error {
 			// Errors are ignored: the transfer may have ended, or must not be interrupted.
-			_, _ = transferService.PauseTransfer(ctx, connect.NewRequest(&pb.PauseTransferRequest{Id: t.GetId(), Unattended: true}))
+			_, _ = transferService.PauseTransfer(ctx, connect.NewRequest(&pb.PauseTransferRequest{Id: id, Unattended: true}))
 			return nil
 		})
 	}

@@ -114,7 +114,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 		last, _ = s.Get(ctx, found.transfer.GetId())
 		switch {
 		case cli.StoppedWaiting(err) || ctx.Err() != nil:
-			s.PauseAll(found.transfer)
+			s.PauseAll(found.transfer.GetId())
 			r.printNextSteps(s, found.transfer, context.Cause(ctx))
 		case client.ErrorOf(last) != nil:
 			return r.explain(last, client.ErrorOf(last))

@@ -18,7 +18,7 @@ func linksFirst(all []*outcome) [][]*outcome {
 	byLength := map[int][]*outcome{}
 	for _, o := range all {
 		length := 0
-		if path, isFile := place.FilePath(o.want.GetSource().GetUrl()); isFile && o.want.GetRemoveSource() {
+		if path, isFile := place.FilePath(o.want.Source); isFile && o.want.Options.GetRemoveSource() {
 			length = chainLength(path)
 		}
 		byLength[length] = append(byLength[length], o)

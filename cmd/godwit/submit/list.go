@@ -1,10 +1,8 @@
 package submit
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"io"
+	"iter"
 	"math"
 	"runtime"
 	"runtime/debug"
@@ -15,44 +13,21 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
-	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 )
 
 // chunkSize is how many transfers are created with one call; it is the API's maximum.
-// watchedChunkSize is used instead if each chunk is then followed through a single watch stream
-// of a server, which has to read the record of each transfer that starts before the watch does.
+// watchedChunkSize is used instead if each chunk is then followed through a single watch stream,
+// which has to read the record of each transfer that starts before the watch does.
 const (
 	chunkSize        = 1000
 	watchedChunkSize = 256
 )
 
-// outcome is the result of one transfer.
-type outcome struct {
-	// listed means that listRun.completed was called.
-	listed bool
-	want   *pb.Transfer
-	last   *pb.Transfer
-	// done reports that the transfer had already completed and its result still exists.
-	done bool
-	err  error
-	// first is the state in which the command has found or created the transfer.
-	first *pb.Transfer
-	// why describes what the transfer waits for; see [lastReason].
-	why string
-}
-
-func (o *outcome) failure() error {
-	if o.err != nil || o.last == nil {
-		return o.err
-	}
-	return client.ErrorOf(o.last)
-}
-
 // RunAll runs a list of transfers, many at a time.
-func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*pb.Transfer) error {
+func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
 	defer runtime.KeepAlive(ballast(len(all)))
 	outcomes := make([]*outcome, len(all))
 	for i, want := range all {
@@ -76,6 +51,8 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*pb.Trans
 		},
 		wait:      !r.detach && !r.NoStart,
 		maxListed: len(outcomes),
+		reported:  r.isReported,
+		backlog:   newBacklog(),
 	}
 	if r.InOrder {
 		l.runInOrder(ctx, outcomes)
@@ -96,6 +73,11 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*pb.Trans
 	return r.report(ctx, s, outcomes, time.Since(started))
 }
 
+// isReported reports whether the command needs the whole state of a transfer after the list has ended.
+func (r *Runner) isReported(t *pb.Transfer) bool {
+	return r.App.Structured() || !isRoutine(t) || (r.Hint != nil && r.Hint(t) != "")
+}
+
 // ballast returns memory that is never touched. While it is reachable, the garbage collector lets the
 // heap grow by that much more between its runs, each of which visits all transfers of the list.
 // There is none under GOMEMLIMIT, because it would count toward that limit.
@@ -114,10 +96,13 @@ func ballast(transfers int) []byte {
 type listRun struct {
 	// completed is called once for each transfer that the command has followed to its completion.
 	completed func(*pb.Transfer)
-	session   *session.Session
-	display   progress.Display
-	acquirer  acquirer
-	wait      bool
+	// reported selects the states that outcomes keep.
+	reported func(*pb.Transfer) bool
+	backlog  *backlog
+	session  *session.Session
+	display  progress.Display
+	acquirer acquirer
+	wait     bool
 	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
 	// attempted.
 	maxListed int
@@ -137,8 +122,11 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 	l.listed = true
 	l.acquirer.last = nil
 	for i, o := range all {
-		if change != nil && ctx.Err() == nil && o.err == nil && o.last.GetError() != nil && change(o.want, o.last.GetError()) {
-			*o = outcome{want: o.want}
+		if change == nil || ctx.Err() != nil || o.err != nil || o.last.GetError() == nil {
+			continue
+		}
+		if want := o.want.Message(); change(want, o.last.GetError()) {
+			*o = outcome{want: new(Packer).Pack(want)}
 			l.run(ctx, all[i:i+1])
 		}
 	}
@@ -148,43 +136,46 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
 	size := chunkSize
-	if l.wait && !l.session.Embedded() {
+	if l.wait {
 		size = watchedChunkSize
 	}
-	for len(all) > 0 {
-		chunk := all[:min(size, len(all))]
-		all = all[len(chunk):]
+	for chunk := range slices.Chunk(all, size) {
+		if l.isPaced(chunk[0].want) && !l.backlog.awaitRoom(ctx) {
+			break
+		}
 		l.submit(ctx, chunk)
-		if l.wait {
-			watchers.Go(func() { l.follow(ctx, chunk) })
+		open := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.err != nil || o.done })
+		if l.wait && len(open) > 0 {
+			l.backlog.add(len(open))
+			watchers.Go(func() { l.follow(ctx, open) })
 		}
 	}
 	watchers.Wait()
 }
 
+// isPaced reports whether the creation of a transfer may be postponed. A server continues a list without the
+// command, and the members of a group decide when its tasks run, so both get the whole list at once.
+func (l *listRun) isPaced(want *Request) bool {
+	grouped := want.Options.GetGroup() != "" || want.Options.GetCompletionGroup() != ""
+	return l.wait && l.session.Embedded() && !grouped
+}
+
+// submit finds or creates the transfers of a chunk.
 func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
-	l.createNew(ctx, chunk)
-	left := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.last != nil })
-	if len(left) > 0 && !l.listed {
-		// Errors are ignored, because they recur with the first transfer.
-		if left[0].want.GetDirection() == pb.Transfer_UPLOAD {
-			l.acquirer.lastUploads, _ = listUploads(l.session, ctx, l.maxListed)
-		} else {
-			l.acquirer.last, _ = listDownloads(l.session, ctx, l.maxListed)
-		}
-		l.listed = true
-	}
+	completed := l.createNew(ctx, chunk)
 	var g errgroup.Group
 	g.SetLimit(session.MaxCalls)
-	for _, o := range left {
+	for _, o := range chunk {
+		if o.id != "" {
+			continue
+		}
+		q := l.acquirerFor(ctx, o.want, completed[o])
 		g.Go(func() error {
-			found, err := l.acquirer.acquire(ctx, o.want)
-			o.last = found.transfer
+			found, err := q.acquire(ctx, o.want.Message())
 			o.done = found.done
 			o.err = err
-			o.first = found.transfer
 			if found.transfer != nil {
-				l.display.Show(found.transfer)
+				l.begin(o, found.transfer)
 			}
 			return nil // one failure does not stop the others
 		})
@@ -192,169 +183,130 @@ func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
 	_ = g.Wait() // the functions return no errors
 }
 
+// acquirerFor returns an acquirer that knows the earlier transfers for a request. The argument only, if
+// not nil, is the only download to the destination.
+func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Transfer) acquirer {
+	// Errors of listings are ignored, because they recur with the first transfer.
+	switch {
+	case only != nil:
+		q := l.acquirer
+		q.last = lastDownloads{}
+		q.last.add(only)
+		return q
+	case l.listed:
+	case want.Options.GetDirection() == pb.Transfer_UPLOAD:
+		l.acquirer.lastUploads, _ = listUploads(l.session, ctx, l.maxListed)
+	default:
+		l.acquirer.last, _ = listDownloads(l.session, ctx, l.maxListed)
+	}
+	l.listed = true
+	return l.acquirer
+}
+
 // createNew creates the downloads with new destinations in one call. acquire handles the other
-// transfers one by one, for example transfers that an interrupted command has paused.
-func (l *listRun) createNew(ctx context.Context, chunk []*outcome) {
+// transfers one by one. Of these, createNew returns the ones that the same request has completed before.
+func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]*pb.Transfer {
 	if l.acquirer.onlyNewer || l.acquirer.continueFile {
-		return
+		return nil
 	}
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
 	req := &pb.CreateTransfersRequest{Start: &l.acquirer.start, NewDestinations: true}
 	var asked []*outcome
 	for _, o := range chunk {
-		if o.want.GetDirection() != pb.Transfer_UPLOAD {
-			req.Transfers = append(req.Transfers, o.want)
+		if o.want.Options.GetDirection() != pb.Transfer_UPLOAD {
+			req.Transfers = append(req.Transfers, o.want.Message())
 			asked = append(asked, o)
 		}
 	}
 	// If the call fails or the server does not support it, each transfer is created separately.
 	results, _ := l.session.CreateMany(ctx, req)
+	completed := map[*outcome]*pb.Transfer{}
 	for i, result := range results {
-		if t := result.GetTransfer(); t != nil && !client.Terminal(t.GetStatus()) && (session.Unattended(t) || liveStep(t, l.acquirer.start) == stepFollow) {
-			asked[i].last = t
-			asked[i].first = t
-			l.display.Show(t)
+		switch t := result.GetTransfer(); {
+		case t.GetStatus() == pb.Transfer_COMPLETED:
+			completed[asked[i]] = t
+		case t == nil, client.Terminal(t.GetStatus()):
+		case session.Unattended(t), liveStep(t, l.acquirer.start) == stepFollow:
+			l.begin(asked[i], t)
 		}
+	}
+	return completed
+}
+
+// begin records the state in which the command has found or created a transfer.
+func (l *listRun) begin(o *outcome, t *pb.Transfer) {
+	o.update(t)
+	o.id = t.GetId()
+	o.resumed = t.GetProgress().GetBytesDone()
+	l.display.Show(t)
+	l.trim(o)
+}
+
+// trim releases the last state of a transfer unless the report needs it.
+func (l *listRun) trim(o *outcome) {
+	if o.err == nil && !l.reported(o.last) {
+		o.last = nil
 	}
 }
 
-func (l *listRun) follow(ctx context.Context, chunk []*outcome) {
-	byID := map[string]*outcome{}
-	var ids []string
-	watch := l.session.WatchQueued
-	for _, o := range chunk {
-		if o.err == nil && !o.done {
-			byID[o.last.GetId()] = o
-			ids = append(ids, o.last.GetId())
-			if o.last.GetStatus() != pb.Transfer_QUEUED {
-				watch = l.session.Watch
-			}
-		}
+// follow records the states of transfers until all have ended, and removes them from the backlog.
+func (l *listRun) follow(ctx context.Context, all []*outcome) {
+	incomplete := make(map[string]*outcome, len(all))
+	for _, o := range all {
+		incomplete[o.id] = o
 	}
-	if len(ids) == 0 {
-		return
-	}
-	for t, err := range l.session.Resuming(ctx, watch(ctx, ids...)) {
+	left := len(all)
+	defer func() { l.backlog.add(-left) }()
+	for t, err := range l.watch(ctx, all) {
 		if err != nil {
-			for _, o := range byID {
-				if !client.Terminal(o.last.GetStatus()) {
-					o.err = err
-				}
-			}
+			failUnfinished(all, err)
 			return
 		}
-		if o := byID[t.GetId()]; o != nil {
-			o.why = lastReason(o.why, o.last, t)
-			o.last = t
-			if t.GetStatus() == pb.Transfer_COMPLETED && !o.listed {
-				o.listed = true
+		if o := incomplete[t.GetId()]; o != nil {
+			l.observe(o, t)
+			if o.status == pb.Transfer_COMPLETED {
+				delete(incomplete, o.id)
+				left--
+				l.backlog.add(-1)
 				l.completed(t)
 			}
 		}
 		l.display.Show(t)
 	}
-	for _, o := range byID {
-		o.err = verifyKept(ctx, l.session, o.last, o.want)
-	}
-}
-
-// report prints the results of all transfers and returns the command's error.
-func (r *Runner) report(ctx context.Context, s *session.Session, all []*outcome, elapsed time.Duration) error {
-	list := &pb.ListTransfersResponse{}
-	var failed []*outcome
 	for _, o := range all {
-		if o.last != nil {
-			list.Transfers = append(list.Transfers, o.last)
+		if keptWhatExisted(o.last) {
+			o.err = verifyKept(ctx, l.session, o.last, o.want.Message())
+			l.trim(o)
 		}
-		if o.failure() != nil {
-			failed = append(failed, o)
-		}
-	}
-	r.printAllWarnings(list.GetTransfers())
-	if ctx.Err() != nil {
-		s.PauseAll(unfinished(list.GetTransfers())...)
-		r.printNextSteps(s, nil, context.Cause(ctx), unfinished(list.GetTransfers())...)
-		for _, o := range all {
-			if o.why != "" {
-				return withReason(context.Cause(ctx), o.last, o.why)
-			} else if o.err != nil && cli.Describe(o.err).GetCode() == cli.CodeTimedOut {
-				return o.err
-			}
-		}
-		return context.Cause(ctx)
-	}
-	r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
-	if len(all) > 1 {
-		r.reportFailures(failed)
-	}
-	err := r.App.Print(list, func(w io.Writer) {
-		switch {
-		case r.detach || r.NoStart:
-			for _, t := range list.GetTransfers() {
-				fmt.Fprintln(w, cli.Printable(t.GetId()))
-			}
-		case !r.Quiet.Quiet:
-			sum := summarize(all)
-			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
-		}
-	})
-	if err != nil || len(failed) == 0 {
-		return err
-	}
-	if len(all) == 1 {
-		return r.explain(cmp.Or(failed[0].last, failed[0].want), failed[0].failure())
-	}
-	return &cli.Error{
-		Code:    cli.CodeSomeFailed,
-		Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all)),
 	}
 }
 
-// summarize counts the outcomes.
-func summarize(all []*outcome) (sum progress.ListSummary) {
-	sum.Verb = "downloaded"
+func (l *listRun) watch(ctx context.Context, all []*outcome) iter.Seq2[*pb.Transfer, error] {
+	ids := make([]string, len(all))
+	watch := l.session.WatchQueued
 	for i, o := range all {
-		verb := progress.Verb(o.want)
-		if i == 0 {
-			sum.Verb = verb
-		} else if verb != sum.Verb {
-			sum.Verb = "transferred"
-		}
-		size := progress.Position(o.last)
-		switch {
-		case o.failure() != nil:
-			sum.Failed++
-		case o.done || o.last.GetSkipped():
-			sum.Kept++
-			sum.KeptBytes += size
-		default:
-			sum.Moved++
-			sum.MovedBytes += size
-			sum.ResumedBytes += progress.ResumedAt(o.first, o.last)
+		ids[i] = o.id
+		if o.status != pb.Transfer_QUEUED {
+			watch = l.session.Watch
 		}
 	}
-	return sum
+	return l.session.Resuming(ctx, watch(ctx, ids...))
 }
 
-func unfinished(all []*pb.Transfer) []*pb.Transfer {
-	return slices.DeleteFunc(slices.Clone(all), func(t *pb.Transfer) bool { return client.Terminal(t.GetStatus()) })
-}
-
-func (r *Runner) reportFailures(failed []*outcome) {
-	if r.App.Format != cli.Table {
-		return
+// observe records a state that a watch has delivered.
+func (l *listRun) observe(o *outcome, t *pb.Transfer) {
+	o.why = lastReason(o.why, o.last, t)
+	o.update(t)
+	if o.why == "" && !keptWhatExisted(t) {
+		l.trim(o)
 	}
-	for _, o := range failed {
-		m := cli.Describe(o.failure())
-		destination := shownPlace(o.want.GetDestination()) + cli.Printable(o.want.GetUpload().GetName())
-		text := cli.Printable(m.GetMessage())
-		if subject := subjectOf(cmp.Or(o.last, o.want), m); subject == shownPlace(o.want.GetSource()) {
-			text = withSubject(subject, text)
+}
+
+func failUnfinished(all []*outcome, err error) {
+	for _, o := range all {
+		if o.unfinished() {
+			o.err = err
 		}
-		if !progress.CodeMisleads(o.last) {
-			text += " [" + m.GetCode() + "]"
-		}
-		fmt.Fprintln(r.App.Stderr, withSubject(destination, text))
 	}
 }

@@ -9,9 +9,10 @@ import (
 )
 
 // Preview prints the two ends of each transfer, and creates none.
-func (r *Runner) Preview(all []*pb.Transfer) error {
+func (r *Runner) Preview(all []*Request) error {
 	list := &pb.ListTransfersResponse{}
-	for _, t := range all {
+	for _, want := range all {
+		t := want.Message()
 		list.Transfers = append(list.Transfers, &pb.Transfer{
 			Source:       &pb.Endpoint{Url: place.ShownLocation(t.GetSource().GetUrl())},
 			Destination:  &pb.Endpoint{Url: place.ShownLocation(uploadedURL(t))},

@@ -46,6 +46,7 @@ type Runner struct {
 	// ended. If Revise changes the request and returns true, the transfer runs once more.
 	Revise func(want *pb.Transfer, failed *pb.Error) bool
 	// Hint, if not nil, returns a hint about a completed transfer, or "". Only the first is printed.
+	// It must be safe for concurrent use.
 	Hint func(*pb.Transfer) string
 
 	detach  bool
@@ -110,7 +111,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	r.awaitWebhook(ctx, s, last)
 	if err != nil {
 		if cli.StoppedWaiting(err) {
-			s.PauseAll(last)
+			s.PauseAll(last.GetId())
 		}
 		r.printNextSteps(s, last, err)
 		return err

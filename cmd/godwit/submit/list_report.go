@@ -1,0 +1,131 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// report prints the results of all transfers and returns the command's error.
+func (r *Runner) report(ctx context.Context, s *session.Session, all []*outcome, elapsed time.Duration) error {
+	list := &pb.ListTransfersResponse{}
+	var failed []*outcome
+	for _, o := range all {
+		if o.last != nil {
+			list.Transfers = append(list.Transfers, o.last)
+		}
+		if o.failure() != nil {
+			failed = append(failed, o)
+		}
+	}
+	r.printAllWarnings(list.GetTransfers())
+	if ctx.Err() != nil {
+		s.PauseAll(unfinishedIDs(all)...)
+		r.printNextSteps(s, nil, context.Cause(ctx), unfinished(list.GetTransfers())...)
+		for _, o := range all {
+			if o.why != "" {
+				return withReason(context.Cause(ctx), o.last, o.why)
+			} else if o.err != nil && cli.Describe(o.err).GetCode() == cli.CodeTimedOut {
+				return o.err
+			}
+		}
+		return context.Cause(ctx)
+	}
+	r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
+	if len(all) > 1 {
+		r.reportFailures(failed)
+	}
+	err := r.App.Print(list, func(w io.Writer) {
+		switch {
+		case r.detach || r.NoStart:
+			printIDs(w, all)
+		case !r.Quiet.Quiet:
+			sum := summarize(all)
+			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
+		}
+	})
+	if err != nil || len(failed) == 0 {
+		return err
+	}
+	if len(all) == 1 {
+		return r.explain(cmp.Or(failed[0].last, failed[0].want.Message()), failed[0].failure())
+	}
+	return &cli.Error{
+		Code:    cli.CodeSomeFailed,
+		Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all)),
+	}
+}
+
+// summarize counts the outcomes.
+func summarize(all []*outcome) (sum progress.ListSummary) {
+	sum.Verb = "downloaded"
+	for i, o := range all {
+		verb := progress.Verb(o.want.Message())
+		if i == 0 {
+			sum.Verb = verb
+		} else if verb != sum.Verb {
+			sum.Verb = "transferred"
+		}
+		switch {
+		case o.failure() != nil:
+			sum.Failed++
+		case o.done || o.skipped:
+			sum.Kept++
+			sum.KeptBytes += o.position
+		default:
+			sum.Moved++
+			sum.MovedBytes += o.position
+			sum.ResumedBytes += o.resumed
+		}
+	}
+	return sum
+}
+
+func printIDs(w io.Writer, all []*outcome) {
+	for _, o := range all {
+		if o.id != "" {
+			fmt.Fprintln(w, cli.Printable(o.id))
+		}
+	}
+}
+
+func unfinishedIDs(all []*outcome) (ids []string) {
+	for _, o := range all {
+		if o.unfinished() {
+			ids = append(ids, o.id)
+		}
+	}
+	return ids
+}
+
+func unfinished(all []*pb.Transfer) []*pb.Transfer {
+	return slices.DeleteFunc(slices.Clone(all), func(t *pb.Transfer) bool { return client.Terminal(t.GetStatus()) })
+}
+
+func (r *Runner) reportFailures(failed []*outcome) {
+	if r.App.Format != cli.Table {
+		return
+	}
+	for _, o := range failed {
+		want := o.want.Message()
+		m := cli.Describe(o.failure())
+		destination := shownPlace(want.GetDestination()) + cli.Printable(want.GetUpload().GetName())
+		text := cli.Printable(m.GetMessage())
+		if subject := subjectOf(cmp.Or(o.last, want), m); subject == shownPlace(want.GetSource()) {
+			text = withSubject(subject, text)
+		}
+		if !progress.CodeMisleads(o.last) {
+			text += " [" + m.GetCode() + "]"
+		}
+		fmt.Fprintln(r.App.Stderr, withSubject(destination, text))
+	}
+}

@@ -1,0 +1,73 @@
+package submit
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// Request is a requested transfer in a tenth of the memory of its message, because the requests of a
+// list share their options.
+type Request struct {
+	ID string
+	// Source and Destination are URLs.
+	Source, Destination string
+	// ExpectedSize is in bytes, or nil.
+	ExpectedSize *int64
+	// Options has the remaining fields, and must not be changed.
+	Options *pb.Transfer
+
+	checksums *pb.Checksums
+	body      []byte
+}
+
+// Message returns a new message for the request. Only the bytes of its body are shared.
+func (r *Request) Message() *pb.Transfer {
+	t := proto.CloneOf(r.Options)
+	t.Id = r.ID
+	if t.Source != nil {
+		t.Source.Url = r.Source
+	}
+	if t.Destination != nil {
+		t.Destination.Url = r.Destination
+	}
+	if r.ExpectedSize != nil {
+		t.ExpectedSize = new(*r.ExpectedSize)
+	}
+	t.Checksums = proto.CloneOf(r.checksums)
+	t.Body = r.body
+	return t
+}
+
+// Packer converts messages to requests. Consecutive requests with equal options share them. The zero
+// value is ready to use, and is not safe for concurrent use.
+type Packer struct{ options *pb.Transfer }
+
+// Pack returns the request for a message, which the caller must not use afterwards.
+func (p *Packer) Pack(t *pb.Transfer) *Request {
+	r := &Request{
+		ID:           take(&t.Id),
+		ExpectedSize: take(&t.ExpectedSize),
+		checksums:    take(&t.Checksums),
+		body:         take(&t.Body),
+	}
+	if t.Source != nil {
+		r.Source = take(&t.Source.Url)
+	}
+	if t.Destination != nil {
+		r.Destination = take(&t.Destination.Url)
+	}
+	if !proto.Equal(t, p.options) {
+		p.options = t
+	}
+	r.Options = p.options
+	return r
+}
+
+// take clears a field and returns its value.
+func take[T any](field *T) T {
+	var zero T
+	value := *field
+	*field = zero
+	return value
+}
