@@ -35,10 +35,14 @@ const (
 func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest) ([]*pb.CreateTransferResult, error) {
 	var results []*pb.CreateTransferResult
 	for rest := req.GetTransfers(); len(rest) > 0; {
-		part := &pb.CreateTransfersRequest{Start: req.Start, NewDestinations: req.GetNewDestinations()}
+		part := &pb.CreateTransfersRequest{Start: req.Start, NewDestinations: req.GetNewDestinations(), Brief: req.GetBrief()}
 		for size := 0; len(rest) > 0 && len(part.Transfers) < maxCreate; rest = rest[1:] {
 			t := rest[0]
-			size += max(proto.Size(t), strictSize(t))
+			strict := strictSize(t)
+			if strict > 0 {
+				part.Brief = false // in JSON, an older server would refuse the field
+			}
+			size += max(proto.Size(t), strict)
 			if size > maxCreateBytes && len(part.Transfers) > 0 {
 				break
 			}

@@ -16,21 +16,24 @@ import (
 // A final state is yielded once, even across reconnects, and again only if the transfer ran again
 // in between.
 func (c *Client) Watch(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
-	return c.watch(ctx, ids, false)
+	return c.WatchWith(ctx, &pb.WatchTransfersRequest{Ids: ids})
 }
 
 // WatchQueued is like [Client.Watch], for transfers that have just been created and queued. It may
 // omit the initial state of transfers that are still queued, which saves work for long lists.
 func (c *Client) WatchQueued(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
-	return c.watch(ctx, ids, true)
+	return c.WatchWith(ctx, &pb.WatchTransfersRequest{Ids: ids, SkipQueued: true})
 }
 
-func (c *Client) watch(ctx context.Context, ids []string, skipQueued bool) iter.Seq2[*pb.Transfer, error] {
+// WatchWith is like [Client.Watch], with all options of the request.
+func (c *Client) WatchWith(ctx context.Context, req *pb.WatchTransfersRequest) iter.Seq2[*pb.Transfer, error] {
+	ids := req.GetIds()
 	return func(yield func(*pb.Transfer, error) bool) {
 		w := &watch{
 			all:        len(ids) == 0,
 			pending:    make(map[string]bool, len(ids)),
-			skipQueued: skipQueued,
+			skipQueued: req.GetSkipQueued(),
+			brief:      req.GetBrief(),
 			retry:      newReconnect(c),
 		}
 		for _, id := range ids {
@@ -58,6 +61,7 @@ type watch struct {
 	pending map[string]bool
 	ended   finalStates
 	retry   *reconnect
+	brief   bool
 	// skipQueued applies only to the first stream.
 	skipQueued bool
 }
@@ -68,7 +72,7 @@ type watch struct {
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s, err := w.retry.next().stream(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued})
+	s, err := w.retry.next().stream(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued, Brief: w.brief})
 	w.skipQueued = false
 	if err != nil {
 		return translate(ctx, "watch transfers", "", err), true

@@ -45,6 +45,8 @@ type wanted struct {
 	request.Spec
 	// generated has the secrets that the request has left to the node.
 	generated TransferSecrets
+	// brief allows a brief message unless the transfer has ended.
+	brief bool
 }
 
 // wanted validates a requested transfer and fills in its defaults.
@@ -109,7 +111,11 @@ func (s *service) receiver(ctx context.Context, id string, m *pb.Webhook) (_ *re
 // show returns the message for the created transfer. A generated secret is included in this
 // response only.
 func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
-	t := translate.ToMessage(snap)
+	toMessage := translate.ToMessage
+	if w.brief && !snap.State.Phase.Terminal() {
+		toMessage = translate.ToBriefMessage
+	}
+	t := toMessage(snap)
 	if t.Resolver != nil {
 		t.Resolver.Secret = w.generated.Resolver
 	}

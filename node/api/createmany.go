@@ -38,7 +38,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 			Message: fmt.Sprintf("one call creates at most %d transfers", maxCreated),
 		}
 	}
-	all, results := s.allWanted(ctx, asked, req.Header())
+	all, results := s.allWanted(ctx, req.Msg, req.Header())
 	if req.Msg.GetNewDestinations() {
 		if err := s.refuseKnown(ctx, all, results); err != nil {
 			return nil, err
@@ -82,14 +82,17 @@ func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
 }
 
 // allWanted validates all transfers. Each invalid transfer gets a result with its error.
-func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, header http.Header) ([]*wanted, []*pb.CreateTransferResult) {
+func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest, header http.Header) ([]*wanted, []*pb.CreateTransferResult) {
+	asked := req.GetTransfers()
 	all := make([]*wanted, len(asked))
 	results := make([]*pb.CreateTransferResult, len(asked))
 	for i, t := range asked {
 		var e *errcode.Error
 		if all[i], e = s.wanted(ctx, t, header); e != nil {
 			results[i] = refused(ctx, e)
+			continue
 		}
+		all[i].brief = req.GetBrief()
 	}
 	return all, results
 }

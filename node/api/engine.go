@@ -83,5 +83,7 @@ type Watch interface {
 	SkipQueued()
 	// Next waits for a change. It returns io.EOF when all named transfers are terminal.
 	Next(ctx context.Context) (*record.Snapshot, error)
+	// Poll is like Next, but returns nil instead of waiting.
+	Poll() *record.Snapshot
 	Close()
 }

@@ -185,6 +185,8 @@ func (fakeWatch) Close() {}
 
 func (fakeWatch) SkipQueued() {}
 
+func (fakeWatch) Poll() *record.Snapshot { return nil }
+
 func (w fakeWatch) Next(ctx context.Context) (*record.Snapshot, error) {
 	select {
 	case snap, ok := <-w.f.changes:

@@ -44,6 +44,10 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 	if req.GetSkipQueued() {
 		watch.SkipQueued()
 	}
+	toMessage := translate.ToMessage
+	if req.GetBrief() {
+		toMessage = translate.ToBriefMessage
+	}
 	seen := changes{}
 	for {
 		snap, err := watch.Next(ctx)
@@ -53,10 +57,14 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 		case err != nil:
 			return err
 		}
-		res := &pb.WatchTransfersResponse{Transfer: translate.ToMessage(snap)}
-		res.AddedRanges, res.Restarted = seen.since(res.GetTransfer())
-		if err := send(res); err != nil {
-			return err
+		for snap != nil {
+			res := &pb.WatchTransfersResponse{Transfer: toMessage(snap)}
+			res.AddedRanges, res.Restarted = seen.since(res.GetTransfer())
+			snap = watch.Poll()
+			apigate.HoldFlush(ctx, snap != nil)
+			if err := send(res); err != nil {
+				return err
+			}
 		}
 	}
 }

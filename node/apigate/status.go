@@ -14,6 +14,8 @@ type statusWriter struct {
 	http.ResponseWriter
 	// status is the status to send instead, or 0. It is set before the handler responds.
 	status int
+	// held disables Flush.
+	held bool
 }
 
 func (w *statusWriter) WriteHeader(status int) {
@@ -28,6 +30,9 @@ func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // Flush is for callers that use a type assertion to flush, as Connect does.
 func (w *statusWriter) Flush() {
+	if w.held {
+		return
+	}
 	// If the client is gone, the next write fails.
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
@@ -44,5 +49,12 @@ func WithStatus(next http.Handler, w http.ResponseWriter, r *http.Request) {
 func WantStatus(ctx context.Context, status int) {
 	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		sw.status = status
+	}
+}
+
+// HoldFlush sets whether the next messages of a stream may stay in the buffer, because more follow at once.
+func HoldFlush(ctx context.Context, hold bool) {
+	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
+		sw.held = hold
 	}
 }

@@ -50,6 +50,7 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 	if err != nil {
 		return "", nil, err
 	}
+	settings.local = settings.localHash()
 	id = rand.Text()
 	r.mu.Lock()
 	defer r.mu.Unlock()

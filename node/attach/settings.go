@@ -74,6 +74,9 @@ type Settings struct {
 	Cookies Cookies
 	Trust   Trust
 	Umask   fs.FileMode
+
+	// local, if set, is the result of localHash.
+	local string
 }
 
 // A TokenFinder runs the default credential chain of the object store with a scheme.
@@ -104,11 +107,19 @@ func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	if uses(spec, func(s place.Scheme) bool { return s.Repositories }) {
 		identities = append(identities, s.Hub.Endpoint, s.Hub.Token)
 	}
-	f := request.Fingerprint{Local: hash(s.Netrc, s.Trust, s.Umask)}
+	f := request.Fingerprint{Local: s.localHash()}
 	if identities != nil {
 		f.Identity = hash(identities...)
 	}
 	return f
+}
+
+// localHash returns the hash of the settings that concern every transfer.
+func (s *Settings) localHash() string {
+	if s.local != "" {
+		return s.local
+	}
+	return hash(s.Netrc, s.Trust, s.Umask)
 }
 
 func usesSSH(spec *request.Spec) bool {

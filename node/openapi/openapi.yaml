@@ -3409,6 +3409,9 @@ components:
               source:
                 url: https://example.com/march.csv
       properties:
+        brief:
+          description: The server may reduce a transfer that has not begun to its id, status and expected size, unless it has a webhook or a resolver.
+          type: boolean
         newDestinations:
           description: Refuses a download with dest.busy if another transfer writes, or has written, to its destination.
           type: boolean
@@ -6855,6 +6858,9 @@ components:
         - ids:
             - january
       properties:
+        brief:
+          description: The server may reduce a transfer that has not begun or has completed to its id, status, expected size and progress.bytes_done. It does not if the transfer has an error, a warning, a restart, a webhook or a resolver, was skipped, has removed its source, or has got a Content-Disposition.
+          type: boolean
         ids:
           description: When empty, all transfers are watched and the stream does not end.
           items:

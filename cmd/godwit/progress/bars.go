@@ -99,7 +99,9 @@ func (s *Bars) update(t *pb.Transfer) string {
 	}
 	before := Reason(b.view.Load().t)
 	b.meter.follow(now, t)
-	b.view.Store(&view{t: t, meter: b.meter})
+	if t.GetDestination() != nil { // a brief state has no name to show
+		b.view.Store(&view{t: t, meter: b.meter})
+	}
 	b.b.SetTotal(max(Total(t), 0), false)
 	b.b.SetCurrent(Position(t))
 	if client.Terminal(t.GetStatus()) {

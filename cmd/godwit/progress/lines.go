@@ -15,8 +15,8 @@ import (
 // LineInterval is how often progress is written to output that is not watched live.
 const LineInterval = 5 * time.Second
 
-// manyTransfers is the number above which only the total is written.
-const manyTransfers = 20
+// ManyTransfers is the number above which only the total is written.
+const ManyTransfers = 20
 
 // Lines writes progress as plain lines: one at each change of state, and one
 // every few seconds in between.
@@ -50,7 +50,7 @@ func newLines(w io.Writer, expected int, interval time.Duration, now func() time
 		interval:  interval,
 		now:       now,
 		single:    expected == 1,
-		totalOnly: expected > manyTransfers,
+		totalOnly: expected > ManyTransfers,
 		seen:      map[string]*line{},
 		sum:       newTally(expected),
 		last:      now(),

@@ -53,6 +53,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 		maxListed: len(outcomes),
 		reported:  r.isReported,
 		backlog:   newBacklog(),
+		brief:     len(all) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
 	}
 	if r.InOrder {
 		l.runInOrder(ctx, outcomes)
@@ -103,6 +104,8 @@ type listRun struct {
 	display  progress.Display
 	acquirer acquirer
 	wait     bool
+	// brief means that uneventful transfers are only counted.
+	brief bool
 	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
 	// attempted.
 	maxListed int
@@ -211,7 +214,7 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 	}
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
-	req := &pb.CreateTransfersRequest{Start: &l.acquirer.start, NewDestinations: true}
+	req := &pb.CreateTransfersRequest{Start: &l.acquirer.start, NewDestinations: true, Brief: l.brief}
 	var asked []*outcome
 	for _, o := range chunk {
 		if o.want.Options.GetDirection() != pb.Transfer_UPLOAD {
@@ -283,15 +286,14 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 }
 
 func (l *listRun) watch(ctx context.Context, all []*outcome) iter.Seq2[*pb.Transfer, error] {
-	ids := make([]string, len(all))
-	watch := l.session.WatchQueued
+	req := &pb.WatchTransfersRequest{Ids: make([]string, len(all)), SkipQueued: true, Brief: l.brief}
 	for i, o := range all {
-		ids[i] = o.id
+		req.Ids[i] = o.id
 		if o.status != pb.Transfer_QUEUED {
-			watch = l.session.Watch
+			req.SkipQueued = false
 		}
 	}
-	return l.session.Resuming(ctx, watch(ctx, ids...))
+	return l.session.Resuming(ctx, l.session.WatchWith(ctx, req))
 }
 
 // observe records a state that a watch has delivered.

@@ -3001,8 +3001,11 @@ type CreateTransfersRequest struct {
 	// Refuses a download with dest.busy if another transfer writes, or has written, to its
 	// destination.
 	NewDestinations bool `protobuf:"varint,3,opt,name=new_destinations,json=newDestinations,proto3" json:"new_destinations,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The server may reduce a transfer that has not begun to its id, status and expected size, unless
+	// it has a webhook or a resolver.
+	Brief         bool `protobuf:"varint,4,opt,name=brief,proto3" json:"brief,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateTransfersRequest) Reset() {
@@ -3052,6 +3055,13 @@ func (x *CreateTransfersRequest) GetStart() bool {
 func (x *CreateTransfersRequest) GetNewDestinations() bool {
 	if x != nil {
 		return x.NewDestinations
+	}
+	return false
+}
+
+func (x *CreateTransfersRequest) GetBrief() bool {
+	if x != nil {
+		return x.Brief
 	}
 	return false
 }
@@ -4292,7 +4302,11 @@ type WatchTransfersRequest struct {
 	Ids []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
 	// The caller has just created the transfers, so the server may omit the initial state of
 	// transfers that still wait for their first slot.
-	SkipQueued    bool `protobuf:"varint,2,opt,name=skip_queued,json=skipQueued,proto3" json:"skip_queued,omitempty"`
+	SkipQueued bool `protobuf:"varint,2,opt,name=skip_queued,json=skipQueued,proto3" json:"skip_queued,omitempty"`
+	// The server may reduce a transfer that has not begun or has completed to its id, status, expected
+	// size and progress.bytes_done. It does not if the transfer has an error, a warning, a restart, a
+	// webhook or a resolver, was skipped, has removed its source, or has got a Content-Disposition.
+	Brief         bool `protobuf:"varint,3,opt,name=brief,proto3" json:"brief,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4337,6 +4351,13 @@ func (x *WatchTransfersRequest) GetIds() []string {
 func (x *WatchTransfersRequest) GetSkipQueued() bool {
 	if x != nil {
 		return x.SkipQueued
+	}
+	return false
+}
+
+func (x *WatchTransfersRequest) GetBrief() bool {
+	if x != nil {
+		return x.Brief
 	}
 	return false
 }
@@ -5417,11 +5438,12 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x19\n" +
 	"\x05start\x18\x02 \x01(\bH\x00R\x05start\x88\x01\x01\x12\x18\n" +
 	"\areplace\x18\x03 \x01(\bR\areplaceB\b\n" +
-	"\x06_start\"\x9b\x01\n" +
+	"\x06_start\"\xb1\x01\n" +
 	"\x16CreateTransfersRequest\x121\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x13.godwit.v1.TransferR\ttransfers\x12\x19\n" +
 	"\x05start\x18\x02 \x01(\bH\x00R\x05start\x88\x01\x01\x12)\n" +
-	"\x10new_destinations\x18\x03 \x01(\bR\x0fnewDestinationsB\b\n" +
+	"\x10new_destinations\x18\x03 \x01(\bR\x0fnewDestinations\x12\x14\n" +
+	"\x05brief\x18\x04 \x01(\bR\x05briefB\b\n" +
 	"\x06_start\"T\n" +
 	"\x17CreateTransfersResponse\x129\n" +
 	"\aresults\x18\x01 \x03(\v2\x1f.godwit.v1.CreateTransferResultR\aresults\"o\n" +
@@ -5550,11 +5572,12 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\arefused\x18\x04 \x03(\v2-.godwit.v1.BulkTransfersResponse.RefusedEntryR\arefused\x1aL\n" +
 	"\fRefusedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
-	"\x05value\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05value:\x028\x01\"J\n" +
+	"\x05value\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05value:\x028\x01\"`\n" +
 	"\x15WatchTransfersRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x1f\n" +
 	"\vskip_queued\x18\x02 \x01(\bR\n" +
-	"skipQueued\"\x9c\x01\n" +
+	"skipQueued\x12\x14\n" +
+	"\x05brief\x18\x03 \x01(\bR\x05brief\"\x9c\x01\n" +
 	"\x16WatchTransfersResponse\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x123\n" +
 	"\fadded_ranges\x18\x02 \x03(\v2\x10.godwit.v1.RangeR\vaddedRanges\x12\x1c\n" +

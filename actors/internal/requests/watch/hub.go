@@ -49,6 +49,8 @@ type Hub struct {
 	cfg Config
 	// own has the snapshots of this node's transfers, and all has the snapshots of all nodes.
 	own, all *feed[*record.Snapshot]
+	// queued stays empty in a cluster, where a transfer may change on another node.
+	queued justQueued
 	// followers are the hubs of other nodes.
 	followers *followers
 
@@ -90,6 +92,9 @@ func (h *Hub) destination(ctx context.Context, spec *request.Spec) backend.PartW
 
 // Publish publishes a snapshot of one of this node's transfers. It does not block.
 func (h *Hub) Publish(id string, s *record.Snapshot) {
+	if h.cfg.Alone {
+		h.queued.update(id, s)
+	}
 	h.own.publish(id, s)
 	h.all.publish(id, s)
 }

@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -174,6 +175,36 @@ func TestLastEndsAreNotDelayed(t *testing.T) {
 		}
 		if delivered != len(ids) || time.Since(began) > took+batchStep {
 			t.Errorf("%d ends were delivered after %v", delivered, time.Since(began))
+		}
+	})
+}
+
+func TestJustQueuedTransferIsNotRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := &node{transfers: &sync.Map{}}
+		n.hub = newHub(cluster{get: func(_ context.Context, id string) (*record.Snapshot, error) {
+			if id == "queued" {
+				t.Error("a transfer is read although only its creation was published")
+			}
+			snap, _ := n.transfers.Load(id)
+			return snap.(*record.Snapshot), nil
+		}})
+		defer n.hub.Close()
+		n.write("queued", 1, transfer.PhaseQueued)
+		n.write("ended", 1, transfer.PhaseQueued)
+		n.write("ended", 2, transfer.PhaseCompleted)
+		w := n.hub.Watch([]string{"queued", "ended"})
+		defer w.Close()
+		w.SkipQueued()
+		if snap, err := w.Next(t.Context()); err != nil || snap.State.Spec.ID != "ended" {
+			t.Fatalf("got %v, %v; want the transfer that ended before the watch", snap, err)
+		}
+		if w.Poll() != nil {
+			t.Error("Poll has a snapshot without a change")
+		}
+		n.write("queued", 2, transfer.PhaseCompleted)
+		if w.Poll() == nil {
+			t.Error("Poll lacks the change")
 		}
 	})
 }

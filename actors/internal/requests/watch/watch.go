@@ -82,7 +82,7 @@ func (h *Hub) Watch(ids []string) *Watch {
 		unread:   ids,
 		all:      len(ids) == 0,
 		reread:   make(chan struct{}, 1),
-		seen:     map[string]record.Moment{},
+		seen:     make(map[string]record.Moment, len(ids)),
 		timer:    time.NewTicker(rereadInterval),
 		began:    time.Now(),
 		lastRead: time.Now(),
@@ -124,6 +124,17 @@ func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
 	}
 }
 
+// Poll returns the next snapshot of a named transfer if that needs neither a wait nor a read, or else nil.
+func (w *Watch) Poll() *record.Snapshot {
+	for len(w.unfinished) > 0 && len(w.read)+len(w.unread) == 0 {
+		snap, ok := w.reader.poll()
+		if !ok || w.accept(snap) {
+			return snap
+		}
+	}
+	return nil
+}
+
 // wait waits for a snapshot, or until transfers must be read again.
 func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, err error) {
 	if snap, err := w.nextUnread(ctx); snap != nil || err != nil {
@@ -142,7 +153,7 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 		}
 		select {
 		case <-w.reader.Ready():
-			if len(w.unfinished) >= batchMinimum {
+			if len(w.reader.keys) >= batchMinimum {
 				w.collect(ctx)
 			}
 		case <-w.reread:
@@ -198,7 +209,9 @@ func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
 func (w *Watch) readAhead(ctx context.Context) {
 	var ids []string
 	for ; len(w.unread) > 0 && len(ids) < parallelReads; w.unread = w.unread[1:] {
-		if id := w.unread[0]; !w.isPublished(id) {
+		id := w.unread[0]
+		skipped := w.skipQueued && w.hub.queued.has(id)
+		if !skipped && !w.isPublished(id) {
 			ids = append(ids, id)
 		}
 	}

@@ -1,0 +1,50 @@
+package translate
+
+import (
+	"slices"
+	"strings"
+
+	"godwit/actors/record"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+)
+
+// ToBriefMessage is like [ToMessage] for a caller that shows totals. The message for an uneventful transfer
+// has only its id, status and sizes.
+func ToBriefMessage(snap *record.Snapshot) *pb.Transfer {
+	st := &snap.State
+	if !isUneventful(st) {
+		return ToMessage(snap)
+	}
+	m := &pb.Transfer{
+		Id:     namespace.Plain(st.Spec.ID),
+		Status: enumValue[pb.Transfer_Status](pb.Transfer_Status_value, st.Phase.Status()),
+	}
+	if st.Spec.Size >= 0 {
+		m.ExpectedSize = new(st.Spec.Size)
+	}
+	if st.Phase == transfer.PhaseCompleted {
+		m.Progress = &pb.Progress{BytesDone: st.Done()}
+	}
+	return m
+}
+
+// isUneventful reports whether a transfer has not begun, or has copied its content with nothing to remark.
+func isUneventful(st *transfer.State) bool {
+	if st.Err != nil || st.Restarts > 0 || st.Spec.Webhook != nil || st.Spec.Resolver.URL != "" {
+		return false
+	}
+	switch st.Phase {
+	case transfer.PhaseIdle, transfer.PhaseQueued:
+		return st.Attempts == 0 && st.Done() == 0 && st.WaitReason == "" && len(st.Pauses) == 0
+	case transfer.PhaseCompleted:
+		named := slices.ContainsFunc(st.Response.Headers, isDisposition)
+		return !named && !st.Skipped && !st.Spec.RemoveSource && st.Warning() == nil
+	default:
+		return false
+	}
+}
+
+func isDisposition(h place.Header) bool { return strings.EqualFold(h.Name, "Content-Disposition") }
