@@ -69,8 +69,7 @@ func (e *Error) Unwrap() []error { return []error{e.Kind, e.Err} }
 
 // KindOf returns the kind of err, or "" when err is no storage error.
 func KindOf(err error) Kind {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
 	return ""

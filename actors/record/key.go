@@ -1,7 +1,6 @@
 package record
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -66,7 +65,10 @@ func TransferKey(id string) string { return TransferAt(id).Key() }
 func ShardOf(id string) int { return int(xxhash.Sum64String(id) % Shards) }
 
 // ShardFolder returns the folder of a shard.
-func ShardFolder(shard int) string { return fmt.Sprintf("%s%03x/", shardsPrefix, shard) }
+func ShardFolder(shard int) string {
+	const digits = "0123456789abcdef"
+	return shardsPrefix + string([]byte{digits[shard>>8&15], digits[shard>>4&15], digits[shard&15], '/'})
+}
 
 // FolderOf returns the folder of the shard of an id.
 func FolderOf(id string) string { return ShardFolder(ShardOf(id)) }

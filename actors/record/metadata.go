@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"io/fs"
 
 	"google.golang.org/protobuf/proto"
@@ -11,6 +12,10 @@ import (
 
 // encodeMetadata returns nil if nothing is known.
 func encodeMetadata(m *content.Metadata) *recordpb.Metadata {
+	header := cmp.Or(m.ContentType, m.ContentEncoding, m.ContentDisposition, m.ContentLanguage, m.CacheControl, m.Expires)
+	if header == "" && m.ModTime.IsZero() && !m.HasMode && len(m.User) == 0 {
+		return nil
+	}
 	out := &recordpb.Metadata{
 		Modified:           Timestamp(m.ModTime),
 		ContentType:        []byte(m.ContentType),
@@ -19,16 +24,15 @@ func encodeMetadata(m *content.Metadata) *recordpb.Metadata {
 		ContentLanguage:    []byte(m.ContentLanguage),
 		CacheControl:       []byte(m.CacheControl),
 		Expires:            []byte(m.Expires),
-		User:               make(map[string][]byte, len(m.User)),
 	}
 	if m.HasMode {
 		out.Mode = proto.Uint32(m.Mode)
 	}
+	if len(m.User) > 0 {
+		out.User = make(map[string][]byte, len(m.User))
+	}
 	for name, value := range m.User {
 		out.User[name] = []byte(value)
-	}
-	if proto.Size(out) == 0 {
-		return nil
 	}
 	return out
 }

@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,11 +44,11 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.Attempts = int32(s.Attempts)
 	b.Failures = int32(s.Failures)
 	b.HighWater = s.HighWater
-	b.NotBefore = Timestamp(s.NotBefore)
+	b.NotBefore = updateTimestamp(b.NotBefore, s.NotBefore)
 	b.Response = &recordpb.Response{
 		ActualUrl:  s.Response.ActualURL,
 		StatusCode: int32(s.Response.StatusCode),
-		Headers:    encodeHeaders(s.Response.Headers),
+		Headers:    updateHeaders(b.GetResponse().GetHeaders(), s.Response.Headers),
 	}
 	b.Error = EncodeError(s.Err)
 	b.Sha256 = s.SHA256
@@ -75,7 +76,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.CanceledBy = s.CanceledBy
 	b.CancelReason = s.CancelReason
 	b.OnWire = s.OnWire
-	b.Acknowledged = Timestamp(s.Acknowledged)
+	b.Acknowledged = updateTimestamp(b.Acknowledged, s.Acknowledged)
 	b.Purging = s.Purging
 	b.CancelWanted = s.CancelWanted
 	b.History = encodeHistory(s.History)
@@ -83,15 +84,15 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.Told = s.Announced
 	b.Suspicion = encodeSuspicion(s.Suspicion)
 	b.WaitReason = chars.EscapeInvalid(s.WaitReason)
-	b.WaitUntil = Timestamp(s.WaitUntil)
+	b.WaitUntil = updateTimestamp(b.WaitUntil, s.WaitUntil)
 	b.Outages = int32(s.Outages)
 	b.Resolves = int32(s.Resolves)
-	b.AttentionDeadline = Timestamp(s.AttentionDeadline)
-	b.Created = Timestamp(s.Created)
-	b.Updated = Timestamp(s.Updated)
-	b.Finished = Timestamp(s.Finished)
-	b.Queued = Timestamp(s.Queued)
-	b.Started = Timestamp(s.Started)
+	b.AttentionDeadline = updateTimestamp(b.AttentionDeadline, s.AttentionDeadline)
+	b.Created = updateTimestamp(b.Created, s.Created)
+	b.Updated = updateTimestamp(b.Updated, s.Updated)
+	b.Finished = updateTimestamp(b.Finished, s.Finished)
+	b.Queued = updateTimestamp(b.Queued, s.Queued)
+	b.Started = updateTimestamp(b.Started, s.Started)
 }
 
 func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
@@ -139,7 +140,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications = encodeNotifications(s.Notifications)
 	b.Stream = s.Stream
-	b.StartTime = Timestamp(s.Start)
+	b.StartTime = updateTimestamp(b.StartTime, s.Start)
 	b.Traceparent = s.Traceparent
 	b.CreatedBy = s.CreatedBy
 	return b
@@ -186,7 +187,7 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 	b.Source = int32(g.Source)
 	b.Etag = g.Validator.ETag
 	b.LastModified = g.Validator.LastModified
-	b.Date = Timestamp(g.Validator.Date)
+	b.Date = updateTimestamp(b.Date, g.Validator.Date)
 	b.Size = sizeOf(g.Plan.Size)
 	b.PartSize = g.Plan.PartSize
 	b.Growing = g.Plan.Growing
@@ -219,11 +220,23 @@ func encodeParts(stored []parts.Part) []*recordpb.Part {
 }
 
 func encodeHeaders(hs []place.Header) []*recordpb.Header {
+	all := make([]recordpb.Header, len(hs))
 	out := make([]*recordpb.Header, len(hs))
 	for i, h := range hs {
-		out[i] = &recordpb.Header{Name: h.Name, Value: h.Value}
+		all[i].Name = h.Name
+		all[i].Value = h.Value
+		out[i] = &all[i]
 	}
 	return out
+}
+
+// updateHeaders is like encodeHeaders, but returns old if that encodes the headers.
+func updateHeaders(old []*recordpb.Header, hs []place.Header) []*recordpb.Header {
+	same := func(b *recordpb.Header, h place.Header) bool { return b.Name == h.Name && b.Value == h.Value }
+	if slices.EqualFunc(old, hs, same) {
+		return old
+	}
+	return encodeHeaders(hs)
 }
 
 // EncodeError is the stored form of an error, nil for none.

@@ -1,11 +1,14 @@
 package record
 
 import (
+	"bytes"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
+	"sync"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -167,7 +170,7 @@ type stored struct {
 
 // ETag changes with every write.
 func (r *stored) ETag() string {
-	return fmt.Sprintf("%d-%d", r.Envelope.GetEpoch(), r.Envelope.GetSequence())
+	return strconv.FormatUint(r.Envelope.GetEpoch(), 10) + "-" + strconv.FormatUint(r.Envelope.GetSequence(), 10)
 }
 
 // OpenEnvelope decodes and checks the envelope of a record. Its error contains no data from the
@@ -198,11 +201,18 @@ func (r *stored) open(rec storage.Record) ([]byte, error) {
 	return body, nil
 }
 
+// scratch has room for the encoding of a typical message that is only compared or copied.
+type scratch [4 << 10]byte
+
+var scratches = sync.Pool{New: func() any { return new(scratch) }}
+
 // enclose wraps m in an envelope and returns the bytes for the next write. The envelope has a new
 // write id and sequence number, and the given format, owner and epoch. The caller must call Wrote
 // after the write.
 func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, epoch uint64) ([]byte, *recordpb.Envelope, error) {
-	body, err := proto.Marshal(m)
+	buf := scratches.Get().(*scratch)
+	defer scratches.Put(buf)
+	body, err := proto.MarshalOptions{}.MarshalAppend(buf[:0], m)
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode record %s: %w", r.Key, err)
 	}
@@ -218,6 +228,7 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 	env.Checksum = xxhash.Sum64(body)
 	env.Body = body
 	out, err := proto.Marshal(env)
+	env.Body = nil
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode record %s: %w", r.Key, err)
 	}
@@ -240,6 +251,8 @@ type Transfer struct {
 	Body *recordpb.Transfer
 	// Secret is the decrypted form of Body.Sealed. It is sealed again only when it changes.
 	Secret *recordpb.Secret
+	// plain is the encoding of Secret.
+	plain []byte
 }
 
 // NewTransfer returns a record that was never written.
@@ -269,6 +282,7 @@ func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 		return nil, err
 	}
 	r.Secret = &recordpb.Secret{}
+	r.plain = plain
 	if err := proto.Unmarshal(plain, r.Secret); err != nil {
 		return nil, errors.New("its sealed fields are not readable")
 	}
@@ -285,20 +299,34 @@ func isValid(g *recordpb.Generation) bool {
 
 // Encode returns the bytes of the next write, see enclose.
 func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64, sealer Sealer) ([]byte, *recordpb.Envelope, error) {
-	secret := secretOf(s)
-	keepUnknown(secret, r.Secret)
-	if r.Secret == nil || !proto.Equal(secret, r.Secret) {
-		plain, err := proto.Marshal(secret)
-		if err != nil {
-			return nil, nil, fmt.Errorf("encode record %s: %w", r.Key, err)
-		}
-		if r.Body.Sealed, err = sealer.Seal(r.Key, plain); err != nil {
-			return nil, nil, fmt.Errorf("seal record %s: %w", r.Key, err)
-		}
-		r.Secret = secret
+	if err := r.seal(secretOf(s), sealer); err != nil {
+		return nil, nil, err
 	}
 	encodeState(r.Body, s)
 	return r.enclose(r.Body, transferFormat(r.Body, s), owner, epoch)
+}
+
+// seal puts a secret into the body, unless the body has it already.
+func (r *Transfer) seal(secret *recordpb.Secret, sealer Sealer) error {
+	keepUnknown(secret, r.Secret)
+	buf := scratches.Get().(*scratch)
+	defer scratches.Put(buf)
+	plain, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(buf[:0], secret)
+	if err != nil {
+		return fmt.Errorf("encode record %s: %w", r.Key, err)
+	}
+	if r.Secret != nil && bytes.Equal(plain, r.plain) {
+		return nil
+	}
+	plain = bytes.Clone(plain)
+	sealed, err := sealer.Seal(r.Key, plain)
+	if err != nil {
+		return fmt.Errorf("seal record %s: %w", r.Key, err)
+	}
+	r.Body.Sealed = sealed
+	r.Secret = secret
+	r.plain = plain
+	return nil
 }
 
 // TransferFormat returns the format in which a transfer is recorded.
@@ -353,6 +381,14 @@ func Timestamp(t time.Time) *timestamppb.Timestamp {
 		return nil
 	}
 	return timestamppb.New(t)
+}
+
+// updateTimestamp is like Timestamp, but returns old if that encodes the time.
+func updateTimestamp(old *timestamppb.Timestamp, t time.Time) *timestamppb.Timestamp {
+	if old != nil && old.AsTime().Equal(t) {
+		return old
+	}
+	return Timestamp(t)
 }
 
 // FromTimestamp is the inverse of Timestamp.

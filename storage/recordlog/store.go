@@ -47,6 +47,8 @@ type Log struct {
 	// mu guards view and its contents.
 	mu   sync.RWMutex
 	view *view
+	// spare has the buffers of an earlier batch. mu guards it.
+	spare appender
 	// durable is the newest sequence number known to be synced.
 	durable atomic.Uint64
 

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"slices"
 
 	"godwit/storage"
 	"godwit/storage/disk"
@@ -70,6 +71,9 @@ func (l *Log) runAll(batch []*op) {
 	}
 }
 
+// maxSpare is the size in bytes of the largest batch whose buffers are reused.
+const maxSpare = 512 << 10
+
 // append determines the outcome of each operation and appends the entries. If it returns an error,
 // no outcome was determined. The lock is held.
 func (l *Log) append(batch []*op) error {
@@ -78,16 +82,20 @@ func (l *Log) append(batch []*op) error {
 	if err := l.prepare(); err != nil {
 		return err
 	}
-	a := appender{view: l.view, durable: l.durable.Load(), deleted: l.view.deleted}
+	a := appender{view: l.view, durable: l.durable.Load(), deleted: l.view.deleted, batch: batch}
 	size := 0
 	for _, o := range batch {
 		size += entryFixed + len(o.key) + len(o.body)
 	}
-	a.buf = make([]byte, 0, size)
+	a.buf = slices.Grow(l.spare.buf[:0], size)
+	a.undo = l.spare.undo[:0]
 	for _, o := range batch {
 		a.add(o)
 	}
 	a.write(l.sys)
+	if size <= maxSpare {
+		l.spare = appender{buf: a.buf, undo: a.undo}
+	}
 	return nil
 }
 
@@ -228,11 +236,7 @@ type undo struct {
 
 // add determines the outcome of o and, if it writes, adds its entry to the buffer and to the view.
 func (a *appender) add(o *op) {
-	if o.kind == opRun {
-		return
-	}
-	a.batch = append(a.batch, o)
-	if o.kind == opBarrier {
+	if o.kind == opRun || o.kind == opBarrier {
 		return
 	}
 	st := a.view.lookup(o.key)
