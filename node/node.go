@@ -448,6 +448,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	if n.role.ofCommand() {
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
+		cfg.Meter = nil // nothing scrapes a command
 	}
 	if n.role.foreground {
 		cfg.Callers = n.callers
