@@ -207,14 +207,17 @@ func (s *System) allNodes() allNodes { return allNodes{s.router, s.lists} }
 
 // spawn starts the top-level actors.
 func (s *System) spawn() error {
-	options := []actor.PropsOption{owner.LogCrashes(s.cfg.Logger), actor.WithGuardian(&guardian{s}), actor.WithDispatcher(s.pool)}
-	if err := s.actors.Slots.Spawn(admission.NewSlots(s.admissionConfig()), options...); err != nil {
+	supervisor := &guardian{s}
+	spawn := func(a *local.Actor, produce actor.Producer) error {
+		return a.Spawn(owner.LogCrashes(s.cfg.Logger, produce), actor.WithGuardian(supervisor), actor.WithDispatcher(s.pool))
+	}
+	if err := spawn(s.actors.Slots, admission.NewSlots(s.admissionConfig())); err != nil {
 		return err
 	}
-	if err := s.actors.Registry.Spawn(shardactor.NewRegistry(s.registryConfig()), options...); err != nil {
+	if err := spawn(s.actors.Registry, shardactor.NewRegistry(s.registryConfig())); err != nil {
 		return err
 	}
-	return s.actors.Lease.Spawn(ownership.NewLeaseHolder(s.lease, s.actors.Registry.PID), options...)
+	return spawn(s.actors.Lease, ownership.NewLeaseHolder(s.lease, s.actors.Registry.PID))
 }
 
 // leaseConfig returns the configuration of the node's lease. The records of cfg must be unguarded.
@@ -298,9 +301,9 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 	cfg := &s.cfg
 	alone := cfg.Peers == nil
 	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.leases, Serves: s.router.Serves}
+	values := panics.WithLogger(ownership.WithIncarnation(context.Background(), self.Incarnation), cfg.Logger)
 	newScope := func() *owner.Scope {
-		next := ownership.NewScope(self.Incarnation)
-		next.Context = panics.WithLogger(next.Context, cfg.Logger)
+		next := owner.NewScope(values)
 		next.Pool = s.pool
 		return next
 	}

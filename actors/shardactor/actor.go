@@ -51,8 +51,6 @@ type shard struct {
 	// postponedStop is the request to leave, until it is passed on to the transfers; see
 	// stopTransfers.
 	postponedStop *message.StopAll
-	// cachedRecords counts the transfers whose created field is set.
-	cachedRecords int
 	// reports is the sequence number of the last report to a transfer group.
 	reports uint64
 }
@@ -228,6 +226,9 @@ func (s *shard) onStopped(ctx actor.Context) {
 	s.sweeping.stop()
 	s.waking.next.stop()
 	s.waking.timeout.stop()
+	for _, t := range s.transfers {
+		s.takeCachedRecord(t)
+	}
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})
 		s.stopMonitoring(r)
@@ -245,31 +246,23 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 		return
 	}
 	t.restarting = false
-	cfg := &s.cfg.Config
-	id := t.entry.ID
-	self := ctx.Self()
-	began := s.began
-	interrupted := t.interrupted != nil
-	first := true
-	given := s.takeCachedRecord(t)
-	read := t.takeRecent()
+	start := transferactor.Start{
+		ID:          t.entry.ID,
+		Reports:     ctx.Self(),
+		Given:       s.takeCachedRecord(t),
+		Interrupted: t.interrupted != nil,
+		Gained:      s.began,
+		Followed:    &t.followed,
+		First:       request,
+	}
+	start.Read = t.takeRecent()
 	s.spawn(ctx, t, record.KindTransfer, func() actor.Actor {
-		start := transferactor.Start{
-			ID:          id,
-			Reports:     self,
-			Given:       given,
-			Read:        read,
-			Interrupted: interrupted,
-			Gained:      began,
-			Recovered:   !first,
-			Followed:    &t.followed,
-			First:       request,
-		}
-		first = false
-		given = nil
-		read = nil
-		request = nil
-		return transferactor.New(cfg, start)
+		a := transferactor.New(&s.cfg.Config, start)
+		start.Recovered = true // any further actor follows a crash
+		start.Given = nil
+		start.Read = nil
+		start.First = nil
+		return a
 	})
 }
 

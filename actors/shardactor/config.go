@@ -1,6 +1,8 @@
 package shardactor
 
 import (
+	"sync/atomic"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/completionactor"
@@ -39,6 +41,9 @@ type Config struct {
 	// Verifying is a semaphore that limits how many shards may read the records of unverified
 	// summaries at the same time.
 	Verifying chan struct{}
+
+	// cachedRecords counts the transfers whose created field is set.
+	cachedRecords atomic.Int32
 }
 
 // Index has the transfers of all shards. It is safe for concurrent use.

@@ -123,14 +123,14 @@ func (s *shard) notCreated(t *transferRow) {
 	s.cfg.Index.Remove(t.entry)
 }
 
-// maxCachedRecords is how many new records a shard keeps in memory, so that a transfer that runs
-// immediately need not read its record.
-const maxCachedRecords = 2
+// maxCachedRecords is about how many new records a node keeps in memory, so that a transfer that runs
+// soon need not read its record. Each takes 5 KiB.
+const maxCachedRecords = 2048
 
 func (s *shard) cacheRecord(t *transferRow, created *transferactor.Created) {
-	if s.cachedRecords < maxCachedRecords {
+	if s.cfg.cachedRecords.Load() < maxCachedRecords {
 		t.created = created
-		s.cachedRecords++
+		s.cfg.cachedRecords.Add(1)
 	}
 }
 
@@ -138,7 +138,7 @@ func (s *shard) takeCachedRecord(t *transferRow) *transferactor.Created {
 	created := t.created
 	if created != nil {
 		t.created = nil
-		s.cachedRecords--
+		s.cfg.cachedRecords.Add(-1)
 	}
 	return created
 }

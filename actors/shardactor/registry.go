@@ -35,6 +35,8 @@ type registry struct {
 	// loaded means that all shards are loaded.
 	loaded bool
 	shards map[int]*shardRow
+	// numbers has the shards that have an actor, by the id of the actor.
+	numbers map[string]int
 	// spawned counts started actors, so that their names are unique.
 	spawned int
 	// lists is the scope for listing keys, which ends with this incarnation; listings counts
@@ -98,6 +100,7 @@ func (r *registry) reset() {
 	}
 	r.lists = ownership.NewScope(r.self.Incarnation)
 	r.shards = make(map[int]*shardRow, record.Shards)
+	r.numbers = map[string]int{}
 	r.loading = nil
 	r.permits = 0
 	r.urgent = map[int]bool{}
@@ -303,12 +306,13 @@ func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
 		return run.pid
 	}
 	r.spawned++
-	props := actor.PropsFromProducer(New(r.shardConfig, n), owner.LogCrashes(r.cfg.Logger), actor.WithDispatcher(r.shardConfig.Pool))
+	props := actor.PropsFromProducer(owner.LogCrashes(r.cfg.Logger, New(r.shardConfig, n)), actor.WithDispatcher(r.shardConfig.Pool))
 	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("s%03x.%d", n, r.spawned))
 	if err != nil {
 		panic(err) // names are never used twice
 	}
 	run.pid = pid
+	r.numbers[pid.Id] = n
 	run.entities = map[record.Address]struct{}{}
 	return pid
 }

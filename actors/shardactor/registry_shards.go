@@ -185,14 +185,12 @@ func (r *registry) answerLoaded(ctx actor.Context) {
 
 // onTerminated removes a shard whose actor has ended.
 func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
-	for n, run := range r.shards {
-		if run.pid == nil || !run.pid.Equal(msg.Who) {
-			continue
-		}
+	n := r.numbers[msg.Who.Id]
+	delete(r.numbers, msg.Who.Id)
+	if run := r.shards[n]; run != nil && run.isRunBy(msg.Who) {
 		r.endLoading(n, run)
 		r.index.RemoveShard(n)
 		r.ended(ctx, n, run)
-		break
 	}
 	r.answerStopped(ctx)
 }

@@ -1,8 +1,8 @@
 package shardactor
 
 import (
-	"fmt"
 	"log/slog"
+	"strconv"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -80,12 +80,12 @@ func (s *shard) mayStart(r *row) bool { return r.pid == nil && !s.leaving && r.i
 // spawn starts the actor of a record.
 func (s *shard) spawn(ctx actor.Context, of anyRow, kind record.Kind, produce actor.Producer) {
 	r := of.common()
-	name := string(kind) + "-" + of.id()
 	s.spawned++
+	name := string(kind) + "-" + of.id() + "." + strconv.Itoa(s.spawned)
 	r.sent = 0
 	r.stopping = false
-	props := actor.PropsFromProducer(produce, owner.LogCrashes(s.cfg.Logger), actor.WithDispatcher(s.cfg.Pool))
-	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("%s.%d", name, s.spawned))
+	props := actor.PropsFromProducer(owner.LogCrashes(s.cfg.Logger, produce), actor.WithDispatcher(s.cfg.Pool))
+	pid, err := ctx.SpawnNamed(props, name)
 	if err != nil {
 		s.cfg.Logger.Error("actor not started", slog.String("actor", name), slog.Any("error", err))
 		return

@@ -2,6 +2,7 @@ package transferactor
 
 import (
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -79,8 +80,8 @@ type transferActor struct {
 	rec   *record.Transfer
 	epoch uint64
 	state transfer.State
-	// previous is the state before the last event. It is a field to save stack space.
-	previous *transfer.State
+	// preferredPut is the size in bytes up to which the destination prefers to get content in one step.
+	preferredPut int64
 	// connections is how many connections the transfer may open.
 	connections int
 	// partsKnown means that this actor has created the destination's multipart upload or listed its
@@ -90,10 +91,10 @@ type transferActor struct {
 	// takeoverReason is why the transfer was claimed from another incarnation. It is "" if there
 	// was no takeover, or once the transfer runs.
 	takeoverReason takeover
-	// reported is the last reported outline. tickScheduled means that progress will be published
-	// soon.
-	reported      outline
-	tickScheduled bool
+	// reported is the last reported outline.
+	reported outline
+	// nextTick is set while progress will be published soon.
+	nextTick *time.Timer
 	// recorded is the phase in the stored record. It is needed because the end of a transfer is not
 	// published before it is recorded.
 	recorded transfer.Phase
@@ -222,6 +223,9 @@ func (t *transferActor) OnIdle(ctx actor.Context, lastSeen int) {
 // OnStop implements owner.Logic.
 func (t *transferActor) OnStop(ctx actor.Context) {
 	t.run.Stop()
+	if t.nextTick != nil {
+		t.nextTick.Stop()
+	}
 	t.held.drop()
 	t.endSyncing()
 	t.Refuse(ctx, record.OutcomeUnknown(t.ID))
@@ -262,20 +266,22 @@ func endsWithRun(e any) bool {
 	return false
 }
 
+// spareStates has room for the copies of a state that no other goroutine sees. A state takes 3 KiB.
+var spareStates = sync.Pool{New: func() any { return new(transfer.State) }}
+
 // apply applies an event. Every change of phase passes through it.
 func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	stored := t.state.Gen.Ledger.Bytes()
 	restarts := t.state.Restarts
-	if t.previous == nil {
-		t.previous = &transfer.State{}
-	}
-	*t.previous = t.state
 	state := &t.state
-	before := t.previous
+	before := spareStates.Get().(*transfer.State)
+	*before = *state
 	effects, err := state.Apply(ev, c)
 	if state.Phase.Terminal() && !before.Phase.Terminal() {
-		t.keepVisible()
+		t.keepVisible(before)
+	} else {
+		defer spareStates.Put(before)
 	}
 	if state.Restarts > restarts {
 		t.cfg.Meter.Refetched("restart", stored)

@@ -320,8 +320,8 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	if t.state.Phase != transfer.PhaseCompleting {
 		return
 	}
-	store := t.store()
 	to := t.target()
+	store, _ := to.Backend.(backend.PartWriter)
 	to.Token = e.Token
 	to.Size = e.Size
 	to.Replace = e.Replace
@@ -338,6 +338,7 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	}
 	mismatch := t.state.CompareCRC64(to.CRC64)
 	held := t.held
+	large := t.isLargePut()
 	inherit := t.inheritance()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if mismatch != nil {
@@ -347,7 +348,7 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 			return storeFailed(err)
 		}
 		if e.Upload == (transfer.UploadRef{}) {
-			return put(c, held, to)
+			return put(c, held, to, large)
 		}
 		info, err := store.Complete(c, backend.Upload(e.Upload), parts, to.CompleteOptions)
 		if err != nil {

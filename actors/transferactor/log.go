@@ -40,15 +40,23 @@ func (t *transferActor) logChange(before *transfer.State) {
 	default:
 		return
 	}
+	t.logPhase(message)
+	if s.Phase == transfer.PhaseRunning && s.Spec.Site == "" && t.cfg.Stores.SiteOf(&s.Spec) != "" {
+		t.cfg.Logger.Warn("the record does not say which S3 server the transfer belongs to: the transfer resumes with the configured server",
+			slog.String("transfer", t.ID))
+	}
+}
+
+func (t *transferActor) logPhase(message string) {
+	if !t.cfg.Logger.Enabled(context.Background(), slog.LevelInfo) {
+		return
+	}
+	s := &t.state
 	attrs := []slog.Attr{slog.String("transfer", t.ID), slog.String("host", s.Server().Host()), slog.Int64("bytes", s.Done())}
 	if s.Phase == transfer.PhaseRunning {
 		attrs = append(attrs, slog.Float64("queue_seconds", t.sinceQueued().Seconds()))
 	}
 	t.cfg.Logger.LogAttrs(context.Background(), slog.LevelInfo, message, append(attrs, errorAttrs(s.Err)...)...) //nolint:sloglint // one of the constants above
-	if s.Phase == transfer.PhaseRunning && s.Spec.Site == "" && t.cfg.Stores.SiteOf(&s.Spec) != "" {
-		t.cfg.Logger.Warn("the record does not say which S3 server the transfer belongs to: the transfer resumes with the configured server",
-			slog.String("transfer", t.ID))
-	}
 }
 
 // namespace returns the namespace of the transfer.

@@ -35,7 +35,7 @@ func (t *transferActor) maxPut() int64 {
 }
 
 // isLargePut reports whether content in memory is larger than what its store prefers to get in one step.
-func isLargePut(store backend.PartWriter, size int64) bool { return size > store.Limits().MaxPut }
+func (t *transferActor) isLargePut() bool { return t.state.Gen.Plan.Size > t.preferredPut }
 
 // withdrawFor abandons a large request for a command to pause or cancel, which could otherwise take effect
 // only after minutes on a slow link. The transfer is then queued.
@@ -57,7 +57,7 @@ func (t *transferActor) putting() bool {
 func (t *transferActor) receive(ctx actor.Context) {
 	t.held.drop()
 	size := t.state.Gen.Plan.Size
-	t.held = &heldFile{revocable: isLargePut(t.store(), size)}
+	t.held = &heldFile{revocable: t.isLargePut()}
 	run := t.run
 	held := t.held
 	memory := t.cfg.Memory.Share(t.ID)
@@ -115,10 +115,9 @@ func (t *transferActor) endSyncing() bool {
 
 // put publishes the file that is held. Without a file, put can succeed only if an earlier attempt has
 // already published it.
-func put(ctx context.Context, held *heldFile, to filecopy.Target) transfer.Event {
+func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) transfer.Event {
 	file := held.take()
 	defer file.Release()
-	large := isLargePut(to.Backend.(backend.PartWriter), to.Size)
 	if large {
 		to.BeforeEnd = held.commit
 	}

@@ -36,9 +36,8 @@ func (t *transferActor) visibleState() *transfer.State {
 }
 
 // keepVisible preserves the state from before the transfer ended, until the end is recorded.
-func (t *transferActor) keepVisible() {
-	t.beforeEnd = t.previous
-	t.previous = nil
+func (t *transferActor) keepVisible(before *transfer.State) {
+	t.beforeEnd = before
 	if t.reported == (outline{}) {
 		t.reported = outlineOf(t.beforeEnd) // as the record says
 	}
@@ -47,7 +46,7 @@ func (t *transferActor) keepVisible() {
 // changed reports whether there is something to report. A new size can wait for the next tick.
 func (t *transferActor) changed() bool {
 	now := outlineOf(t.visibleState())
-	if t.tickScheduled {
+	if t.nextTick != nil {
 		now.size = t.reported.size
 	}
 	return now != t.reported
@@ -61,9 +60,8 @@ func (t *transferActor) publish(ctx actor.Context) {
 		ctx.Send(t.Reports, &Changed{State: &snap.State})
 	}
 	t.cfg.Publish(t.ID, snap)
-	if !t.tickScheduled && t.hasProgress() {
-		t.tickScheduled = true
-		t.Later(ctx, publishInterval, &tick{})
+	if t.nextTick == nil && t.hasProgress() {
+		t.nextTick = t.Later(ctx, publishInterval, &tick{})
 	}
 }
 
@@ -79,7 +77,8 @@ func (t *transferActor) keepsTurn() bool {
 func (t *transferActor) publishRecorded(ctx actor.Context) {
 	t.spans.Recorded()
 	ended := t.state.Phase.Terminal() && t.recorded == t.state.Phase
-	if ended {
+	if ended && t.beforeEnd != nil {
+		spareStates.Put(t.beforeEnd)
 		t.beforeEnd = nil
 	}
 	if ended || (!t.state.Phase.Terminal() && t.state.Dormant()) || t.changed() {
@@ -88,7 +87,7 @@ func (t *transferActor) publishRecorded(ctx actor.Context) {
 }
 
 func (t *transferActor) onTick(ctx actor.Context) {
-	t.tickScheduled = false
+	t.nextTick = nil
 	if t.hasProgress() {
 		if t.state.FirstCheckpointDue(time.Now()) {
 			_ = t.apply(ctx, transfer.Lingered{})

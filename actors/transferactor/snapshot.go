@@ -84,6 +84,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if store := t.store(); store != nil {
 		t.state.Traits = ends.Traits(store)
 	}
+	t.preferredPut = t.state.Traits.MaxPut
 	t.state.Traits.MaxPut = t.maxPut()
 	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
 	t.epoch = t.rec.Envelope.Epoch

@@ -21,13 +21,14 @@ type writeCheck struct {
 	failure error
 }
 
-// writeCheck returns the check for one request for the source.
+// writeCheck returns the check for one request for the source, or nil if the source needs none.
 func (t *transferActor) writeCheck() *writeCheck {
 	spec := &t.state.Spec
+	if !t.state.SourceScheme().ReadsUnchecked() && !spec.Source.Scheme().ReadsUnchecked() {
+		return nil
+	}
 	w := &writeCheck{}
 	switch {
-	case !t.state.SourceScheme().ReadsUnchecked() && !spec.Source.Scheme().ReadsUnchecked():
-		return w
 	case spec.Destination.Scheme().ServesFiles():
 		server, err := t.cfg.Stores.Destination(spec)
 		if err != nil { // the upload has reported that
@@ -46,7 +47,7 @@ func (t *transferActor) writeCheck() *writeCheck {
 
 // open opens the source. After an error, [writeCheck.failed] tells whether the destination is the cause.
 func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Opener, req backend.Request) (*backend.Response, error) {
-	if w.to.Backend == nil {
+	if w == nil || w.to.Backend == nil {
 		return run.Open(ctx, source, req)
 	}
 	postponed := false
@@ -75,7 +76,7 @@ func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Op
 
 // failed returns the event for a check that has failed, and nil otherwise.
 func (w *writeCheck) failed() transfer.Event {
-	if w.failure == nil {
+	if w == nil || w.failure == nil {
 		return nil
 	}
 	e := backend.AsError(w.failure)

@@ -21,25 +21,44 @@ const (
 // CrashMessage is the level at which messages to actors are logged.
 const CrashMessage = slog.LevelDebug - 4
 
-// LogCrashes logs the original stack of a panic, because the runtime passes on only the value. An
-// actor that receives a *panics.Error from one of its goroutines panics with that error. LogCrashes
-// also logs all messages at level [CrashMessage].
-func LogCrashes(log *slog.Logger) actor.PropsOption {
-	return actor.WithReceiverMiddleware(func(next actor.ReceiverFunc) actor.ReceiverFunc {
-		return func(c actor.ReceiverContext, env *actor.MessageEnvelope) {
-			defer func() {
-				if e := panics.Recovered(recover()); e != nil {
-					e.Log(log, "actor panicked", slog.String("actor", c.Self().Id))
-					panic(e)
-				}
-			}()
-			if log.Enabled(context.Background(), CrashMessage) {
-				log.Log(context.Background(), CrashMessage, "message", slog.String("actor", c.Self().Id), slog.String("type", fmt.Sprintf("%T", env.Message)))
-			}
-			if e, ok := env.Message.(*panics.Error); ok {
-				panic(e)
-			}
-			next(c, env)
+// LogCrashes makes actors log the original stack of a panic, because the runtime passes on only the value. An
+// actor that receives a *panics.Error from one of its goroutines panics with that error. The actors
+// also log all messages at level [CrashMessage].
+func LogCrashes(log *slog.Logger, produce actor.Producer) actor.Producer {
+	return func() actor.Actor {
+		a := &logged{inner: produce(), log: log}
+		if strategy, ok := a.inner.(actor.SupervisorStrategy); ok {
+			return loggedSupervisor{a, strategy}
 		}
-	})
+		return a
+	}
+}
+
+// logged wraps an actor. The library's middleware would allocate an envelope for each message.
+type logged struct {
+	inner actor.Actor
+	log   *slog.Logger
+}
+
+// loggedSupervisor wraps an actor that handles the failures of its children.
+type loggedSupervisor struct {
+	*logged
+	actor.SupervisorStrategy
+}
+
+// Receive implements actor.Actor.
+func (a *logged) Receive(ctx actor.Context) {
+	defer func() {
+		if e := panics.Recovered(recover()); e != nil {
+			e.Log(a.log, "actor panicked", slog.String("actor", ctx.Self().Id))
+			panic(e)
+		}
+	}()
+	if a.log.Enabled(context.Background(), CrashMessage) {
+		a.log.Log(context.Background(), CrashMessage, "message", slog.String("actor", ctx.Self().Id), slog.String("type", fmt.Sprintf("%T", ctx.Message())))
+	}
+	if e, ok := ctx.Message().(*panics.Error); ok {
+		panic(e)
+	}
+	a.inner.Receive(ctx)
 }

@@ -246,7 +246,9 @@ func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited b
 	root := ctx.ActorSystem().Root
 	current := a.Scope
 	result := &workResult{scope: current, awaited: awaited}
-	current.Pool.scheduleThen(panics.Guard(current, func() { result.msg = work(current) }), func() {
+	current.Pool.scheduleThen(func() {
+		panics.Guard(current, func() { result.msg = work(current) })()
+	}, func() {
 		if result.msg != nil {
 			root.Send(self, result)
 		}

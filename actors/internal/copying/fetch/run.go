@@ -43,14 +43,20 @@ type Run struct {
 	// finishing means that the parts in flight are being finished, and no new work starts.
 	finishing atomic.Bool
 
-	limiter *rate.Limiter
-	// limiterTurn is a lock. A connection holds it while waiting for the rate limiter, unless a
-	// reader needs the connection's bytes.
-	limiterTurn chan struct{}
+	// limiter is nil until the run has had a rate limit.
+	limiter atomic.Pointer[limiter]
 	// path is the network path, nil for no limit.
 	path Path
 	// permit blocks until the node may move bytes. It is nil if the node always may.
 	permit func(context.Context) error
+}
+
+// limiter is the rate limit of a run.
+type limiter struct {
+	*rate.Limiter
+	// turn is a lock. A connection holds it while waiting for the limit, unless a reader needs the
+	// connection's bytes.
+	turn chan struct{}
 }
 
 // Path is a network path that several runs share.
@@ -72,12 +78,7 @@ const restShare = 8
 // NewRun returns a run that ends with the parent context at the latest.
 func NewRun(parent context.Context) *Run {
 	ctx, cancel := context.WithCancel(parent)
-	return &Run{
-		ctx:         ctx,
-		cancel:      cancel,
-		limiter:     rate.NewLimiter(rate.Inf, minBurst),
-		limiterTurn: make(chan struct{}, 1),
-	}
+	return &Run{ctx: ctx, cancel: cancel}
 }
 
 // Context returns the context of the run.
@@ -172,7 +173,7 @@ func (r *Run) step(n int, wanted bool) int {
 	if !r.limited() {
 		return n
 	}
-	most := r.limiter.Burst()
+	most := r.limiter.Load().Burst()
 	if !wanted {
 		most = max(most/restShare, minBurst)
 	}
@@ -224,7 +225,10 @@ func (r *Run) TakeOnWire() int64 { return r.wire.Swap(0) }
 // total returns all bytes moved in this run.
 func (r *Run) total() int64 { return r.ever.Load() }
 
-func (r *Run) limited() bool { return r.limiter.Limit() != rate.Inf }
+func (r *Run) limited() bool {
+	l := r.limiter.Load()
+	return l != nil && l.Limit() != rate.Inf
+}
 
 // OnWire is like TakeOnWire, but does not reset the count.
 func (r *Run) OnWire() int64 { return r.wire.Load() }
@@ -282,13 +286,14 @@ func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
 	if !r.limited() {
 		return nil
 	}
+	l := r.limiter.Load()
 	r.atLimiter.Add(1)
 	defer r.atLimiter.Add(-1)
 	for n > 0 && r.limited() {
 		turn := false
 		if !wanted {
 			select {
-			case r.limiterTurn <- struct{}{}:
+			case l.turn <- struct{}{}:
 				turn = true
 			case <-hurry:
 				wanted = true
@@ -297,9 +302,9 @@ func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
 			}
 		}
 		some := r.step(n, wanted)
-		err := r.limiter.WaitN(r.ctx, some)
+		err := l.WaitN(r.ctx, some)
 		if turn {
-			<-r.limiterTurn
+			<-l.turn
 		}
 		if err == nil {
 			n -= some
@@ -310,12 +315,19 @@ func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
 	return nil
 }
 
-// Limit sets the rate in bytes per second; 0 means no limit.
+// Limit sets the rate in bytes per second; 0 means no limit. Only one goroutine may call it.
 func (r *Run) Limit(bytesPerSecond int64) {
+	l := r.limiter.Load()
 	if bytesPerSecond <= 0 {
-		r.limiter.SetLimit(rate.Inf)
+		if l != nil {
+			l.SetLimit(rate.Inf)
+		}
 		return
 	}
-	r.limiter.SetLimit(rate.Limit(bytesPerSecond))
-	r.limiter.SetBurst(int(max(minBurst, min(bytesPerSecond/10, 1<<20))))
+	if l == nil {
+		l = &limiter{rate.NewLimiter(rate.Inf, minBurst), make(chan struct{}, 1)}
+		r.limiter.Store(l)
+	}
+	l.SetLimit(rate.Limit(bytesPerSecond))
+	l.SetBurst(int(max(minBurst, min(bytesPerSecond/10, 1<<20))))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/spool"
 	"godwit/actors/internal/requests/access"
@@ -64,20 +65,22 @@ func (in *Intake) createWithinQuota(ctx context.Context, spec request.Spec, star
 // and warm sets. They count toward the quota of waiting transfers but are never rejected by it,
 // because the work was already accepted and no client would repeat the call.
 func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
-	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+	msg := &message.Create{ID: spec.ID, Replace: replace}
+	t := &msg.State
+	t.Spec = spec
+	if e := in.Access.Of(spec.ID).Check(ctx, &t.Spec); e != nil {
 		return nil, false, e
 	}
-	spec.Site = in.siteOf(ctx, &spec)
-	msg := in.NewRequest(spec, start)
+	t.Spec.Site = in.siteOf(ctx, &t.Spec)
+	in.initialize(t, start)
 	check := in.checkDownload
 	if spec.Direction == request.Upload {
 		check = in.checkUpload
 	}
-	msg.Replace = replace
-	if err := check(ctx, &msg.State); err != nil {
+	if err := check(ctx, t); err != nil {
 		return nil, false, err
 	}
-	if err := in.checkMove(ctx, &msg.State.Spec); err != nil {
+	if err := in.checkMove(ctx, &t.Spec); err != nil {
 		return nil, false, err
 	}
 	res, err := in.Router.Request(ctx, msg)

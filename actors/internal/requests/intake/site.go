@@ -25,17 +25,21 @@ func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
 
 // NewRequest returns the request that creates a transfer.
 func (in *Intake) NewRequest(spec request.Spec, start bool) *message.Create {
-	now := time.Now().UTC()
 	msg := &message.Create{ID: spec.ID}
-	t := &msg.State
-	t.Spec = spec
-	t.Nonce = in.newNonce(&spec)
+	msg.State.Spec = spec
+	in.initialize(&msg.State, start)
+	return msg
+}
+
+// initialize completes the state of a new transfer, which has only its spec.
+func (in *Intake) initialize(t *transfer.State, start bool) {
+	now := time.Now().UTC()
+	t.Nonce = in.newNonce(&t.Spec)
 	t.Phase = transfer.PhaseIdle
 	t.Created = now
 	t.Updated = now
-	if start && !spec.Stream {
+	if start && !t.Spec.Stream {
 		t.Phase = transfer.PhaseQueued
 		t.Queued = now
 	}
-	return msg
 }

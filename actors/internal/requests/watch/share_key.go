@@ -2,9 +2,11 @@ package watch
 
 import (
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"net/http" //nolint:depguard // only for constants: no request is made here
 	"slices"
+	"strconv"
 
 	"godwit/transfer"
 	"godwit/transfer/namespace"
@@ -30,24 +32,36 @@ func keyOf(s *transfer.State) []byte {
 	case !spec.Source.Account.IsZero(), spec.Source.Network.Certificate != "", slices.ContainsFunc(spec.Source.Headers, isPrivate):
 		return nil
 	}
-	network := spec.Source.Network
-	network.FirstByteTimeout = 0
-	// The key includes s.Changes, so that transfers that found changed content or a wrong checksum
-	// share only among themselves.
-	headers := append([]place.Header{}, spec.Source.Headers...) // a record has nil in place of none
-	fields := []any{spec.Source.URL(), headers, network, s.Changes}
-	if spec.Settings.Local != "" { // commands may differ in their logins and trusted CAs
-		fields = append(fields, spec.Settings.Local)
+	fields := []string{
+		spec.Source.URL(),
+		networkKey(spec.Source.Network),
+		strconv.Itoa(s.Changes), // transfers that found changed content or a wrong checksum share only among themselves
+		spec.Settings.Local,     // commands may differ in their logins and trusted CAs
+		namespace.Of(spec.ID),   // namespaces differ in their networks and files
 	}
-	if ns := namespace.Of(spec.ID); ns != namespace.Default { // namespaces differ in their networks and files
-		fields = append(fields, ns)
+	for _, h := range spec.Source.Headers {
+		fields = append(fields, h.Name, h.Value)
 	}
-	text, err := json.Marshal(fields)
-	if err != nil {
-		panic(err) // strings can always be encoded
+	text := make([]byte, 0, 512)
+	for _, field := range fields {
+		text = binary.AppendUvarint(text, uint64(len(field)))
+		text = append(text, field...)
 	}
 	sum := sha256.Sum256(text)
 	return sum[:]
+}
+
+// networkKey encodes the network settings that can change a response.
+func networkKey(network place.Network) string {
+	network.FirstByteTimeout = 0
+	if network == (place.Network{}) {
+		return ""
+	}
+	text, err := json.Marshal(network)
+	if err != nil {
+		panic(err) // strings can always be encoded
+	}
+	return string(text)
 }
 
 func isPrivate(h place.Header) bool { return place.IsCredential(h.Name) }

@@ -95,7 +95,7 @@ func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(b
 		onCopying: copies,
 		id:        s.Spec.ID,
 		since:     s.Created,
-		grows:     !h.cfg.Stores.DestinationStore(&s.Spec).Limits().Buffered,
+		grows:     s.Traits.ReadBack,
 	}
 }
 

@@ -39,7 +39,7 @@ func TestRetriesOfAStoreCheckTheGuard(t *testing.T) {
 		t.Fatal(err)
 	}
 	store := b.(backend.PartWriter)
-	ctx := withIncarnation(t.Context(), "a")
+	ctx := WithIncarnation(t.Context(), "a")
 	for op, write := range map[string]func() error{
 		"delete": func() error { return store.Remove(ctx, at) },
 		"put": func() error {

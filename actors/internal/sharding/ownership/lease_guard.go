@@ -225,10 +225,10 @@ type incarnationKey struct{}
 
 // NewScope returns the scope for an actor of one incarnation.
 func NewScope(incarnation string) *owner.Scope {
-	return owner.NewScope(withIncarnation(context.Background(), incarnation))
+	return owner.NewScope(WithIncarnation(context.Background(), incarnation))
 }
 
-// withIncarnation returns a context for the work of an incarnation.
-func withIncarnation(ctx context.Context, incarnation string) context.Context {
+// WithIncarnation returns a context for the work of an incarnation.
+func WithIncarnation(ctx context.Context, incarnation string) context.Context {
 	return context.WithValue(ctx, incarnationKey{}, incarnation)
 }

@@ -13,8 +13,8 @@ func TestGuardKnowsIncarnations(t *testing.T) {
 	g := &Guard{Limit: time.Minute}
 	refused := func(ctx context.Context) bool { return g.Check(ctx, "deliver", "task") != nil }
 	g.allow(instantNow(), "1")
-	earlier := withIncarnation(t.Context(), "1")
-	later := withIncarnation(t.Context(), "2")
+	earlier := WithIncarnation(t.Context(), "1")
+	later := WithIncarnation(t.Context(), "2")
 	if refused(earlier) || !refused(later) || refused(t.Context()) {
 		t.Error("not only its own incarnation acts")
 	}
@@ -39,7 +39,7 @@ func checkLater(ctx context.Context, g *Guard) <-chan error {
 func TestLateLeaseSuspends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &Guard{Limit: time.Minute}
-		work := withIncarnation(t.Context(), "1")
+		work := WithIncarnation(t.Context(), "1")
 		first := instantNow()
 		g.allow(first, "1")
 		time.Sleep(g.Limit)

@@ -1,6 +1,7 @@
 package ownership
 
 import (
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -19,5 +20,19 @@ func sinceBoot() time.Duration {
 // seconds. The result includes any pause of the process after now was read, since that time has
 // also passed.
 func suspended(now time.Time) time.Duration {
-	return (sinceBoot() - processSinceBoot - now.Sub(process)).Round(time.Second)
+	last := lastReading.Load()
+	if last == nil || !isSameMoment(now, last.at) {
+		last = &instant{now, (sinceBoot() - processSinceBoot - now.Sub(process)).Round(time.Second)}
+		lastReading.Store(last)
+	}
+	return last.suspended
+}
+
+// lastReading saves most of the system calls of a busy node.
+var lastReading atomic.Pointer[instant]
+
+// isSameMoment reports whether the machine cannot have been suspended between two times. A suspension
+// advances the wall clock, and setting that back takes time on the monotonic clock.
+func isSameMoment(a, b time.Time) bool {
+	return a.Sub(b).Abs() < time.Millisecond && a.Round(0).Sub(b.Round(0)).Abs() < time.Millisecond
 }
