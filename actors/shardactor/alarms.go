@@ -66,10 +66,10 @@ type waking struct {
 
 // untilWake returns how long it is until a transfer must be woken; false for never.
 func (s *shard) untilWake(t *transferRow) (time.Duration, bool) {
-	if t.entry.WakeAt.IsZero() || !t.isUsable() {
+	if t.entry.WakeAt().IsZero() || !t.isUsable() {
 		return 0, false
 	}
-	return max(t.entry.WakeAt.Sub(s.cfg.Links.Now()), 0), true
+	return max(t.entry.WakeAt().Sub(s.cfg.Links.Now()), 0), true
 }
 
 // scheduleWake sets the alarm for a transfer.

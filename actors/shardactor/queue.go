@@ -26,7 +26,7 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 			Priority:  e.Priority(),
 			Rank:      request.Rank(e.Priority(), e.Created()),
 			Started:   e.Started,
-			NotBefore: e.NotBefore,
+			NotBefore: e.NotBefore(),
 		})
 	case e.NeedsCleanup:
 		s.activate(ctx, t, nil)

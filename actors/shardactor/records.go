@@ -124,7 +124,7 @@ func (s *shard) notCreated(t *transferRow) {
 }
 
 // maxCachedRecords is about how many new records a node keeps in memory, so that a transfer that runs
-// soon need not read its record. Each takes 5 KiB.
+// soon need not read its record. Each takes 6 KiB.
 const maxCachedRecords = 2048
 
 func (s *shard) cacheRecord(t *transferRow, created *transferactor.Created) {

@@ -113,6 +113,9 @@ func (r *registry) reset() {
 func (r *registry) configure(ctx actor.Context) {
 	r.shardConfig = r.cfg.Shards(r.self, ctx.Self())
 	r.shardConfig.Index = r.index
+	if r.shardConfig.OnDemand {
+		r.index.SortOnDemand()
+	}
 	if r.cfg.Summarize {
 		summaries := index.NewSummaries(r.cfg.Records)
 		r.summaries = summaries

@@ -83,7 +83,7 @@ func (s *shard) onTurnWanted(ctx actor.Context, msg *transferactor.TurnWanted) {
 		return
 	}
 	e := t.edit()
-	e.NotBefore = msg.NotBefore
+	e.SetNotBefore(msg.NotBefore)
 	e.Started = msg.Started
 	if t.entry.Runs() && !t.entry.Turn {
 		// The transfer began publishing its result before it needed a turn. Publishing continues,
@@ -104,7 +104,7 @@ func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	if e.Group() == "" || t.otherOwner != nil || s.leaving {
 		return
 	}
-	if e.Turn && (!e.WantsSlot || e.NotBefore.After(time.Now())) {
+	if e.Turn && (!e.WantsSlot || e.NotBefore().After(time.Now())) {
 		s.setTurn(t, false)
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: e.ID})
 	}

@@ -32,7 +32,7 @@ func TestCostOfSmallDownload(t *testing.T) {
 		for i := range files {
 			download(fmt.Sprint(i))
 		}
-		costtest.Allocated().Since(before).Check(b.T, files, costtest.Allocations{Count: 570, Bytes: 76 << 10})
+		costtest.Allocated().Since(before).Check(b.T, files, costtest.Allocations{Count: 480, Bytes: 66 << 10})
 		requests := len(b.source.Requests())
 		writes := counts.writes.Load()
 		reads := counts.reads.Load()

@@ -228,8 +228,9 @@ func (t *transferActor) OnStop(ctx actor.Context) {
 	}
 	t.held.drop()
 	t.endSyncing()
-	t.Refuse(ctx, record.OutcomeUnknown(t.ID))
-	t.refusePurgers(ctx, record.OutcomeUnknown(t.ID))
+	unknown := record.OutcomeUnknown(t.ID)
+	t.Refuse(ctx, unknown)
+	t.refusePurgers(ctx, unknown)
 }
 
 func (t *transferActor) onShare(ctx actor.Context, msg *admission.ConnectionsChanged) {

@@ -22,8 +22,12 @@ import (
 // The actor persists a snapshot of its whole state in the transfer's record, with a conditional write.
 // After a panic, a restart or a migration, the next actor loads that snapshot and resumes from it.
 
+// usualEffects is how many effects a small download has.
+const usualEffects = 8
+
 // Load implements owner.Logic.
 func (t *transferActor) Load(ctx actor.Context) {
+	t.Pending = make([]any, 0, usualEffects)
 	t.run = fetch.NewRun(t.Scope)
 	t.run.Require(t.cfg.AwaitLease)
 	t.spans = tracing.Spans{Tracer: t.cfg.Tracer, Node: t.cfg.Self.Node}

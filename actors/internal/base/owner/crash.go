@@ -61,4 +61,8 @@ func (a *logged) Receive(ctx actor.Context) {
 		panic(e)
 	}
 	a.inner.Receive(ctx)
+	if _, stopped := ctx.Message().(*actor.Stopped); stopped {
+		// The library keeps references to the stopped children of each actor.
+		a.inner = actor.ReceiveFunc(func(actor.Context) {})
+	}
 }

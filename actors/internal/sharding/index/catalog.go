@@ -46,6 +46,8 @@ type catalog[K comparable, E CatalogEntry] struct {
 	kinds map[K]*[orders]*btree.BTreeG[item[E]]
 	// named creates a placeholder entry for the position where a walk begins.
 	named func(id string) E
+	// onDemand means that maxUnsorted does not apply.
+	onDemand bool
 	// free has unused nodes of all trees.
 	free *btree.FreeListG[item[E]]
 }
@@ -88,7 +90,7 @@ func (c *catalog[K, E]) add(kind K, e E) {
 		trees[ByCreation] = btree.NewWithFreeListG(degree, less[E], c.free)
 		c.kinds[kind] = trees
 	}
-	large := trees[ByCreation].Len() >= maxUnsorted
+	large := !c.onDemand && trees[ByCreation].Len() >= maxUnsorted
 	for by := range Order(orders) {
 		if large || trees[by] != nil {
 			c.sorted(trees, by).ReplaceOrInsert(item[E]{e.Key(by), e})

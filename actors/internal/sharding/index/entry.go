@@ -28,10 +28,9 @@ type Entry struct {
 	// none.
 	Destination string
 	// urls is the text that searches match, in addition to Destination.
-	urls      string
-	NotBefore time.Time
-	// WakeAt is when a paused transfer has something to do, zero for never.
-	WakeAt time.Time
+	urls string
+	// delay is nil for most transfers. It is replaced instead of modified.
+	delay *delay
 	// Fault is why the record is invalid, or nil.
 	Fault *errcode.Error
 	// Waits means that the transfer is paused until it may run. AwaitsClient means that it may run
@@ -45,6 +44,16 @@ type Entry struct {
 	// Turn means that the transfer's group allows it to run. Joined means that the transfer is
 	// known to be a member of its completion group.
 	Turn, Joined bool
+}
+
+// delay has the times that a transfer waits for.
+type delay struct{ notBefore, wakeAt time.Time }
+
+func newDelay(notBefore, wakeAt time.Time) *delay {
+	if notBefore.IsZero() && wakeAt.IsZero() {
+		return nil
+	}
+	return &delay{notBefore, wakeAt}
 }
 
 // common has values that many transfers share.
@@ -86,8 +95,7 @@ func EntryOf(s *transfer.State) Entry {
 		size:         s.Size(),
 		Destination:  DestinationKey(&s.Spec),
 		urls:         searchable(&s.Spec),
-		NotBefore:    s.NotBefore,
-		WakeAt:       s.WakeAt(),
+		delay:        newDelay(s.NotBefore, s.WakeAt()),
 		Waits:        s.Waits(),
 		AwaitsClient: s.Waits() && s.Spec.WhileAttached,
 		acknowledged: !s.Acknowledged.IsZero(),
@@ -157,6 +165,25 @@ func (e *Entry) Created() time.Time { return timeOf(e.created) }
 // Finished is when the transfer ended, zero while it has not.
 func (e *Entry) Finished() time.Time { return timeOf(e.finished) }
 
+// NotBefore is when a queued transfer may run, zero for immediately.
+func (e *Entry) NotBefore() time.Time {
+	if e.delay == nil {
+		return time.Time{}
+	}
+	return e.delay.notBefore
+}
+
+// SetNotBefore changes [Entry.NotBefore].
+func (e *Entry) SetNotBefore(t time.Time) { e.delay = newDelay(t, e.WakeAt()) }
+
+// WakeAt is when a paused transfer has something to do, zero for never.
+func (e *Entry) WakeAt() time.Time {
+	if e.delay == nil {
+		return time.Time{}
+	}
+	return e.delay.wakeAt
+}
+
 // Terminal reports whether a transfer has ended.
 func (e *Entry) Terminal() bool { return e.Phase().Terminal() }
 
@@ -177,7 +204,7 @@ func (e *Entry) Member() message.Member {
 		Phase:           transfer.Phase(c.Status),
 		Priority:        c.priority,
 		Created:         e.Created(),
-		NotBefore:       e.NotBefore,
+		NotBefore:       e.NotBefore(),
 		Group:           c.group,
 		CompletionGroup: c.completionGroup,
 		Turn:            e.Turn,
@@ -207,7 +234,7 @@ func (e *Entry) Pause() {
 		e.WantsSlot = false
 		e.Turn = false
 	}
-	e.WakeAt = time.Time{}
+	e.delay = newDelay(e.NotBefore(), time.Time{})
 	e.AwaitsClient = false
 }
 

@@ -25,9 +25,8 @@ type Index struct {
 	meter Meter
 	// shards have the entries by shard and id.
 	shards map[int]map[string]*Entry
-	// byDestination has all transfers by destination, including ended ones, the latest last. Only
-	// one of them can be live.
-	byDestination map[string][]*Entry
+	// byDestination has all transfers by destination, including ended ones. Only one of them can be live.
+	byDestination destinations
 	// claims holds the destinations reserved by new and retried transfers whose entries do not yet
 	// show them as the writer.
 	claims  map[string]string
@@ -47,7 +46,7 @@ func NewIndex(meter Meter) *Index {
 	return &Index{
 		meter:         meter,
 		shards:        map[int]map[string]*Entry{},
-		byDestination: map[string][]*Entry{},
+		byDestination: newDestinations(),
 		claims:        map[string]string{},
 		running:       map[string]struct{}{},
 		ordered:       newCatalog(),
@@ -55,6 +54,13 @@ func NewIndex(meter Meter) *Index {
 		attention:     map[attentionKey]int32{},
 		totals:        map[Kind]int{},
 	}
+}
+
+// SortOnDemand saves memory on a node whose transfers are seldom listed. The first list in each order is slower.
+func (x *Index) SortOnDemand() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.ordered.onDemand = true
 }
 
 // Put implements shard.Index.
@@ -76,9 +82,7 @@ func (x *Index) Put(e *Entry) {
 	if e.Runs() {
 		x.running[e.ID] = struct{}{}
 	}
-	if e.Destination != "" {
-		x.byDestination[e.Destination] = append(x.byDestination[e.Destination], e)
-	}
+	x.byDestination.add(e)
 	x.ordered.add(e.Kind(), e)
 	x.byTerm.add(e)
 	x.count(e, 1)
@@ -99,11 +103,7 @@ func (x *Index) Remove(e *Entry) {
 // forget removes an entry from all maps.
 func (x *Index) forget(e *Entry) {
 	delete(x.running, e.ID)
-	if rest := slices.DeleteFunc(x.byDestination[e.Destination], func(other *Entry) bool { return other == e }); len(rest) > 0 {
-		x.byDestination[e.Destination] = rest
-	} else {
-		delete(x.byDestination, e.Destination)
-	}
+	x.byDestination.remove(e)
 	x.ordered.Remove(e.Kind(), e)
 	x.byTerm.remove(e)
 	x.count(e, -1)
@@ -192,7 +192,7 @@ func (x *Index) writer(destination string) string {
 	if id := x.claims[destination]; id != "" {
 		return id
 	}
-	for _, e := range slices.Backward(x.byDestination[destination]) {
+	for e := range x.byDestination.of(destination) {
 		if !e.Terminal() {
 			return e.ID
 		}
@@ -269,7 +269,7 @@ func (x *Index) Each(q *Query, visit func(*Entry) bool) {
 	}
 	var found []*Entry
 	for _, key := range keys {
-		for _, e := range x.byDestination[key] {
+		for e := range x.byDestination.of(key) {
 			if e.Follows(q) {
 				found = append(found, e)
 			}

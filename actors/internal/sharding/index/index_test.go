@@ -1,6 +1,7 @@
 package index
 
 import (
+	"slices"
 	"testing"
 
 	"godwit/transfer"
@@ -29,4 +30,27 @@ func TestClaims(t *testing.T) {
 	writes("new")
 	x.Release("file:///f", "new")
 	writes("old")
+}
+
+func TestEntriesOfADestinationKeepTheirOrder(t *testing.T) {
+	d := newDestinations()
+	entries := map[rune]*Entry{}
+	var want []*Entry
+	for i, id := range "abccdbaabdba" { // an id adds its entry, or removes it
+		if e := entries[id]; e != nil {
+			d.remove(e)
+			delete(entries, id)
+			want = slices.DeleteFunc(want, func(other *Entry) bool { return other == e })
+		} else {
+			entries[id] = &Entry{ID: string(id), Destination: "file:///f"}
+			d.add(entries[id])
+			want = slices.Insert(want, 0, entries[id])
+		}
+		if got := slices.Collect(d.of("file:///f")); !slices.Equal(got, want) {
+			t.Fatalf("step %d: %v, want %v", i, got, want)
+		}
+	}
+	if len(d.latest)+len(d.earlier) > 0 {
+		t.Errorf("left over: %v", d)
+	}
 }
