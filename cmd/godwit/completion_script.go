@@ -1,6 +1,8 @@
 package main
 
 import (
+	"io"
+
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
@@ -18,7 +20,7 @@ func newCompletionScript(a *cli.App) *cobra.Command {
 			root := cmd.Root()
 			switch args[0] {
 			case "bash":
-				return root.GenBashCompletionV2(a.Stdout, true)
+				return writeBashScript(a.Stdout, root)
 			case "zsh":
 				return root.GenZshCompletion(a.Stdout)
 			case "fish":
@@ -27,4 +29,26 @@ func newCompletionScript(a *cli.App) *cobra.Command {
 			return cli.Usagef("there is no script for %q; use bash, zsh or fish", args[0])
 		},
 	}
+}
+
+// bashWords replaces the function with which cobra's script splits the command line if
+// bash-completion 2 is missing. The original calls a function of that package's version 1.
+const bashWords = `
+__godwit_init_completion()
+{
+    COMPREPLY=()
+    local line=${COMP_LINE:0:COMP_POINT}
+    IFS=' ' read -ra words <<<"$line"
+    [[ $line != *' ' ]] || words+=('')
+    cword=$((${#words[@]} - 1))
+    cur=${words[cword]}
+}
+`
+
+func writeBashScript(w io.Writer, root *cobra.Command) error {
+	if err := root.GenBashCompletionV2(w, true); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, bashWords)
+	return err
 }

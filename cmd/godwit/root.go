@@ -31,6 +31,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Name() == cobra.ShellCompRequestCmd {
 				cli.CompleteWords(cmd.Root())
+				completeArguments(a, cmd.Root())
 			}
 			if err := a.CheckLookalikes(cmd, false); err != nil {
 				return err
@@ -42,6 +43,8 @@ func newRoot(a *cli.App) *cobra.Command {
 	// Do not use cobra's own version flag, because its template makes the linker keep every method
 	// of the program.
 	version := root.Flags().BoolP("version", "v", false, "show the version")
+	manFolder := root.Flags().String("help-man", "", "write the man pages into this `folder`")
+	root.Flag("help-man").Hidden = true
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		// In rclone's "copy -v A B" the flag does not ask for the version.
 		foreign := len(args) > 1 && slices.Contains(cli.ForeignCommands(), args[0])
@@ -51,6 +54,8 @@ func newRoot(a *cli.App) *cobra.Command {
 			return err
 		case len(args) > 0:
 			return cli.UnknownCommand(cmd, args[0])
+		case *manFolder != "":
+			return a.WriteManPages(root, *manFolder)
 		}
 		return cmd.Help()
 	}

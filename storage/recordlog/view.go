@@ -88,9 +88,9 @@ func (d *damage) addKey(hash, seq uint64) {
 	d.hashes[hash] = max(seq, d.hashes[hash])
 }
 
-// openView opens the log at path and reads its header.
-func openView(path string) (*view, error) {
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
+// openView opens the log at path with a flag of [os.OpenFile], and reads its header.
+func openView(path string, flag int) (*view, error) {
+	f, err := os.OpenFile(path, flag, 0)
 	if err != nil {
 		return nil, err
 	}

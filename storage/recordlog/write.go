@@ -171,7 +171,7 @@ func (l *Log) reload() error {
 	// Read the note before opening the log. A note that is read later may describe a newer file
 	// that has replaced the opened one.
 	noted, _ := l.notes.read()
-	v, err := openView(l.path)
+	v, err := openView(l.path, os.O_RDWR)
 	if err != nil {
 		return err
 	}

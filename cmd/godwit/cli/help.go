@@ -18,6 +18,8 @@ const (
 	shortExamples = 3
 )
 
+const environmentHelp = "Most flags have an environment variable: --data-dir is GODWIT_DATA_DIR."
+
 // InstallHelp adds the help and the flags --help and --help-all to all commands below root.
 //
 // The texts come from the commands. The first paragraph of Long and the first three examples belong
@@ -36,11 +38,7 @@ func (a *App) InstallHelp(root *cobra.Command) {
 			cmd, _, _ = root.Find(cmd.Flags().Args())
 		}
 		width := min(max(cmp.Or(a.Columns(a.Stdout), maxWidth), minWidth), maxWidth)
-		layout, found := a.layouts[cmd]
-		if !found {
-			layout = defaultLayout
-		}
-		fmt.Fprint(cmd.OutOrStdout(), pageOf(cmd, layout, all).text(width))
+		fmt.Fprint(cmd.OutOrStdout(), pageOf(cmd, a.layoutOf(cmd), all).text(width))
 	})
 }
 
@@ -75,7 +73,7 @@ func pageOf(cmd *cobra.Command, l HelpLayout, all bool) helpPage {
 	}
 	if all {
 		if len(p.flags) > 0 && cmd.HasParent() {
-			p.footer = strings.TrimSpace(p.footer + " Most flags have an environment variable: --data-dir is GODWIT_DATA_DIR.")
+			p.footer = strings.TrimSpace(p.footer + " " + environmentHelp)
 		}
 		return p
 	}
@@ -115,12 +113,15 @@ func commandSections(cmd *cobra.Command) []helpSection {
 		groups = commandGroups
 	}
 	rows := map[string]helpRow{}
-	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() {
-			rows[sub.Name()] = helpRow{sub.Name(), sub.Short}
-		}
+	for _, sub := range availableCommands(cmd) {
+		rows[sub.Name()] = helpRow{sub.Name(), sub.Short}
 	}
 	return groups.sort(rows)
+}
+
+// availableCommands returns the subcommands that the help lists.
+func availableCommands(cmd *cobra.Command) []*cobra.Command {
+	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(sub *cobra.Command) bool { return !sub.IsAvailableCommand() })
 }
 
 // sections returns the flags of a command that pass a filter, in groups.

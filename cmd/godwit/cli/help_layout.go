@@ -32,6 +32,13 @@ func (a *App) SetHelpLayout(cmd *cobra.Command, layout HelpLayout) {
 	a.layouts[cmd] = layout
 }
 
+func (a *App) layoutOf(cmd *cobra.Command) HelpLayout {
+	if layout, found := a.layouts[cmd]; found {
+		return layout
+	}
+	return defaultLayout
+}
+
 // defaultLayout is the layout of all other commands.
 var defaultLayout = HelpLayout{Groups: []HelpGroup{
 	{"Flags", ""},

@@ -17,7 +17,7 @@ func (p helpPage) lines() int { return strings.Count(p.text(maxWidth), "\n") }
 func (p helpPage) text(width int) string {
 	var blocks []string
 	for _, paragraph := range p.paragraphs {
-		if !strings.HasPrefix(paragraph, " ") { // an indented paragraph is a table
+		if !isTable(paragraph) {
 			paragraph = strings.Join(wrap(wordsOf(paragraph), width), "\n")
 		}
 		blocks = append(blocks, paragraph)
@@ -41,6 +41,9 @@ func (p helpPage) text(width int) string {
 	}
 	return strings.Join(blocks, "\n\n") + "\n"
 }
+
+// isTable reports whether a paragraph is indented, and therefore must not be wrapped.
+func isTable(paragraph string) bool { return strings.HasPrefix(paragraph, " ") }
 
 // tables returns a block of text for each section. All descriptions begin in the same column.
 func tables(sections []helpSection, width int) (blocks []string) {

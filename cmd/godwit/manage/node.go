@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -55,11 +54,10 @@ type nodeVerb struct {
 func newNodeCommand(a *cli.App, v nodeVerb) *cobra.Command {
 	var t session.Target
 	return t.ClusterCommand(a, &cobra.Command{
-		Use:               v.name + " NAME",
-		Short:             v.short,
-		Example:           fmt.Sprintf("  godwit node %s n1 --server http://127.0.0.1:7480", v.name),
-		Args:              cli.Arguments(1, 1),
-		ValidArgsFunction: completeNodes(a, &t),
+		Use:     v.name + " NAME",
+		Short:   v.short,
+		Example: fmt.Sprintf("  godwit node %s n1 --server http://127.0.0.1:7480", v.name),
+		Args:    cli.Arguments(1, 1),
 	}, func(ctx context.Context, s *session.Session, args []string) error {
 		found, err := v.do(s, ctx, args[0])
 		if err != nil {
@@ -67,30 +65,4 @@ func newNodeCommand(a *cli.App, v nodeVerb) *cobra.Command {
 		}
 		return v.print(a, found)
 	})
-}
-
-// completionTimeout is how long a shell waits for the names of nodes.
-const completionTimeout = 2 * time.Second
-
-// completeNodes completes an argument with the node names that the servers know.
-func completeNodes(a *cli.App, t *session.Target) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 0 || cli.FromEnvironment(cmd.Flags(), a.Lookup) != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
-		defer cancel()
-		var names []string
-		err := t.WithCluster(ctx, a, func(s *session.Session) error {
-			found, err := s.Nodes(ctx)
-			for _, n := range found {
-				names = append(names, cli.Printable(n.GetName()))
-			}
-			return err
-		})
-		if err != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp // a shell cannot show an error
-		}
-		return names, cobra.ShellCompDirectiveNoFileComp
-	}
 }

@@ -41,7 +41,6 @@ If you interrupt this command, the drain continues.`,
 			defer cancel()
 			return d.target.WithCluster(ctx, a, func(s *session.Session) error { return d.run(ctx, s, args[0]) })
 		},
-		ValidArgsFunction: completeNodes(a, &d.target),
 	}
 	cmd.Flags().Var(cli.TimeoutValue(&d.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
 	d.target.AddServers(cmd)
