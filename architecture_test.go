@@ -250,7 +250,7 @@ func TestTransferIsPure(t *testing.T) {
 			continue
 		}
 		for _, imported := range p.Imports {
-			thirdParty := strings.Contains(strings.SplitN(imported, "/", 2)[0], ".")
+			thirdParty := strings.Contains(strings.SplitN(imported, "/", 2)[0], ".") && !strings.HasPrefix(imported, "godwit/")
 			if (thirdParty && !slices.Contains(purely, imported)) || slices.Contains(acts, imported) {
 				t.Errorf("%s imports %s", p.path(), imported)
 			}

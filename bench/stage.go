@@ -73,7 +73,11 @@ func godwitBinary(ctx context.Context, o options, dir string) (string, error) {
 
 // buildGodwit builds the module in the folder source, or in the current folder if source is "".
 func buildGodwit(ctx context.Context, source, binary string) error {
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", binary, "godwit/cmd/godwit")
+	command := "godwit/cmd/godwit"
+	if source != "" {
+		command = "./cmd/godwit" // another revision may have another module path
+	}
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", binary, command)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if output, err := cmd.CombinedOutput(); err != nil {
