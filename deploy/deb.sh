@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
-# Packs the static binary as a Debian package: the binary, the unit, a sample
-# configuration and completions for shells. It takes Go and dpkg-deb.
+# Builds a Debian package of the work tree: the static binary, the unit, a sample configuration,
+# the manual, man pages and shell completions. It needs Go and dpkg-deb.
 #
 #   deploy/deb.sh [FOLDER]     godwit_VERSION_ARCH.deb in FOLDER (default: here)
 #
-# VERSION and GOARCH may be given in the environment.
+# VERSION and GOARCH may be given in the environment. GODWIT_STAGE names a folder that stage.sh has filled already.
 set -Eeuo pipefail
-target=$(realpath "${1:-.}")
+target=$(realpath -m "${1:-.}")
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-version=${VERSION:-0.0.0~git$(git log -1 --format=%cd.%h --date=format:%Y%m%d)}
+version=${VERSION:-$(deploy/version.sh --debian)}
 GOARCH=${GOARCH:-$(go env GOARCH)}
-export GOARCH CGO_ENABLED=0 GOOS=linux
+SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --no-show-signature --format=%ct 2>/dev/null || date +%s)}
+export SOURCE_DATE_EPOCH LC_ALL=C
 
 # arch is Debian's word for an architecture of Go.
 arch() {
@@ -23,53 +24,48 @@ arch() {
 	esac
 }
 
-install -d "$target"
+mkdir -p "$target"
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 umask 022
-chmod 755 "$root"
+chmod 00755 "$root"
 
-install -d "$root"/{DEBIAN,usr/bin,lib/systemd/system,etc/godwit,usr/share/doc/godwit} \
-	"$root"/usr/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
+if [[ -n ${GODWIT_STAGE:-} ]]; then
+	cp -r "$GODWIT_STAGE" "$root/usr"
+else
+	deploy/stage.sh "$root/usr" "linux/$GOARCH" "$version"
+fi
+install -d "$root"/{DEBIAN,lib/systemd/system,etc/godwit}
 install -d -m 700 "$root/etc/godwit/keys"
-go build -trimpath -ldflags "-s -w -X main.version=$version" -o "$root/usr/bin/godwit" ./cmd/godwit
 install -m 644 deploy/systemd/godwit.service "$root/lib/systemd/system/godwit.service"
 install -m 644 deploy/systemd/godwit.yaml "$root/etc/godwit/godwit.yaml"
-for page in docs/*.md; do
-	gzip -9n <"$page" >"$root/usr/share/doc/godwit/${page#docs/}.gz"
-done
-gzip -9n <CHANGELOG.md >"$root/usr/share/doc/godwit/CHANGELOG.md.gz"
+# Debian's zsh searches site-functions only below /usr/local.
+mv "$root"/usr/share/zsh/{site-functions,vendor-completions}
+rm "$root/usr/share/doc/godwit/LICENSE"
+gzip -9nr "$root"/usr/share/{doc,man}
 {
 	printf 'Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\n\n'
 	printf 'Files: *\nCopyright: the authors of godwit\nLicense: Apache-2.0\n'
 	printf ' On Debian systems the text is in /usr/share/common-licenses/Apache-2.0.\n'
 } >"$root/usr/share/doc/godwit/copyright"
 
-# A binary of another architecture does not run here.
-own=$root/usr/bin/godwit
-if [[ $GOARCH != "$(go env GOHOSTARCH)" || $(go env GOHOSTOS) != linux ]]; then
-	own=$root/DEBIAN/own
-	GOARCH=$(go env GOHOSTARCH) GOOS=$(go env GOHOSTOS) go build -o "$own" ./cmd/godwit
-fi
-"$own" completion-script bash >"$root/usr/share/bash-completion/completions/godwit"
-"$own" completion-script zsh >"$root/usr/share/zsh/vendor-completions/_godwit"
-"$own" completion-script fish >"$root/usr/share/fish/vendor_completions.d/godwit.fish"
-rm -f "$root/DEBIAN/own"
-
+(cd "$root" && find lib usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
+# The result of du would depend on the file system.
+kibibytes=$(find "$root"/{etc,lib,usr} -type f -printf '%s\n' | awk '{ sum += int(($1 + 1023) / 1024) } END { print sum }')
 echo /etc/godwit/godwit.yaml >"$root/DEBIAN/conffiles"
 cat >"$root/DEBIAN/control" <<CONTROL
 Package: godwit
 Version: $version
 Architecture: $(arch "$GOARCH")
 Maintainer: the authors of godwit <godwit@localhost>
-Installed-Size: $(du -ks --exclude=DEBIAN "$root" | cut -f 1)
+Installed-Size: $kibibytes
 Recommends: ca-certificates
 Section: net
 Priority: optional
-Description: moves big files in the background, in a cluster
- Downloads and uploads over HTTP that go on after a crash from the last part that
- was stored. Nodes that share a state store are one service: when one dies, the
- others go on with its transfers.
+Description: download, upload and sync files, and resume after any crash
+ godwit copies files and folders over HTTP(S), S3, Azure Blob Storage, Google
+ Cloud Storage, SFTP, FTP and WebDAV. It runs as a command, or as a service
+ whose nodes take over each other's work.
 CONTROL
 
 # A new version is started where an old one ran. Whoever installs it for the first
@@ -77,7 +73,7 @@ CONTROL
 cat >"$root/DEBIAN/postinst" <<'POSTINST'
 #!/bin/sh
 set -e
-if [ "$1" = configure ] && [ -d /run/systemd/system ]; then
+if [ "$1" = configure ] && [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
 	[ -z "$2" ] || systemctl try-restart godwit.service
 fi
@@ -85,19 +81,20 @@ POSTINST
 cat >"$root/DEBIAN/prerm" <<'PRERM'
 #!/bin/sh
 set -e
-if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
+if [ "$1" = remove ] && [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
 	systemctl disable --now godwit.service
 fi
 PRERM
 cat >"$root/DEBIAN/postrm" <<'POSTRM'
 #!/bin/sh
 set -e
-if [ -d /run/systemd/system ]; then
+if [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
 fi
 POSTRM
 chmod 755 "$root"/DEBIAN/{postinst,prerm,postrm}
 
 package=$target/godwit_${version}_$(arch "$GOARCH").deb
-dpkg-deb --root-owner-group -Zgzip --build "$root" "$package" >/dev/null
+find "$root" -exec touch --date "@$SOURCE_DATE_EPOCH" {} +
+dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$package" >/dev/null
 printf '%s\n' "$package"

@@ -5,10 +5,13 @@
 #   deploy/image.sh                 godwit:local
 #   deploy/image.sh s3              godwit-s3:local, the S3 server of compose.yaml
 #   GOARCH=arm64 deploy/image.sh    for another architecture than the engine's
+#   deploy/image.sh context FOLDER  only the files that local.Dockerfile copies; needs no engine
 #
-# IMAGE is another name for the image, VERSION what the program says (default: the
-# tag or the commit), GODWIT_TAGS build tags of Go.
+# IMAGE is another name for the image, VERSION what the program says (default: that
+# of the Debian package), GODWIT_TAGS build tags of Go.
 set -Eeuo pipefail
+readonly caller=$PWD
+umask 022 # the user of the image owns none of its files
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly versitygw_version=v1.8.0
@@ -60,12 +63,16 @@ folders() {
 	chmod 1777 "$context/root/tmp"
 }
 
-godwit() {
-	local version=${VERSION:-$(git describe --tags --always --dirty 2>/dev/null || true)}
+godwit_files() {
+	local version=${VERSION:-$(deploy/version.sh --debian 2>/dev/null || true)}
 	CGO_ENABLED=0 GOOS=linux go build -trimpath -tags "${GODWIT_TAGS:-}" -ldflags "-s -w -X main.version=$version" \
 		-o "$context/root/usr/local/bin/godwit" ./cmd/godwit
 	accounts
 	folders data shared/state shared/files keys
+}
+
+godwit() {
+	godwit_files
 	pack deploy/local.Dockerfile "${IMAGE:-godwit:local}"
 }
 
@@ -90,6 +97,13 @@ s3() {
 	folders buckets/godwit-state buckets/godwit-results
 	pack deploy/s3.Dockerfile "${IMAGE:-godwit-s3:local}"
 }
+
+if [[ ${1:-} == context ]]; then
+	context=${2:?the folder is missing}
+	[[ $context == /* ]] || context=$caller/$context
+	godwit_files
+	exit
+fi
 
 export GOARCH=${GOARCH:-$(architecture)}
 context=$(mktemp -d)

@@ -2,18 +2,25 @@ package main
 
 import (
 	"cmp"
+	_ "embed"
 	"fmt"
 	"io"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
 )
 
-// version is set with -ldflags "-X main.version=…" where a program is packaged.
-var version string
+// versionFile has the version of the project. deploy/version.sh changes it.
+//
+//go:embed VERSION
+var versionFile string
+
+// version and revision are set with -ldflags "-X main.version=…" where a program is packaged.
+var version, revision string
 
 // build describes this program.
 type build struct {
@@ -27,19 +34,17 @@ type build struct {
 
 func (b build) String() string { return fmt.Sprintf("godwit %s, %s, %s", b.Version, b.Go, b.Platform) }
 
-// thisBuild returns the build information that the Go tool recorded: the tag or commit of the
-// repository, or of this module if it is a dependency of another module.
+// thisBuild returns what the packager and the Go tool have recorded about this program.
 func thisBuild() build {
 	b := build{
-		Version:  cmp.Or(version, "unknown"),
+		Revision: revision,
 		Go:       runtime.Version(),
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return b
+		info = &debug.BuildInfo{}
 	}
-	b.Version = cmp.Or(version, info.Main.Version, b.Version)
 	for _, s := range info.Settings {
 		switch s.Key {
 		case "vcs.revision":
@@ -50,7 +55,24 @@ func thisBuild() build {
 			b.Modified = s.Value == "true"
 		}
 	}
+	b.Version = cmp.Or(version, b.deriveVersion(strings.TrimSpace(versionFile), info.Main.Version))
 	return b
+}
+
+// deriveVersion returns the version of a program that was not packaged, given those of the project
+// and of the Go module. Only a build of the release's tag gets the plain number.
+func (b build) deriveVersion(project, module string) string {
+	switch {
+	case module == "v"+project:
+		return project
+	case b.Modified:
+		return fmt.Sprintf("%s+%.8s.dirty", project, b.Revision)
+	case b.Revision != "":
+		return fmt.Sprintf("%s+%.8s", project, b.Revision)
+	case strings.HasPrefix(module, "v"):
+		return module[1:]
+	}
+	return project + "+devel"
 }
 
 func newVersion(a *cli.App) *cobra.Command {
