@@ -26,7 +26,7 @@ licenses() {
 	} | sort -u | while read -r name folder; do
 		printf '\n======== %s\n\n' "$name"
 		shopt -s nullglob nocaseglob
-		cat /dev/null "$folder"/{licen[cs]e,copying,notice}*
+		cat /dev/null "$folder"/{licen[cs]e,unlicense,copying,notice}*
 	done
 }
 

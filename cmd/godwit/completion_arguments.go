@@ -38,11 +38,10 @@ func completeArguments(a *cli.App, parent *cobra.Command) {
 type completer struct{ app *cli.App }
 
 func (c completer) argument(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	placeholder := placeholderAt(cmd, len(args))
-	argument := cmd.Parent().Name() + " " + placeholder
+	argument := cmd.Parent().Name() + " " + placeholderAt(cmd, len(args))
 	kind, isName := nameArguments[argument]
 	switch {
-	case placeholder == "", isName && cmd.Name() == "create":
+	case isName && cmd.Name() == "create":
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	case isName:
 		names := session.Names(c.app, cmd, kind, prefix)

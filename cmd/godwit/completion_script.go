@@ -39,7 +39,7 @@ __godwit_init_completion()
     COMPREPLY=()
     local line=${COMP_LINE:0:COMP_POINT}
     IFS=' ' read -ra words <<<"$line"
-    [[ $line != *' ' ]] || words+=('')
+    [[ $line != *[^\\]' ' ]] || words+=('')
     cword=$((${#words[@]} - 1))
     cur=${words[cword]}
 }
