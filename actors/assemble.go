@@ -402,6 +402,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Endings:       s.syncs.Endings,
 			Tracer:        cfg.Tracer,
 			Deleted:       cfg.SyncDeleted,
+			ClusterID:     s.lease.ClusterID,
 			Checkpoints:   s.recovery.checkpoints,
 		},
 		Warm: &warmactor.Config{

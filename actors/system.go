@@ -83,6 +83,9 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	}
 	s := newSystem(cfg)
 	s.lease.ClusterID = clusterID
+	if cfg.RemoteRecords {
+		s.intake.ClusterID = clusterID
+	}
 	if err := s.spawn(); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,8 @@ type Config struct {
 	HasOlderNodes func() bool
 	Meter         Meter
 	Endings       *Endings
+	// ClusterID identifies the state store.
+	ClusterID string
 	// Checkpoints is nil if the state store cannot fail over.
 	Checkpoints *rollback.Checkpoints
 	// Tracer creates the spans of runs; nil for none.

@@ -76,6 +76,9 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		Due:       func() bool { return syncs.PageIsDue(progress.Table.Len(), time.Since(pageBegan)) },
 	}
 	p := &planner{pages: w.pages, lister: w.lister(syncer, c, report), rules: rules, input: input, lost: lost}
+	if w.removesOrphans(c.Spec, &c.Run) {
+		p.lister.FoundPartial = w.orphanRemover(ctx, syncer)
+	}
 	planned := p.all(ctx, c.Index)
 	if c.Run.Partial {
 		planned = p.named(ctx, c.Index, c.Run.Files)

@@ -125,6 +125,9 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 	if c.Arrivals != nil {
 		w.announce(ctx, c.Arrivals, c.Ended.Run.Table)
 	}
+	if err := w.removeOrphans(ctx, c.Spec, &c.Ended.Run); err != nil {
+		w.warn(ctx, orphanProblem, backend.AsError(err))
+	}
 	w.detectRollback(ctx) // an older record needs the pages that the sweep removes
 	w.tryPages(ctx, "old pages not removed", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
 }

@@ -162,6 +162,8 @@ type ListOptions struct {
 	// Skip, if not nil, omits the entries for which it returns true. An omitted folder is not read.
 	// A listing makes one call at a time, but possibly in another goroutine and while it yields an entry.
 	Skip func(path string) bool
+	// Temporary, if not nil, gets the paths of godwit's temporary files, which are omitted. It is called like Skip.
+	Temporary func(path string)
 	// Concurrency, if not 0, lowers the number of folders or ranges that a recursive listing reads at a time.
 	Concurrency int
 	// SplitPoints, if not nil, tells where a large bucket can be divided into ranges. It affects only the speed.

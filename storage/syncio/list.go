@@ -21,6 +21,8 @@ type Lister struct {
 	// SplitPoints and Retry are the same as in [backend.ListOptions], for both folders.
 	SplitPoints backend.SplitPoints
 	Retry       retry.Policy
+	// FoundPartial, unless it is nil, gets the partial files that a listing of the destination passes.
+	FoundPartial func(Partial)
 
 	rules               *syncs.Rules
 	source, destination *filetree.Tree
@@ -76,6 +78,9 @@ func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.Fi
 func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
 		ls := l.newListing(l.destination, after, yield)
+		if l.FoundPartial != nil {
+			ls.opts.Temporary = visitPartials("", l.FoundPartial)
+		}
 		if err := ls.list(ctx); err != nil && (ls.begun || err.Code != errcode.SourceMissing) {
 			yield(syncs.File{Err: err})
 		}

@@ -433,6 +433,7 @@ func (m *machine) foundNothing(index Table) bool {
 func (m *machine) wrapUp() WrapUp {
 	run := m.Last()
 	call := WrapUp{
+		Spec:            new(m.Spec),
 		Ended:           m.runEnd(),
 		Batches:         slices.Clone(m.Work.Spent),
 		Idle:            m.idleRun == run.Number,

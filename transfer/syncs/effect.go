@@ -185,6 +185,7 @@ type (
 	RemovePredecessor struct{ Name string }
 	// WrapUp logs an ended run, creates its tasks, and removes what the run no longer needs.
 	WrapUp struct {
+		Spec            *Spec
 		Ended           RunEnd
 		Batches         []string
 		RemoveTransfers bool

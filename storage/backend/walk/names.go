@@ -35,9 +35,15 @@ func folderWithContent() error {
 		"rename or remove it with the console or the tools of the store")
 }
 
-// hidden reports whether an entry is omitted from a listing.
+// hidden reports whether an entry is omitted from a listing. It passes temporary files to opts.
 func hidden(entry backend.Info, opts backend.ListOptions) bool {
-	return (!entry.Dir && Temporary(path.Base(entry.Path))) || (opts.Skip != nil && opts.Skip(entry.Path))
+	if entry.Dir || !Temporary(path.Base(entry.Path)) {
+		return opts.Skip != nil && opts.Skip(entry.Path)
+	}
+	if opts.Temporary != nil {
+		opts.Temporary(entry.Path)
+	}
+	return true
 }
 
 // Temporary reports whether a name belongs to one of godwit's temporary files, which are written

@@ -36,6 +36,8 @@ type Intake struct {
 	// ResultKeys returns the secrets with which the nodes recognize the results of their transfers. New
 	// results get the first one.
 	ResultKeys func() [][]byte
+	// ClusterID identifies a state store that can go back in time, and is otherwise "".
+	ClusterID string
 }
 
 // Create records a new transfer and, if start is set, starts it. The spec must come from

@@ -22,6 +22,7 @@ import (
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 )
 
 // A result outlives the record of its transfer. The token stored with the result contains a hash of
@@ -30,14 +31,23 @@ import (
 // hashSize is the length of the hash of a request in bytes.
 const hashSize = 9
 
-// newNonce returns the nonce of a new transfer, which ends with the hash of its request. The hash
+// newNonce returns the nonce of a new transfer, which contains the hash of its request. The hash
 // is keyed, because every reader of the result can read its token, and the URL may contain a
 // password.
 func (in *Intake) newNonce(spec *request.Spec) string {
 	if spec.RemoveSource { // a later request for this source means another file
-		return record.NewNonce()
+		return record.NewNonce() + in.markOf(spec)
 	}
-	return record.NewNonce() + hashRequest(in.ResultKeys()[0], spec)
+	return record.NewNonce() + hashRequest(in.ResultKeys()[0], spec) + in.markOf(spec)
+}
+
+// markOf returns the end of a nonce by which a sync recognizes the partial file of a lost transfer, or "".
+func (in *Intake) markOf(spec *request.Spec) string {
+	_, ofSync := syncs.SyncOfTransfer(spec.ID)
+	if !ofSync || in.ClusterID == "" || !spec.Destination.Scheme().IsLocal() {
+		return ""
+	}
+	return "." + syncs.TransferMark(in.ClusterID, spec.ID)
 }
 
 func hashRequest(key []byte, spec *request.Spec) string {

@@ -1,0 +1,94 @@
+package syncactor
+
+import (
+	"context"
+	"path"
+
+	"godwit/storage/backend"
+	"godwit/storage/pages"
+	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// A rollback of the state store can lose the only record that names a partial file, and no node need notice that.
+// So each run looks for such orphans: in its listing of the destination, and at its end beside its large files.
+
+// orphanProblem is logged if an orphan may have stayed.
+const orphanProblem = "partial files of lost transfers not removed"
+
+// removesOrphans reports whether a run looks for orphans.
+func (w *worker) removesOrphans(spec *syncs.Spec, run *syncs.Run) bool {
+	return w.cfg.MayRollBack && !run.DryRun && spec.Template.Destination.Scheme().IsLocal()
+}
+
+// orphanRemover returns a function that removes a partial file if it is an orphan of this sync.
+func (w *worker) orphanRemover(ctx context.Context, syncer *syncio.Syncer) func(syncio.Partial) {
+	return func(p syncio.Partial) {
+		if !w.isOrphan(ctx, p) || w.cfg.Guard(ctx) != nil {
+			return
+		}
+		if err := syncer.RemovePartial(ctx, p); err != nil {
+			w.warn(ctx, orphanProblem, backend.AsError(err))
+		}
+	}
+}
+
+// isOrphan reports whether a partial file belongs to a transfer of this sync that has no record. A record is
+// created before its partial file, and a later transfer with the same id has another file.
+func (w *worker) isOrphan(ctx context.Context, p syncio.Partial) bool {
+	id, own := syncs.MarkedTransfer(w.cfg.ClusterID, w.name, p.Path, p.Mark)
+	if !own {
+		return false
+	}
+	_, err := w.cfg.Records.Read(ctx, id)
+	return err != nil && err.Code == errcode.NotFound
+}
+
+// removeOrphans searches the folders in which an ended run may have had transfers.
+func (w *worker) removeOrphans(ctx context.Context, spec *syncs.Spec, run *syncs.Run) error {
+	if !w.removesOrphans(spec, run) {
+		return nil
+	}
+	folders, err := w.foldersOfTransfers(ctx, run)
+	if err != nil || len(folders) == 0 {
+		return err
+	}
+	syncer, err := w.cfg.NewSyncer(spec, spec.Rules(run.Number, run.Started))
+	if err != nil {
+		return err
+	}
+	for folder := range folders {
+		if err := syncer.ListPartials(ctx, folder, w.orphanRemover(ctx, syncer)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *worker) foldersOfTransfers(ctx context.Context, run *syncs.Run) (map[string]bool, error) {
+	folders := map[string]bool{}
+	for page, err := range w.pages.Pages(ctx, run.Table, pages.Query{Where: mayHaveTransfers}) {
+		if err != nil {
+			return nil, err
+		}
+		for i := range page.Entries {
+			var counts syncs.Counts
+			counts.Count(&page.Entries[i], run.Number)
+			if mayHaveTransfers(counts) {
+				folder, _ := path.Split(page.Entries[i].Path)
+				folders[folder] = true
+			}
+		}
+	}
+	return folders, nil
+}
+
+// mayHaveTransfers reports whether a large file may be among those that a run has tried to copy.
+func mayHaveTransfers(c syncs.Counts) bool {
+	tried := c.Pending.Bytes
+	for _, outcome := range []syncs.Outcome{syncs.New, syncs.Changed, syncs.Failed, syncs.Unstable, syncs.Vanished} {
+		tried += c.Done[outcome].Bytes
+	}
+	return tried > syncs.LargeFile
+}
