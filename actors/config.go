@@ -117,6 +117,8 @@ type Config struct {
 	// the state store has gone back in time. Both may be nil, and must not block.
 	OnRenewed  func(LeasePosition)
 	OnRollback func(key string)
+	// CheckpointFiles is used only with RemoteRecords. It may be nil.
+	CheckpointFiles CheckpointFiles
 	// Addresses of the node, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
 	// HandoverGrace is how long a transfer that moves to another node may take to finish the parts

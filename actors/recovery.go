@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,9 @@ import (
 
 // recoveryTime is how long after a rollback a node may still be loading its shards.
 const recoveryTime = time.Minute
+
+// CheckpointFiles keeps the state of inboxes outside the state store.
+type CheckpointFiles = rollback.Files
 
 // recovery implements [ownership.Recovery].
 type recovery struct {
@@ -35,7 +39,7 @@ func (s *System) newRecovery(cfg *Config) *recovery {
 	r := &recovery{Detector: &rollback.Detector{RecordStore: cfg.Records, Found: found}, report: cfg.OnRollback}
 	if cfg.RemoteRecords {
 		r.journal = &rollback.Journal{Objects: cfg.Pages, Lost: s.reportLostPage}
-		r.checkpoints = &rollback.Checkpoints{Records: cfg.recordStore(), Pages: cfg.Pages}
+		r.checkpoints = &rollback.Checkpoints{Records: cfg.recordStore(), Pages: cfg.Pages, Files: cfg.CheckpointFiles}
 	}
 	return r
 }
@@ -51,6 +55,17 @@ func (r *recovery) Restore(ctx context.Context, key string) error {
 		return nil
 	}
 	return errors.Join(r.checkpoints.Restore(ctx), r.journal.Restore(ctx))
+}
+
+// loadCheckpoints restores the inboxes whose state the store has lost while this node was stopped.
+func (r *recovery) loadCheckpoints(ctx context.Context, log *slog.Logger) {
+	if r.checkpoints == nil {
+		return
+	}
+	if err := r.checkpoints.Load(ctx); err != nil && ctx.Err() == nil {
+		log.WarnContext(ctx, "checkpoints are not restored: if the state store has gone back in time, "+
+			"an inbox may have files that no event names", slog.Any("error", err))
+	}
 }
 
 func (r *recovery) isRecent() bool {

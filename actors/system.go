@@ -86,6 +86,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	if cfg.RemoteRecords {
 		s.intake.ClusterID = clusterID
 	}
+	s.recovery.loadCheckpoints(ctx, cfg.Logger)
 	if err := s.spawn(); err != nil {
 		return nil, err
 	}

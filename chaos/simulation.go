@@ -204,7 +204,7 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 		Suspicion:     oneOf(dice, 1, 1, 2, 4),
 	}
 	o.Brevity = cmp.Or(o.Brevity, oneOf[float64](dice, 2, 4, 8, 8))
-	if o.Scenario.rollsBack() && seed%4 != 0 { // in the other seeds S21 is weaker
+	if o.Scenario.rollsBack() && seed%4 != 0 { // a restart of all nodes would hide what a running node gets wrong
 		o.Without = []string{history.FaultRestore}
 	}
 	if len(o.Scenario.Kinds) > 0 {

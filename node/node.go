@@ -225,6 +225,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			filepath.Join(n.cfg.DataDir, lockFile), filepath.Join(n.cfg.DataDir, serveLock), filepath.Join(n.cfg.DataDir, crashFile),
 			filepath.Join(n.cfg.DataDir, socketFile), filepath.Join(n.cfg.DataDir, lastCrashFile),
 			filepath.Join(n.cfg.DataDir, lastSeenFile), filepath.Join(n.cfg.DataDir, lastSeenDraft),
+			filepath.Join(n.cfg.DataDir, checkpointsName),
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
 	}
@@ -455,6 +456,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	} else {
 		cfg.Scopes = n.scopes
 		cfg.OnRenewed = n.lastSeen.setLease
+		cfg.CheckpointFiles = checkpointFolder(filepath.Join(n.cfg.DataDir, checkpointsName))
 		if cfg.MinEpoch, err = n.nextEpoch(ctx); err != nil {
 			return nil, err
 		}

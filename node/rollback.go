@@ -53,6 +53,7 @@ func (n *Node) nextEpoch(ctx context.Context) (uint64, error) {
 	written := n.lastSeen.get().Lease
 	if stored.Epoch > 0 && stored.Before(written) {
 		n.onRollback("nodes/" + n.cfg.Name)
+		n.cfg.Logger.WarnContext(ctx, "an inbox may have files that no event names if it runs before all nodes have started with their data folders")
 	}
 	return max(stored.Epoch, written.Epoch) + 1, err
 }

@@ -88,20 +88,30 @@ func (w *worker) keep(ctx context.Context, c *checkpoint) {
 	const problem = "arrivals are not protected against a rollback of the state store"
 	at := record.Address{Kind: record.KindSync, ID: w.name}
 	cached := pages.Open(cachedPages{w.cfg.Pages, w.checkpointed.pages}, w.prefix)
+	var refusal error
 	w.tryPages(ctx, problem, func() (err error) {
 		c.Pages, err = cached.Backup(ctx, rollback.MaxCheckpointBytes, c.refs)
 		switch {
+		case err == nil:
+			refusal = w.cfg.Checkpoints.Keep(at, &c.Checkpoint)
+			if refusal == nil {
+				w.checkpointed.pages = c.Pages
+			}
+		case errors.Is(err, pages.ErrTooLarge):
+			refusal = err
+			return nil
 		case pages.IsLost(err):
 			w.detectRollback(ctx)
-		case errors.Is(err, pages.ErrTooLarge), err == nil && !w.cfg.Checkpoints.Keep(at, &c.Checkpoint):
-			w.warn(ctx, problem, errcode.Errorf(errcode.Quota, "%v", pages.ErrTooLarge))
-			w.checkpointed.tooLarge = true
-			return nil
-		case err == nil:
-			w.checkpointed.pages = c.Pages
 		}
 		return err
 	})
+	switch {
+	case errors.Is(refusal, pages.ErrTooLarge):
+		w.checkpointed.tooLarge = true
+		w.warn(ctx, problem, errcode.Errorf(errcode.Quota, "%v", refusal))
+	case refusal != nil:
+		w.warn(ctx, problem+" if this node stops", errcode.Errorf(errcode.StoreUnavailable, "%v", refusal))
+	}
 }
 
 func (c *Config) readRestored(ctx context.Context, at record.Address) (*record.Entity, *errcode.Error) {

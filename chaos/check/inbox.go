@@ -103,9 +103,6 @@ func announcedOnce(v *view, end *history.Event) Result {
 			r.violate(end.At, n.Path, "it was announced with %d bytes more often than it has arrived", n.Size)
 		}
 	}
-	if v.struck(history.FaultRestore, 0, end.At) { // only a running node remembers arrivals that the store has lost
-		unnamed = nil
-	}
 	for _, f := range unnamed {
 		r.violate(end.At, f.Path, "file %d has arrived with %d bytes, and no event names it", f.Number, f.Size)
 	}

@@ -58,13 +58,16 @@ type Checkpoints struct {
 	// Records and Pages must accept writes while the node has no lease.
 	Records *record.Store
 	Pages   pages.Objects
+	// Files is nil if the checkpoints end with the process.
+	Files Files
 
 	mu   sync.Mutex
 	kept map[record.Address]*Checkpoint
 }
 
-// Keep replaces the checkpoint of a sync. It returns false if there is no room.
-func (s *Checkpoints) Keep(at record.Address, c *Checkpoint) bool {
+// Keep replaces the checkpoint of a sync. It returns [pages.ErrTooLarge] if there is no room. After any other
+// error, the checkpoint ends with the process.
+func (s *Checkpoints) Keep(at record.Address, c *Checkpoint) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	kept := map[record.Address]*Checkpoint{at: c}
@@ -76,10 +79,11 @@ func (s *Checkpoints) Keep(at record.Address, c *Checkpoint) bool {
 		}
 	}
 	if size > MaxCheckpointBytes {
-		return false
+		return pages.ErrTooLarge
 	}
+	before := s.kept
 	s.kept = kept
-	return true
+	return s.save(at, before)
 }
 
 // Restore writes each checkpoint that is newer than the record of its sync.
