@@ -173,6 +173,8 @@ func (s *shard) Receive(ctx actor.Context) {
 		}
 	case *transferactor.Idle:
 		s.onIdle(ctx, msg)
+	case *transferactor.RunEnded:
+		auditLater(ctx, msg)
 	case *transferactor.Lost:
 		s.onLost(ctx, msg)
 	case *transferactor.Released:
@@ -422,6 +424,7 @@ func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []messa
 		s.forget(ctx, t, waiting)
 		return
 	}
+	s.restartIfStranded(ctx, t)
 	for _, h := range waiting {
 		s.deliver(ctx, t, h.Message, h.Sender)
 	}

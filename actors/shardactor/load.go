@@ -92,6 +92,8 @@ func (s *shard) receiveRecords(ctx actor.Context) {
 		s.onOwnersEnded(ctx, msg)
 	case *lookedUp:
 		s.onLookedUp(ctx, msg)
+	case *auditDue:
+		s.onAuditDue(ctx, msg)
 	case *entryContradicted:
 		s.onEntryContradicted(ctx, msg)
 	case *endRead:

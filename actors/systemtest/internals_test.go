@@ -33,14 +33,15 @@ func createLocally(ctx context.Context, sys *actors.System, spec request.Spec) e
 }
 
 // transferActors counts the transfers that are actors at the moment.
-func transferActors(sys *actors.System) int {
-	n := 0
+func transferActors(sys *actors.System) int { return len(transferActorNames(sys)) }
+
+func transferActorNames(sys *actors.System) (names []string) {
 	for _, shard := range sys.Internals().Actors.System.ProcessRegistry.LocalPIDs.LocalPIDs {
 		shard.IterCb(func(name string, _ any) {
 			if strings.Contains(name, "/t-") {
-				n++
+				names = append(names, name)
 			}
 		})
 	}
-	return n
+	return names
 }

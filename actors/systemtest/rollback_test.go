@@ -114,12 +114,13 @@ func TestRollbackToBeforeTheFirstLease(t *testing.T) {
 func TestRollbackBetweenRenewals(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		remote, outage bool
-		reports        int
+		remote, outage, read bool
+		reports              int
 	}{
-		"found after the outage": {true, true, 1},
-		"found by a read":        {true, false, 1},
-		"found by the shard":     {false, false, 0},
+		"found after the outage":  {true, true, false, 1},
+		"found by a read":         {true, false, true, 1},
+		"found without a request": {true, false, false, 1},
+		"found by the shard":      {false, false, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRollbacks(t, tc.remote, tc.reports, func(b *bubble) {
@@ -138,7 +139,7 @@ func TestRollbackBetweenRenewals(t *testing.T) {
 				settle(time.Millisecond)
 				restore()
 				away.Store(tc.outage)
-				if !tc.outage {
+				if tc.read {
 					_, _ = sys.Get(b.Context(), "a")
 				}
 				settle(20 * time.Second)
@@ -146,6 +147,23 @@ func TestRollbackBetweenRenewals(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestDeletionIsRolledBackBetweenRenewals leaves a record that says RUNNING, and that its shard does not know.
+func TestDeletionIsRolledBackBetweenRenewals(t *testing.T) {
+	t.Parallel()
+	withRollbacks(t, true, 0, func(b *bubble) {
+		sys := b.node()
+		b.create(sys, b.spec("a", oneConnection), true)
+		settle(2500 * time.Millisecond)
+		restore := b.records.Snapshot()
+		b.command(sys, "a", transfer.Cancel{})
+		b.command(sys, "a", transfer.Purge{})
+		settle(time.Millisecond)
+		restore()
+		settle(20 * time.Second)
+		b.checkResult("a")
+	})
 }
 
 // TestInboxOutlivesARollback loses a whole run whose event was not delivered. The next event would make the
@@ -167,5 +185,18 @@ func TestInboxOutlivesARollback(t *testing.T) {
 		if len(in.taken) != 3 {
 			t.Errorf("the recipient has only %v", in.taken)
 		}
+	})
+}
+
+func TestRunningTransferWithoutAnActorIsRestarted(t *testing.T) {
+	t.Parallel()
+	withRollbacks(t, false, 0, func(b *bubble) {
+		sys := b.node()
+		b.create(sys, b.spec("a", oneConnection), true)
+		settle(2500 * time.Millisecond)
+		system := sys.Internals().Actors.System
+		system.Root.Stop(system.NewLocalPID(transferActorNames(sys)[0]))
+		settle(20 * time.Second)
+		b.checkResult("a")
 	})
 }

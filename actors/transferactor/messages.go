@@ -22,6 +22,9 @@ type TurnRevoked struct{}
 // watchers and must not be changed.
 type Changed struct{ State *transfer.State }
 
+// RunEnded reports that a record that said RUNNING was replaced, in a store that can lose that write.
+type RunEnded struct{ ID string }
+
 // Idle reports that the transfer has nothing to do, and names the last request that its actor has
 // seen. The actor may be stopped if no request was sent since.
 type Idle struct {

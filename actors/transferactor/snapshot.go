@@ -191,6 +191,9 @@ func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 			t.cfg.ReportEnd(*t.ending)
 			t.ending = nil
 		}
+		if t.cfg.MayRollBack && t.recorded == transfer.PhaseRunning && msg.phase != t.recorded {
+			ctx.Send(t.Reports, &RunEnded{ID: t.ID})
+		}
 		t.recorded = msg.phase
 		t.publishRecorded(ctx)
 	}
