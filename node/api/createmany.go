@@ -71,7 +71,7 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 		return &pb.CreateTransferResult{Transfer: w.show(snap)}, nil
 	}
 	var e *errcode.Error
-	if !errors.As(err, &e) || errcode.Has(e, errcode.ShuttingDown) || e.Code == errcode.NotOwner {
+	if !errors.As(err, &e) || e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner {
 		return nil, err
 	}
 	return refused(ctx, translate.WithField(e, "transfer.")), nil

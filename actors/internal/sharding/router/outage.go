@@ -8,17 +8,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ExplainOutage wraps server.stopping in store.unavailable while the cluster lacks its state store. A node that waits
-// for the store does not respond, just like a node that has stopped, but no other node can help.
+// ExplainOutage names the cause of server.stopping while the cluster lacks its state store. A node that waits
+// for the store does not respond, just like a node that has stopped, but no other node can help. The code stays,
+// because released clients repeat a call after server.stopping and not after store.unavailable.
 func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
 	if err.Code != errcode.ShuttingDown || rt.stopping.Load() || !rt.storeIsDown() {
 		return err
 	}
 	e := &errcode.Error{
-		Code:    errcode.StoreUnavailable,
+		Code:    err.Code,
 		Op:      err.Op,
 		Subject: err.Subject,
-		Message: "the state store is unavailable",
+		Message: "the state store is unavailable, so the nodes have suspended their work",
 		Err:     err,
 	}
 	if !errors.Is(err, record.ErrNotHere) {

@@ -3,6 +3,7 @@ package router
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -140,8 +141,8 @@ func TestStoreOutageIsNotBlamedOnANode(t *testing.T) {
 		want       errcode.Code
 		cause      error
 	}{
-		{"the owner waits for the store", placement.NoStore, lost, errcode.StoreUnavailable, record.ErrOutcomeUnknown},
-		{"the owner cannot load its shard", placement.NoStore, moving, errcode.StoreUnavailable, record.ErrNotHere},
+		{"the owner waits for the store", placement.NoStore, lost, errcode.ShuttingDown, record.ErrOutcomeUnknown},
+		{"the owner cannot load its shard", placement.NoStore, moving, errcode.ShuttingDown, record.ErrNotHere},
 		{"the owner refuses", placement.NoStore, notFound, errcode.NotFound, nil},
 		{"only this node lacks the store", "", lost, errcode.ShuttingDown, record.ErrOutcomeUnknown},
 	} {
@@ -158,6 +159,10 @@ func TestStoreOutageIsNotBlamedOnANode(t *testing.T) {
 			_, err := rt.Command(t.Context(), id, transfer.Pause{}, "")
 			if backend.AsError(err).Code != tc.want || (tc.cause != nil && !errors.Is(err, tc.cause)) {
 				t.Errorf("%s: got %v, want %s caused by %v", tc.name, err, tc.want, tc.cause)
+			}
+			outage := tc.impairment == placement.NoStore && tc.cause != nil
+			if text := backend.AsError(err).Message; strings.Contains(text, "state store") != outage {
+				t.Errorf("%s: the message is %q", tc.name, text)
 			}
 		})
 	}
