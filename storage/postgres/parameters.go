@@ -12,6 +12,13 @@ var libpqParameters = []string{
 	"sslnegotiation", "sslpassword", "sslrootcert", "sslsni", "target_session_attrs", "user",
 }
 
+// foreignParameters are common in URLs for other clients. An unknown name is not shown, because it may be
+// the rest of a password that contains "&".
+var foreignParameters = []string{
+	"connection_limit", "currentSchema", "default_query_exec_mode", "pgbouncer", "pool_min_conns", "pool_timeout",
+	"prepareThreshold", "socket_timeout", "statement_cache_size", "statement_timeout",
+}
+
 const (
 	ownTimeouts  = "godwit has its own keepalives and timeouts"
 	noGSSAPI     = "godwit does not use GSSAPI"

@@ -38,7 +38,8 @@ type Config struct {
 }
 
 // ParseURL parses a connection URI of libpq, with the additional parameters schema, pool_max_conns and spool.
-// It reads no file. The error contains no part of the URL, because any part of a malformed URL may be the password.
+// It reads no file. The error contains no part of the URL but known names, because any part of a malformed URL
+// may be the password.
 func ParseURL(raw string) (*Config, error) {
 	_, rest, isURL := strings.Cut(raw, "://")
 	c := &Config{schema: defaultSchema, connections: defaultConnections, parameters: url.Values{}, ignored: map[string]bool{}}
@@ -90,6 +91,8 @@ func (c *Config) set(name, value string) (err error) {
 		c.ignored[name] = true
 	case slices.Contains(libpqParameters, name):
 		c.parameters.Set(name, value)
+	case slices.Contains(foreignParameters, name):
+		return errors.New(name + " is a parameter of another client; remove it from the URL")
 	default:
 		return errors.New("the URL has a parameter other than schema, spool, pool_max_conns, " + strings.Join(libpqParameters, ", "))
 	}

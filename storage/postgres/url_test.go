@@ -31,6 +31,7 @@ func TestBadURLs(t *testing.T) {
 		"127.0.0.1/db&password=sesame":           "percent-encode",
 		"127.0.0.1?password=a@sesame":            "percent-encode",
 		"127.0.0.1?password=a&sesame=b":          "a parameter other than",
+		"127.0.0.1?pgbouncer=sesame":             "pgbouncer is a parameter",
 		"127.0.0.1?schema=a%22b":                 "schema must",
 		"127.0.0.1?schema=":                      "schema must",
 		"127.0.0.1?schema=pg_temp":               "schema must",
