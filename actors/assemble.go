@@ -354,6 +354,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Spool:       s.spool,
 			CallTimeout: cfg.CallTimeout,
 			AwaitLease:  func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
+			LeaseIsLate: s.lease.Guard.Late,
 			CreateTask:  groups.TaskCreator{Config: entities, Cluster: s.router}.Create,
 		},
 		Entities: entities,

@@ -98,6 +98,8 @@ type transferActor struct {
 	// recorded is the phase in the stored record. It is needed because the end of a transfer is not
 	// published before it is recorded.
 	recorded transfer.Phase
+	// suspended means that the lease of a service was late at the last tick.
+	suspended bool
 	// beforeEnd is the state before the transfer ended, until the end is recorded.
 	beforeEnd *transfer.State
 	// ending describes the end that is not yet recorded, for the log and the meter.

@@ -54,6 +54,8 @@ type Config struct {
 	// AwaitLease blocks until the node holds its lease, and fails if this incarnation has ended. It
 	// may be nil.
 	AwaitLease func(ctx context.Context) error
+	// LeaseIsLate reports whether work is suspended until the state store accepts a renewal. It may be nil.
+	LeaseIsLate func() bool
 	// Crashed is the only incarnation that is considered to have crashed if OnDemand is set.
 	Crashed string
 	// Trials is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds

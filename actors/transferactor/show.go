@@ -88,6 +88,7 @@ func (t *transferActor) publishRecorded(ctx actor.Context) {
 
 func (t *transferActor) onTick(ctx actor.Context) {
 	t.nextTick = nil
+	t.suspended = !t.cfg.OnDemand && t.cfg.LeaseIsLate != nil && t.cfg.LeaseIsLate()
 	if t.hasProgress() {
 		if t.state.FirstCheckpointDue(time.Now()) {
 			_ = t.apply(ctx, transfer.Lingered{})
@@ -116,5 +117,8 @@ func (t *transferActor) snapshot() *record.Snapshot {
 		OnWire:   known.OnWire + t.run.OnWire(),
 	}
 	s.State.Gen.Ledger = known.Gen.Ledger.Clone()
+	if t.suspended && known.Phase.Status() == string(transfer.PhaseRunning) {
+		s.State.WaitReason = "waiting for the state store, which is unavailable"
+	}
 	return s
 }

@@ -6412,7 +6412,7 @@ components:
           $ref: '#/components/schemas/Upload'
           description: How an upload is sent; absent for downloads.
         waitReason:
-          description: 'Output only: what a paused transfer is waiting for, such as a link, if it will resume automatically. retry_time is the time at which it resumes.'
+          description: 'Output only: what a paused transfer is waiting for, such as a link, if it will resume automatically. retry_time is the time at which it resumes. A running transfer may wait for the state store.'
           readOnly: true
           type: string
         warnings:

@@ -91,7 +91,7 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	if l.single && client.Terminal(t.GetStatus()) {
 		return // the command itself prints the result of its transfer
 	}
-	if changed && t.GetStatus() != pb.Transfer_RUNNING {
+	if t.GetStatus() != pb.Transfer_RUNNING || t.GetWaitReason() != "" {
 		fmt.Fprintf(l.w, "%s: %s\n", Name(t), StatusLine(t, now))
 		return
 	}

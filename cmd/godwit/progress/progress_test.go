@@ -215,3 +215,13 @@ func TestFit(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestLinesSayWhyARunningTransferWaits(t *testing.T) {
+	var out bytes.Buffer
+	l := newLines(&out, 1, 0, time.Now)
+	l.Show(&pb.Transfer{Id: "a", Status: pb.Transfer_RUNNING})
+	l.Show(&pb.Transfer{Id: "a", Status: pb.Transfer_RUNNING, WaitReason: "no store"})
+	if got := out.String(); !strings.HasSuffix(got, "running, no store\n") {
+		t.Errorf("got\n%s", got)
+	}
+}

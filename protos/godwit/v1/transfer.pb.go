@@ -611,7 +611,7 @@ type Transfer struct {
 	// x-amz-meta-NAME.
 	ObjectHeaders []*Header `protobuf:"bytes,50,rep,name=object_headers,json=objectHeaders,proto3" json:"object_headers,omitempty"`
 	// Output only: what a paused transfer is waiting for, such as a link, if it will resume
-	// automatically. retry_time is the time at which it resumes.
+	// automatically. retry_time is the time at which it resumes. A running transfer may wait for the state store.
 	WaitReason string `protobuf:"bytes,51,opt,name=wait_reason,json=waitReason,proto3" json:"wait_reason,omitempty"`
 	// The transfer does not run before this time, unless it is resumed.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,52,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`

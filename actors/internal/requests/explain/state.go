@@ -32,6 +32,9 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 			out = append(out, "the transfer fails at "+at.UTC().Format(time.RFC3339)+" unless it is resumed")
 		}
 	case transfer.PhaseRunning:
+		if s.WaitReason != "" {
+			out = append(out, s.WaitReason)
+		}
 		out = append(out, now.sentences(s)...)
 	case transfer.PhaseVerifying:
 		out = append(out, "the transfer is running: all data has arrived and the checksum is being computed")

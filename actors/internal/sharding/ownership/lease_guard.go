@@ -115,8 +115,8 @@ func (g *Guard) notify() {
 
 func (g *Guard) isLate() bool { return !g.idle && elapsed(instantNow(), g.due) >= g.Limit }
 
-// late reports whether a renewal has been needed for longer than Limit.
-func (g *Guard) late() bool {
+// Late reports whether a renewal has been needed for longer than Limit.
+func (g *Guard) Late() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.isLate()

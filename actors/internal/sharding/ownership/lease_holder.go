@@ -234,11 +234,11 @@ func (h *holder) onTick(ctx actor.Context) {
 	if h.scope.Err() != nil {
 		return // the lease was released, or another process has it
 	}
-	if !h.late && !h.fenced && h.cfg.Guard.late() {
+	if !h.late && !h.fenced && h.cfg.Guard.Late() {
 		h.late = true
 		h.cfg.Logger.Warn("lease is late: transfers are suspended until the state store accepts a renewal")
 	}
-	if h.cfg.Guard.late() {
+	if h.cfg.Guard.Late() {
 		h.setImpaired(placement.NoStore, true)
 	}
 	if h.impaired[placement.NoStore] && !h.fenced {
@@ -474,7 +474,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	if !lease.GetIdle() && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.cfg.Guard.allow(h.renewed, lease.GetIncarnation())
 	}
-	if h.late && !h.cfg.Guard.late() {
+	if h.late && !h.cfg.Guard.Late() {
 		h.late = false
 		h.cfg.Logger.Info("lease renewed: transfers resume")
 	}
@@ -487,7 +487,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	} else if first {
 		h.reportSelf()
 	}
-	h.setImpaired(placement.NoStore, h.cfg.Guard.late())
+	h.setImpaired(placement.NoStore, h.cfg.Guard.Late())
 	h.cfg.OnRenewed(PositionOf(lease))
 	h.verify(ctx)
 	h.answerWaiting(ctx)
