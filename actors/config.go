@@ -113,6 +113,8 @@ type Config struct {
 	OnSelfChanged func(ownership.Self)
 	// MinEpoch is the lowest epoch that the first lease may have.
 	MinEpoch uint64
+	// RolledBack means that the state store has lost writes of the previous process of this node.
+	RolledBack bool
 	// OnRenewed is called after each write of the lease. OnRollback is called with the key of a record that shows that
 	// the state store has gone back in time. Both may be nil, and must not block.
 	OnRenewed  func(LeasePosition)

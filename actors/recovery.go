@@ -41,6 +41,9 @@ func (s *System) newRecovery(cfg *Config) *recovery {
 		r.journal = &rollback.Journal{Objects: cfg.Pages, Lost: s.reportLostPage}
 		r.checkpoints = &rollback.Checkpoints{Records: cfg.recordStore(), Pages: cfg.Pages, Files: cfg.CheckpointFiles}
 	}
+	if cfg.RemoteRecords && cfg.RolledBack {
+		r.began.Store(new(time.Now()))
+	}
 	return r
 }
 

@@ -457,7 +457,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		cfg.Scopes = n.scopes
 		cfg.OnRenewed = n.lastSeen.setLease
 		cfg.CheckpointFiles = checkpointFolder(filepath.Join(n.cfg.DataDir, checkpointsName))
-		if cfg.MinEpoch, err = n.nextEpoch(ctx); err != nil {
+		if err := n.continueLease(ctx, &cfg); err != nil {
 			return nil, err
 		}
 	}

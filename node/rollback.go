@@ -40,9 +40,9 @@ func (n *Node) restoreRevocations(ctx context.Context) error {
 	}
 }
 
-// nextEpoch returns an epoch that no earlier process of this node has had, and reports a state store that
-// has gone back in time while the node was stopped. A missing lease is no evidence: an import removes leases.
-func (n *Node) nextEpoch(ctx context.Context) (uint64, error) {
+// continueLease gives cfg an epoch that no earlier process of this node has had, and reports a state store that
+// has gone back in time while the node was stopped. A missing lease is not reported: an import removes leases.
+func (n *Node) continueLease(ctx context.Context, cfg *actors.Config) error {
 	var stored actors.LeasePosition
 	err := n.awaitStore(ctx, func() (err error) {
 		if stored, err = actors.StoredLease(ctx, n.records, n.cfg.Name); err != nil {
@@ -51,9 +51,11 @@ func (n *Node) nextEpoch(ctx context.Context) (uint64, error) {
 		return nil
 	})
 	written := n.lastSeen.get().Lease
-	if stored.Epoch > 0 && stored.Before(written) {
+	cfg.MinEpoch = max(stored.Epoch, written.Epoch) + 1
+	cfg.RolledBack = stored.Before(written)
+	if cfg.RolledBack && stored.Epoch > 0 {
 		n.onRollback("nodes/" + n.cfg.Name)
 		n.cfg.Logger.WarnContext(ctx, "an inbox may have files that no event names if it runs before all nodes have started with their data folders")
 	}
-	return max(stored.Epoch, written.Epoch) + 1, err
+	return err
 }
