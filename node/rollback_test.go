@@ -1,7 +1,14 @@
 package node
 
 import (
+	"io"
 	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -10,6 +17,7 @@ import (
 	"godwit/node/auth"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/syncs"
 )
 
 // expectingRollbacks gives a node a data folder, and a log in which an error does not fail the test.
@@ -84,6 +92,130 @@ func TestRollbackOfAStoppedNodeIsReported(t *testing.T) {
 		earlier.Restore()
 		if !reports() || reports() {
 			s.Error("the rollback was not reported exactly once")
+		}
+	})
+}
+
+// largeFileIn creates the smallest file that a sync copies with a transfer, and returns its path.
+func (s *simulation) largeFileIn(folder string) string {
+	path := filepath.Join(folder, "large.bin")
+	s.check(os.MkdirAll(folder, 0o700))
+	s.check(os.WriteFile(path, nil, 0o600))
+	s.check(os.Truncate(path, syncs.LargeFile+1))
+	return path
+}
+
+func (s *simulation) hiddenFilesIn(folder string) []string {
+	paths, err := filepath.Glob(filepath.Join(folder, ".*"))
+	s.check(err)
+	return paths
+}
+
+func TestSyncRemovesOnlyPartialFilesOfLostTransfers(t *testing.T) {
+	speedtest.Full(t)
+	for _, lost := range []string{"run and source", "transfer", "nothing"} {
+		t.Run(lost, func(t *testing.T) {
+			simulate(t, func(s *simulation) {
+				const ip = "10.0.0.1"
+				c := s.client(s.start(ip, expectingRollbacks(s.TempDir())))
+				from := s.folderWith(1)
+				to := s.folderWith(0)
+				source := s.largeFileIn(filepath.Join(from, "sub"))
+				mirror := &pb.Sync{Name: "s", Template: between("", "file://"+from, "file://"+to)}
+				mirror.Template.LimitRate = 2 << 20
+				s.check(errorOnly(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: mirror})))
+				id := syncs.TransferID("s", "sub/large.bin")
+				withoutRun := s.store.Snapshot("state/")
+				withoutTransfer := s.store.Snapshot("state/cluster/" + record.TransferKey(id))
+				s.check(errorOnly(c.RunSync(s.Context(), "s", false)))
+				time.Sleep(4 * time.Second)
+				folder := filepath.Join(to, "sub")
+				partial := s.hiddenFilesIn(folder)
+				if len(partial) != 2 {
+					s.Fatalf("the transfer has the files %q", partial)
+				}
+				want := []string{filepath.Join(folder, ".large.bin.nonce."+syncs.TransferMark("another cluster", id)+".1.godwit-part")}
+				s.check(os.WriteFile(want[0], nil, 0o600))
+
+				switch lost {
+				case "run and source":
+					withoutRun.Restore()
+					s.check(os.Remove(source))
+					time.Sleep(10 * time.Second)
+					s.check(errorOnly(c.RunSync(s.Context(), "s", false)))
+				case "transfer":
+					s.kills[ip]()
+					withoutTransfer.Restore()
+					c = s.client(s.start(ip))
+				default: // the next run lists the files of a transfer that it then resumes
+					s.check(errorOnly(c.Pause(s.Context(), id)))
+					s.kills[ip]()
+					paused := s.store.Snapshot("state/cluster/" + record.TransferKey(id))
+					withoutRun.Restore()
+					paused.Restore()
+					c = s.client(s.start(ip))
+					s.check(errorOnly(c.RunSync(s.Context(), "s", false)))
+					time.Sleep(time.Second)
+					if got := s.hiddenFilesIn(folder); !slices.Equal(got, slices.Concat(partial, want)) {
+						s.Errorf("the resumed transfer has %q instead of %q", got, partial)
+					}
+				}
+				time.Sleep(time.Minute)
+				if m, err := c.Sync(s.Context(), "s"); m.GetStatus() != pb.Sync_COMPLETED {
+					s.Errorf("the sync is %v, %v", m, err)
+				}
+				if got := s.hiddenFilesIn(folder); !slices.Equal(got, want) {
+					s.Errorf("the destination has %q, want %q", got, want)
+				}
+			})
+		})
+	}
+}
+
+func TestInboxOfAStoppedNodeOutlivesARollback(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		const ip = "10.0.0.1"
+		var accepts, named atomic.Bool
+		recipient, err := s.servers.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			event, _ := io.ReadAll(r.Body)
+			if !accepts.Load() {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			} else if strings.Contains(string(event), `"000"`) {
+				named.Store(true)
+			}
+		}))
+		s.check(err)
+		data := s.TempDir()
+		c := s.client(s.start(ip, expectingRollbacks(data)))
+		from := s.folderWith(1)
+		inbox := &pb.Sync{
+			Name:         "inbox",
+			Template:     between("", "file://"+from, "s3://lake/in/"),
+			RemoveSource: true,
+			Webhook:      &pb.Webhook{Url: "http://" + recipient},
+		}
+		s.check(errorOnly(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: inbox})))
+		earlier := s.store.Snapshot("state/")
+		s.check(errorOnly(c.RunSync(s.Context(), "inbox", false)))
+		time.Sleep(time.Minute)
+		if left, _ := os.ReadDir(from); len(left) > 0 {
+			s.Fatalf("the source still has %v", left)
+		}
+
+		s.kills[ip]()
+		earlier.Restore()
+		time.Sleep(3 * time.Hour)
+		checkpoints := checkpointFolder(filepath.Join(data, checkpointsName))
+		s.check(checkpoints.Write("damaged", []byte("{")))
+		accepts.Store(true)
+		s.start(ip, expectingRollbacks(data))
+		time.Sleep(time.Minute)
+		if !named.Load() {
+			s.Error("no event names the file")
+		}
+		if files, err := checkpoints.ReadAll(); err != nil || files["damaged"] != nil {
+			s.Errorf("the damaged checkpoint has stayed: %v", err)
 		}
 	})
 }
