@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,8 +21,9 @@ import (
 type bill struct {
 	// dear counts the writes and listings of the state, and cheap its reads.
 	dear, cheap atomic.Int64
-	// pageReads is a part of cheap. lakeListings counts the listings of the bucket "lake".
+	// pageReads counts the paths in pagesRead. lakeListings counts the listings of the bucket "lake".
 	pageReads, lakeListings atomic.Int64
+	pagesRead               sync.Map
 }
 
 // startBilled starts nodes whose requests are counted, and returns the address of one.
@@ -38,7 +40,9 @@ func (s *simulation) startBilled(nodes int) (api string, b *bill) {
 		default:
 			b.cheap.Add(1)
 			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/pages/") {
-				b.pageReads.Add(1)
+				if _, again := b.pagesRead.Swap(r.URL.Path, true); !again { // the sweep may read a replaced page again
+					b.pageReads.Add(1)
+				}
 			}
 		}
 		s.store.ServeHTTP(w, r)
@@ -118,6 +122,7 @@ func TestRunOfNamedFilesKeepsOtherPagesUnread(t *testing.T) {
 		}
 		mirror := &pb.Sync{Name: "s", Template: between("", "file://"+s.folderWith(files), "s3://lake/in/")}
 		ended(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: mirror, Run: true}))
+		b.pagesRead.Clear()
 		b.pageReads.Store(0)
 		b.lakeListings.Store(0)
 		counts := ended(c.RunSyncFiles(s.Context(), "s", []string{"100-missing"}, false))

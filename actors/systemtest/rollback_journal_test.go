@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"godwit/actors/internal/sharding/rollback"
+	"godwit/storage/storagetest"
 )
 
 func TestRollbackLosesNoPageAfterAWaitInVain(t *testing.T) {
@@ -23,4 +24,26 @@ func TestRollbackLosesNoPageAfterAWaitInVain(t *testing.T) {
 			b.Error(err)
 		}
 	})
+}
+
+func TestRollbackLosesNoPageThatWasBeingSwept(t *testing.T) {
+	const key = "pages/old"
+	store := storagetest.NewMemory()
+	version, err := store.Create(t.Context(), key, []byte("x"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	journal := &rollback.Journal{Objects: store}
+	if err := journal.Delete(t.Context(), key, version); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := store.Get(t.Context(), key); err == nil {
+		t.Fatal("the page was not deleted")
+	}
+	if err := journal.Restore(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if page, err := store.Get(t.Context(), key); string(page.Body) != "x" {
+		t.Errorf("the page is %q, %v", page.Body, err)
+	}
 }

@@ -50,6 +50,27 @@ func (j *Journal) Create(ctx context.Context, key string, body []byte) (storage.
 	return j.Objects.Create(ctx, key, body)
 }
 
+// Delete implements [pages.Objects]. It adds the page to the journal, because the deletion may reach a store
+// that has just gone back to a record that refers to the page.
+func (j *Journal) Delete(ctx context.Context, key string, old storage.Version) error {
+	if body := j.bodyOf(ctx, key); body != nil {
+		j.add(writtenPage{key, body, time.Now()})
+	}
+	return j.Objects.Delete(ctx, key, old)
+}
+
+// bodyOf returns the content of a page, or nil if it cannot be read.
+func (j *Journal) bodyOf(ctx context.Context, key string) []byte {
+	if body := j.find(key); body != nil {
+		return body
+	}
+	page, err := j.Objects.Get(ctx, key)
+	if err != nil {
+		return nil
+	}
+	return page.Body
+}
+
 // Get implements [pages.Objects]. It restores a missing page, or asks the other nodes to do so.
 func (j *Journal) Get(ctx context.Context, key string) (storage.Record, error) {
 	began := time.Now()
@@ -74,9 +95,23 @@ func (j *Journal) Restore(ctx context.Context) error { return j.backup().Restore
 
 // RestoreIfWritten calls Restore if the journal has a page that is missing.
 func (j *Journal) RestoreIfWritten(ctx context.Context, key string) {
-	if j.backup()[key] != nil {
+	if j.find(key) != nil {
 		_ = j.Restore(ctx) // the next read shows the outcome
 	}
+}
+
+func (j *Journal) find(key string) []byte {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if i := j.indexOf(key); i >= 0 {
+		return j.recent[i].body
+	}
+	return nil
+}
+
+// indexOf returns the position of a page in recent, or -1. The caller holds mu.
+func (j *Journal) indexOf(key string) int {
+	return slices.IndexFunc(j.recent, func(page writtenPage) bool { return page.key == key })
 }
 
 func (j *Journal) backup() pages.Backup {
@@ -102,7 +137,7 @@ func (j *Journal) add(page writtenPage) {
 
 // remove forgets a page. The caller holds mu.
 func (j *Journal) remove(key string) {
-	if i := slices.IndexFunc(j.recent, func(page writtenPage) bool { return page.key == key }); i >= 0 {
+	if i := j.indexOf(key); i >= 0 {
 		j.size -= len(j.recent[i].body)
 		j.recent = slices.Delete(j.recent, i, i+1)
 	}
