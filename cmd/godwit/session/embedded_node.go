@@ -26,7 +26,8 @@ var _ attachment = (*node.Attachment)(nil)
 // ended, the next request attaches again, which may start the node in this process. It is safe for
 // concurrent use.
 type embeddedNode struct {
-	join func(ctx context.Context) (attachment, error)
+	dataDir string
+	join    func(ctx context.Context) (attachment, error)
 
 	mu   sync.Mutex // guards the fields below; held while joining
 	at   attachment

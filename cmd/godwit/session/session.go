@@ -89,7 +89,10 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 		return nil, err
 	}
 	log := cli.NewLogger(a.Stderr, t.logLevel)
-	m := &embeddedNode{join: func(ctx context.Context) (attachment, error) { return joinDataDir(ctx, a, dir, t.Cookies, log) }}
+	m := &embeddedNode{
+		dataDir: dir,
+		join:    func(ctx context.Context) (attachment, error) { return joinDataDir(ctx, a, dir, t.Cookies, log) },
+	}
 	if _, err := m.current(ctx); err != nil {
 		return nil, err
 	}
