@@ -59,6 +59,7 @@ func (s *Sync) Show(m *pb.Sync, now time.Time) {
 func (s *Sync) Close() {
 	if s.drawn {
 		fmt.Fprint(s.w, "\r\x1b[K")
+		s.drawn = false
 	}
 }
 

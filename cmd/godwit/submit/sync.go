@@ -275,7 +275,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	display := progress.NewSync(out, time.Now())
 	defer display.Close()
 	warned := false
-	files := changeLister{Runner: f.Runner, session: f.session, display: display, later: map[string]bool{}}
+	files := f.newChangeLister(f.session, display)
 	for m, err := range f.session.WatchSync(ctx, name, run) {
 		if last != nil && client.CodeOf(err) == string(errcode.SyncNotFound) {
 			err = cli.WithAdvice(err, vanishedAdvice)

@@ -21,6 +21,9 @@ const VerboseUsage = "print a line for each file that is copied, deleted or remo
 // changesPoll is the shortest time between two requests for the files of an unfinished run.
 const changesPoll = 250 * time.Millisecond
 
+// maxEarlyRemovals is how many removed sources are printed before the end of their run.
+const maxEarlyRemovals = 100_000
+
 // fileOutput returns where --verbose writes. Standard output may be needed for one JSON or YAML document.
 func (r *Runner) fileOutput() io.Writer {
 	if r.App.Structured() {
@@ -47,73 +50,115 @@ func (r *Runner) fileLister(display progress.Display) func(*pb.Transfer) {
 	}
 }
 
-// changeLister prints the files of one run of a sync: the copies as their batches end, and deletions and
-// removals, which are the last steps, when the run has ended.
+// changeLister prints each copy, deletion and removal of one run of a sync once, as the batches end.
 type changeLister struct {
 	*Runner
 	session *session.Session
 	display *progress.Sync
+	polled  time.Time
 
-	// after is the last path that was read during the run. The copies up to it are printed, except for those in
-	// later, which had failed or were unstable then.
-	after  string
-	later  map[string]bool
-	polled time.Time
+	// The copies up to the path lastCopy are printed, except for those in later, which had failed or were unstable then.
+	lastCopy string
+	later    map[string]bool
+	// gone counts the printed deletions or removals, and lastGone is the greatest of their paths. A run deletes in
+	// the order of the paths, but may remove sources in several passes, so removed has each printed removal.
+	gone     int32
+	lastGone string
+	removed  map[string]bool
+}
+
+func (r *Runner) newChangeLister(s *session.Session, display *progress.Sync) *changeLister {
+	return &changeLister{Runner: r, session: s, display: display, later: map[string]bool{}, removed: map[string]bool{}}
 }
 
 func (l *changeLister) update(ctx context.Context, m *pb.Sync) {
+	gone := m.GetCounts().GetDeleted() + min(m.GetCounts().GetRemoved(), maxEarlyRemovals)
 	switch {
 	case !l.Verbose || m.GetDryRun() || m.GetRunTime() == nil:
 	case !client.SyncActive(m):
 		l.display.Close()
-		l.printRest(ctx, m)
-	case m.GetProgress().GetFilesDone() > 0 && time.Since(l.polled) >= changesPoll:
-		l.printCopies(ctx, m)
-		l.polled = time.Now()
+		l.printAfter(ctx, m, "")
+	case time.Since(l.polled) < changesPoll:
+	case gone > l.gone:
+		l.printAfter(ctx, m, l.lastGone)
+	case m.GetProgress().GetFilesDone() > 0:
+		l.printAfter(ctx, m, max(l.lastCopy, l.lastGone))
 	}
 }
 
-func (l *changeLister) printCopies(ctx context.Context, m *pb.Sync) {
-	clearProgress := sync.OnceFunc(l.display.Close)
-	for e, err := range l.session.SyncChanges(ctx, m.GetName(), m.GetRun(), l.after) {
-		if err != nil { // printRest makes up for it
-			return
-		}
-		path := exactPath(e)
-		switch {
-		case path <= l.after:
-		case isCopy(e):
-			clearProgress()
-			l.print(cli.Lowered(e.GetOutcome()), e)
-			l.after = path
-		case e.GetOutcome() == pb.SyncEntry_FAILED, e.GetOutcome() == pb.SyncEntry_UNSTABLE:
-			l.later[path] = true
-		}
-	}
-}
-
-func (l *changeLister) printRest(ctx context.Context, m *pb.Sync) {
-	removed := "removed"
-	if m.GetArchiveDir() != "" {
-		removed = "archived"
-	}
-	for e, err := range l.session.SyncChanges(ctx, m.GetName(), m.GetRun(), "") {
+// printAfter prints what is new among the changes after a path.
+func (l *changeLister) printAfter(ctx context.Context, m *pb.Sync, after string) {
+	defer func() { l.polled = time.Now() }()
+	active := client.SyncActive(m)
+	for e, err := range l.session.SyncChanges(ctx, m.GetName(), m.GetRun(), after) {
 		if err != nil {
-			l.App.Warn("the list of files is incomplete: " + cli.Describe(err).GetMessage())
+			if !active { // no later call makes up for it
+				l.App.Warn("the list of files is incomplete: " + cli.Describe(err).GetMessage())
+			}
 			return
 		}
-		path := exactPath(e)
-		deleted := e.GetOutcome() == pb.SyncEntry_DELETED && !e.GetPending()
-		if deleted || (isCopy(e) && (path > l.after || l.later[path])) {
+		if l.takeCopy(e) || l.takeDeletion(e) {
 			l.print(cli.Lowered(e.GetOutcome()), e)
 		}
-		if e.GetSourceRemoved() {
-			l.print(removed, e)
+		if l.takeRemoval(e, active) {
+			l.print(removalWord(m), e)
 		}
 	}
+}
+
+// takeCopy reports whether an entry is a copy that has to be printed, and notes it as printed.
+func (l *changeLister) takeCopy(e *pb.SyncEntry) bool {
+	path := exactPath(e)
+	switch {
+	case path <= l.lastCopy && !l.later[path]:
+	case isCopy(e):
+		delete(l.later, path)
+		l.lastCopy = max(l.lastCopy, path)
+		return true
+	case e.GetOutcome() == pb.SyncEntry_FAILED, e.GetOutcome() == pb.SyncEntry_UNSTABLE:
+		l.later[path] = true
+	}
+	return false
+}
+
+// takeDeletion is like takeCopy for a file of the destination that was deleted.
+func (l *changeLister) takeDeletion(e *pb.SyncEntry) bool {
+	path := exactPath(e)
+	if e.GetOutcome() != pb.SyncEntry_DELETED || e.GetPending() || path <= l.lastGone {
+		return false
+	}
+	l.noteGone(path)
+	return true
+}
+
+// takeRemoval is like takeCopy for a source that was removed.
+func (l *changeLister) takeRemoval(e *pb.SyncEntry, active bool) bool {
+	path := exactPath(e)
+	if !e.GetSourceRemoved() || l.removed[path] {
+		return false
+	}
+	if len(l.removed) == maxEarlyRemovals {
+		return !active
+	}
+	l.removed[path] = true
+	l.noteGone(path)
+	return true
+}
+
+func (l *changeLister) noteGone(path string) {
+	l.gone++
+	l.lastGone = max(l.lastGone, path)
+}
+
+func removalWord(m *pb.Sync) string {
+	if m.GetArchiveDir() != "" {
+		return "archived"
+	}
+	return "removed"
 }
 
 func (l *changeLister) print(word string, e *pb.SyncEntry) {
+	l.display.Close()
 	fmt.Fprintf(l.fileOutput(), "%-9s  %12d  %s\n", word, e.GetSize(), cli.ShownPath(exactPath(e)))
 }
 
