@@ -69,3 +69,23 @@ func TestEditKeepsOtherSettingsOfASync(t *testing.T) {
 		t.Error("the schedule would delete files without a preview")
 	}
 }
+
+func TestDroppingAnExclusionPausesAMirror(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("mirror")
+	filter := &pb.SyncFilter{Exclude: []string{"*.keep"}}
+	s.createSync(t, &pb.Sync{Name: name, Cron: "0 3 29 2 *", Filter: filter, Delete: pb.Sync_ALL}, s.place(name+"/from/"))
+	p := visit(t, s, "#/syncs/"+name)
+	p.press("Edit " + name)
+	p.until(`document.querySelector('dialog [name=exclude]')?.value === '*.keep'`)
+	p.fill("exclude", "*.tmp")
+	p.shows("dialog", "review a dry run first")
+	p.press("Save")
+	p.shows("body", "Saved and paused")
+	got, err := s.Sync(t.Context(), name)
+	check(t, err)
+	if !got.GetPaused() || !slices.Equal(got.GetFilter().GetExclude(), []string{"*.tmp"}) {
+		t.Errorf("the sync is %v", got)
+	}
+}
