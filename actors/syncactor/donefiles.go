@@ -20,7 +20,11 @@ func (p *planner) withhold(ctx context.Context, page *syncs.Page) error {
 	if err := p.lister.FailBlockedDoneFiles(ctx, found); err != nil {
 		return err
 	}
-	p.rules.Withhold(page, found)
+	indexed, err := p.pages.Shown(ctx, p.index, p.rules.OlderDoneFiles(page, found))
+	if err != nil && !pages.IsLost(err) {
+		return backend.StoreError(err)
+	}
+	p.rules.Withhold(page, syncs.DoneFiles{Found: found, Indexed: indexed})
 	return nil
 }
 

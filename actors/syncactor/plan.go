@@ -75,13 +75,13 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		From:      c.Run.Cursor,
 		Due:       func() bool { return syncs.PageIsDue(progress.Table.Len(), time.Since(pageBegan)) },
 	}
-	p := &planner{pages: w.pages, lister: w.lister(syncer, c, report), rules: rules, input: input, lost: lost}
+	p := &planner{pages: w.pages, lister: w.lister(syncer, c, report), rules: rules, index: c.Index, input: input, lost: lost}
 	if w.removesOrphans(c.Spec, &c.Run) {
 		p.lister.FoundPartial = w.orphanRemover(ctx, syncer)
 	}
-	planned := p.all(ctx, c.Index)
+	planned := p.all(ctx)
 	if c.Run.Partial {
-		planned = p.named(ctx, c.Index, c.Run.Files)
+		planned = p.named(ctx, c.Run.Files)
 	}
 	if !c.Run.DryRun {
 		planned = w.withVariants(ctx, planned)

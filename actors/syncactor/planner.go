@@ -15,6 +15,7 @@ type planner struct {
 	pages  *pages.Store
 	lister *syncio.Lister
 	rules  *syncs.Rules
+	index  syncs.Table
 	// input lacks the streams. Its cursor follows the pages that were yielded.
 	input syncs.Input
 	// lost is told of lost pages of the index.
@@ -24,15 +25,15 @@ type planner struct {
 type yieldPage = func(*syncs.Page, error) bool
 
 // all yields the pages of a run that lists the source.
-func (p *planner) all(ctx context.Context, index syncs.Table) iter.Seq2[*syncs.Page, error] {
+func (p *planner) all(ctx context.Context) iter.Seq2[*syncs.Page, error] {
 	return func(yield yieldPage) {
-		p.merge(ctx, p.lister.ListSource(ctx, p.input.From.After), index, yield)
+		p.merge(ctx, p.lister.ListSource(ctx, p.input.From.After), p.index, yield)
 	}
 }
 
 // named yields the pages of a run that covers only the sorted paths. It reads only those pages of the
 // index that it has to change.
-func (p *planner) named(ctx context.Context, index syncs.Table, paths []string) iter.Seq2[*syncs.Page, error] {
+func (p *planner) named(ctx context.Context, paths []string) iter.Seq2[*syncs.Page, error] {
 	return func(yield yieldPage) {
 		if p.rules.DoneFile != "" {
 			var err error
@@ -43,10 +44,10 @@ func (p *planner) named(ctx context.Context, index syncs.Table, paths []string) 
 		}
 		start := p.input.From.After
 		_, rest := splitAfter(paths, start)
-		for ref, err := range p.pages.Refs(ctx, index, pages.Query{After: start}) {
+		for ref, err := range p.pages.Refs(ctx, p.index, pages.Query{After: start}) {
 			var own []string
 			own, rest = splitAfter(rest, ref.Last)
-			if ref.Last == index.Last() {
+			if ref.Last == p.index.Last() {
 				own = slices.Concat(own, rest)
 				rest = nil
 			}

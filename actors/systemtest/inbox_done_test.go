@@ -115,3 +115,66 @@ func TestDoneFilesInSeveralEvents(t *testing.T) {
 		})
 	})
 }
+
+// putLater is like put for a file that is modified some hours after those of put.
+func (in *inbox) putLater(name string, hours int) {
+	in.change(func() { in.from.write(inboxDir+name, name, preservedTime.Add(time.Duration(hours)*time.Hour)) })
+}
+
+func TestDoneFileStaysWithoutItsFailedFile(t *testing.T) {
+	speedtest.Slow(t)
+	for _, stored := range []string{"cut", "DAMAGED"} {
+		t.Run(stored, func(t *testing.T) {
+			inInbox(t, func(in *inbox) {
+				in.spec.DoneFile = "READY"
+				in.spec.Task = nil
+				in.to.hooks.storing = func(_, text string) string { return strings.Replace(text, "damaged", stored, 1) }
+				in.put("READY", "a", "damaged")
+				in.start()
+				in.want(in.request(), syncs.StatusIncomplete, "READY damaged", "")
+				in.change(func() { in.from.remove(inboxDir + "damaged") })
+				for range 3 {
+					in.want(in.request(), syncs.StatusIncomplete, "READY", "")
+				}
+				in.putLater("READY", 1)
+				in.want(in.request(), syncs.StatusSucceeded, "", "")
+			})
+		})
+	}
+}
+
+func TestDoneFileThatStaysCoversNoLaterFile(t *testing.T) {
+	speedtest.Slow(t)
+	for cause, status := range map[string]syncs.Status{"excluded": syncs.StatusSucceeded, "not removable": syncs.StatusIncomplete} {
+		t.Run(cause, func(t *testing.T) {
+			inInbox(t, func(in *inbox) {
+				in.spec.DoneFile = "{name}.ok"
+				in.spec.Task = nil
+				if cause == "excluded" {
+					in.spec.Filter.Exclude = []string{"*.ok"}
+				}
+				in.from.hooks.refuses = func(name string, _ bool) bool { return strings.HasSuffix(name, ".ok") }
+				in.put("a", "a.ok")
+				in.start()
+				in.want(in.request(), status, "a.ok", "")
+				in.putLater("a", 1)
+				for range 3 {
+					in.want(in.request(), syncs.StatusSucceeded, "a a.ok", "")
+				}
+				in.putLater("a.ok", 2)
+				in.want(in.request(), status, "a.ok", "")
+			})
+		})
+	}
+}
+
+func TestNewDoneFileMayBeOlderThanItsFile(t *testing.T) {
+	speedtest.Slow(t)
+	inInbox(t, func(in *inbox) {
+		in.spec.DoneFile = "READY"
+		in.put("READY")
+		in.putLater("a", 1)
+		in.start()
+		in.want(in.request(), syncs.StatusSucceeded, "", "READY a")
+	})
+}

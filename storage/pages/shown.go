@@ -26,7 +26,7 @@ func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview 
 	return losses, nil
 }
 
-// Shown returns what a table from [Store.CopyLosses] has for the paths of some entries.
+// Shown returns what a table, such as one from [Store.CopyLosses], has for the paths of some entries.
 func (s *Store) Shown(ctx context.Context, losses syncs.Table, entries []syncs.Entry) (syncs.Shown, error) {
 	shown := syncs.Shown{}
 	var paths []string

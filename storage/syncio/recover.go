@@ -127,7 +127,7 @@ func (r *recovery) recoverCopy(ctx context.Context) error {
 	case now != nil:
 		r.rules.Postpone(&r.Entry, *now)
 	default:
-		r.Entry = syncs.Entry{Path: r.Path}
+		r.Entry = syncs.Entry{Path: r.Path, Voucher: r.Voucher, Missed: r.Missed}
 	}
 	return nil
 }

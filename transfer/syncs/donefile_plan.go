@@ -1,18 +1,20 @@
 package syncs
 
 import (
+	"cmp"
 	"slices"
 
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 )
 
 // This file withholds planned copies: that of a file until the source has its done file, and that of a done file
 // until the step StepCopyDone.
 
-// NeededDoneFiles returns the sorted paths of the done files that would allow the copies of a page.
+// NeededDoneFiles returns the sorted paths of the done files on which the entries of a page depend.
 func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	for i := range page.Entries {
-		if e := &page.Entries[i]; e.mayBeCopied() {
+		if e := &page.Entries[i]; e.dependsOnDoneFile() {
 			paths = append(paths, r.Filter.Done.For(e.Path)...)
 		}
 	}
@@ -20,14 +22,13 @@ func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	return slices.Compact(paths)
 }
 
-// Withhold takes the copies out of a page that have to wait. found has what the source has at the paths of
-// [Rules.NeededDoneFiles].
-func (r *Rules) Withhold(page *Page, found map[string]File) {
+// Withhold takes the copies out of a page that have to wait.
+func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	page.Counts = Counts{}
 	for i := range page.Entries {
 		e := &page.Entries[i]
-		if e.mayBeCopied() && !r.Filter.Done.Matches(e.Path) {
-			r.requireDoneFile(e, found)
+		if e.dependsOnDoneFile() && !r.Filter.Done.Matches(e.Path) {
+			r.requireDoneFile(e, doneFiles)
 		}
 		r.withholdDoneFile(e)
 		page.Counts.Count(e, r.Run)
@@ -39,25 +40,35 @@ func (f *File) IsDoneFile() bool {
 	return f.Err == nil && !f.Absent && f.Version.Kind != content.Special
 }
 
-func (r *Rules) requireDoneFile(e *Entry, found map[string]File) {
-	var failed File
-	for _, path := range r.Filter.Done.For(e.Path) {
-		f, known := found[path]
-		if known && f.IsDoneFile() {
-			return
+// voucherFor returns the voucher of the nearest done file that covers a file. Without one it returns 0, and the
+// error of a done file that cannot be used.
+func (r *Rules) voucherFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *errcode.Error) {
+	for _, path := range slices.Backward(r.Filter.Done.For(e.Path)) {
+		f, known := doneFiles.Found[path]
+		if known && f.IsDoneFile() && !r.isStale(&f, e, doneFiles.Indexed) {
+			return f.voucher(), nil
 		}
-		if f.Err != nil {
-			failed = f
-		}
+		failure = cmp.Or(failure, f.Err)
+	}
+	return 0, failure
+}
+
+func (r *Rules) requireDoneFile(e *Entry, doneFiles DoneFiles) {
+	voucher, failure := r.voucherFor(e, doneFiles)
+	if failure == nil {
+		e.setVoucher(voucher)
+	}
+	if voucher != 0 || !e.mayBeCopied() {
+		return
 	}
 	e.Action = NoAction
 	e.Err = nil
 	e.ignore() // without a source, no later step copies the file
-	if failed.Err == nil {
+	if failure == nil {
 		e.Withheld = true
 		return
 	}
-	err := *failed.Err
+	err := *failure
 	err.Message = "cannot use its marker: " + err.Message
 	e.Run = r.Run
 	e.Fail(&err)
@@ -79,6 +90,8 @@ func (e *Entry) mayBeCopied() bool {
 	retried := e.Action == NoAction && e.Source != nil && (e.Outcome == Unstable || e.Outcome == Failed)
 	return retried || e.leadsToCopy()
 }
+
+func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.Missed }
 
 // awaitsFiles reports whether the entry is a done file that waits for the copies of its files.
 func (e *Entry) awaitsFiles() bool { return e.Withheld && e.Outcome == Unstable }

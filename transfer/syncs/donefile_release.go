@@ -40,6 +40,8 @@ const (
 type delivery struct {
 	entry *Entry
 	files fileStates
+	// lost is the path of a file that has failed and then left the source, or "".
+	lost string
 	// movedEarlier means that the previous run has moved one of the files, and endedEarlier the done file.
 	movedEarlier, endedEarlier bool
 }
@@ -120,6 +122,10 @@ func (r *Release) passUnlisted(table *index) {
 		r.note(e.Path, fileArrived)
 	case e.OutcomeIn(r.rules.Run) == Failed:
 		r.note(e.Path, fileLate)
+	case e.missed():
+		for _, d := range r.covering(e.Path) {
+			d.lost = cmp.Or(d.lost, e.Path)
+		}
 	}
 }
 
@@ -206,6 +212,10 @@ func (r *Release) decideCopy(d *delivery) {
 	e.Owed = e.Owed || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
 	switch {
 	case d.files&fileLate != 0:
+	case d.lost != "":
+		e.Withheld = false
+		e.Run = r.rules.Run
+		e.Fail(errIncompleteDelivery(d.lost))
 	case e.Owed && d.files&fileLeft == 0:
 		*e, _ = r.rules.Decide(e.Path, e.Source, e.Destination, e)
 	default:

@@ -128,6 +128,10 @@ type Entry struct {
 	Withheld bool
 	// Owed means that files of this done file may have been delivered, so it is copied even if they are gone.
 	Owed bool
+	// Voucher identifies the version of the nearest done file that covers this file; 0 for none.
+	Voucher uint64
+	// Missed means that an earlier attempt has failed with the same Voucher.
+	Missed bool
 	// Variant selects the id of the transfer that copies the file; see [Variants].
 	Variant uint8
 	// Sighting is nil unless the sync waits for stable files.
@@ -230,6 +234,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	if synced != nil {
 		e.Source = nil
 		e.Destination = nil
+		e.settleVoucher(synced)
 	}
 	e.Action = NoAction
 	e.Outcome = outcome

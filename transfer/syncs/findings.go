@@ -61,7 +61,7 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		}
 	}
 	if run.Counts.Unpaired > 0 {
-		add("--done-file leaves %s for a later run: a file needs its marker %s, and a marker needs a file; "+
+		add("--done-file leaves %s for a later run: a file needs its marker %s, written after it, and a marker needs a file; "+
 			"'godwit check SRC DST --one-way' lists what has not arrived", files(run.Counts.Unpaired), parseDonePattern(spec.DoneFile).withExample())
 	}
 	if run.Counts.Stripped > 0 {

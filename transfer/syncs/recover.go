@@ -20,7 +20,9 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 		return last
 	}
 	unknown := content.Version{Kind: last.Source.Kind, Size: -1}
-	return &Entry{Path: last.Path, Synced: &Synced{Source: unknown, Destination: *found}}
+	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknown, Destination: *found}}
+	r.inheritMissed(e, last)
+	return e
 }
 
 // attempted reports whether the run of an entry may have written a file without recording it.
@@ -47,11 +49,12 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 		return e, false
 	}
 	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting, Owed: last.owed()}
+	r.inheritMissed(&e, last)
 	if r.LooksUp() && r.attempted(last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 	}
-	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil || e.Owed
+	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil || e.Owed || e.Missed
 }
 
 // resembles reports whether two observations of one file show no change. One of them may be less exact.

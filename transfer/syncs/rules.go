@@ -106,6 +106,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.Differed = destination != nil && last.differed()
 		e.Sighting = last.Sighting
 		e.Owed = source != nil && last.owed()
+		r.inheritMissed(&e, last)
 	}
 	if r.RemoveSource && !e.Synced.isArrival() {
 		e.Synced = nil
@@ -130,7 +131,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	if e.Action == NoAction && e.Outcome == Unchanged && last != nil && last.Synced == e.Synced && last.inSync() && !r.RemoveSource {
 		return *last, true
 	}
-	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed
+	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.Missed
 }
 
 // Excludes reports whether the filter certainly excludes a path. The argument source is nil if the source

@@ -135,7 +135,11 @@ type PageEntry struct {
 	// A file waits for its done file, or a done file for its files.
 	Withheld bool `protobuf:"varint,90,opt,name=withheld,proto3" json:"withheld,omitempty"`
 	// An earlier run may have delivered the files of this done file.
-	Owed          bool `protobuf:"varint,91,opt,name=owed,proto3" json:"owed,omitempty"`
+	Owed bool `protobuf:"varint,91,opt,name=owed,proto3" json:"owed,omitempty"`
+	// Identifies the version of the done file that covers this file.
+	Voucher uint64 `protobuf:"fixed64,92,opt,name=voucher,proto3" json:"voucher,omitempty"`
+	// An earlier attempt has failed with the same voucher.
+	Missed        bool `protobuf:"varint,93,opt,name=missed,proto3" json:"missed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,6 +373,20 @@ func (x *PageEntry) GetWithheld() bool {
 func (x *PageEntry) GetOwed() bool {
 	if x != nil {
 		return x.Owed
+	}
+	return false
+}
+
+func (x *PageEntry) GetVoucher() uint64 {
+	if x != nil {
+		return x.Voucher
+	}
+	return 0
+}
+
+func (x *PageEntry) GetMissed() bool {
+	if x != nil {
+		return x.Missed
 	}
 	return false
 }
@@ -873,7 +891,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xf8\a\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xaa\b\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -906,7 +924,9 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x06proven\x18\x18 \x01(\bR\x06proven\x12\x18\n" +
 	"\arenamed\x18\x1e \x01(\bR\arenamed\x12\x1a\n" +
 	"\bwithheld\x18Z \x01(\bR\bwithheld\x12\x12\n" +
-	"\x04owed\x18[ \x01(\bR\x04owedB\b\n" +
+	"\x04owed\x18[ \x01(\bR\x04owed\x12\x18\n" +
+	"\avoucher\x18\\ \x01(\x06R\avoucher\x12\x16\n" +
+	"\x06missed\x18] \x01(\bR\x06missedB\b\n" +
 	"\x06_crc64\"\xd9\x02\n" +
 	"\vFileVersion\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
