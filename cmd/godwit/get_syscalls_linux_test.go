@@ -20,7 +20,7 @@ import (
 // TestSystemCallsOfSmallDownload bounds the calls that name a downloaded file or its partial file. Those for
 // sockets, the folder and the state depend on timing.
 func TestSystemCallsOfSmallDownload(t *testing.T) {
-	const files, most = 20, 11
+	const files, most = 20, 10
 	strace := speedtest.Program(t, "strace")
 	t.Parallel()
 	folder := speedtest.MemoryDir(t)
