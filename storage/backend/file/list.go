@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -92,37 +93,22 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 	if o.isExcluded(name) {
 		return o.fail(op, name, backend.ErrOutside)
 	}
-	outer, err := o.openPath(filepath.Clean(top), false)
+	dir, err := o.openListed(filepath.Clean(top), filepath.Clean(below))
 	if err != nil {
 		return o.fail(op, name, err)
 	}
-	defer outer.Close()
-	root, err := outer.OpenRoot(filepath.Clean(below) + folderSuffix)
-	if err != nil {
-		return o.fail(op, name, err)
-	}
-	f, err := newFolder(root)
-	if err != nil {
-		return o.fail(op, name, err)
-	}
-	defer f.closeFiles()
+	defer dir.Close()
 	for ctx.Err() == nil {
-		names, err := f.handle.Readdirnames(readDirBatch)
+		entries, err := dir.Readdir(readDirBatch) // it omits entries that were removed meanwhile
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return o.fail(op, name, err)
 		}
-		for _, entry := range names {
-			info, err := f.Lstat(entry)
-			if errors.Is(err, fs.ErrNotExist) {
-				continue // removed meanwhile
-			} else if err != nil {
-				return o.fail(op, name, err)
-			}
+		for _, info := range entries {
 			var target string
 			if info.Mode().Type() == fs.ModeSymlink {
-				target, _ = f.Readlink(entry) // a link is listed without its text too
+				target, _ = readLinkIn(dir, info.Name()) // a link is listed without its text too
 			}
 			if err := visit(info, target); err != nil {
 				return err
@@ -130,4 +116,26 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 		}
 	}
 	return o.fail(op, name, ctx.Err())
+}
+
+// openListed opens a folder below top; both paths are clean. A path without links cannot lead out of top or
+// its root, so the system opens it in one step.
+func (o *Backend) openListed(top, below string) (*os.File, error) {
+	inRoot := o.roots == nil || o.rootOf(top) != ""
+	if inRoot && filepath.IsLocal(below) {
+		if dir, err := openWithoutLinks(filepath.Join(top, below) + folderSuffix); err == nil {
+			return dir, nil
+		}
+	}
+	outer, err := o.openPath(top, false)
+	if err != nil {
+		return nil, err
+	}
+	defer outer.Close()
+	root, err := outer.OpenRoot(below + folderSuffix)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	return root.Open(".")
 }

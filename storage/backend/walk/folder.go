@@ -7,6 +7,7 @@ type folder struct {
 	parent  *folder
 	entries *sorter
 	// count and sum are a fingerprint of the folder's entries that does not depend on their order.
+	// They are 0 in a tree that has no loops.
 	count int
 	sum   uint64
 

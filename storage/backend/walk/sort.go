@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -34,13 +35,16 @@ type item struct {
 // isSubfolder reports whether a recursive listing descends into the item.
 func (i *item) isSubfolder() bool { return i.Dir && !i.Unsafe }
 
-func byPath(a, b item) int { return strings.Compare(a.Path, b.Path) }
+func byPath(a, b *item) int { return strings.Compare(a.Path, b.Path) }
+
+// spareItems holds the items of closed sorters. Items are large, and a listing needs one for each file.
+var spareItems = sync.Pool{New: func() any { return new(item) }}
 
 // sorter sorts items by path. Items beyond its memory limit go to a temporary file in sorted runs.
 type sorter struct {
 	// limit is the memory limit, and held is the memory in use, both in bytes.
 	limit, held int
-	items       []item
+	items       []*item
 	file        *os.File
 	// end is the size of file.
 	end  int64
@@ -54,7 +58,9 @@ type span struct {
 }
 
 func (s *sorter) add(entry item) error {
-	s.items = append(s.items, entry)
+	kept := spareItems.Get().(*item)
+	*kept = entry
+	s.items = append(s.items, kept)
 	s.held += itemOverhead + len(entry.Path) + len(entry.ETag) + len(entry.Target)
 	if s.held > s.limit {
 		return s.spill()
@@ -78,8 +84,8 @@ func (s *sorter) spill() error {
 	slices.SortStableFunc(s.items, byPath)
 	out := bufio.NewWriter(s.file)
 	encoder := gob.NewEncoder(out)
-	for i := range s.items {
-		if err := encoder.Encode(&s.items[i]); err != nil {
+	for _, entry := range s.items {
+		if err := encoder.Encode(entry); err != nil {
 			return spillError(err)
 		}
 	}
@@ -92,7 +98,7 @@ func (s *sorter) spill() error {
 	}
 	s.runs = append(s.runs, span{s.end, end - s.end, len(s.items)})
 	s.end = end
-	s.items = s.items[:0]
+	s.recycle()
 	s.held = 0
 	return nil
 }
@@ -103,7 +109,17 @@ func spillError(err error) error {
 	return e
 }
 
+// recycle removes the items in memory.
+func (s *sorter) recycle() {
+	for _, entry := range s.items {
+		spareItems.Put(entry)
+	}
+	s.items = nil
+}
+
+// close releases the items. No iteration may be in progress.
 func (s *sorter) close() {
+	s.recycle()
 	if s.file != nil {
 		_ = s.file.Close()
 	}
@@ -115,9 +131,7 @@ func (s *sorter) finish() error {
 		slices.SortStableFunc(s.items, byPath)
 		return nil
 	}
-	err := s.spill()
-	s.items = nil
-	return err
+	return s.spill()
 }
 
 // sorted yields the items of a finished sorter in order, each path once. It does not change the sorter.
@@ -130,7 +144,7 @@ func (s *sorter) sorted() iter.Seq2[item, error] {
 			return
 		}
 		for i, entry := range s.items {
-			if (i == 0 || entry.Path != s.items[i-1].Path) && !yield(entry, nil) {
+			if (i == 0 || entry.Path != s.items[i-1].Path) && !yield(*entry, nil) {
 				return
 			}
 		}

@@ -211,9 +211,11 @@ func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, 
 		if info.Path == "" {
 			return errcode.Errorf(errcode.ListFailed, "the server reports an entry without a name")
 		}
-		text = fmt.Appendf(text[:0], "%s/%t/%d/%d", info.Path, info.Dir, info.Size, info.ModTime.Unix())
-		f.count++
-		f.sum += xxhash.Sum64(text)
+		if !w.ReportsLinks {
+			text = fmt.Appendf(text[:0], "%s/%t/%d/%d", info.Path, info.Dir, info.Size, info.ModTime.Unix())
+			f.count++
+			f.sum += xxhash.Sum64(text)
+		}
 		entry := item{Info: info, Unsafe: !safeName(info.Path)}
 		entry.Path = f.path + info.Path
 		if info.Dir {
