@@ -28,7 +28,7 @@ func StoredResponse(req Request, info Info, stream io.ReadCloser) (*Response, er
 		_ = stream.Close()
 		return nil, errChanged()
 	}
-	r.Body = &storedBody{ReadCloser: stream, info: info, left: r.Length, growing: req.Growing}
+	r.Body = &storedBody{ReadCloser: stream, size: info.Size, modTime: info.ModTime, left: r.Length, growing: req.Growing}
 	return r, nil
 }
 
@@ -110,8 +110,10 @@ func contentType(req Request, info Info) string {
 // storedBody reads a range of an object, and fails if the object changes meanwhile.
 type storedBody struct {
 	io.ReadCloser
-	info Info
-	left int64
+	// size and modTime are those of the file when it was opened.
+	size    int64
+	modTime time.Time
+	left    int64
 	// growing allows the file to be appended to while it is read.
 	growing bool
 }
@@ -151,7 +153,7 @@ func (b *storedBody) changed() bool {
 	}
 	now, err := file.Stat()
 	if err == nil && b.growing {
-		return now.Size() < b.info.Size
+		return now.Size() < b.size
 	}
-	return err == nil && (now.Size() != b.info.Size || !now.ModTime().Equal(b.info.ModTime))
+	return err == nil && (now.Size() != b.size || !now.ModTime().Equal(b.modTime))
 }

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"os"
 	"slices"
+	"strings"
 
 	"godwit/storage/backend"
 	"godwit/transfer/syncs"
@@ -46,6 +47,9 @@ func foldersOf(path string) iter.Seq[string] {
 	}
 }
 
+// lastFolderOf returns the last folder that foldersOf yields.
+func lastFolderOf(path string) string { return path[:strings.LastIndexByte(path, '/')+1] }
+
 // prepareFolders creates the folders above a path with the modes of those above the path original in
 // model, limited by the umask, so that no file becomes reachable for more users than its original. With
 // exact it also sets the modes of existing folders, and ignores the umask. The owner always gets full
@@ -56,7 +60,7 @@ func (x *side) prepareFolders(ctx context.Context, path string, model *side, ori
 			return err
 		}
 	}
-	if x.Local == nil || model.Local == nil {
+	if x.Local == nil || model.Local == nil || x.prepared.isDone(lastFolderOf(path)) {
 		return nil
 	}
 	originals := slices.Collect(foldersOf(original))

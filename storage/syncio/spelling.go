@@ -75,7 +75,7 @@ func errOtherSpelling(what string) error {
 // The next listing would then show the file under a path that the source does not have.
 func (p *preparer) checkFolderSpelling(ctx context.Context) error {
 	x := p.destination
-	if x.Scheme.HasBuckets() || p.Destination != nil {
+	if x.Scheme.HasBuckets() || p.Destination != nil || x.spelled.isDone(lastFolderOf(p.Path)) {
 		return nil
 	}
 	for folder := range foldersOf(p.Path) {

@@ -73,9 +73,11 @@ func (o *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 		_ = f.Close()
 		return nil, backend.ReadError(disk.Invalid(op, name, "the offset is out of range"), req.Offset)
 	}
-	if _, err := f.Seek(req.Offset, io.SeekStart); err != nil {
-		_ = f.Close()
-		return nil, backend.StoreError(disk.Error(op, name, storage.ErrUnavailable, err))
+	if req.Offset > 0 {
+		if _, err := f.Seek(req.Offset, io.SeekStart); err != nil {
+			_ = f.Close()
+			return nil, backend.StoreError(disk.Error(op, name, storage.ErrUnavailable, err))
+		}
 	}
 	return backend.StoredResponse(req, info, f)
 }
