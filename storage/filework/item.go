@@ -35,9 +35,10 @@ func (it *Item) Connect(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil || it.release != nil {
 		return Stop(err)
 	}
+	it.Disconnect() // an item with a connection may be waiting for its place at the disk
 	var err error
-	if _, small := backend.SmallFileSize(ctx); small {
-		it.release, err = it.run.shares.join(ctx, it.run.pool.sharing(), it.run.reserve)
+	if size, small := backend.SmallFileSize(ctx); small {
+		it.release, err = it.run.shares.join(ctx, it.run.weight(size), it.run.reserve)
 	} else {
 		it.release, err = it.run.reserve(ctx)
 	}
@@ -57,15 +58,24 @@ func (it *Item) Disconnect() {
 }
 
 // AwaitDisk releases the connections of an item that needs only a local disk from now on. If too many files are
-// waiting, the item keeps its connections, which bounds the open files.
-func (it *Item) AwaitDisk() {
-	for _, waiters := range []*semaphore.Weighted{it.run.waiters, spareWaiters} {
-		if waiters.TryAcquire(1) {
-			it.Disconnect()
-			it.waitsIn = waiters
-			return
-		}
+// waiting, the item keeps its connections, which bounds the open files. Packed files are too many for that, so they
+// block until there is room or ctx ends.
+func (it *Item) AwaitDisk(ctx context.Context) {
+	own := it.run.waiters
+	switch {
+	case it.waitsIn != nil:
+	case own.TryAcquire(1):
+		it.waitIn(own)
+	case spareWaiters.TryAcquire(1):
+		it.waitIn(spareWaiters)
+	case it.run.packs.Load() && own.Acquire(ctx, 1) == nil:
+		it.waitIn(own)
 	}
+}
+
+func (it *Item) waitIn(waiters *semaphore.Weighted) {
+	it.Disconnect()
+	it.waitsIn = waiters
 }
 
 // reserve waits for one of the connections.

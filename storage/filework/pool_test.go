@@ -52,7 +52,7 @@ func TestRunUsesAllConnectionsWhileOtherRunsWaitForADisk(t *testing.T) {
 			Done:        func(*Item, *errcode.Error) {},
 			Attempt: func(ctx context.Context, it *Item) error {
 				err := it.Connect(ctx)
-				it.AwaitDisk()
+				it.AwaitDisk(ctx)
 				open.Add(1)
 				<-flushed
 				return err
@@ -63,4 +63,54 @@ func TestRunUsesAllConnectionsWhileOtherRunsWaitForADisk(t *testing.T) {
 			t.Errorf("%d files are open, want %d", got, want)
 		}
 	})
+}
+
+func TestDownloadsShareConnectionsBySize(t *testing.T) {
+	for spareWaiters.TryAcquire(1) {
+		defer spareWaiters.Release(1)
+	}
+	for name, c := range map[string]struct {
+		size             int64
+		mailbox          bool
+		reading, writing int32
+	}{
+		"tiny":    {size: 100, reading: 64, writing: 8},
+		"64 KiB":  {size: 64 << 10, reading: 32, writing: 8},
+		"256 KiB": {size: 256 << 10, reading: 8, writing: 8},
+		"mailbox": {size: 100, mailbox: true, reading: 8, writing: 16},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			pool := &Pool{Trees: []*filetree.Tree{{Scheme: place.SchemeOf("sftp://host/")}, {Local: struct{ backend.FileSystem }{}}}}
+			pool.LoggedIn.Store(true)
+			received := make(chan struct{})
+			flushed := make(chan struct{})
+			defer close(flushed)
+			var reading, writing atomic.Int32
+			go pool.Run(t.Context(), make([]string, 200), Work{
+				Concurrency: 1,
+				Done:        func(*Item, *errcode.Error) {},
+				Attempt: func(ctx context.Context, it *Item) error {
+					if !c.mailbox {
+						it.SourceKeepsFiles()
+					}
+					err := it.Connect(backend.WithSmallFile(ctx, c.size))
+					reading.Add(1)
+					<-received
+					it.AwaitDisk(ctx)
+					writing.Add(1)
+					<-flushed
+					return err
+				},
+			})
+			synctest.Wait()
+			if n := reading.Load(); n != c.reading {
+				t.Errorf("%s: %d files are read at a time, want %d", name, n, c.reading)
+			}
+			close(received)
+			synctest.Wait()
+			if n := writing.Load(); n != c.writing {
+				t.Errorf("%s: %d files are written at a time, want %d", name, n, c.writing)
+			}
+		})
+	}
 }

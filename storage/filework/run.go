@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/storage/disk"
 	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
@@ -51,6 +52,8 @@ type run struct {
 	slots chan struct{}
 	// shares divides slots among small files.
 	shares shares
+	// packs is set by [Item.SourceKeepsFiles].
+	packs atomic.Bool
 	// waiters bounds the files that wait for a disk, apart from spareWaiters.
 	waiters *semaphore.Weighted
 	// streak counts the files in a row that have failed with a temporary error.
@@ -66,7 +69,8 @@ func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
 	if work.Concurrency <= 0 {
 		work.Concurrency = p.Concurrency()
 	}
-	r := &run{Work: work, pool: p, slots: make(chan struct{}, work.Concurrency), shares: shares{turn: make(chan struct{}, 1)}}
+	r := &run{Work: work, pool: p, slots: make(chan struct{}, work.Concurrency)}
+	r.shares = shares{capacity: int64(p.sharing()) * backend.SmallFile, turn: make(chan struct{}, 1)}
 	r.waiters = semaphore.NewWeighted(int64(r.ownWaiters()))
 	items := make([]*Item, len(paths))
 	for i, path := range paths {
@@ -107,6 +111,9 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 		r.pool.LoggedIn.Store(true)
 	}
 	workers := r.Concurrency * r.pool.sharing()
+	if r.pool.mayPack() {
+		workers *= packing
+	}
 	if trees[len(trees)-1].Local != nil {
 		workers = max(workers, 2*r.ownWaiters()) + extraWorkers
 	}

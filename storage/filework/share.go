@@ -13,6 +13,9 @@ import (
 // allows that. They have no more bytes in flight than one large file.
 const filesPerConnection = 8
 
+// packing is how many tiny files may take the place of one small file; see [Item.SourceKeepsFiles].
+const packing = 8
+
 // sharing returns how many small files use one connection together.
 func (p *Pool) sharing() int {
 	if p.Unshared || p.Connections > 0 {
@@ -36,6 +39,21 @@ func (p *Pool) sharing() int {
 	return shared
 }
 
+// mayPack reports whether the files go from shared connections to a local folder.
+func (p *Pool) mayPack() bool { return p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil }
+
+// SourceKeepsFiles records that the source is no mailbox. Further downloads then take a part of a connection
+// that fits their size, so that more of them share each round trip.
+func (it *Item) SourceKeepsFiles() { it.run.packs.Store(it.run.pool.mayPack()) }
+
+// weight returns the bytes that a small file takes of a connection.
+func (r *run) weight(size int64) int64 {
+	if r.packs.Load() {
+		return max(size, backend.SmallFile/packing)
+	}
+	return backend.SmallFile
+}
+
 // Share returns the context for an attempt that reads or writes the files of an entry. It marks small files,
 // which share a connection.
 func (it *Item) Share(ctx context.Context, e *syncs.Entry) context.Context {
@@ -46,9 +64,11 @@ func (it *Item) Share(ctx context.Context, e *syncs.Entry) context.Context {
 	return backend.WithSmallFile(ctx, e.Size())
 }
 
-// shares divides connections among small files. A connection is given to a fixed number of files and
+// shares divides connections among small files. A connection is given to files of a fixed total weight and
 // then released, so that large files and a lowered limit get their turn.
 type shares struct {
+	// capacity is the total weight for one connection.
+	capacity int64
 	// turn is held by the file that is next.
 	turn chan struct{}
 
@@ -59,13 +79,14 @@ type shares struct {
 
 // share is a connection of several small files.
 type share struct {
-	// room is how many more files may join, and active how many have not finished.
-	room, active int
-	release      func()
+	// room is the weight of the files that may still join, and active counts those that have not finished.
+	room    int64
+	active  int
+	release func()
 }
 
-// join waits for a part of a connection, of which reserve returns a new one for so many files.
-func (s *shares) join(ctx context.Context, files int, reserve func(context.Context) (func(), error)) (leave func(), err error) {
+// join waits for a part of a connection, of which reserve returns a new one.
+func (s *shares) join(ctx context.Context, weight int64, reserve func(context.Context) (func(), error)) (leave func(), err error) {
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
@@ -74,17 +95,17 @@ func (s *shares) join(ctx context.Context, files int, reserve func(context.Conte
 	}
 	s.mu.Lock()
 	joined := s.current
-	if joined == nil || joined.room == 0 || joined.active == 0 {
+	if joined == nil || joined.room < weight || joined.active == 0 {
 		s.mu.Unlock()
 		release, err := reserve(ctx)
 		if err != nil {
 			return nil, err
 		}
-		joined = &share{room: files, release: release}
+		joined = &share{room: s.capacity, release: release}
 		s.mu.Lock()
 		s.current = joined
 	}
-	joined.room--
+	joined.room -= weight
 	joined.active++
 	s.mu.Unlock()
 	return func() { s.leave(joined) }, nil

@@ -173,7 +173,7 @@ func (r *remover) removeFile(ctx context.Context, it *filework.Item, name string
 		}
 	}
 	if r.tree.Local != nil {
-		it.AwaitDisk() // many files share a flush
+		it.AwaitDisk(ctx) // many files share a flush
 	}
 	err := r.tree.Remove(ctx, name, planned)
 	if storage.KindOf(err) != storage.ErrMismatch {

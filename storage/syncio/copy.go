@@ -74,7 +74,7 @@ func (c *copier) copy(ctx context.Context) error {
 		return c.stability.leaveUnstable(ctx, *now)
 	}
 	if c.destination.Local != nil {
-		c.item.AwaitDisk()
+		c.item.AwaitDisk(ctx)
 	}
 	c.noteAttributes(&source.File)
 	read := filetree.Digest{Version: source.Version, CRC64: file.CRC64()}

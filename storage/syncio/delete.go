@@ -181,7 +181,7 @@ func (d *deleter) delete(ctx context.Context) error {
 		}
 	}
 	if x.Local != nil {
-		d.item.AwaitDisk()
+		d.item.AwaitDisk(ctx)
 	}
 	switch err := x.Remove(ctx, d.Path, now); {
 	case storage.KindOf(err) == storage.ErrMismatch:

@@ -29,10 +29,15 @@ func (r *reader) openWhenReady(ctx context.Context) (*filetree.File, error) {
 		f, err = r.source.OpenRequest(ctx, req)
 	}
 	r.noteOpened(err)
-	if err == nil && r.described != nil {
-		r.item.Took(r.source.Tree)
+	if err != nil {
+		return nil, err
 	}
-	return f, err
+	if r.described != nil {
+		r.item.Took(r.source.Tree)
+	} else {
+		r.item.SourceKeepsFiles()
+	}
+	return f, nil
 }
 
 // unopenedError wraps an error of [reader.checkBeforeOpen], which says nothing about the source.

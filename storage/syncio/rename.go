@@ -56,7 +56,7 @@ func (m *mover) rename(ctx context.Context) error {
 		return err
 	}
 	if m.destination.Local != nil {
-		m.item.AwaitDisk() // many files share a flush
+		m.item.AwaitDisk(ctx) // many files share a flush
 	}
 	replace := m.Destination != nil && m.Source.Kind == content.Regular
 	if err := filemove.Rename(ctx, m.source.movable(m.Path), m.destination.movable(m.Path), replace); err != nil {

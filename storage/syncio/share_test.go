@@ -92,6 +92,8 @@ func TestSmallFilesShareConnections(t *testing.T) {
 					t.Errorf("%d connections are not released", open.Load())
 				case c.limit > 0 && reserved.Load() < files:
 					t.Errorf("%d files have shared %d connections", files, reserved.Load())
+				case c.limit == 0 && !c.upload && trips > 2*c.trips: // tiny downloads need one wave after the first file
+					t.Errorf("%d round trips", trips)
 				case c.limit == 0 && trips > waves*c.trips+opening:
 					t.Errorf("%d round trips", trips)
 				}

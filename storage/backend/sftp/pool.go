@@ -24,7 +24,7 @@ const (
 	// maxIdle is how many sessions without users are kept for an account.
 	maxIdle = 16
 	// maxUsers is how many users share a session of an ordered server. Sessions of other servers have one user.
-	maxUsers = 64
+	maxUsers = 128
 	// Another session is opened when each has this many users. A server may execute the requests of a
 	// session one at a time, which matters if they are slow, as flushes are.
 	spreadFast = 32
@@ -86,6 +86,8 @@ type group struct {
 	// callers counts the calls of acquire. opening counts those that open a session, and openingShared
 	// those among them that will share it.
 	callers, opening, openingShared int
+	// burstEnd is zero until the burst begins; see burst.go.
+	burstEnd time.Time
 	// changed, if not nil, is closed when a caller that waits should look again.
 	changed chan struct{}
 	// failure is why the only session for sharing could not be opened. The callers that were waiting
@@ -151,6 +153,9 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	if s == nil {
 		return nil, u == useAlone || g.openingShared == 0
 	}
+	if u == useRead {
+		g.noteReader(s)
+	}
 	users := s.load()
 	shared := g.count((*session).takesUsers)
 	mayOpen := len(g.sessions)+g.opening < most.sessions
@@ -166,9 +171,8 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 		return s, false
 	case u == useAlone:
 		return nil, true
-	case u == useList:
-		mayOpen = mayOpen && shared+g.openingShared < maxSessions // a listing is not worth another login
 	}
+	mayOpen = mayOpen && shared+g.openingShared < g.mostShared(u, most)
 	if users >= most.users {
 		return nil, mayOpen
 	}
@@ -358,7 +362,7 @@ func (s *sessionLease) release(broken bool) {
 	}
 	s.exclusive = s.exclusive && !s.alone
 	s.repeating = s.repeating && !s.repeats
-	s.retired = s.retired || broken || c.isOutdated(s.session)
+	s.retired = s.retired || broken || c.isOutdated(s.session) || (s.extra && !g.inBurst())
 	if s.users.Add(-1) == 0 {
 		s.retired = s.retired || g.count(func(s *session) bool { return s.users.Load() == 0 }) > maxIdle
 		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() {

@@ -33,8 +33,8 @@ const (
 	cautiousBlock = 15 << 10
 )
 
-// errOneChannel means that a session needs another connection.
-var errOneChannel = errors.New("the server allows one channel for each connection")
+// errNoChannel means that a session needs another connection.
+var errNoChannel = errors.New("the server allows no further channel in the connection")
 
 // sharedConn is a connection to a server that sessions share.
 type sharedConn struct {
@@ -42,6 +42,8 @@ type sharedConn struct {
 	// client is valid once ready is closed, and nil if the login has failed.
 	client *connection
 	ready  chan struct{}
+	// loginTime is how long it took until then.
+	loginTime time.Duration
 	// writing is held while a request is written, unless the server is sshd; see [wholeWriter].
 	writing chan struct{}
 	// sessions counts the sessions that are open or being opened. full means that no more can be
@@ -111,6 +113,8 @@ type session struct {
 	// exclusive means that the session takes no further users until one of its leases is given up, and
 	// retired that it never does.
 	exclusive, retired bool
+	// extra means that the connection has more than maxSessions with this one, which ends after its burst.
+	extra bool
 	// repeating means that the session counts as full, because it has a user with useRepeat.
 	repeating bool
 	// idle ends the session unless it is reused in time. idleAt is the number of responses when it was
@@ -156,7 +160,7 @@ func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLe
 			if err := c.logIn(ctx, conn); err != nil {
 				return nil, err
 			}
-			if s, err := c.begin(ctx, conn, u); !errors.Is(err, errOneChannel) {
+			if s, err := c.begin(ctx, conn, u); !errors.Is(err, errNoChannel) {
 				return s, err
 			}
 			continue
@@ -195,7 +199,7 @@ func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn
 		return c.join(idle, u), nil, false
 	}
 	for _, conn := range c.conns[to] {
-		if !conn.full && conn.sessions < maxSessions && c.cautionOf(to) < oneChannel {
+		if !conn.full && conn.sessions < c.groups[to].sessionsPerConnection(u) && c.cautionOf(to) < oneChannel {
 			conn.sessions++
 			return nil, conn, false
 		}
@@ -211,8 +215,10 @@ func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn
 // logIn opens a new connection.
 func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
 	defer close(conn.ready)
+	began := time.Now()
 	err := panics.Call(ctx, func() (err error) {
 		conn.client, err = c.connect(ctx, conn.account)
+		conn.loginTime = time.Since(began)
 		return err
 	})
 	if err != nil {
@@ -243,6 +249,7 @@ func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLe
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g := c.groups[conn.account]
+	s.extra = g.count(func(other *session) bool { return other.conn == conn && !other.extra }) >= maxSessions
 	g.sessions = append(g.sessions, s)
 	return c.join(s, u), nil
 }
@@ -258,20 +265,25 @@ func (c *Client) openChannel(ctx context.Context, s *session) error {
 	c.mu.Lock()
 	s.caution = c.cautionOf(conn.account)
 	wasLost := c.hasLostSession(conn)
+	crowded := conn.sessions > maxSessions
 	c.mu.Unlock()
 	if conn.channels.Add(1) > 1 && s.caution >= oneChannel {
-		return errOneChannel
+		return errNoChannel
 	}
 	err := s.open(ctx)
 	if err == nil || wasLost || ctx.Err() != nil || errcode.Has(err, errcode.Protocol) {
 		return err
 	}
+	refusal, refused := errors.AsType[*ssh.OpenChannelError](err)
+	if refused && crowded { // the server may still allow the usual number
+		return errNoChannel
+	}
 	if conn.channels.Load() > 1 && s.caution < oneChannel {
 		c.raiseCaution(conn.account, oneChannel)
 		reportRefusal(ctx)
-		return errOneChannel
+		return errNoChannel
 	}
-	if refusal, ok := errors.AsType[*ssh.OpenChannelError](err); ok {
+	if refused {
 		reportRefusal(ctx)
 		return errcode.Errorf(errcode.StatusRetry, "the server lets the user in, but refuses a session (%.200q); "+
 			"if that repeats, ask the server's operator how many sessions this user may have", refusal.Message)

@@ -352,6 +352,7 @@ func TestFileThatBlocksItsSession(t *testing.T) {
 func TestLargeFileOutwaitsOtherUsers(t *testing.T) {
 	withDistant(t, true, func(d *distant) {
 		d.MaxConnections.Store(1)
+		d.MaxChannels.Store(2)
 		content := pattern(backend.SmallFile + 1)
 		write(d.t, filepath.Join(d.dir, "large"), content)
 		for range 65 { // the last one finds that there can be no third session

@@ -56,6 +56,8 @@ type Server struct {
 	HandleRefusal atomic.Uint32
 	// OneChannel makes a connection refuse its second session, and with DropsForChannel end instead.
 	OneChannel, DropsForChannel atomic.Bool
+	// MaxChannels, unless it is 0, is how many sessions a connection accepts in all.
+	MaxChannels atomic.Int32
 	// AnnouncedBlock is the limit for reads and writes in the response to limits@openssh.com, or 0.
 	AnnouncedBlock atomic.Uint64
 
@@ -219,6 +221,10 @@ func (s *Server) serve(c net.Conn) {
 			continue
 		}
 		sessions++
+		if most := int(s.MaxChannels.Load()); most > 0 && sessions > most {
+			_ = offered.Reject(ssh.ConnectionFailed, "too many channels")
+			continue
+		}
 		if sessions > 1 && s.OneChannel.Load() {
 			if s.DropsForChannel.Load() {
 				return
