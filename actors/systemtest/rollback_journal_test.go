@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"context"
+	"strconv"
 	"testing"
 
 	"godwit/actors/internal/sharding/rollback"
@@ -45,5 +46,33 @@ func TestRollbackLosesNoPageThatWasBeingSwept(t *testing.T) {
 	}
 	if page, err := store.Get(t.Context(), key); string(page.Body) != "x" {
 		t.Errorf("the page is %q, %v", page.Body, err)
+	}
+}
+
+func TestSweepDisplacesNoNewPageFromTheJournal(t *testing.T) {
+	const key = "pages/new"
+	store := storagetest.NewMemory()
+	rollBack := store.Snapshot()
+	journal := &rollback.Journal{Objects: store}
+	if _, err := journal.Create(t.Context(), key, []byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	body := make([]byte, 128<<10)
+	for i := range 80 { // more than the journal holds
+		old := "pages/old" + strconv.Itoa(i)
+		version, err := store.Create(t.Context(), old, body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := journal.Delete(t.Context(), old, version); err != nil {
+			t.Fatal(err)
+		}
+	}
+	rollBack()
+	if err := journal.Restore(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := store.Get(t.Context(), key); err != nil {
+		t.Error(err)
 	}
 }

@@ -42,11 +42,13 @@ type writtenPage struct {
 	key  string
 	body []byte
 	at   time.Time
+	// deleted means that the last write was the deletion of the page.
+	deleted bool
 }
 
 // Create implements [pages.Objects].
 func (j *Journal) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
-	j.add(writtenPage{key, body, time.Now()})
+	j.add(writtenPage{key: key, body: body, at: time.Now()})
 	return j.Objects.Create(ctx, key, body)
 }
 
@@ -54,7 +56,7 @@ func (j *Journal) Create(ctx context.Context, key string, body []byte) (storage.
 // that has just gone back to a record that refers to the page.
 func (j *Journal) Delete(ctx context.Context, key string, old storage.Version) error {
 	if body := j.bodyOf(ctx, key); body != nil {
-		j.add(writtenPage{key, body, time.Now()})
+		j.add(writtenPage{key: key, body: body, at: time.Now(), deleted: true})
 	}
 	return j.Objects.Delete(ctx, key, old)
 }
@@ -130,9 +132,19 @@ func (j *Journal) add(page writtenPage) {
 	j.remove(page.key)
 	j.recent = append(j.recent, page)
 	j.size += len(page.body)
-	for len(j.recent) > 1 && (j.size > journalBytes || page.at.Sub(j.recent[0].at) > journalAge) {
+	for page.at.Sub(j.recent[0].at) > journalAge {
 		j.remove(j.recent[0].key)
 	}
+	for len(j.recent) > 1 && j.size > journalBytes {
+		j.remove(j.leastNeeded())
+	}
+}
+
+// leastNeeded returns the key of the oldest deleted page, or else of the oldest page, so that a sweep does not
+// displace the pages that are in use. The caller holds mu.
+func (j *Journal) leastNeeded() string {
+	i := slices.IndexFunc(j.recent, func(page writtenPage) bool { return page.deleted })
+	return j.recent[max(i, 0)].key
 }
 
 // remove forgets a page. The caller holds mu.
