@@ -21,9 +21,11 @@ import (
 type bill struct {
 	// dear counts the writes and listings of the state, and cheap its reads.
 	dear, cheap atomic.Int64
-	// pageReads counts the paths in pagesRead. lakeListings counts the listings of the bucket "lake".
-	pageReads, lakeListings atomic.Int64
-	pagesRead               sync.Map
+	// pageReads counts the paths in pagesRead, and pageRereads their further reads.
+	pageReads, pageRereads atomic.Int64
+	pagesRead              sync.Map
+	// lakeListings counts the listings of the bucket "lake".
+	lakeListings atomic.Int64
 }
 
 // startBilled starts nodes whose requests are counted, and returns the address of one.
@@ -40,7 +42,9 @@ func (s *simulation) startBilled(nodes int) (api string, b *bill) {
 		default:
 			b.cheap.Add(1)
 			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/pages/") {
-				if _, again := b.pagesRead.Swap(r.URL.Path, true); !again { // the sweep may read a replaced page again
+				if _, again := b.pagesRead.Swap(r.URL.Path, true); again {
+					b.pageRereads.Add(1)
+				} else {
 					b.pageReads.Add(1)
 				}
 			}
@@ -124,10 +128,14 @@ func TestRunOfNamedFilesKeepsOtherPagesUnread(t *testing.T) {
 		ended(c.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: mirror, Run: true}))
 		b.pagesRead.Clear()
 		b.pageReads.Store(0)
+		b.pageRereads.Store(0)
 		b.lakeListings.Store(0)
 		counts := ended(c.RunSyncFiles(s.Context(), "s", []string{"100-missing"}, false))
 		if counts.GetVanished() != 1 || counts.GetUnchanged() != 0 || b.pageReads.Load() != 1 || b.lakeListings.Load() != 0 {
 			s.Errorf("the run has the counts %v, with %d pages read and %d listings", counts, b.pageReads.Load(), b.lakeListings.Load())
+		}
+		if n := b.pageRereads.Load(); n > 1 { // the sweep reads the page that it deletes
+			s.Errorf("the page was read %d more times", n)
 		}
 		if counts := ended(c.RunSync(s.Context(), "s", false)); counts.GetUnchanged() != files {
 			s.Errorf("the next run has the counts %v", counts)
