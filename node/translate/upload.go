@@ -77,6 +77,9 @@ func toForm(m *pb.Form) request.Form {
 // the texts and headers of a form, and any URL that acts as a signature.
 func fromUpload(st *transfer.State) *pb.Upload {
 	if st.Spec.Direction != request.Upload {
+		if st.Spec.Outgoing.Spooled { // a stream to a folder or a bucket
+			return &pb.Upload{Spooled: true}
+		}
 		return nil
 	}
 	o := &st.Spec.Outgoing
