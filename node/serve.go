@@ -51,6 +51,7 @@ func (n *Node) openAPI() error {
 		Metrics:       n.metrics.Handler(),
 		Called:        n.metrics.Called,
 		Traces:        n.traces != nil,
+		LocalState:    n.state.Dir != "",
 		Attach:        n.role.foreground,
 		Logger:        n.cfg.Logger,
 	}

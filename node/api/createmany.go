@@ -25,8 +25,9 @@ const (
 	// maxCreated is how many transfers one call creates.
 	maxCreated = 1000
 	// parallelCreates is how many transfers are recorded concurrently, so that their writes share
-	// disk syncs.
-	parallelCreates = 256
+	// disk syncs. Each takes a large stack, and a local disk has less latency to hide.
+	parallelCreates      = 256
+	parallelLocalCreates = 64
 )
 
 func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.CreateTransfersRequest]) (*connect.Response[pb.CreateTransfersResponse], error) {
@@ -48,7 +49,11 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 	ctx = auth.WithSharedLookups(ctx)
 	var group errgroup.Group
 	var next atomic.Int64
-	for range min(parallelCreates, len(all)) {
+	workers := parallelCreates
+	if s.localState {
+		workers = parallelLocalCreates
+	}
+	for range min(workers, len(all)) {
 		group.Go(panics.Func(ctx, func() (err error) {
 			for i := next.Add(1) - 1; i < int64(len(all)) && err == nil; i = next.Add(1) - 1 {
 				if results[i] == nil {

@@ -80,6 +80,8 @@ type Config struct {
 	Called func(method, code string, took time.Duration)
 	// Traces makes the record of a transfer include the trace in which the transfer was created.
 	Traces bool
+	// LocalState means that the state store is on a disk of this node.
+	LocalState bool
 	// Attach enables [AttachPath].
 	Attach bool
 	// ServiceRuns, if not nil, reports whether a service runs on the data folder of this node.
@@ -111,6 +113,7 @@ func New(cfg Config) http.Handler {
 		log:     cfg.Logger,
 
 		serviceRuns: cfg.ServiceRuns,
+		localState:  cfg.LocalState,
 	}
 	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)

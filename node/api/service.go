@@ -28,8 +28,10 @@ type service struct {
 	secrets webhookSecrets
 	names   translate.Names
 	traces  bool
-	closing <-chan struct{}
-	log     *slog.Logger
+	// localState is [Config.LocalState].
+	localState bool
+	closing    <-chan struct{}
+	log        *slog.Logger
 
 	serviceRuns func() bool
 }

@@ -103,7 +103,10 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 	defer r.mu.Unlock()
 	// Skip commands whose credentials are for a different server. Such a command is briefly among
 	// the workers, while its request for the same ID is being refused.
-	workers := slices.DeleteFunc(slices.Clone(r.workers[spec.ID]), func(c *caller) bool { return c.isStranger(spec) })
+	workers := r.workers[spec.ID]
+	if isStranger := func(c *caller) bool { return c.isStranger(spec) }; slices.ContainsFunc(workers, isStranger) {
+		workers = slices.DeleteFunc(slices.Clone(workers), isStranger)
+	}
 	if i := slices.IndexFunc(workers, r.isAttached); i >= 0 {
 		return workers[i].backends, true
 	}

@@ -79,6 +79,9 @@ func resultName(url string) string { return cli.Printable(path.Base(place.NameIn
 // strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
 // checksum.
 func (dl *downloader) declareChecksums(f *file) error {
+	if len(f.required)+len(f.listed) == 0 {
+		return nil
+	}
 	all, conflict := content.Checksums{}.Add(slices.Concat(f.required, f.listed)...)
 	if conflict != nil {
 		return &cli.Error{
@@ -102,9 +105,6 @@ func (dl *downloader) declareChecksums(f *file) error {
 		if i > 0 && !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d.Algorithm == "sha256" }) {
 			dl.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
 		}
-	}
-	if len(declared) == 0 {
-		return nil
 	}
 	t := f.request.Message()
 	for _, sum := range declared {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -151,6 +153,7 @@ func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 	if len(list.Entries) == 0 {
 		r.warn("the list contains no URLs")
 	}
+	boundGarbage(len(list.Entries))
 	all, err := r.entryRequests(list.Entries)
 	if err != nil {
 		return nil, err
@@ -159,6 +162,15 @@ func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 		f.fromMetalink = list.Metalink
 	}
 	return r.downloader.distinct(askOnCollision(all))
+}
+
+// boundGarbage halves the growth of the heap between two collections if most of the heap will be a
+// long list and its ended transfers. It leaves a setting of the user alone.
+func boundGarbage(entries int) {
+	const longList = 50_000
+	if entries >= longList && os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50)
+	}
 }
 
 // destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence

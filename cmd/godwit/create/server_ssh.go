@@ -18,8 +18,11 @@ func (s *server) withSSH(at *pb.Endpoint, mirrors []*pb.Endpoint, headers []*pb.
 	user, password, _ := place.BasicLogin(toHeaders(headers))
 	var hosts []string
 	for i, endpoint := range slices.Concat([]*pb.Endpoint{at}, mirrors) {
+		if !place.SchemeOf(endpoint.GetUrl()).SSH {
+			continue
+		}
 		u, err := url.Parse(place.OriginOf(endpoint.GetUrl()))
-		if err != nil || !place.SchemeOf(endpoint.GetUrl()).SSH || slices.Contains(hosts, u.Hostname()) {
+		if err != nil || slices.Contains(hosts, u.Hostname()) {
 			continue
 		}
 		hosts = append(hosts, u.Hostname())

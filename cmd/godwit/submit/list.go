@@ -3,9 +3,6 @@ package submit
 import (
 	"context"
 	"iter"
-	"math"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -28,7 +25,6 @@ const (
 
 // RunAll runs a list of transfers, many at a time.
 func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
-	defer runtime.KeepAlive(ballast(len(all)))
 	outcomes := make([]*outcome, len(all))
 	for i, want := range all {
 		outcomes[i] = &outcome{want: want}
@@ -53,7 +49,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 		maxListed: len(outcomes),
 		reported:  r.isReported,
 		backlog:   newBacklog(),
-		brief:     len(all) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
+		brief:     len(outcomes) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
 	}
 	if r.InOrder {
 		l.runInOrder(ctx, outcomes)
@@ -77,20 +73,6 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 // isReported reports whether the command needs the whole state of a transfer after the list has ended.
 func (r *Runner) isReported(t *pb.Transfer) bool {
 	return r.App.Structured() || !isRoutine(t) || (r.Hint != nil && r.Hint(t) != "")
-}
-
-// ballast returns memory that is never touched. While it is reachable, the garbage collector lets the
-// heap grow by that much more between its runs, each of which visits all transfers of the list.
-// There is none under GOMEMLIMIT, because it would count toward that limit.
-func ballast(transfers int) []byte {
-	const (
-		perTransfer = 16 << 10
-		most        = 32 << 20
-	)
-	if debug.SetMemoryLimit(-1) != math.MaxInt64 { // a negative value only reads the limit
-		return nil
-	}
-	return make([]byte, min(transfers, most/perTransfer)*perTransfer)
 }
 
 // listRun submits and follows many transfers.
@@ -240,7 +222,10 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 // begin records the state in which the command has found or created a transfer.
 func (l *listRun) begin(o *outcome, t *pb.Transfer) {
 	o.update(t)
-	o.id = t.GetId()
+	o.id = o.want.ID // equal ids share their memory
+	if o.id != t.GetId() {
+		o.id = t.GetId()
+	}
 	o.resumed = t.GetProgress().GetBytesDone()
 	l.display.Show(t)
 	l.trim(o)

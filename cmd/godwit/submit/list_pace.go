@@ -10,7 +10,7 @@ import (
 // does not hold the whole list as queued transfers. It gets one after paceDelay in any case, because the
 // unfinished transfers may wait for something, such as their host, that later ones do not need.
 const (
-	paceBacklog = 1024
+	paceBacklog = 768
 	paceDelay   = 500 * time.Millisecond
 )
 
