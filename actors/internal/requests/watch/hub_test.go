@@ -189,7 +189,10 @@ func TestFollowersAreForgotten(t *testing.T) {
 func TestOnlyOwnersArePolled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := connected(t, "a", "b", "c", "d", "e")
-		a, b, c, d := all[0], all[1], all[2], all[3]
+		a := all[0]
+		b := all[1]
+		c := all[2]
+		d := all[3]
 		wantPolled := func(when, want string) {
 			t.Helper()
 			synctest.Wait()
