@@ -23,9 +23,14 @@ func main() {
 // postponeCollection raises the heap size of the first garbage collection from 4 to 16 MiB: most
 // commands end before they reach it.
 func postponeCollection() {
-	usual := debug.SetGCPercent(400)
+	const postponed = 400
+	usual := debug.SetGCPercent(postponed)
 	first := new(*byte) // becomes garbage at once, so the first collection runs the cleanup
-	runtime.AddCleanup(first, func(percent int) { debug.SetGCPercent(percent) }, usual)
+	runtime.AddCleanup(first, func(percent int) {
+		if chosen := debug.SetGCPercent(percent); chosen != postponed {
+			debug.SetGCPercent(chosen) // the command has set its own value meanwhile
+		}
+	}, usual)
 }
 
 // addProcessors doubles GOMAXPROCS on machines with one or two CPUs. A goroutine that syncs a file
