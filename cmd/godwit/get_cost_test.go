@@ -72,5 +72,5 @@ func TestCostOfCreatingList(t *testing.T) {
 	}
 	create(1) // a process initializes much on first use
 	fixed := create(1)
-	create(1+files).Since(fixed).Check(t, files, costtest.Allocations{Count: 325, Bytes: 61 << 10})
+	create(1+files).Since(fixed).Check(t, files, costtest.Allocations{Count: 275, Bytes: 44 << 10})
 }
