@@ -40,13 +40,18 @@ type completer struct{ app *cli.App }
 func (c completer) argument(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	argument := cmd.Parent().Name() + " " + placeholderAt(cmd, len(args))
 	kind, isName := nameArguments[argument]
+	isPlace := slices.Contains(placeArguments, argument)
+	firstSegment, _, hasSlash := strings.Cut(prefix, "/")
 	switch {
 	case isName && cmd.Name() == "create":
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	case isName:
 		names := session.Names(c.app, cmd, kind, prefix)
 		return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(args, name) }), cobra.ShellCompDirectiveNoFileComp
-	case slices.Contains(placeArguments, argument) && !strings.ContainsAny(prefix, "/:"):
+	case isPlace && strings.Contains(firstSegment, ":") && len(filesWithPrefix(firstSegment)) == 0:
+		// After the colon of a remote or a URL, bash and fish would insert the names of local files.
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	case isPlace && !hasSlash:
 		return c.place(cmd, args, prefix)
 	}
 	return nil, cobra.ShellCompDirectiveDefault
