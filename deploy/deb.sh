@@ -42,7 +42,7 @@ install -m 644 deploy/systemd/godwit.yaml "$root/etc/godwit/godwit.yaml"
 # Debian's zsh searches site-functions only below /usr/local.
 mv "$root"/usr/share/zsh/{site-functions,vendor-completions}
 rm "$root/usr/share/doc/godwit/LICENSE"
-gzip -9nr "$root"/usr/share/{doc,man}
+find "$root"/usr/share/{doc,man} -type f ! -name '*.png' ! -path '*/godwit/examples/*' -exec gzip -9n {} +
 {
 	printf 'Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\n\n'
 	printf 'Files: *\nCopyright: the authors of godwit\nLicense: Apache-2.0\n'

@@ -46,4 +46,6 @@ mkdir -p "$share"/{bash-completion/completions,zsh/site-functions,fish/vendor_co
 "$program" completion-script zsh >"$share/zsh/site-functions/_godwit"
 "$program" completion-script fish >"$share/fish/vendor_completions.d/godwit.fish"
 install -m 644 docs/*.md CHANGELOG.md LICENSE "$share/doc/godwit"
+cp -r docs/{adr,dev,examples,images} "$share/doc/godwit"
+chmod -R a+rX "$share/doc/godwit"
 licenses >"$share/doc/godwit/THIRD-PARTY-LICENSES"
