@@ -53,7 +53,7 @@ func (j *Journal) Create(ctx context.Context, key string, body []byte) (storage.
 }
 
 // Delete implements [pages.Objects]. It adds the page to the journal, because the deletion may reach a store
-// that has just gone back to a record that refers to the page.
+// that has just gone back to a record that refers to the page. Written pages take precedence if the journal is full.
 func (j *Journal) Delete(ctx context.Context, key string, old storage.Version) error {
 	if body := j.bodyOf(ctx, key); body != nil {
 		j.add(writtenPage{key: key, body: body, at: time.Now(), deleted: true})
