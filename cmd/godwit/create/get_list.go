@@ -153,6 +153,7 @@ func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 	if len(list.Entries) == 0 {
 		r.warn("the list contains no URLs")
 	}
+	r.PipedList = r.input == "-" || r.input == "/dev/stdin" || strings.HasPrefix(r.input, "/dev/fd/")
 	boundGarbage(len(list.Entries))
 	all, err := r.entryRequests(list.Entries)
 	if err != nil {

@@ -46,6 +46,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 			continueFile: r.ContinueFile,
 		},
 		wait:      !r.detach && !r.NoStart,
+		piped:     r.PipedList,
 		maxListed: len(outcomes),
 		reported:  r.isReported,
 		backlog:   newBacklog(),
@@ -86,6 +87,7 @@ type listRun struct {
 	display  progress.Display
 	acquirer acquirer
 	wait     bool
+	piped    bool
 	// brief means that uneventful transfers are only counted.
 	brief bool
 	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
@@ -118,15 +120,22 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 }
 
 // run submits the transfers in chunks, and follows each chunk as soon as it is submitted.
+// After an interruption it still submits the rest, so that resuming the transfers completes the list.
 func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
 	size := chunkSize
 	if l.wait {
 		size = watchedChunkSize
 	}
+	announce := sync.OnceFunc(func() {
+		l.display.Note("Saving the rest of the list. If you interrupt that too, only the same command resumes it.")
+	})
 	for chunk := range slices.Chunk(all, size) {
-		if l.isPaced(chunk[0].want) && !l.backlog.awaitRoom(ctx) {
-			break
+		if l.isPaced(chunk[0].want) {
+			l.backlog.awaitRoom(ctx)
+		}
+		if ctx.Err() != nil && len(all) > size {
+			announce()
 		}
 		l.submit(ctx, chunk)
 		open := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.err != nil || o.done })
@@ -139,10 +148,11 @@ func (l *listRun) run(ctx context.Context, all []*outcome) {
 }
 
 // isPaced reports whether the creation of a transfer may be postponed. A server continues a list without the
-// command, and the members of a group decide when its tasks run, so both get the whole list at once.
+// command, and the members of a group decide when its tasks run, so both get the whole list at once. A piped
+// list would be lost if the command were killed.
 func (l *listRun) isPaced(want *Request) bool {
 	grouped := want.Options.GetGroup() != "" || want.Options.GetCompletionGroup() != ""
-	return l.wait && l.session.Embedded() && !grouped
+	return l.wait && l.session.Embedded() && !grouped && !l.piped
 }
 
 // submit finds or creates the transfers of a chunk.

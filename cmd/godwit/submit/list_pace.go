@@ -33,8 +33,8 @@ func (b *backlog) add(n int) {
 	}
 }
 
-// awaitRoom waits until the next chunk is due. It returns false if ctx has ended.
-func (b *backlog) awaitRoom(ctx context.Context) bool {
+// awaitRoom waits until the next chunk is due, or ctx has ended.
+func (b *backlog) awaitRoom(ctx context.Context) {
 	delay, cancel := context.WithTimeout(ctx, paceDelay)
 	defer cancel()
 	for b.count.Load() > paceBacklog && delay.Err() == nil {
@@ -43,5 +43,4 @@ func (b *backlog) awaitRoom(ctx context.Context) bool {
 		case <-delay.Done():
 		}
 	}
-	return ctx.Err() == nil
 }

@@ -1,7 +1,6 @@
 package submit
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 )
@@ -11,22 +10,18 @@ func TestBacklog(t *testing.T) {
 		b := newBacklog()
 		b.add(paceBacklog)
 		b.add(2)
-		if !b.awaitRoom(t.Context()) {
-			t.Error("transfers that never end hold back the list")
-		}
-		due := make(chan bool, 1)
-		go func() { due <- b.awaitRoom(t.Context()) }()
+		b.awaitRoom(t.Context()) // transfers that never end do not hold back the list
+		due := make(chan struct{}, 1)
+		go func() {
+			b.awaitRoom(t.Context())
+			due <- struct{}{}
+		}()
 		for want := range 2 {
 			b.add(-1)
 			synctest.Wait()
 			if len(due) != want {
 				t.Errorf("%d chunks are due at a backlog of %d", len(due), b.count.Load())
 			}
-		}
-		interrupted, cancel := context.WithCancel(t.Context())
-		cancel()
-		if b.awaitRoom(interrupted) {
-			t.Error("an interrupted list continues")
 		}
 	})
 }

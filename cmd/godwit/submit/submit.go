@@ -30,6 +30,8 @@ type Runner struct {
 	// CustomID reports that the user chose the id. FromStdin reports that the source is standard
 	// input, so a repeated command cannot resume the transfer.
 	CustomID, FromStdin bool
+	// PipedList reports that the list of transfers came from standard input or another pipe.
+	PipedList bool
 	// OnlyNewer means that an existing file is kept if it is current, even without a record of its
 	// download.
 	OnlyNewer bool
@@ -220,6 +222,8 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 	case r.FromStdin && t.GetId() == "":
 	case r.FromStdin:
 		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.QuoteAll(r.command("resume", t.GetId())))
+	case r.PipedList:
+		fmt.Fprintf(r.App.Stderr, "%s, pipe the same list to: %s\n", next, cli.SameCommand(r.App.Args))
 	default:
 		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.SameCommand(r.App.Args))
 	}
