@@ -270,7 +270,7 @@ func endsWithRun(e any) bool {
 }
 
 // spareStates has room for the copies of a state that no other goroutine sees. A state takes 3 KiB.
-var spareStates = sync.Pool{New: func() any { return new(transfer.State) }}
+var spareStates = sync.Pool{New: func() any { return new(transfer.State) }} //nolint:forbidigo // spare memory is no state
 
 // apply applies an event. Every change of phase passes through it.
 func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
@@ -278,13 +278,13 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	stored := t.state.Gen.Ledger.Bytes()
 	restarts := t.state.Restarts
 	state := &t.state
-	before := spareStates.Get().(*transfer.State)
+	before := spareStates.Get().(*transfer.State) //nolint:forbidigo // spare memory is no state
 	*before = *state
 	effects, err := state.Apply(ev, c)
 	if state.Phase.Terminal() && !before.Phase.Terminal() {
 		t.keepVisible(before)
 	} else {
-		defer spareStates.Put(before)
+		defer spareStates.Put(before) //nolint:forbidigo // spare memory is no state
 	}
 	if state.Restarts > restarts {
 		t.cfg.Meter.Refetched("restart", stored)
