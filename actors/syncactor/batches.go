@@ -24,6 +24,7 @@ func (w *worker) pollBatches(ctx context.Context, c *syncs.PollBatches) syncs.Ba
 		status, err := w.pollBatch(ctx, &c.Pass, &r)
 		reports[i] = syncs.BatchReport{ID: r.ID, Status: status, Err: err}
 	})
+	w.destination.Observe() // a batch may have created it
 	return syncs.BatchesPolled{Reports: reports}
 }
 

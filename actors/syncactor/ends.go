@@ -49,6 +49,9 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 	known, folderErrs, failure := syncer.Mounts().Check(c.Run.Mounts, sample)
 	mounted := syncer.Mounts().Points()
 	w.confirmMounts = func() *errcode.Error { return syncer.Mounts().CheckStillMounted(mounted) }
+	if !c.Run.DryRun && !w.destination.MayBeReplaced() { // a change between two steps counts too
+		w.destination = syncer.WatchDestination()
+	}
 	return syncs.MountsChecked{Mounts: known, FolderErrors: folderErrs, Remotes: remotes}, failure
 }
 
@@ -56,8 +59,27 @@ func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs
 	if err := w.confirmMounts(); err != nil {
 		return nil, err
 	}
+	if err := w.confirmDestination(ctx, c.Done); err != nil {
+		return nil, err
+	}
 	remotes, err := w.awaitRemotes(ctx, c.Spec)
 	return syncs.MountsConfirmed{Remotes: remotes}, err
+}
+
+// confirmDestination fails if the destination folder has been replaced by one that lacks a copy.
+func (w *worker) confirmDestination(ctx context.Context, done syncs.Table) *errcode.Error {
+	if !w.destination.MayBeReplaced() {
+		return nil
+	}
+	for page, err := range w.pages.Pages(ctx, done, pages.Query{}) {
+		if err != nil {
+			return backend.StoreError(err)
+		}
+		if err := w.destination.CheckCopies(page.Entries); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // sampleSize is how many files show whether a folder still has its content.

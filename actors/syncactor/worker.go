@@ -14,6 +14,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
+	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -34,6 +35,7 @@ type worker struct {
 	checkpointed lastCheckpoint
 	// confirmMounts fails if a disk has been unmounted since checkMounts.
 	confirmMounts func() *errcode.Error
+	destination   syncio.FolderWatch
 }
 
 func newWorker(ctx context.Context, cfg *Config, name string, created time.Time) *worker {

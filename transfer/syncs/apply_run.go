@@ -262,7 +262,7 @@ func (m *machine) onDispatched() {
 	m.activity.dispatcher = nil
 	switch {
 	case m.activity.kind != abortActivity:
-		m.call(ConfirmMounts{m.activity.spec})
+		m.call(ConfirmMounts{m.activity.spec, m.Work.Done})
 	case m.removesAfterFailure() && m.run().Counts.Removable > 0:
 		m.removeAfterFailure()
 	case !m.confirmArrivals():

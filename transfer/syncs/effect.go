@@ -87,9 +87,12 @@ type (
 		Pass
 		Index Table
 	}
-	// ConfirmMounts fails if a disk was unmounted since CheckMounts, and reads the remotes again.
-	// Answered by MountsConfirmed.
-	ConfirmMounts struct{ Spec *Spec }
+	// ConfirmMounts fails if a disk was unmounted since CheckMounts, or if the destination folder was
+	// replaced by one without the copies in Done. It reads the remotes again. Answered by MountsConfirmed.
+	ConfirmMounts struct {
+		Spec *Spec
+		Done Table
+	}
 	// PollBatches sends one request to each batch. Answered by BatchesPolled.
 	PollBatches struct {
 		Pass

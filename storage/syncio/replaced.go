@@ -1,0 +1,68 @@
+package syncio
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"godwit/storage/disk"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// FolderWatch notices that a local destination folder was renamed or removed. The next copy creates the folder
+// again, so no file fails. The zero value watches nothing.
+type FolderWatch struct {
+	destination *side
+	// first is the folder as it was first seen, or nil.
+	first fs.FileInfo
+	// born tells it from a new folder that has the same inode.
+	born time.Time
+}
+
+// WatchDestination begins to watch the destination. A move needs no watch, because it looks at each copy.
+func (s *Syncer) WatchDestination() FolderWatch {
+	if s.destination.Local == nil || s.rules.RemoveSource {
+		return FolderWatch{}
+	}
+	w := FolderWatch{destination: s.destination}
+	w.Observe()
+	return w
+}
+
+// Observe remembers the folder the first time that it exists.
+func (w *FolderWatch) Observe() {
+	if w.destination != nil && w.first == nil {
+		w.first, w.born = w.identify()
+	}
+}
+
+func (w *FolderWatch) identify() (info fs.FileInfo, born time.Time) {
+	path := w.destination.Name("")
+	info, _ = os.Stat(path)
+	return info, disk.BirthTime(path)
+}
+
+// MayBeReplaced reports whether the path has stopped leading to the observed folder. That is no proof,
+// because overlay and network file systems can change the identity of a folder.
+func (w *FolderWatch) MayBeReplaced() bool {
+	if w.first == nil {
+		return false
+	}
+	now, born := w.identify()
+	return !os.SameFile(w.first, now) || !born.Equal(w.born)
+}
+
+// CheckCopies fails if the copy of a finished entry is missing. It is called if MayBeReplaced is true.
+func (w *FolderWatch) CheckCopies(entries []syncs.Entry) *errcode.Error {
+	for _, e := range entries {
+		if e.Synced == nil || e.Action != syncs.NoAction || e.Err != nil {
+			continue
+		}
+		if _, err := os.Lstat(w.destination.Name(e.Path)); errors.Is(err, fs.ErrNotExist) {
+			return errcode.Errorf(errcode.DestMissing, "the destination folder was renamed or removed during the run, and lacks %q", e.Path)
+		}
+	}
+	return nil
+}
