@@ -41,8 +41,8 @@ install -m 644 deploy/systemd/godwit.service "$root/lib/systemd/system/godwit.se
 install -m 644 deploy/systemd/godwit.yaml "$root/etc/godwit/godwit.yaml"
 # Debian's zsh searches site-functions only below /usr/local.
 mv "$root"/usr/share/zsh/{site-functions,vendor-completions}
-rm "$root/usr/share/doc/godwit/LICENSE"
-find "$root"/usr/share/{doc,man} -type f ! -name '*.png' ! -path '*/godwit/examples/*' -exec gzip -9n {} +
+# The manual stays uncompressed, or its links would lead nowhere.
+find "$root"/usr/share/{man,doc/godwit/THIRD-PARTY-LICENSES} -type f -exec gzip -9n {} +
 {
 	printf 'Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\n\n'
 	printf 'Files: *\nCopyright: the authors of godwit\nLicense: Apache-2.0\n'

@@ -30,6 +30,24 @@ licenses() {
 	done
 }
 
+# install_linked copies a path, and all that its pages link to, into a folder with the repository's layout.
+# A linked folder is copied without its Go files.
+install_linked() {
+	local file link
+	if [[ -d $1 ]]; then
+		find "$1" -type f ! -name '*.go' | while read -r file; do
+			install_linked "$file" "$2"
+		done
+	elif [[ ! -e $2/$1 ]]; then
+		mkdir -p "$(dirname "$2/$1")"
+		cp "$1" "$2/$1"
+		[[ $1 == *.md ]] || return 0
+		while read -r link; do
+			install_linked "$(realpath --relative-to . "$(dirname "$1")/$link")" "$2"
+		done < <(grep -oP '\]\(\K[^)#:\s]+(?=[)#])' "$1")
+	fi
+}
+
 build "$target" "$prefix/bin/godwit"
 # The program prints its own pages and scripts, so a build for this machine is needed too.
 host=$(go env GOHOSTOS)/$(go env GOHOSTARCH)
@@ -45,7 +63,6 @@ mkdir -p "$share"/{bash-completion/completions,zsh/site-functions,fish/vendor_co
 "$program" completion-script bash >"$share/bash-completion/completions/godwit"
 "$program" completion-script zsh >"$share/zsh/site-functions/_godwit"
 "$program" completion-script fish >"$share/fish/vendor_completions.d/godwit.fish"
-install -m 644 docs/*.md CHANGELOG.md LICENSE "$share/doc/godwit"
-cp -r docs/{adr,dev,examples,images} "$share/doc/godwit"
-chmod -R a+rX "$share/doc/godwit"
+install_linked README.md "$share/doc/godwit"
+chmod -R u=rwX,go=rX "$share/doc/godwit"
 licenses >"$share/doc/godwit/THIRD-PARTY-LICENSES"
