@@ -53,6 +53,8 @@ for target in "${targets[@]}"; do
 	[[ $target =~ ^(linux|darwin)/[a-z0-9]+$ ]] || fail "$target is not a target such as linux/amd64 or darwin/arm64"
 done
 git diff --quiet HEAD || echo 'release.sh: warning: uncommitted changes are not part of the release' >&2
+tag=v$(git show HEAD:cmd/godwit/VERSION)
+[[ -n $(git tag --points-at HEAD --list "$tag") ]] || echo "release.sh: warning: HEAD is not the tag $tag, but the files get that version" >&2
 
 commit=$(git rev-parse HEAD)
 SOURCE_DATE_EPOCH=$(git log -1 --no-show-signature --format=%ct)
