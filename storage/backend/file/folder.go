@@ -34,7 +34,7 @@ type folder struct {
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
 	// uploads in it are expected to continue soon.
 	users   int
-	uploads map[string]struct{}
+	uploads map[string]*sync.Mutex
 	// closeScheduled means that closeUnused will be called.
 	closeScheduled, closed bool
 }
@@ -164,14 +164,18 @@ func (p *objectFolder) expectPut() {
 	p.folders.lastPut = p.folder
 }
 
-// uploadBegun and uploadEnded record whether more steps of an upload are expected.
-func (p *objectFolder) uploadBegun(id string) {
+// uploadBegun and uploadEnded record whether more steps of an upload are expected. uploadBegun returns the
+// lock that the upload's writers share.
+func (p *objectFolder) uploadBegun(id string) *sync.Mutex {
 	p.folders.mu.Lock()
 	defer p.folders.mu.Unlock()
 	if p.uploads == nil {
-		p.uploads = map[string]struct{}{}
+		p.uploads = map[string]*sync.Mutex{}
 	}
-	p.uploads[id] = struct{}{}
+	if p.uploads[id] == nil {
+		p.uploads[id] = &sync.Mutex{}
+	}
+	return p.uploads[id]
 }
 
 func (p *objectFolder) uploadEnded(id string) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"sync"
 	"syscall"
 
 	"github.com/minio/crc64nvme"
@@ -33,6 +34,8 @@ type partWriter struct {
 	p    *objectFolder
 	file *os.File
 	up   backend.Upload
+	// writing only saves CPU time: Linux allows one write to a file at a time, and lets the others spin.
+	writing *sync.Mutex
 	// number and offset give the position of the part, and size is its maximum length.
 	number       int
 	offset, size int64
@@ -84,18 +87,19 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		_ = p.Close()
 		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
 	}
-	p.uploadBegun(up.ID) // the folder may have been opened again since Begin
+	writing := p.uploadBegun(up.ID) // the folder may have been opened again since Begin
 	return &partWriter{
-		o:      o,
-		p:      p,
-		file:   file,
-		up:     up,
-		buf:    buf,
-		number: beginning.Number,
-		offset: beginning.Offset,
-		size:   size,
-		length: beginning.Size,
-		crc:    beginning.CRC64,
+		o:       o,
+		p:       p,
+		file:    file,
+		up:      up,
+		writing: writing,
+		buf:     buf,
+		number:  beginning.Number,
+		offset:  beginning.Offset,
+		size:    size,
+		length:  beginning.Size,
+		crc:     beginning.CRC64,
 	}, nil
 }
 
@@ -126,6 +130,8 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 // flush writes the buffer. After an error the buffer keeps its content.
 func (w *partWriter) flush(op string) (err error) {
 	defer backend.Convert(&err)
+	w.writing.Lock()
+	defer w.writing.Unlock()
 	at := w.offset + w.length - int64(w.buffered)
 	for done := 0; done < w.buffered && err == nil; done += maxWrite {
 		_, err = w.file.WriteAt(w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done))
