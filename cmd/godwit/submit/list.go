@@ -23,12 +23,13 @@ const (
 	watchedChunkSize = 256
 )
 
-// RunAll runs a list of transfers, many at a time.
+// RunAll runs a list of transfers, many at a time. It clears the list, so that finished requests can be freed.
 func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
 	outcomes := make([]*outcome, len(all))
 	for i, want := range all {
 		outcomes[i] = &outcome{want: want}
 	}
+	clear(all)
 	started := time.Now()
 	display := progress.NewDisplay(r.App, r.Quiet, len(outcomes))
 	l := &listRun{
@@ -268,6 +269,7 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 				left--
 				l.backlog.add(-1)
 				l.completed(t)
+				o.release()
 			}
 		}
 		l.display.Show(t)

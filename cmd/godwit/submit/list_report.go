@@ -69,7 +69,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, all []*outcome,
 func summarize(all []*outcome) (sum progress.ListSummary) {
 	sum.Verb = "downloaded"
 	for i, o := range all {
-		verb := progress.Verb(o.want.Message())
+		verb := o.pastVerb()
 		if i == 0 {
 			sum.Verb = verb
 		} else if verb != sum.Verb {
