@@ -57,7 +57,7 @@ func (w *FolderWatch) MayBeReplaced() bool {
 // CheckCopies fails if the copy of a finished entry is missing. It is called if MayBeReplaced is true.
 func (w *FolderWatch) CheckCopies(entries []syncs.Entry) *errcode.Error {
 	for _, e := range entries {
-		if e.Synced == nil || e.Action != syncs.NoAction || e.Err != nil {
+		if !e.IsInSync() {
 			continue
 		}
 		if _, err := os.Lstat(w.destination.Name(e.Path)); errors.Is(err, fs.ErrNotExist) {

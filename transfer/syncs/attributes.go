@@ -58,7 +58,7 @@ func (r *Rules) Unverified(e *Entry) bool {
 // MarkVerified records that the content of an entry whose action has succeeded has its declared
 // checksum. Every action checks that checksum, unless an earlier run has done so.
 func (r *Rules) MarkVerified(e *Entry) {
-	if e.inSync() && e.Synced.Source.Kind == content.Regular {
+	if e.IsInSync() && e.Synced.Source.Kind == content.Regular {
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = r.fingerprint(e.Path)
 	}

@@ -118,7 +118,7 @@ func (r *Release) Predict(source iter.Seq[File]) error {
 // passUnlisted takes the next entry, whose file the source does not have.
 func (r *Release) passUnlisted(table *index) {
 	switch e, _ := table.take(table.rest[0].Path); {
-	case e.inSync():
+	case e.IsInSync():
 		r.note(e.Path, fileArrived)
 	case e.OutcomeIn(r.rules.Run) == Failed:
 		r.note(e.Path, fileLate)
@@ -172,7 +172,7 @@ func (r *Rules) progressOf(e *Entry, listed *content.Version) fileStates {
 		return fileLeft
 	case e.Outcome == Skipped: // the settings prefer the file of the destination
 		return fileArrived
-	case !e.inSync() || e.Synced == nil:
+	case !e.IsInSync() || e.Synced == nil:
 		return fileLate
 	case r.Compare == CompareSize && e.Synced.Destination.Size == listed.Size && !r.RemoveSource:
 	case r.SourceChanged(*listed, e.Synced.Source):

@@ -148,8 +148,8 @@ func (e *Entry) OutcomeIn(run int64) Outcome {
 	return e.Outcome
 }
 
-// inSync reports whether source and destination were equal when the entry ended.
-func (e *Entry) inSync() bool {
+// IsInSync reports whether source and destination were equal when the entry ended.
+func (e *Entry) IsInSync() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
 
@@ -315,7 +315,7 @@ func (c *Counts) Count(e *Entry, run int64) {
 		to = &c.Deletable
 	}
 	to.add(Amount{1, e.Size()})
-	if e.inSync() && e.Synced != nil && e.Synced.Verified != 0 {
+	if e.IsInSync() && e.Synced != nil && e.Synced.Verified != 0 {
 		c.Verified++
 	}
 	if e.Action == NoAction && e.OutcomeIn(run) == Skipped && e.Source != nil {

@@ -35,7 +35,7 @@ func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
 func (s *Synced) AllowsRemoval() bool { return s.isArrival() && !s.Superseded }
 
 func (e *Entry) removable() bool {
-	return e.Action == RemoveSource || (e.inSync() && e.Synced.AllowsRemoval() && !e.Removed)
+	return e.Action == RemoveSource || (e.IsInSync() && e.Synced.AllowsRemoval() && !e.Removed)
 }
 
 func (e *Entry) armRemoval() {

@@ -128,7 +128,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	default:
 		r.decide(&e, false)
 	}
-	if e.Action == NoAction && e.Outcome == Unchanged && last != nil && last.Synced == e.Synced && last.inSync() && !r.RemoveSource {
+	if e.Action == NoAction && e.Outcome == Unchanged && last != nil && last.Synced == e.Synced && last.IsInSync() && !r.RemoveSource {
 		return *last, true
 	}
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.Missed
@@ -338,7 +338,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	default:
 		r.decideKnown(e)
 	}
-	if !e.inSync() || s.Kind != content.Regular {
+	if !e.IsInSync() || s.Kind != content.Regular {
 		return
 	}
 	switch {
