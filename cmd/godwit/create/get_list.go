@@ -153,7 +153,7 @@ func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 	if len(list.Entries) == 0 {
 		r.warn("the list contains no URLs")
 	}
-	r.PipedList = r.input == "-" || r.input == "/dev/stdin" || strings.HasPrefix(r.input, "/dev/fd/")
+	r.PipedList = isPipe(r.input)
 	boundGarbage(len(list.Entries))
 	all, err := r.entryRequests(list.Entries)
 	if err != nil {
@@ -163,6 +163,15 @@ func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 		f.fromMetalink = list.Metalink
 	}
 	return r.downloader.distinct(askOnCollision(all))
+}
+
+// isPipe reports whether an input file is standard input, or cannot be read twice for another reason.
+func isPipe(name string) bool {
+	if name == "-" || name == "/dev/stdin" {
+		return true
+	}
+	info, err := os.Stat(name)
+	return err == nil && !info.Mode().IsRegular()
 }
 
 // boundGarbage limits the growth of the heap between two collections for a long list. That saves a
