@@ -73,12 +73,13 @@ func TestPastedSASURL(t *testing.T) {
 func TestLeftoverBlocksAreExplained(t *testing.T) {
 	speedtest.Full(t)
 	large := fileNamedF(t, noise(1, 6<<20))
-	for want, maxBlocks := range map[string]int{"left uncommitted blocks": 0, "too many blocks": 2} {
+	// The file has two blocks. The limit leaves room for those of the failed upload, which may arrive late.
+	for want, maxBlocks := range map[string]int{"left uncommitted blocks": 0, "too many blocks": 4} {
 		w := newCopyWorld(t)
 		fake := azuretest.Start(t, "bucket")
 		fake.MaxBlocks = maxBlocks
 		t.Setenv("AZURE_STORAGE_CONNECTION_STRING", "BlobEndpoint="+fake.Endpoint+";SharedAccessSignature=sp=w&sig=x")
-		for _, id := range []string{"AAAAAAAA", "BBBBBBBB"} {
+		for _, id := range []string{"AAAAAAAA", "BBBBBBBB", "CCCCCCCC", "DDDDDDDD"} {
 			leftover := httptest.NewRequest(http.MethodPut, "/bucket/f?comp=block&sp=w&sig=x&blockid="+id, strings.NewReader("x"))
 			fake.ServeHTTP(httptest.NewRecorder(), leftover)
 		}
