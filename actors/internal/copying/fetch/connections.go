@@ -132,7 +132,8 @@ func (f *fetcher) withinShare(n int) int {
 // adjust adds connections. Excess connections stop after their current part, or immediately if
 // other transfers wait for them.
 func (f *fetcher) adjust() {
-	if len(f.workers) > f.withinShare(len(f.workers)) {
+	if share := f.withinShare(len(f.workers)); share < len(f.workers) {
+		f.damper.fell(share, time.Now())
 		f.stopNewest()
 	}
 	if len(f.tokens) == cap(f.tokens) && len(f.workers) > 0 {
@@ -143,6 +144,6 @@ func (f *fetcher) adjust() {
 	if f.ended || f.total >= 0 || f.run.ctx.Err() != nil || f.run.finishing.Load() || (time.Now().Before(f.coolUntil) && len(f.workers) > 0) {
 		return
 	}
-	for len(f.workers) < f.target() && f.startNext() {
+	for len(f.workers) < f.damper.limit(f.target(), time.Now()) && f.startNext() {
 	}
 }

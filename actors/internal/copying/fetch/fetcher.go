@@ -74,6 +74,7 @@ type fetcher struct {
 	run        *Run
 	dispatcher *parts.Dispatcher
 	tuner      *parts.Tuner
+	damper     damper
 	pace       parts.Pace
 	tokens     chan struct{} // one for each part in flight
 	messages   chan message

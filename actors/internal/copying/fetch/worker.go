@@ -25,6 +25,8 @@ const (
 	storeInterval = 500 * time.Millisecond
 	minStored     = 32 << 10
 	maxSteps      = 50
+	// shortRest is how many bytes a retired worker still reads if they complete its part.
+	shortRest = 16 << 10
 )
 
 // errStoreDue interrupts the reading of a part whose bytes must be stored.
@@ -373,7 +375,9 @@ func (w *worker) isDue() bool {
 	}
 	_, size := w.Gen.Plan.Part(w.part)
 	enough := max(minStored, size/maxSteps)
-	return w.run.finishing.Load() || w.retired.Load() || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
+	// Closing a response may read a short rest anyway, to reuse the connection.
+	leaves := w.retired.Load() && w.Gen.Plan.End(w.part)-w.at.Load() > shortRest
+	return w.run.finishing.Load() || leaves || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
 }
 
 // meteredReader counts and limits the bytes of a response.
