@@ -85,7 +85,7 @@ func (c *cluster) start(ctx context.Context) error {
 		var err error
 		c.nodes[i], err = startServer(ctx, name, a[0], c.path("logs"), command{argv: []string{
 			c.programs["godwit"], "serve", "--name", name, "--data-dir", c.path(name), "--file-root", c.files,
-			"--state-store", "dir://" + c.path("state"), "--secrets-key-file", c.path("key"),
+			"--state-store", "dir://" + c.path("state"), "--secrets-key-file", c.path("key"), "--egress-allow", "127.0.0.1",
 			"--api-addr", a[0], "--remote-addr", a[1], "--gossip-addr", a[2], "--join", c.addresses[0][2] + "," + c.addresses[1][2],
 		}})
 		if err != nil {
@@ -100,7 +100,7 @@ func (c *cluster) create(ctx context.Context, transfers int) error {
 	for n := 0; n < transfers; n += manyList {
 		var list bytes.Buffer
 		for i := n; i < min(n+manyList, transfers); i++ {
-			fmt.Fprintf(&list, "https://origin.example/folder/file-%07d\tfile://%s/%07[1]d\n", i, c.files)
+			fmt.Fprintf(&list, "https://127.0.0.1:1/folder/file-%07d\tfile://%s/%07[1]d\n", i, c.files)
 		}
 		if err := os.WriteFile(c.path("list"), list.Bytes(), 0o600); err != nil {
 			return err
