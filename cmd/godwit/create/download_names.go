@@ -3,6 +3,7 @@ package create
 import (
 	"crypto/sha256"
 	"fmt"
+	"hash/maphash"
 	"path"
 	"slices"
 	"strings"
@@ -104,15 +105,19 @@ func (dl *downloader) separateNameless(all []*file) error {
 // its URL. The hint gives the file name that the server offered, and is "" if that name is the
 // same.
 func nameHint(all []*file) func(*pb.Transfer) string {
-	namedAfterURL := map[string]bool{}
+	// Hashes of the destinations keep a long list small. A collision would cost a needless hint.
+	seed := maphash.MakeSeed()
+	var namedAfterURL []uint64
 	for _, f := range all {
 		if !f.named && !f.askedName {
-			namedAfterURL[f.request.Destination] = true
+			namedAfterURL = append(namedAfterURL, maphash.String(seed, f.request.Destination))
 		}
 	}
+	slices.Sort(namedAfterURL)
 	return func(t *pb.Transfer) string {
 		to := t.GetDestination().GetUrl()
-		if t.GetResponse() == nil || !namedAfterURL[to] {
+		_, found := slices.BinarySearch(namedAfterURL, maphash.String(seed, to))
+		if t.GetResponse() == nil || !found {
 			return ""
 		}
 		var response content.Response

@@ -25,15 +25,13 @@ const (
 
 // RunAll runs a list of transfers, many at a time. It clears the list, so that finished requests can be freed.
 func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
-	outcomes := make([]*outcome, len(all))
-	for i, want := range all {
-		outcomes[i] = &outcome{want: want}
-	}
+	results := newResults(all)
 	clear(all)
 	started := time.Now()
-	display := progress.NewDisplay(r.App, r.Quiet, len(outcomes))
+	display := progress.NewDisplay(r.App, r.Quiet, len(all))
 	l := &listRun{
 		session:   s,
+		results:   results,
 		display:   display,
 		completed: r.fileLister(display),
 		acquirer: acquirer{
@@ -48,28 +46,28 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 		},
 		wait:      !r.detach && !r.NoStart,
 		piped:     r.PipedList,
-		maxListed: len(outcomes),
+		maxListed: len(all),
 		reported:  r.isReported,
 		backlog:   newBacklog(),
-		brief:     len(outcomes) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
+		brief:     len(all) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
 	}
 	if r.InOrder {
-		l.runInOrder(ctx, outcomes)
+		l.runInOrder(ctx, results.kept())
 	} else {
-		for _, round := range linksFirst(outcomes) {
+		for _, round := range linksFirst(results.kept()) {
 			if ctx.Err() == nil {
 				l.run(ctx, round)
 			}
 		}
 	}
-	l.revise(ctx, outcomes, r.Revise)
+	l.revise(ctx, results.kept(), r.Revise)
 	display.Close()
-	for _, o := range outcomes {
+	for _, o := range results.kept() {
 		if !o.done && ctx.Err() == nil {
 			r.awaitWebhook(ctx, s, o.last)
 		}
 	}
-	return r.report(ctx, s, outcomes, time.Since(started))
+	return r.report(ctx, s, results, time.Since(started))
 }
 
 // isReported reports whether the command needs the whole state of a transfer after the list has ended.
@@ -83,6 +81,7 @@ type listRun struct {
 	completed func(*pb.Transfer)
 	// reported selects the states that outcomes keep.
 	reported func(*pb.Transfer) bool
+	results  *results
 	backlog  *backlog
 	session  *session.Session
 	display  progress.Display
@@ -114,7 +113,7 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 			continue
 		}
 		if want := o.want.Message(); change(want, o.last.GetError()) {
-			*o = outcome{want: new(Packer).Pack(want)}
+			*o = outcome{want: new(Packer).Pack(want), index: o.index}
 			l.run(ctx, all[i:i+1])
 		}
 	}
@@ -122,6 +121,7 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 
 // run submits the transfers in chunks, and follows each chunk as soon as it is submitted.
 // After an interruption it still submits the rest, so that resuming the transfers completes the list.
+// It clears the slice, so that released outcomes can be freed.
 func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
 	size := chunkSize
@@ -140,6 +140,7 @@ func (l *listRun) run(ctx context.Context, all []*outcome) {
 		}
 		l.submit(ctx, chunk)
 		open := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.err != nil || o.done })
+		clear(chunk)
 		if l.wait && len(open) > 0 {
 			l.backlog.add(len(open))
 			watchers.Go(func() { l.follow(ctx, open) })
@@ -271,7 +272,7 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 				left--
 				l.backlog.add(-1)
 				l.completed(t)
-				o.release()
+				l.results.release(o)
 			}
 		}
 		l.display.Show(t)

@@ -1,8 +1,6 @@
 package submit
 
 import (
-	"unique"
-
 	"godwit/client"
 	"godwit/cmd/godwit/progress"
 	pb "godwit/protos/godwit/v1"
@@ -10,11 +8,10 @@ import (
 
 // outcome is the result of one transfer of a list.
 type outcome struct {
-	// want is nil after release, which keeps its verb instead.
 	want *Request
-	verb unique.Handle[string]
-	// id is "" until the transfer is found or created, and after release. status and position are those of
-	// its last state.
+	// index is the request's place in the list.
+	index int
+	// id is "" until the transfer is found or created. status and position are those of its last state.
 	id       string
 	position int64
 	status   pb.Transfer_Status
@@ -28,24 +25,6 @@ type outcome struct {
 	err  error
 	// why describes what the transfer waits for; see [lastReason].
 	why string
-}
-
-// release frees the request of a completed transfer that is only counted.
-func (o *outcome) release() {
-	if o.last != nil || o.err != nil {
-		return
-	}
-	o.verb = unique.Make(o.pastVerb())
-	o.want = nil
-	o.id = ""
-}
-
-// pastVerb returns a word such as "downloaded".
-func (o *outcome) pastVerb() string {
-	if o.want == nil {
-		return o.verb.Value()
-	}
-	return progress.Verb(o.want.Message())
 }
 
 // update records a state of the transfer.

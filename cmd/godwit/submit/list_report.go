@@ -16,7 +16,9 @@ import (
 )
 
 // report prints the results of all transfers and returns the command's error.
-func (r *Runner) report(ctx context.Context, s *session.Session, all []*outcome, elapsed time.Duration) error {
+func (r *Runner) report(ctx context.Context, s *session.Session, results *results, elapsed time.Duration) error {
+	all := results.kept()
+	total := len(results.outcomes)
 	list := &pb.ListTransfersResponse{}
 	var failed []*outcome
 	for _, o := range all {
@@ -41,7 +43,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, all []*outcome,
 		return context.Cause(ctx)
 	}
 	r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
-	if len(all) > 1 {
+	if total > 1 {
 		r.reportFailures(failed)
 	}
 	err := r.App.Print(list, func(w io.Writer) {
@@ -49,45 +51,20 @@ func (r *Runner) report(ctx context.Context, s *session.Session, all []*outcome,
 		case r.detach || r.NoStart:
 			printIDs(w, all)
 		case !r.Quiet.Quiet:
-			sum := summarize(all)
+			sum := results.summary()
 			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
 		}
 	})
 	if err != nil || len(failed) == 0 {
 		return err
 	}
-	if len(all) == 1 {
+	if total == 1 {
 		return r.explain(cmp.Or(failed[0].last, failed[0].want.Message()), failed[0].failure())
 	}
 	return &cli.Error{
 		Code:    cli.CodeSomeFailed,
-		Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all)),
+		Message: fmt.Sprintf("%d of %d transfers failed", len(failed), total),
 	}
-}
-
-// summarize counts the outcomes.
-func summarize(all []*outcome) (sum progress.ListSummary) {
-	sum.Verb = "downloaded"
-	for i, o := range all {
-		verb := o.pastVerb()
-		if i == 0 {
-			sum.Verb = verb
-		} else if verb != sum.Verb {
-			sum.Verb = "transferred"
-		}
-		switch {
-		case o.failure() != nil:
-			sum.Failed++
-		case o.done || o.skipped:
-			sum.Kept++
-			sum.KeptBytes += o.position
-		default:
-			sum.Moved++
-			sum.MovedBytes += o.position
-			sum.ResumedBytes += o.resumed
-		}
-	}
-	return sum
 }
 
 func printIDs(w io.Writer, all []*outcome) {
