@@ -175,10 +175,17 @@ func isPipe(name string) bool {
 }
 
 // boundGarbage limits the growth of the heap between two collections for a long list. That saves a
-// fifth of the memory, and doubles the work of the collector. GOGC takes precedence.
+// fifth of the memory or more, and at least doubles the work of the collector. GOGC takes precedence.
 func boundGarbage(entries int) {
-	const longList = 5000
-	if entries >= longList && os.Getenv("GOGC") == "" {
+	const (
+		longList = 5000
+		hugeList = 50_000
+	)
+	switch {
+	case os.Getenv("GOGC") != "":
+	case entries >= hugeList:
+		debug.SetGCPercent(25)
+	case entries >= longList:
 		debug.SetGCPercent(40)
 	}
 }
