@@ -79,17 +79,17 @@ func TestSixtyFourNodes(t *testing.T) {
 	few := EqualNodes(8)
 	many := EqualNodes(64)
 	for i := range 2 {
-		t.Run(many[i].Name, func(t *testing.T) { wantSameTraffic(t, simulate(t, few[i]), wantEfficiency(t, many[i], 0.85)) })
+		t.Run(many[i].Name, func(t *testing.T) { wantTraffic(t, simulate(t, few[i]), wantEfficiency(t, many[i], 0.85), 1.5) })
 	}
 	// With two of these files in one shard, the efficiency would be at most 0.75.
-	t.Run(many[2].Name, func(t *testing.T) { wantEfficiency(t, many[2], 0.8) })
+	t.Run(many[2].Name, func(t *testing.T) { wantTraffic(t, simulate(t, few[2]), wantEfficiency(t, many[2], 0.8), 2.5) })
 }
 
-func wantSameTraffic(t *testing.T, few, many simulated) {
+func wantTraffic(t *testing.T, few, many simulated, messageFactor float64) {
 	t.Helper()
 	// Traffic that depended on the number of nodes would be eight times as much.
-	if 2*many.messages > 3*few.messages || 2*many.storeRequests > 3*few.storeRequests {
-		t.Errorf("%d messages and %d store requests per node, want at most 1.5 times the %d and %d of 8 nodes",
-			many.messages, many.storeRequests, few.messages, few.storeRequests)
+	if float64(many.messages) > messageFactor*float64(few.messages) || 2*many.storeRequests > 3*few.storeRequests {
+		t.Errorf("%d messages and %d store requests per node, want at most %.1f and 1.5 times the %d and %d of 8 nodes",
+			many.messages, many.storeRequests, messageFactor, few.messages, few.storeRequests)
 	}
 }
