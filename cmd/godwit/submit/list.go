@@ -151,12 +151,11 @@ func (l *listRun) run(ctx context.Context, all []*outcome) {
 
 // isPaced reports whether the creation of a transfer may be postponed. A server continues a list without the
 // command, and the members of a group decide when its tasks run, so both get the whole list at once. A piped
-// list would be lost if the command were killed. Uploads and moves are not postponed, because they would
+// list would be lost if the command were killed. Copies of local files and moves are not postponed, because they would
 // keep changing files while an interrupted command records the rest.
 func (l *listRun) isPaced(want *Request) bool {
 	grouped := want.Options.GetGroup() != "" || want.Options.GetCompletionGroup() != ""
-	isDownload := want.Options.GetDirection() != pb.Transfer_UPLOAD && !want.Options.GetRemoveSource()
-	return l.wait && l.session.Embedded() && isDownload && !grouped && !l.piped
+	return l.wait && l.session.Embedded() && want.isDownload() && !grouped && !l.piped
 }
 
 // submit finds or creates the transfers of a chunk.

@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
 )
 
 // Request is a requested transfer in a tenth of the memory of its message, because the requests of a
@@ -19,6 +20,11 @@ type Request struct {
 
 	checksums *pb.Checksums
 	body      []byte
+}
+
+// isDownload reports whether the request fetches a file from a server, and leaves it there.
+func (r *Request) isDownload() bool {
+	return place.SchemeOf(r.Source).IsRemote() && r.Options.GetDirection() != pb.Transfer_UPLOAD && !r.Options.GetRemoveSource()
 }
 
 // Message returns a new message for the request. Only the bytes of its body are shared.
