@@ -259,7 +259,8 @@ func (f *fetcher) loop() {
 		case now := <-ticker.C:
 			ticker.Reset(sampleInterval)
 			total := f.run.total()
-			if recent := f.run.Sample(); !recent.isLimited() { // else the rate says nothing of the source
+			damped := f.damper.limit(f.connectionLimit, now) < f.connectionLimit
+			if recent := f.run.Sample(); !recent.isLimited() && !damped { // else the rate says nothing of the source
 				f.tuner.Sample(now.Sub(last), total-seen)
 			}
 			last = now

@@ -25,8 +25,10 @@ const (
 	storeInterval = 500 * time.Millisecond
 	minStored     = 32 << 10
 	maxSteps      = 50
-	// shortRest is how many bytes a retired worker still reads if they complete its part.
+	// shortRest is how many bytes a retired worker still reads if they complete its part, until its step has
+	// taken slowStep.
 	shortRest = 16 << 10
+	slowStep  = 5 * time.Second
 )
 
 // errStoreDue interrupts the reading of a part whose bytes must be stored.
@@ -375,9 +377,14 @@ func (w *worker) isDue() bool {
 	}
 	_, size := w.Gen.Plan.Part(w.part)
 	enough := max(minStored, size/maxSteps)
-	// Closing a response may read a short rest anyway, to reuse the connection.
-	leaves := w.retired.Load() && w.Gen.Plan.End(w.part)-w.at.Load() > shortRest
+	leaves := w.retired.Load() && !w.completesSoon()
 	return w.run.finishing.Load() || leaves || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
+}
+
+// completesSoon reports whether the part lacks so little that closing the response might read it anyway, to
+// reuse the connection.
+func (w *worker) completesSoon() bool {
+	return w.tail == 0 && w.Gen.Plan.End(w.part)-w.at.Load() <= shortRest && time.Since(w.stepBegan) < slowStep
 }
 
 // meteredReader counts and limits the bytes of a response.
