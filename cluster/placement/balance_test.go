@@ -167,12 +167,14 @@ func randomModel(r *rand.Rand, jobsPerShard int) model {
 // each job has its own shard, then in the final state no job waits while a slot is free, and no
 // high-priority job waits while a preemptible job runs.
 func TestBalanceConverges(t *testing.T) {
-	// Of 30,000 models, two move a shard five times, and none more often.
+	// Of 200,000 models, none moves a shard more often than maxMoves.
 	const (
-		fiveMoves = 3614712832
+		manyMoves = 3614712832
 		maxMoves  = 5
+		// threeSpeeds has busy nodes with the speeds 4, 3 and 2.
+		threeSpeeds = 2373408324
 	)
-	for _, seed := range append(slices.Collect(seedtest.Seeds(600)), fiveMoves) {
+	for _, seed := range append(slices.Collect(seedtest.Seeds(600)), manyMoves, threeSpeeds) {
 		jobsPerShard := 1 + int(seed%3)
 		c := randomModel(rand.New(rand.NewPCG(seed, 0)), jobsPerShard)
 		moved := map[int]int{}

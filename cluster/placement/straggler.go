@@ -56,6 +56,10 @@ func newHelper(name string, l, straggler Load) (helper, bool) {
 	h.speed = float64(expectedSpeed(l, straggler))
 	sizesKnown := l.Remaining > 0 || l.Waiting == 0
 	h.idle = h.time() <= moveTime
+	if !h.idle && l.Speed > 0 {
+		// Otherwise a shard could circle among three busy nodes, of which only the first and the last differ clearly.
+		h.speed = min(h.speed, float64(l.speed()))
+	}
 	return h, sizesKnown && minLag*h.time() < straggler.backlog().time()
 }
 
