@@ -107,6 +107,10 @@ func (b *body) endedEarly(end int64) error {
 
 // Stat implements fileserver.FileStream.
 func (b *body) Stat() (fileserver.File, error) {
+	if b.handle.needsFstat && b.handle.isOpen {
+		r := b.reader.withTimeout(openTimeout)
+		return b.handle.describe(r, r.start(newPacket(packetFstat, b.handle.file)))
+	}
 	if !b.reader.ordered {
 		return b.describeClosed()
 	}

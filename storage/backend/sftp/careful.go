@@ -12,12 +12,14 @@ import (
 
 // A server that is not recognized may be a mailbox, which delivers each file once. Such servers remove a file
 // when it is closed, and some refuse or remove a file that is described while it is open. So a file is
-// described before it is opened and after it is closed. The pool gives it a session of its own.
+// described before it is opened and after it is closed. The pool gives it a session of its own. Only if the
+// server describes no path, not even in a listing, is the open file described: nothing else would reveal a change.
 
 // openCarefully describes the file and then opens it. It does not open the file for a request that needs no
 // content. It returns declined without opening the file if the request does not accept the description.
 func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode.Error, err error) {
 	h.described, err = r.describePath(h.path)
+	h.needsFstat = err == nil && h.described == fileserver.UnknownFile && !req.DescribesOnly()
 	isFirst := req.Size < 0 && req.Validator.Empty() && !req.DescribesOnly()
 	if errors.Is(err, fs.ErrNotExist) && isFirst { // some servers send files that they do not describe
 		h.described = fileserver.UnknownFile
@@ -25,6 +27,9 @@ func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode
 		return nil, err
 	}
 	r.kept = false // after a lost connection the caller must know that the file may have been opened
+	if h.needsFstat {
+		return nil, h.open(r)
+	}
 	if _, e := h.described.Announce(req); e != nil || req.DescribesOnly() {
 		return e, nil
 	}

@@ -6,7 +6,8 @@
 //
 // A large file has a session of its own. On OpenSSH and ProFTPD, listings, single requests and the small files
 // of [backend.WithSmallFile] share sessions, with fewer users each if the server does not cope. Any other
-// server may deliver a file only once: a session has one user there, and an open file is never described.
+// server may deliver a file only once: a session has one user there, and an open file is described
+// only as a last resort.
 //
 // A server's host key must be pinned by the request or be in a known_hosts file. There is no option
 // to accept arbitrary keys.

@@ -28,6 +28,8 @@ type handle struct {
 	isOpen bool
 	// described is what a server that is not ordered has reported before the file was opened.
 	described fileserver.File
+	// needsFstat means that such a server has refused every request for that.
+	needsFstat bool
 }
 
 func (h *handle) open(r caller) (err error) {
@@ -50,12 +52,14 @@ func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	reading, abort := context.WithCancel(ctx)
 	r := caller{sessionLease: h.lease, ctx: reading, timeout: h.lease.conn.account.timeout()}
 	b := &body{reader: newReader(r, h.file, 0, max(size, 0), size >= 0), handle: h, ctx: ctx, abort: abort}
-	if !r.ordered {
+	if !r.ordered && !h.needsFstat {
 		b.info = h.described
 		return b, nil
 	}
 	fstat := r.start(newPacket(packetFstat, h.file))
-	b.reader.fill()
+	if r.ordered {
+		b.reader.fill()
+	}
 	b.info, b.err = h.describe(r, fstat)
 	if b.err != nil {
 		_ = b.Close() // it never fails
