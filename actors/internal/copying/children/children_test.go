@@ -322,3 +322,25 @@ func TestRemove(t *testing.T) {
 		})
 	}
 }
+
+func TestRunReplacesATransferThatRefusesItsRetry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := childrentest.NewEngine()
+		old := upload("a", transfer.PhaseFailed)
+		e.Set(old)
+		e.Before = func(op, _ string) error {
+			if op == "retry" {
+				return errcode.Errorf(errcode.State, "it is being deleted")
+			}
+			return nil
+		}
+		end, err := e.Transfers().Run(t.Context(), t.Context(), &old.Spec, time.Time{}, func(snap *record.Snapshot) {
+			if snap.State.Phase == transfer.PhaseQueued {
+				e.Set(upload("a", transfer.PhaseCompleted))
+			}
+		})
+		if err != nil || end.Phase != transfer.PhaseCompleted || e.Changes() != "purge start" {
+			t.Errorf("requests %q; %v", e.Changes(), err)
+		}
+	})
+}

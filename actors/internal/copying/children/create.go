@@ -101,15 +101,24 @@ func (t *Transfers) start(ctx context.Context, spec *request.Spec, since time.Ti
 	switch {
 	case final && own && !s.Purging:
 	case final, s.Purging, conflict, hasLostSource(s):
-		if err := t.remove(ctx, spec.ID, false); err != nil {
-			return err
-		}
-		_, _, err = t.Engine.Start(ctx, *spec, true)
+		return t.replace(ctx, spec)
 	case s.Phase == transfer.PhaseFailed:
 		_, err = t.Engine.Command(ctx, spec.ID, transfer.Retry{}, "")
+		if errcode.Has(err, errcode.State) { // its deletion has begun meanwhile
+			return t.replace(ctx, spec)
+		}
 	case s.Phase == transfer.PhasePaused:
 		_, err = t.Engine.Command(ctx, spec.ID, transfer.Resume{}, "")
 	}
+	return err
+}
+
+// replace deletes a transfer, and starts a new one with its id.
+func (t *Transfers) replace(ctx context.Context, spec *request.Spec) error {
+	if err := t.remove(ctx, spec.ID, false); err != nil {
+		return err
+	}
+	_, _, err := t.Engine.Start(ctx, *spec, true)
 	return err
 }
 
