@@ -26,9 +26,6 @@ var sftpDown = subject{
 	draw: func(r *rand.Rand) faults {
 		f := drawFaults(r, drawSize(r), []string{"fstat", "stat", "close", "reopen"})
 		f.InPlace = f.InPlace && f.TimeLie != absent
-		if f.SizeLie == smaller && f.NewSize == 0 {
-			f.InPlace = false // that looks exactly like a mailbox which empties a file after its last byte
-		}
 		if f.TimeLie == absent && f.Checksum {
 			f.ChangeAfter = -1
 		}
