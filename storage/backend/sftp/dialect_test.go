@@ -124,6 +124,22 @@ func TestEndsOfFiles(t *testing.T) {
 	}
 }
 
+func TestServerThatCannotReadAcrossTheEnd(t *testing.T) {
+	for _, status := range []sftptest.Status{sftptest.EOF, sftptest.Blank, sftptest.Failure} {
+		for _, size := range []int{1, 32 << 10, 300_000} {
+			withDistant(t, false, func(d *distant) {
+				d.refuse = func(r sftptest.Request) sftptest.Status {
+					if r.Type == "read" && r.Offset+r.Length > int64(size) {
+						return status
+					}
+					return sftptest.OK
+				}
+				d.succeed(d.download(pattern(size)))
+			})
+		}
+	}
+}
+
 // The code for a refused range makes a transfer start over.
 func TestServerThatCannotSeek(t *testing.T) {
 	withDistant(t, false, func(d *distant) {

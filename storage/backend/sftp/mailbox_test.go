@@ -118,6 +118,62 @@ func TestMailboxDeliversEachFileOnce(t *testing.T) {
 	}
 }
 
+func TestFileThatIsTruncatedAtItsReportedSize(t *testing.T) {
+	for _, size := range []int{1, 32<<10 - 1, 32 << 10, 32<<10 + 1, 300_000} {
+		withDistant(t, false, func(d *distant) {
+			path := filepath.Join(d.dir, "f")
+			d.refuse = func(r sftptest.Request) sftptest.Status {
+				switch {
+				case r.Type == "open":
+					write(d.t, path, pattern(size+10))
+				case r.Type == "read" && r.Offset >= int64(size):
+					write(d.t, path, nil)
+				}
+				return sftptest.OK
+			}
+			if err := d.download(pattern(size)); !errcode.Has(err, errcode.SourceChanged) {
+				t.Errorf("%d bytes: got %v", size, err)
+			}
+		})
+	}
+}
+
+// refusePaths is a server that describes only open files.
+func refusePaths(r sftptest.Request) sftptest.Status {
+	if r.Type == "stat" || r.Type == "lstat" || r.Type == "opendir" {
+		return sftptest.Denied
+	}
+	return sftptest.OK
+}
+
+func TestChangeOnServerThatDescribesOnlyOpenFiles(t *testing.T) {
+	withDistant(t, false, func(d *distant) {
+		d.refuse = func(r sftptest.Request) sftptest.Status {
+			if r.Type == "read" && r.Offset == 32<<10 {
+				write(d.t, filepath.Join(d.dir, "f"), make([]byte, 100_001))
+			}
+			return refusePaths(r)
+		}
+		if err := d.download(pattern(100_000)); !errcode.Has(err, errcode.SourceChanged) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestMailboxThatDescribesNoPath(t *testing.T) {
+	for _, mailbox := range []*sftptest.Mailbox{{}, {Empties: true}, {RefusesOpenFile: true}, {LosesOpenFile: true}} {
+		withDistant(t, false, func(d *distant) {
+			d.client.Close()
+			d.ServeMailbox(mailbox)
+			d.refuse = refusePaths
+			err := d.download(pattern(100_000))
+			if (err != nil) != mailbox.LosesOpenFile || errcode.IsMissing(err) {
+				t.Errorf("%+v: got %v", mailbox, err)
+			}
+		})
+	}
+}
+
 func TestRequestsOfDownload(t *testing.T) {
 	for openSSH, want := range map[bool]string{
 		true:  "open fstat read read fstat close",
@@ -165,7 +221,7 @@ func TestEarlyEndNeedsASecondHandle(t *testing.T) {
 				if r.Type == "open" {
 					opens.Add(1)
 				}
-				if r.Type == "read" && r.Offset >= end && opens.Load() <= c.cutOpens {
+				if r.Type == "read" && r.Offset+r.Length > end && opens.Load() <= c.cutOpens {
 					return sftptest.EOF
 				}
 				return sftptest.OK

@@ -23,8 +23,7 @@ type reader struct {
 	// from is the first byte of the range.
 	from int64
 	// at is the next byte to deliver, and next is the next byte to request. Requests stop at
-	// horizon, the end of the range. If toEnd is set, one more block is requested there to find the
-	// end of the file.
+	// horizon, the end of the range. If toEnd is set, they pass it to find the end of the file.
 	at, next, horizon int64
 	toEnd             bool
 	// pending holds the requests whose bytes have not been delivered, in the order of their offsets.
@@ -102,15 +101,29 @@ func (r *reader) fill() {
 		depth = min(depth, r.blocksIn(backend.SmallFile)+1)
 	}
 	for len(r.pending) < depth && (r.next < r.horizon || (r.next == r.horizon && r.toEnd)) {
-		size := int64(r.blockSize())
-		if r.next < r.horizon {
-			size = min(size, r.horizon-r.next)
-		}
+		size := r.nextSize()
 		r.pending = append(r.pending, r.request(r.next, size))
 		if r.next == r.horizon && r.ordered {
 			r.after = r.start(newPacket(packetFstat, r.file))
 		}
 		r.next += size
+	}
+}
+
+// nextSize returns the size of the next request. A mailbox may empty a file after its download, which hides that
+// a writer has truncated it. So such a server is asked for the last reported byte and the one after it in one
+// request, which reveals a size that is too small.
+func (r *reader) nextSize() int64 {
+	block := int64(r.blockSize())
+	switch left := r.horizon - r.next; {
+	case left == 0, left > block:
+		return block
+	case r.ordered, !r.toEnd:
+		return left
+	case left == block:
+		return max(left/2, 1)
+	default:
+		return left + 1
 	}
 }
 
@@ -130,6 +143,12 @@ func (r *reader) receive(i int) *read {
 	}
 	block.received = true
 	block.data, block.failure = r.data(block)
+	crosses := block.from < r.horizon && r.horizon < block.from+block.size
+	if crosses && (isRefusal(block.failure) || isEnd(block.failure)) { // some servers refuse to read across the end
+		r.pending[i] = r.request(block.from, r.horizon-block.from)
+		r.next = r.horizon
+		return r.receive(i)
+	}
 	if got := int64(len(block.data)); block.failure == nil && got < block.size {
 		r.pending = slices.Insert(r.pending, i+1, r.request(block.from+got, block.size-got))
 	}

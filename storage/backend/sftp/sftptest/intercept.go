@@ -16,9 +16,9 @@ type Request struct {
 	Type string
 	// Path is the first path in the request, or the path of its handle.
 	Path string
-	// Offset is that of a read or a write, and Data that of a write.
-	Offset int64
-	Data   []byte
+	// Offset and Length are those of a read or a write, and Data is that of a write.
+	Offset, Length int64
+	Data           []byte
 	// Writes reports that an open asks for writing, or that the handle was opened for it.
 	Writes bool
 }
@@ -181,6 +181,7 @@ func parse(packet []byte, handles map[string]Request) Request {
 	}
 	if (r.Type == "write" || r.Type == "read") && len(rest) >= 12 {
 		r.Offset = int64(binary.BigEndian.Uint64(rest))
+		r.Length = int64(binary.BigEndian.Uint32(rest[8:]))
 		r.Data = rest[12:]
 	}
 	return r
