@@ -98,6 +98,15 @@ func TestSyncModelWithStaleCopy(t *testing.T) {
 	playSeed(t, 4155718055, func(r *randomCase) { newModelCase(r).play() })
 }
 
+// A dying node writes a file that an FTP server might not list. Its source is gone when the run resumes, and the
+// next run must delete the copy.
+func TestSyncModelWithUnrecordedDotFile(t *testing.T) {
+	t.Parallel()
+	for _, seed := range []uint64{1909, 6357, 16469} {
+		playSeed(t, seed, func(r *randomCase) { newModelCase(r).play() })
+	}
+}
+
 // playCases plays random cases, and returns their number.
 func playCases(t *testing.T, play func(*randomCase)) int {
 	cases := speedtest.Cases(4, 100, 20_000)

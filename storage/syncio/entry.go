@@ -68,5 +68,15 @@ func (e *entry) result(failure *errcode.Error) syncs.Entry {
 	if e.Outcome == syncs.Failed && e.Source != nil && e.listed != nil {
 		e.Source = e.listed // the run retries the entry, and must not take a refused response for the listing
 	}
+	if e.Outcome == syncs.Failed && e.mayHaveSeenOwnCopy() {
+		e.Destination = e.listedDestination // the next run recognizes that copy by the difference
+	}
 	return e.Entry
+}
+
+// mayHaveSeenOwnCopy reports whether the action Stat may have replaced Destination with the version of a file
+// that an interrupted attempt has written.
+func (e *entry) mayHaveSeenOwnCopy() bool {
+	described := e.Destination != nil && e.listedDestination != nil && !e.listedDestination.Conclusive()
+	return described && e.rules.MayReplace() && !e.rules.LooksUp()
 }
