@@ -7,19 +7,21 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
 // A server that is not recognized may be a mailbox, which delivers each file once. Such servers remove a file
 // when it is closed, and some refuse or remove a file that is described while it is open. So a file is
 // described before it is opened and after it is closed. The pool gives it a session of its own. Only if the
-// server describes no path, not even in a listing, is the open file described: nothing else would reveal a change.
+// server describes it in no other way is the open file described: nothing else would reveal a change.
 
 // openCarefully describes the file and then opens it. It does not open the file for a request that needs no
-// content. It returns declined without opening the file if the request does not accept the description.
+// content, unless only that can confirm its version. It returns declined without opening the file if the request
+// does not accept the description.
 func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode.Error, err error) {
 	h.described, err = r.describePath(h.path)
-	h.needsFstat = err == nil && h.described == fileserver.UnknownFile && !req.DescribesOnly()
+	h.needsFstat = err == nil && h.described == fileserver.UnknownFile && (!req.DescribesOnly() || req.Size >= 0)
 	isFirst := req.Size < 0 && req.Validator.Empty() && !req.DescribesOnly()
 	if errors.Is(err, fs.ErrNotExist) && isFirst { // some servers send files that they do not describe
 		h.described = fileserver.UnknownFile
@@ -27,10 +29,11 @@ func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode
 		return nil, err
 	}
 	r.kept = false // after a lost connection the caller must know that the file may have been opened
-	if h.needsFstat {
-		return nil, h.open(r)
+	if h.needsFstat { // the version is checked when the file is open
+		req.Size = content.UnknownSize
+		req.Validator = content.Validator{}
 	}
-	if _, e := h.described.Announce(req); e != nil || req.DescribesOnly() {
+	if _, e := h.described.Announce(req); e != nil || (req.DescribesOnly() && !h.needsFstat) {
 		return e, nil
 	}
 	return nil, h.open(r)

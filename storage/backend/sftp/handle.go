@@ -28,7 +28,7 @@ type handle struct {
 	isOpen bool
 	// described is what a server that is not ordered has reported before the file was opened.
 	described fileserver.File
-	// needsFstat means that such a server has refused every request for that.
+	// needsFstat means that such a server has not described the file by its path.
 	needsFstat bool
 }
 

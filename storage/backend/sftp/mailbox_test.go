@@ -160,6 +160,44 @@ func TestChangeOnServerThatDescribesOnlyOpenFiles(t *testing.T) {
 	})
 }
 
+func TestVersionOnServerThatDescribesOnlyOpenFiles(t *testing.T) {
+	withDistant(t, false, func(d *distant) {
+		d.refuse = refusePaths
+		req := d.at(d.put("f%d", 1)[0]).Request()
+		first, err := d.client.Open(d.t.Context(), req)
+		d.succeed(err)
+		d.succeed(first.Body.Close())
+
+		req.Length = 0
+		req.Size = first.Size
+		req.Validator = first.Validator
+		same, err := d.client.Open(d.t.Context(), req)
+		d.succeed(err)
+		d.succeed(same.Body.Close())
+
+		req.Size++
+		if _, err := d.client.Open(d.t.Context(), req); !errcode.Has(err, errcode.SourceChanged) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestUndescribedFileCanBeDeclined(t *testing.T) {
+	withDistant(t, false, func(d *distant) {
+		mailbox := &sftptest.Mailbox{}
+		d.client.Close()
+		d.ServeMailbox(mailbox)
+		d.refuse = refusePaths
+		name := d.put("f%d", 1)[0]
+		req := d.at(name).Request()
+		req.BeforeOpen = func(backend.Info) *errcode.Error { return errcode.Errorf(errcode.DestExists, "the name is taken") }
+		_, err := d.client.Open(d.t.Context(), req)
+		if !errcode.Has(err, errcode.DestExists) || mailbox.Opens(name) > 0 {
+			t.Errorf("got %v after %d opens", err, mailbox.Opens(name))
+		}
+	})
+}
+
 func TestMailboxThatDescribesNoPath(t *testing.T) {
 	for _, mailbox := range []*sftptest.Mailbox{{}, {Empties: true}, {RefusesOpenFile: true}, {LosesOpenFile: true}} {
 		withDistant(t, false, func(d *distant) {
