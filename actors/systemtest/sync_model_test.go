@@ -98,11 +98,11 @@ func TestSyncModelWithStaleCopy(t *testing.T) {
 	playSeed(t, 4155718055, func(r *randomCase) { newModelCase(r).play() })
 }
 
-// A dying node writes a file that an FTP server might not list. Its source is gone when the run resumes, and the
+// A dying node writes a file to a server. The resumed run sees that file and finds its source gone, and the
 // next run must delete the copy.
-func TestSyncModelWithUnrecordedDotFile(t *testing.T) {
+func TestSyncModelWithUnrecordedCopy(t *testing.T) {
 	t.Parallel()
-	for _, seed := range []uint64{1909, 6357, 16469} {
+	for _, seed := range []uint64{1909, 6357, 6590, 16469} {
 		playSeed(t, seed, func(r *randomCase) { newModelCase(r).play() })
 	}
 }

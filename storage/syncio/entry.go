@@ -74,9 +74,9 @@ func (e *entry) result(failure *errcode.Error) syncs.Entry {
 	return e.Entry
 }
 
-// mayHaveSeenOwnCopy reports whether the action Stat may have replaced Destination with the version of a file
-// that an interrupted attempt has written.
+// mayHaveSeenOwnCopy reports whether a step may have replaced Destination with the version of a file that an
+// interrupted attempt has written. Only stores mark such files with a token.
 func (e *entry) mayHaveSeenOwnCopy() bool {
-	described := e.Destination != nil && e.listedDestination != nil && !e.listedDestination.Conclusive()
-	return described && e.rules.MayReplace() && !e.rules.LooksUp()
+	described := e.Destination != nil && e.listedDestination != nil && !e.destination.Scheme.IsStore()
+	return described && e.Opened && e.rules.MayReplace() && !e.rules.LooksUp()
 }
