@@ -20,6 +20,7 @@ import (
 // resource returns an object as the JSON API shows it.
 func (c *call) resource(o *Object) Object {
 	shown := *o
+	shown.Data = nil // a session keeps its last reply
 	shown.MediaLink = c.origin + "/storage/v1/b/" + o.Bucket + "/o/" + url.PathEscape(o.Name) + "?alt=media"
 	return shown
 }
