@@ -350,6 +350,7 @@ func TestCloseEndsWhatIsInProgress(t *testing.T) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
+	unconnected := start(t, "c", echo)
 	ended := make(chan error, calls)
 	for range calls {
 		go func() {
@@ -366,5 +367,6 @@ func TestCloseEndsWhatIsInProgress(t *testing.T) {
 			t.Errorf("error is %v", err)
 		}
 	}
-	refused(t, a, b, "connection refused")
+	refused(t, a, b, "") // the cause depends on whether a spare connection is left in the pool
+	refused(t, unconnected, b, "connection refused")
 }
