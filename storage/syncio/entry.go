@@ -68,15 +68,5 @@ func (e *entry) result(failure *errcode.Error) syncs.Entry {
 	if e.Outcome == syncs.Failed && e.Source != nil && e.listed != nil {
 		e.Source = e.listed // the run retries the entry, and must not take a refused response for the listing
 	}
-	if e.Outcome == syncs.Failed && e.mayHaveSeenOwnCopy() {
-		e.Destination = e.listedDestination // the next run recognizes that copy by the difference
-	}
 	return e.Entry
-}
-
-// mayHaveSeenOwnCopy reports whether a step may have replaced Destination with the version of a file that an
-// interrupted attempt has written. Only stores mark such files with a token.
-func (e *entry) mayHaveSeenOwnCopy() bool {
-	described := e.Destination != nil && e.listedDestination != nil && !e.destination.Scheme.IsStore()
-	return described && e.Opened && e.rules.MayReplace() && !e.rules.LooksUp()
 }

@@ -39,6 +39,7 @@ func (r *reader) sourceFailed(ctx context.Context, err error) error {
 		return errGarbled()
 	}
 	if lost := r.rules.MayBeLost(&r.Entry, r.source.Scheme); lost != nil {
+		r.restoreDestination()
 		return lost
 	}
 	listing, listErr := r.relister.list(ctx)
@@ -54,10 +55,14 @@ func (r *reader) sourceFailed(ctx context.Context, err error) error {
 	case syncs.FileWithheld:
 		return cause
 	}
-	r.Destination = r.listedDestination // the next run compares it with what an earlier attempt has left
+	r.restoreDestination()
 	r.Vanish()
 	return nil
 }
+
+// restoreDestination gives an entry whose source is gone the destination of the listing. The steps may have seen
+// the copy of an interrupted attempt, which the next run recognizes by the difference.
+func (r *reader) restoreDestination() { r.Destination = r.listedDestination }
 
 // noteOpened records a request for the content of the source, which has ended with err or nil.
 func (r *reader) noteOpened(err error) {
