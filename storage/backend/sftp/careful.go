@@ -29,6 +29,7 @@ func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode
 		return nil, err
 	}
 	r.kept = false // after a lost connection the caller must know that the file may have been opened
+
 	if h.needsFstat { // the version is checked when the file is open
 		req.Size = content.UnknownSize
 		req.Validator = content.Validator{}
