@@ -201,7 +201,8 @@ func TestDamagedSummaries(t *testing.T) {
 		b.completeAll(sys, idsOnPage(endedCount))
 		page, err := b.records.Get(b.Context(), record.EndedPrefix+"0")
 		if err == nil {
-			_, err = b.records.CompareAndSwap(b.Context(), page.Key, page.Body[:len(page.Body)/2], page.Version)
+			damaged := page.Body[:len(page.Body)-1] // a cut between two summaries would leave a valid page
+			_, err = b.records.CompareAndSwap(b.Context(), page.Key, damaged, page.Version)
 		}
 		if err != nil {
 			b.Fatal(err)
