@@ -143,6 +143,9 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	case end.Phase == transfer.PhaseFailed:
 		return syncer.FinishFailed(ctx, &c.Entry, end.Err)
 	}
+	if end.Phase == transfer.PhaseCompleted && !end.Skipped {
+		c.Entry.Unrecorded = true
+	}
 	if unusable := batch.CheckResult(end, c.Entry.Source); unusable != nil {
 		c.Entry.Fail(unusable)
 		return nil

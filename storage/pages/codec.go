@@ -68,6 +68,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			Renamed:     e.Renamed,
 			Differed:    e.Differed,
 			Opened:      e.Opened,
+			Unrecorded:  e.Unrecorded,
 			Variant:     uint32(e.Variant),
 		}
 		if s := e.Sighting; s != nil {
@@ -122,6 +123,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 			Renamed:     p.GetRenamed(),
 			Differed:    p.GetDiffered(),
 			Opened:      p.GetOpened(),
+			Unrecorded:  p.GetUnrecorded(),
 			Variant:     uint8(p.GetVariant()),
 		}
 		if p.GetSighted() != nil {

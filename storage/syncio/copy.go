@@ -98,6 +98,7 @@ func (c *copier) copyLink(ctx context.Context) error {
 		return err
 	}
 	if err := x.Local.PutLink(ctx, x.At(c.Path), c.Source.ETag, c.token(c.Path), c.Destination != nil); err != nil {
+		c.noteWrite(err)
 		return err
 	}
 	c.Succeed(c.Outcome, c.rules.InSync(*c.Source, *c.Source))
@@ -132,6 +133,7 @@ func (c *copier) copyOnServer(ctx context.Context) (copied bool, err error) {
 		return false, err
 	}
 	info, err := filecopy.OnServer(ctx, c.source.file(c.Path, c.Source), to)
+	c.noteWrite(err)
 	if err != nil || info.ETag == "" {
 		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, backend.ErrNotPermitted) {
 			c.learned.noServerCopy.Store(true)

@@ -39,6 +39,7 @@ func (r *sourceRemover) proveArrival(ctx context.Context, pending syncs.Entry, v
 		return nil
 	}
 	r.Entry = pending
+	r.Unrecorded = true
 	return err
 }
 

@@ -62,7 +62,11 @@ func (r *reader) sourceFailed(ctx context.Context, err error) error {
 
 // restoreDestination gives an entry whose source is gone the destination of the listing. The steps may have seen
 // the copy of an interrupted attempt, which the next run recognizes by the difference.
-func (r *reader) restoreDestination() { r.Destination = r.listedDestination }
+func (r *reader) restoreDestination() {
+	if r.Unrecorded {
+		r.Destination = r.listedDestination
+	}
+}
 
 // noteOpened records a request for the content of the source, which has ended with err or nil.
 func (r *reader) noteOpened(err error) {

@@ -44,6 +44,7 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 			to.Replace = true
 		}
 		info, err := filecopy.Publish(ctx, file, to)
+		c.noteWrite(err)
 		switch {
 		case errors.Is(err, storage.ErrUnsupported) && !to.Replace && x.Local == nil:
 			c.learned.unconditional.Store(true)
@@ -55,6 +56,12 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 		}
 		return c.published(ctx, read, info)
 	}
+}
+
+// noteWrite records a write of the copy, which has ended with err or nil. A refused write has published nothing.
+func (c *copier) noteWrite(err error) {
+	refused := err != nil && (storage.KindOf(err) == storage.ErrMismatch || filetree.IsRefused(err))
+	c.Unrecorded = c.Unrecorded || !refused
 }
 
 // published ends the entry after a write that the backend has confirmed with info.

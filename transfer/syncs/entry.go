@@ -96,7 +96,7 @@ type Entry struct {
 	Path string
 	// Synced is nil unless the sync has written or adopted the destination.
 	Synced *Synced
-	// Differed means that a run has found other content at the destination, and has kept that file.
+	// Differed means that a run has found other content or an unexpected file at the destination, and has kept it.
 	// The same size and time then prove nothing.
 	Differed bool
 
@@ -123,6 +123,8 @@ type Entry struct {
 	// Opened means that the run may have opened the source, and has not copied it. The file then never counts
 	// as vanished.
 	Opened bool
+	// Unrecorded means that an attempt of the run may have published a copy that Synced does not describe.
+	Unrecorded bool
 	// Withheld means that a file lacks its done file or a done file lacks its files, with the outcome Ignored, or
 	// that a done file waits for their copies, with the outcome Unstable.
 	Withheld bool
@@ -162,7 +164,7 @@ func (e *Entry) Blocked() bool {
 // differed returns the value of Differed for the next run.
 func (e *Entry) differed() bool {
 	refused := e.Err != nil && e.Err.Code == errcode.DestExists
-	return e.Synced == nil && (e.Differed || refused)
+	return e.Differed || (e.Synced == nil && refused)
 }
 
 // opBlocked is the operation of the errors that [InTheWay] returns.
@@ -241,6 +243,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	e.Synced = synced
 	e.Differed = false
 	e.Opened = false
+	e.Unrecorded = false
 	e.Variant = 0
 }
 

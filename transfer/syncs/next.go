@@ -169,6 +169,7 @@ func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
 		}
 		if again, _ := r.Decide(e.Path, e.Source, e.Destination, &e); again.Action != NoAction || step == StepStable {
 			again.Opened = e.Opened
+			again.Unrecorded = e.Unrecorded
 			r.withholdDoneFile(&again)
 			again.Variant = e.Variant
 			entries[i] = again

@@ -14,10 +14,15 @@ const coarsestTime = 2 * time.Second
 // recoverCopy returns the entry of an earlier run with found as the sync's own file, if that run was about to
 // write such a file and does not know whether it did. That happens if a node dies between writing a file
 // and recording it. Nothing is known about the file's content, so it is not adopted by its time either:
-// the source may have changed again within the same second. For any other file recoverCopy returns last.
+// the source may have changed again within the same second. Any other file does not become the sync's own.
 func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	if !r.attempted(last) || !last.MayHaveWritten(found) {
 		return last
+	}
+	if !last.mayHavePublished() {
+		foreign := *last
+		foreign.Differed = true // it may still be a stale copy, by a failed transfer or by 0.4.0
+		return &foreign
 	}
 	unknown := content.Version{Kind: last.Source.Kind, Size: -1}
 	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknown, Destination: *found}}
@@ -25,7 +30,10 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	return e
 }
 
-// attempted reports whether the run of an entry may have written a file without recording it.
+// mayHavePublished reports whether the entry was interrupted, or has ended after a write with an unknown result.
+func (e *Entry) mayHavePublished() bool { return e.Action != NoAction || e.Unrecorded }
+
+// attempted reports whether the run of an entry may have tried to copy its file, and has recorded no copy.
 func (r *Rules) attempted(e *Entry) bool {
 	if e.Err != nil && e.Err.Code == errcode.DestExists && (r.RemoveSource || !r.MayReplace()) {
 		return false
@@ -53,6 +61,7 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	if r.LooksUp() && r.attempted(last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
+		e.Unrecorded = last.mayHavePublished()
 	}
 	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil || e.Owed || e.Missed
 }

@@ -126,6 +126,8 @@ type PageEntry struct {
 	Stripped bool `protobuf:"varint,37,opt,name=stripped,proto3" json:"stripped,omitempty"`
 	// The run may have opened the source, and has not copied it.
 	Opened bool `protobuf:"varint,26,opt,name=opened,proto3" json:"opened,omitempty"`
+	// An attempt of the run may have published a copy that is not recorded.
+	Unrecorded bool `protobuf:"varint,27,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"`
 	// Selects the id of the transfer that copies a large file; below 256.
 	Variant uint32 `protobuf:"varint,41,opt,name=variant,proto3" json:"variant,omitempty"`
 	// The copy of a move was read, or compared by a checksum of its store.
@@ -338,6 +340,13 @@ func (x *PageEntry) GetStripped() bool {
 func (x *PageEntry) GetOpened() bool {
 	if x != nil {
 		return x.Opened
+	}
+	return false
+}
+
+func (x *PageEntry) GetUnrecorded() bool {
+	if x != nil {
+		return x.Unrecorded
 	}
 	return false
 }
@@ -891,7 +900,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xaa\b\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xca\b\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -919,7 +928,10 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x06copied\x18\x15 \x01(\bR\x06copied\x12\x1c\n" +
 	"\tannounced\x18\x19 \x01(\bR\tannounced\x12\x1a\n" +
 	"\bstripped\x18% \x01(\bR\bstripped\x12\x16\n" +
-	"\x06opened\x18\x1a \x01(\bR\x06opened\x12\x18\n" +
+	"\x06opened\x18\x1a \x01(\bR\x06opened\x12\x1e\n" +
+	"\n" +
+	"unrecorded\x18\x1b \x01(\bR\n" +
+	"unrecorded\x12\x18\n" +
 	"\avariant\x18) \x01(\rR\avariant\x12\x16\n" +
 	"\x06proven\x18\x18 \x01(\bR\x06proven\x12\x18\n" +
 	"\arenamed\x18\x1e \x01(\bR\arenamed\x12\x1a\n" +
