@@ -85,3 +85,53 @@ func TestWebDAVDownloadOfSeveralParts(t *testing.T) {
 		})
 	}
 }
+
+// A server or a proxy may execute an interrupted PUT late: here, between the check of the next one and its MOVE.
+func TestWebDAVUploadSurvivesLatePut(t *testing.T) {
+	for verb, source := range map[string]string{"put": "file", "sync": "./"} {
+		for _, part := range []string{"", "con"} {
+			t.Run(verb+" "+part, func(t *testing.T) { uploadWithLatePut(t, verb, source, part) })
+		}
+	}
+}
+
+func uploadWithLatePut(t *testing.T, verb, source, part string) {
+	t.Chdir(t.TempDir())
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	served := t.TempDir()
+	handler := &webdav.Handler{FileSystem: webdav.Dir(served), LockSystem: webdav.NewMemLS()}
+	var interrupted atomic.Pointer[string]
+	var moved atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut && r.ContentLength == int64(len("content")) && interrupted.CompareAndSwap(nil, &r.URL.Path) {
+			w.WriteHeader(http.StatusGatewayTimeout)
+			return
+		}
+		if r.Method == "MOVE" && strings.HasSuffix(r.Header.Get("Destination"), "/file") && !moved.Swap(true) {
+			late := httptest.NewRequestWithContext(r.Context(), http.MethodPut, *interrupted.Load(), strings.NewReader(part))
+			handler.ServeHTTP(httptest.NewRecorder(), late)
+		}
+		handler.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	if err := os.WriteFile("file", []byte("content"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	args := []string{verb, source, "webdav://" + server.Listener.Addr().String() + "/"}
+	if verb == "sync" { // it reports the short file and keeps the backup; its next run replaces the file
+		if err := os.WriteFile(filepath.Join(served, "file"), []byte("older"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		args = append(args, "--backup-suffix", ".bak")
+		exit := run(t.Context(), args, strings.NewReader(""), &out, &out)
+		backup, _ := os.ReadFile(filepath.Join(served, "file.bak"))
+		if exit != 7 || !strings.Contains(out.String(), "other content") || string(backup) != "older" {
+			t.Fatalf("exit %d with the backup %q: %s", exit, backup, &out)
+		}
+	}
+	exit := run(t.Context(), args, strings.NewReader(""), &out, &out)
+	if got, err := os.ReadFile(filepath.Join(served, "file")); exit != 0 || string(got) != "content" {
+		t.Errorf("exit %d with %q, %v: %s", exit, got, err, &out)
+	}
+}

@@ -32,6 +32,10 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 			return exists
 		}
 	}
+	var resent int64
+	if c.Unrecorded {
+		resent = int64(len(file.Bytes()))
+	}
 	for {
 		if !to.Replace && c.learned.unconditional.Load() {
 			there, err := x.Stat(ctx, c.Path)
@@ -54,7 +58,7 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 		case err != nil:
 			return to.Explain(err)
 		}
-		return c.published(ctx, read, info)
+		return c.published(ctx, read, info, resent)
 	}
 }
 
@@ -65,7 +69,8 @@ func (c *copier) noteWrite(err error) {
 }
 
 // published ends the entry after a write that the backend has confirmed with info.
-func (c *copier) published(ctx context.Context, read filetree.Digest, info backend.Info) error {
+// resent is the size of the file if an earlier attempt may have sent it too, and otherwise 0.
+func (c *copier) published(ctx context.Context, read filetree.Digest, info backend.Info, resent int64) error {
 	x := c.destination
 	// An attempt that a rollback of the state store has forgotten may have written the listed version.
 	changed := c.listed != nil && c.rules.SourceChanged(*c.listed, read.Version)
@@ -75,6 +80,10 @@ func (c *copier) published(ctx context.Context, read filetree.Digest, info backe
 		written, err := x.written(ctx, c.Path)
 		if err != nil {
 			return err
+		}
+		if x.isTruncated(written, resent) {
+			// With this code the content is compared, and no further attempt overwrites a backup.
+			return errcode.Errorf(errcode.DestExists, "the server has %d bytes, %d were sent", written.Size, resent)
 		}
 		c.succeed(read, written)
 	case doubtful && c.rules.RemoveSource:
@@ -115,6 +124,13 @@ func (c *copier) lookAgain(ctx context.Context) error {
 	}
 	c.Destination = now
 	return nil
+}
+
+// isTruncated reports whether a file server has published less than it was sent. All attempts of a run share a
+// temporary file, which a late write of an earlier one may truncate after its check.
+func (x *side) isTruncated(written content.Version, sent int64) bool {
+	hasSize := written.Size > 0 || (written.Size == 0 && x.Scheme.OverHTTP()) // SFTP may report 0 for no size
+	return x.Scheme.ServesFiles() && !x.inPlace && hasSize && written.Size < sent
 }
 
 // written returns the version of a file that was just written.

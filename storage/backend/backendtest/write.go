@@ -102,7 +102,10 @@ func (s *sending) prepare(ctx context.Context) (*upload.Answer, *upload.Failure)
 		if f == nil {
 			s.Session.Offset = found.Offset
 		}
-		return found.Answer, f
+		if f != nil || found.Answer != nil || !s.Session.Protocol.NeedsNewSession(found.Offset) {
+			return found.Answer, f
+		}
+		_ = s.Discard(ctx, &s.Upload, s.Session.URL) // the server may still hold a lock on the file
 	}
 	if !s.Session.Protocol.HasSession() {
 		return nil, nil
