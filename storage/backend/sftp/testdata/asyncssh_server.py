@@ -10,6 +10,7 @@ async def serve(port: str, host_key: str, authorized_keys: str, folder: str) -> 
     await asyncssh.listen(
         "127.0.0.1",
         int(port),
+        reuse_address=True,  # an earlier test may have left the port in TIME_WAIT
         config=None,
         gss_host=None,
         server_host_keys=[host_key],
