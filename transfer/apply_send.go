@@ -180,7 +180,7 @@ func (m *machine) onSessionFound(ev SessionFound) {
 		m.end(PhaseFailed, errcode.Errorf(errcode.UploadProtocol, "the server says that it has %d bytes of %d", ev.Offset, size))
 	case ev.Offset < m.Session.Offset:
 		m.sessionLost(errcode.Errorf(errcode.SessionLost, "the server has %d bytes, it had %d before", ev.Offset, m.Session.Offset))
-	case m.Session.Protocol.NeedsNewSession(ev.Offset):
+	case m.Session.MustBeReplaced(ev.Offset):
 		left := m.releaseSession("")
 		m.removeAll(left)
 		m.sendNext()

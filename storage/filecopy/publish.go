@@ -26,6 +26,9 @@ type Target struct {
 
 	// InPlace writes to a file server without a temporary file.
 	InPlace bool
+	// Alternate selects the second of two temporary names on a file server. Consecutive attempts must differ in it:
+	// a server may execute an interrupted write late, which truncates its file.
+	Alternate bool
 	// NoMetadata drops the headers and the user metadata of the source.
 	NoMetadata bool
 	// HasAll is set by [Inherit] if the copy certainly gets all that its source has.
@@ -120,8 +123,12 @@ func (to *Target) upload() (*upload.Upload, error) {
 			SourcePin: request.Pin{Modified: to.Metadata.ModTime},
 		},
 	}
+	token := to.Token
+	if to.Alternate {
+		token += "b"
+	}
 	if !to.InPlace {
-		u.Session.URL = upload.PartialURL(destination, to.Token)
+		u.Session.URL = upload.PartialURL(destination, token)
 	}
 	return u, nil
 }

@@ -24,6 +24,8 @@ type entry struct {
 	listedDestination *content.Version
 	// maybeWritten is set if an earlier attempt may have written the destination or a temporary file.
 	maybeWritten bool
+	// alternate is [filecopy.Target.Alternate] for the next write.
+	alternate bool
 	// preview means that nothing may be changed.
 	preview bool
 }

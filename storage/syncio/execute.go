@@ -54,6 +54,7 @@ func (s *Syncer) execute(ctx context.Context, entries []syncs.Entry, hooks Hooks
 		if e := &entries[i]; selects(e) {
 			state := &entry{Entry: *e, pair: s.pair, guard: hooks.Guard, listed: e.Source, listedDestination: e.Destination, maybeWritten: hooks.Resumed}
 			state.Unrecorded = e.Unrecorded || hooks.Resumed
+			state.alternate = state.Unrecorded
 			all = append(all, selected{index: i, entry: state, attempt: begin(i, state)})
 			paths = append(paths, e.Path)
 		}

@@ -155,10 +155,19 @@ func (r *recovery) findRenamed(ctx context.Context) error {
 	return nil
 }
 
-// discard removes the temporary file that an interrupted write may have left. If a file server refuses
-// that, the file stays; listings ignore it.
+// discard removes the temporary files that interrupted writes may have left.
 func (p *pair) discard(ctx context.Context, path string) error {
-	err := filecopy.Discard(ctx, p.targetIn(p.destination, path))
+	to := p.targetIn(p.destination, path)
+	if err := p.discardOne(ctx, to); err != nil || !p.destination.Scheme.ServesFiles() {
+		return err
+	}
+	to.Alternate = true
+	return p.discardOne(ctx, to)
+}
+
+// discardOne removes one temporary file. If a file server refuses that, the file stays; listings ignore it.
+func (p *pair) discardOne(ctx context.Context, to filecopy.Target) error {
+	err := filecopy.Discard(ctx, to)
 	if err != nil && p.destination.Local == nil && filetree.IsRefused(err) {
 		return nil
 	}

@@ -47,6 +47,8 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 			}
 			to.Replace = true
 		}
+		to.Alternate = c.alternate
+		c.alternate = !c.alternate
 		info, err := filecopy.Publish(ctx, file, to)
 		c.noteWrite(err)
 		switch {
@@ -126,10 +128,10 @@ func (c *copier) lookAgain(ctx context.Context) error {
 	return nil
 }
 
-// isTruncated reports whether a file server has published less than it was sent. All attempts of a run share a
-// temporary file, which a late write of an earlier one may truncate after its check.
+// isTruncated reports whether a file server has published less than it was sent. The attempts of a run share two
+// temporary names, so a write that is two attempts late may truncate a file after its check.
 func (x *side) isTruncated(written content.Version, sent int64) bool {
-	hasSize := written.Size > 0 || (written.Size == 0 && x.Scheme.OverHTTP()) // SFTP may report 0 for no size
+	hasSize := written.Size > 0 || (written.Size == 0 && !x.Scheme.SSH) // SFTP may report 0 for no size
 	return x.Scheme.ServesFiles() && !x.inPlace && hasSize && written.Size < sent
 }
 

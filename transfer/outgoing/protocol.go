@@ -26,10 +26,9 @@ const (
 	// ProtocolRange sends ranges with PUT and Content-Range (RFC 9110, section
 	// 14.5).
 	ProtocolRange Protocol = "content-range"
-	// ProtocolSFTP, ProtocolFTP and ProtocolWebDAV follow from the URL; see [Protocol.WritesFiles].
-	ProtocolSFTP   Protocol = "sftp"
-	ProtocolFTP    Protocol = "ftp"
-	ProtocolWebDAV Protocol = "webdav"
+	// ProtocolSFTP and ProtocolFTP follow from the URL; see [Protocol.WritesFiles].
+	ProtocolSFTP Protocol = "sftp"
+	ProtocolFTP  Protocol = "ftp"
 )
 
 // Protocols are the protocols that users can choose, in the order they are shown.
@@ -52,10 +51,6 @@ func (p Protocol) HasSession() bool {
 // server's backend rather than chosen by the user, and its session is a temporary file on the
 // server.
 func (p Protocol) WritesFiles() bool { return p != "" && !slices.Contains(Protocols, p) }
-
-// NeedsNewSession reports whether an upload that would resume at offset must open a new session instead.
-// A WebDAV server may execute an interrupted PUT late, which would truncate the file of the next attempt.
-func (p Protocol) NeedsNewSession(offset int64) bool { return p == ProtocolWebDAV && offset == 0 }
 
 // AppendsName reports whether an upload into a folder goes to the URL of the file. Other protocols
 // send the name to the server.

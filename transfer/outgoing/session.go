@@ -67,6 +67,12 @@ func (s *Session) Has(number int) bool {
 	return found
 }
 
+// MustBeReplaced reports whether an upload that would resume at offset must open a new session instead. A write
+// from the start truncates the temporary file, and a server may execute an interrupted one during the next attempt.
+func (s *Session) MustBeReplaced(offset int64) bool {
+	return s.Protocol.WritesFiles() && s.URL != "" && offset == 0
+}
+
 // Leftovers returns the URLs that must be deleted on the server. They include abort, the abort URL
 // of a presigned upload, even if the transfer has never run, because the user created that upload.
 // The URL abort is omitted once the upload is removed, which leaves the session with a protocol but

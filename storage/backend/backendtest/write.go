@@ -102,7 +102,7 @@ func (s *sending) prepare(ctx context.Context) (*upload.Answer, *upload.Failure)
 		if f == nil {
 			s.Session.Offset = found.Offset
 		}
-		if f != nil || found.Answer != nil || !s.Session.Protocol.NeedsNewSession(found.Offset) {
+		if f != nil || found.Answer != nil || !s.Session.MustBeReplaced(found.Offset) {
 			return found.Answer, f
 		}
 		_ = s.Discard(ctx, &s.Upload, s.Session.URL) // the server may still hold a lock on the file
