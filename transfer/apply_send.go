@@ -150,15 +150,15 @@ func (m *machine) onSessionOpened(ev SessionOpened) {
 	if !m.running() {
 		return
 	}
+	if m.AwaitsSource() { // this has only checked the destination, and created nothing
+		m.openSource(false)
+		return
+	}
 	protocol := m.Session.Protocol
 	reason := m.Session.Reason
 	m.Session = ev.Session
 	m.Session.Protocol = protocol
 	m.Session.Reason = reason
-	if m.AwaitsSource() {
-		m.openSource(false)
-		return
-	}
 	m.persist()
 	m.send(m.Session.Offset)
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/sftp/sftptest"
 )
@@ -24,8 +25,8 @@ type lateWrite struct {
 	content        string
 
 	mu sync.Mutex
-	// failures is how many writes are still to fail.
-	failures int
+	// failures is how many writes are still to fail, and laterFailures how many after the late one.
+	failures, laterFailures int
 	// delayed is the temporary file of the first write.
 	delayed  string
 	executed bool
@@ -60,6 +61,7 @@ func (l *lateWrite) execute() {
 		return
 	}
 	l.executed = true
+	l.failures = l.laterFailures
 	if err := os.WriteFile(filepath.Join(l.served, l.delayed), nil, 0o600); err != nil {
 		l.t.Error(err)
 	}
@@ -120,7 +122,18 @@ func (l *lateWrite) serveSFTP() []string {
 	return []string{"sftp://bob:sesame@" + server.Addr + "/~/", "--host-key", ssh.FingerprintSHA256(server.HostKey)}
 }
 
+// deliver runs a command that must succeed and leave the whole file on the server.
+func (l *lateWrite) deliver(args ...string) {
+	l.t.Helper()
+	exit, out := runCommand(l.t, args...)
+	got, err := os.ReadFile(filepath.Join(l.served, "file"))
+	if exit != 0 || string(got) != l.content {
+		l.t.Errorf("exit code %d with %d bytes that begin with %.7q, %v: %s", exit, len(got), got, err, out)
+	}
+}
+
 func TestUploadSurvivesLateWrite(t *testing.T) {
+	speedtest.Slow(t)
 	for protocol, serve := range map[string]func(*lateWrite) []string{
 		"WebDAV": (*lateWrite).serveWebDAV,
 		"FTP":    (*lateWrite).serveFTP,
@@ -130,11 +143,7 @@ func TestUploadSurvivesLateWrite(t *testing.T) {
 			t.Run(protocol+" "+verb, func(t *testing.T) {
 				t.Parallel()
 				l := newLateWrite(t, 1)
-				exit, out := runCommand(t, append([]string{verb, l.source + source}, serve(l)...)...)
-				got, err := os.ReadFile(filepath.Join(l.served, "file"))
-				if exit != 0 || string(got) != l.content {
-					t.Errorf("exit code %d with %d bytes that begin with %.7q, %v: %s", exit, len(got), got, err, out)
-				}
+				l.deliver(append([]string{verb, l.source + source}, serve(l)...)...)
 				if !l.wasExecuted() {
 					t.Error("no write was late")
 				}
@@ -144,18 +153,76 @@ func TestUploadSurvivesLateWrite(t *testing.T) {
 }
 
 // The third write of a sync has the temporary name of the first.
-func TestSyncReportsVeryLateWrite(t *testing.T) {
+func TestSyncRepairsVeryLateWrite(t *testing.T) {
+	speedtest.Slow(t)
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	writeDated(t, filepath.Join(l.served, "file"), "older", time.Now().Add(-2*time.Hour))
-	args := append([]string{"sync", "--backup-suffix", ".bak", l.source + "/"}, l.serveWebDAV()...)
-	exit, out := runCommand(t, args...)
-	backup, _ := os.ReadFile(filepath.Join(l.served, "file.bak"))
-	if exit != 7 || !strings.Contains(out, "other content") || string(backup) != "older" {
-		t.Fatalf("exit code %d with the backup %.7q: %s", exit, backup, out)
+	l.deliver(append([]string{"sync", "--backup-suffix", ".bak", l.source + "/"}, l.serveWebDAV()...)...)
+	if backup, err := os.ReadFile(filepath.Join(l.served, "file.bak")); string(backup) != "older" {
+		t.Errorf("the backup is %.7q, %v", backup, err)
 	}
-	exit, out = runCommand(t, args...)
-	if got, err := os.ReadFile(filepath.Join(l.served, "file")); exit != 0 || string(got) != l.content {
-		t.Errorf("next run: exit code %d with %d bytes, %v: %s", exit, len(got), err, out)
+}
+
+func TestFailedRepairOfLateWriteKeepsBackup(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	l := newLateWrite(t, 2)
+	l.laterFailures = 1
+	writeDated(t, filepath.Join(l.served, "file"), "older", time.Now().Add(-2*time.Hour))
+	exit, out := runCommand(t, append([]string{"sync", "--backup-suffix", ".bak", l.source + "/"}, l.serveWebDAV()...)...)
+	if backup, err := os.ReadFile(filepath.Join(l.served, "file.bak")); exit != 7 || string(backup) != "older" {
+		t.Errorf("exit code %d with the backup %.7q, %v: %s", exit, backup, err, out)
 	}
+}
+
+// A short file at a name that was free may be that of another writer.
+func TestSyncReportsVeryLateWrite(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	l := newLateWrite(t, 2)
+	args := append([]string{"sync", l.source + "/"}, l.serveFTP()...)
+	if exit, out := runCommand(t, args...); exit != 7 || !strings.Contains(out, "other content") {
+		t.Fatalf("exit code %d: %s", exit, out)
+	}
+	l.deliver(args...)
+}
+
+// Many servers refuse removals, so a copy must not give up a temporary name without a cause.
+func TestCopyBetweenServersRemovesNothing(t *testing.T) {
+	t.Parallel()
+	l := newLateWrite(t, 0)
+	source := httptest.NewServer(http.FileServer(http.Dir(l.source)))
+	defer source.Close()
+	server := ftptest.New(t, l.served)
+	server.Refuse = func(command, argument string) string {
+		if command == "DELE" {
+			t.Errorf("%s is removed", argument)
+		}
+		return ""
+	}
+	l.deliver("cp", source.URL+"/file", "ftp://bob:sesame@"+server.Addr+"/")
+}
+
+// A late open cannot damage a file on OpenSSH, whatever its name.
+func TestOpenSSHIsNotAskedToTruncate(t *testing.T) {
+	t.Parallel()
+	l := newLateWrite(t, 0)
+	server := sftptest.New(t, l.served, nil)
+	server.LikeOpenSSH.Store(true)
+	server.OpenSSHExtensions.Store(true)
+	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type != "open" || !r.Writes {
+			serve()
+			return sftptest.OK
+		}
+		path := filepath.Join(l.served, filepath.Base(r.Path))
+		writeDated(t, path, "earlier", time.Now())
+		serve()
+		if got, err := os.ReadFile(path); string(got) != "earlier" {
+			t.Errorf("the open leaves %q, %v", got, err)
+		}
+		return sftptest.OK
+	})
+	l.deliver("sync", l.source+"/", "sftp://bob:sesame@"+server.Addr+"/~/", "--host-key", ssh.FingerprintSHA256(server.HostKey))
 }

@@ -13,6 +13,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
+var errTruncated = errors.New("the server has published less than it was sent")
+
 // write publishes a small file at the destination, and ends the entry.
 func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
 	if err := c.preparer.makeRoom(ctx); err != nil {
@@ -36,6 +38,8 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 	if c.Unrecorded {
 		resent = int64(len(file.Bytes()))
 	}
+	// A truncated copy is written again at once or not at all, because another attempt would make it the backup.
+	repairing := false
 	for {
 		if !to.Replace && c.learned.unconditional.Load() {
 			there, err := x.Stat(ctx, c.Path)
@@ -52,6 +56,8 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 		info, err := filecopy.Publish(ctx, file, to)
 		c.noteWrite(err)
 		switch {
+		case err != nil && repairing:
+			return exists
 		case errors.Is(err, storage.ErrUnsupported) && !to.Replace && x.Local == nil:
 			c.learned.unconditional.Store(true)
 			continue
@@ -60,7 +66,14 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 		case err != nil:
 			return to.Explain(err)
 		}
-		return c.published(ctx, read, info, resent)
+		err = c.published(ctx, read, info, resent)
+		if !errors.Is(err, errTruncated) {
+			return err
+		}
+		if repairing || c.Destination == nil { // a short file at a free name may be that of another writer
+			return exists
+		}
+		repairing = true
 	}
 }
 
@@ -84,8 +97,7 @@ func (c *copier) published(ctx context.Context, read filetree.Digest, info backe
 			return err
 		}
 		if x.isTruncated(written, resent) {
-			// With this code the content is compared, and no further attempt overwrites a backup.
-			return errcode.Errorf(errcode.DestExists, "the server has %d bytes, %d were sent", written.Size, resent)
+			return errTruncated
 		}
 		c.succeed(read, written)
 	case doubtful && c.rules.RemoveSource:
@@ -129,7 +141,7 @@ func (c *copier) lookAgain(ctx context.Context) error {
 }
 
 // isTruncated reports whether a file server has published less than it was sent. The attempts of a run share two
-// temporary names, so a write that is two attempts late may truncate a file after its check.
+// temporary names, so a late write may still truncate a file after its check.
 func (x *side) isTruncated(written content.Version, sent int64) bool {
 	hasSize := written.Size > 0 || (written.Size == 0 && !x.Scheme.SSH) // SFTP may report 0 for no size
 	return x.Scheme.ServesFiles() && !x.inPlace && hasSize && written.Size < sent

@@ -217,7 +217,12 @@ func (w *writer) open() error {
 func (w *writer) openFile(r caller) (stat *call, err error) {
 	flags := uint32(openWrite)
 	if w.Offset == 0 {
-		flags |= openCreate | openTruncate
+		flags |= openCreate
+	}
+	// A late open must not truncate the temporary file of a later attempt; the size reveals a longer leftover.
+	// Servers other than OpenSSH may refuse to write without the flag.
+	if w.Offset == 0 && (w.inPlace() || !w.user.openSSH) {
+		flags |= openTruncate
 	}
 	if w.Exclusive {
 		flags |= openExclusive
