@@ -71,3 +71,22 @@ func TestGetWatches(t *testing.T) {
 		}
 	}
 }
+
+// TestGetWatchesManyChanges lets the race detector see a watch that prepares a change while the last one is written.
+func TestGetWatchesManyChanges(t *testing.T) {
+	const changes = 100
+	a := startAPI(t, nil)
+	a.post(t, "CreateTransfer", `{"transfer":{"id":"t1","source":{"url":"https://example.com/f"},"destination":{"url":"file:///srv/f"}}}`)
+	snap, err := a.engine.Get(t.Context(), "t1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.engine.changes = make(chan *record.Snapshot, changes)
+	for range changes {
+		a.engine.changes <- snap
+	}
+	close(a.engine.changes)
+	if _, body := a.read(t, "/v1/transfers/t1?watch"); strings.Count(body, "\n") != changes {
+		t.Errorf("got %d lines, want %d", strings.Count(body, "\n"), changes)
+	}
+}

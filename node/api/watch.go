@@ -21,22 +21,25 @@ const maxWatched = 10000
 // WatchTransfers streams transfers as they change, until all that were named
 // are terminal or the node stops.
 func (s *service) WatchTransfers(ctx context.Context, req *connect.Request[pb.WatchTransfersRequest], stream *connect.ServerStream[pb.WatchTransfersResponse]) error {
-	return s.follow(ctx, req.Msg, stream.Send)
+	return s.follow(ctx, req.Msg, func(res *pb.WatchTransfersResponse, more bool) error {
+		apigate.HoldFlush(ctx, more)
+		return stream.Send(res)
+	})
 }
 
 // Follow implements [rest.Transfers].
 func (s *service) Follow(ctx context.Context, ids []string, send func(*pb.WatchTransfersResponse) error) error {
-	return s.follow(ctx, &pb.WatchTransfersRequest{Ids: ids}, send)
+	return s.follow(ctx, &pb.WatchTransfersRequest{Ids: ids}, func(res *pb.WatchTransfersResponse, _ bool) error { return send(res) })
 }
 
 // follow sends the changes of the watched transfers. It sends nil first, so that the client learns
-// immediately that it is connected.
-func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, send func(*pb.WatchTransfersResponse) error) error {
+// immediately that it is connected. The argument more of send means that another change follows at once.
+func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, send func(res *pb.WatchTransfersResponse, more bool) error) error {
 	ids, e := watched(ctx, req.GetIds())
 	if e != nil {
 		return e
 	}
-	if err := send(nil); err != nil {
+	if err := send(nil, false); err != nil {
 		return err
 	}
 	watch := s.engine.Watch(ids)
@@ -61,8 +64,7 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 			res := &pb.WatchTransfersResponse{Transfer: toMessage(snap)}
 			res.AddedRanges, res.Restarted = seen.since(res.GetTransfer())
 			snap = watch.Poll()
-			apigate.HoldFlush(ctx, snap != nil)
-			if err := send(res); err != nil {
+			if err := send(res, snap != nil); err != nil {
 				return err
 			}
 		}

@@ -53,6 +53,7 @@ func WantStatus(ctx context.Context, status int) {
 }
 
 // HoldFlush sets whether the next messages of a stream may stay in the buffer, because more follow at once.
+// Only the goroutine that writes the response may call it.
 func HoldFlush(ctx context.Context, hold bool) {
 	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		sw.held = hold
