@@ -95,14 +95,14 @@ func (f *fetcher) spareWorkers() int {
 	return spareConnections
 }
 
-// stopNewest stops the newest connection that no reader waits for, once it has stored its bytes. It
-// does nothing if a connection is already stopping.
-func (f *fetcher) stopNewest() {
+// stopNewest stops the newest connection that no reader waits for, once it has stored its bytes, unless
+// a connection is already stopping. It returns the one that stops, or nil.
+func (f *fetcher) stopNewest() *worker {
 	var newest *worker
 	for _, w := range f.workers {
 		switch {
 		case w.retired.Load():
-			return
+			return w
 		case w.wanted.Load() < 0 && (newest == nil || w.id > newest.id):
 			newest = w
 		}
@@ -111,6 +111,7 @@ func (f *fetcher) stopNewest() {
 		newest.retired.Store(true)
 		newest.expedite()
 	}
+	return newest
 }
 
 // target returns how many connections there should be.

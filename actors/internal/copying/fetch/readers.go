@@ -223,7 +223,9 @@ func (f *fetcher) isComing(offset int64) bool {
 // stopped.
 func (f *fetcher) fetchFrom(offset int64) {
 	if len(f.workers) >= f.maxWorkers() {
-		f.stopNewest()
+		if w := f.stopNewest(); w != nil {
+			w.displaced.Store(true)
+		}
 	}
 	switch {
 	case f.ended || !f.Gen.Resumable || offset >= f.Gen.Plan.Size || f.run.ctx.Err() != nil || f.run.finishing.Load() || (time.Now().Before(f.coolUntil) && len(f.workers) > 0):

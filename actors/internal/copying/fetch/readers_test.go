@@ -87,11 +87,12 @@ func TestReadersComeFirst(t *testing.T) {
 				}
 				r.cfg.Readers.Leave("a", "r")
 				slices.Sort(took)
+				const oneRead = 8 << 10 * time.Second / testRate
 				most := latency * 13 / 10
 				if connections > 0 {
-					most += 8 << 10 * time.Second / testRate // until another connection has ended, which reads so much at a time
+					most += oneRead // until another connection has ended
 				}
-				if took[20] > most || took[39] > 3*latency {
+				if took[20] > most || took[39] > most+oneRead {
 					t.Errorf("the first byte took %v, %v at most", took[20], took[39])
 				}
 				<-ended

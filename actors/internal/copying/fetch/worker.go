@@ -62,6 +62,8 @@ type worker struct {
 	at, wanted atomic.Int64
 	unflushed  int64
 	retired    atomic.Bool
+	// displaced means that a reader waits for the retired worker to exit, so it does not complete its part.
+	displaced atomic.Bool
 	// urgent is signaled to give the worker's current bytes precedence at the rate limiter.
 	urgent chan struct{}
 }
@@ -377,7 +379,7 @@ func (w *worker) isDue() bool {
 	}
 	_, size := w.Gen.Plan.Part(w.part)
 	enough := max(minStored, size/maxSteps)
-	leaves := w.retired.Load() && !w.completesSoon()
+	leaves := w.retired.Load() && (w.displaced.Load() || !w.completesSoon())
 	return w.run.finishing.Load() || leaves || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
 }
 
