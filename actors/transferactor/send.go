@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io/fs"
+	"log/slog"
 	"path"
 	"slices"
 	"strings"
@@ -166,13 +167,19 @@ func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcod
 	}
 	uploads, unable := t.cfg.Stores.UploadsOf(&t.state.Spec, url)
 	u.Session = outgoing.Session{Protocol: outgoing.Protocol(e.Upload.Name), URL: e.Upload.ID}
+	ended := t.state.Phase.Terminal()
 	return func(c context.Context) *errcode.Error {
 		if unable != nil {
 			return unable
 		}
 		c, cancel := context.WithTimeout(hostgate.Urgent(c), discardTimeout)
 		defer cancel()
-		return uploads.Discard(c, &u, e.Upload.ID)
+		err := uploads.Discard(c, &u, e.Upload.ID)
+		if err != nil && ended && u.Session.Protocol.WritesFiles() {
+			t.cfg.Logger.WarnContext(c, "a temporary file could not be removed", slog.String("transfer", t.ID),
+				slog.String("file", place.FileName(e.Upload.ID)), slog.Any("error", err))
+		}
+		return err
 	}
 }
 

@@ -27,6 +27,8 @@ type lateWrite struct {
 	mu sync.Mutex
 	// failures is how many writes are still to fail, and laterFailures how many after the late one.
 	failures, laterFailures int
+	// failedReads is how many reads fail after those writes.
+	failedReads int
 	// delayed is the temporary file of the first write.
 	delayed  string
 	executed bool
@@ -50,6 +52,17 @@ func (l *lateWrite) fails(path string) bool {
 	if l.delayed == "" {
 		l.delayed = name
 	}
+	return true
+}
+
+// failsRead reports whether a read must fail.
+func (l *lateWrite) failsRead() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.executed || l.failures > 0 || l.failedReads == 0 {
+		return false
+	}
+	l.failedReads--
 	return true
 }
 
@@ -77,7 +90,7 @@ func (l *lateWrite) wasExecuted() bool {
 func (l *lateWrite) serveWebDAV() []string {
 	handler := &webdav.Handler{FileSystem: webdav.Dir(l.served), LockSystem: webdav.NewMemLS()}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPut && l.fails(r.URL.Path) {
+		if (r.Method == http.MethodPut && l.fails(r.URL.Path)) || (r.Method == http.MethodGet && l.failsRead()) {
 			w.WriteHeader(http.StatusGatewayTimeout)
 			return
 		}
@@ -169,6 +182,7 @@ func TestFailedRepairOfLateWriteKeepsBackup(t *testing.T) {
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	l.laterFailures = 1
+	l.failedReads = 1
 	writeDated(t, filepath.Join(l.served, "file"), "older", time.Now().Add(-2*time.Hour))
 	exit, out := runCommand(t, append([]string{"sync", "--backup-suffix", ".bak", l.source + "/"}, l.serveWebDAV()...)...)
 	if backup, err := os.ReadFile(filepath.Join(l.served, "file.bak")); exit != 7 || string(backup) != "older" {
@@ -182,10 +196,33 @@ func TestSyncReportsVeryLateWrite(t *testing.T) {
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	args := append([]string{"sync", l.source + "/"}, l.serveFTP()...)
-	if exit, out := runCommand(t, args...); exit != 7 || !strings.Contains(out, "other content") {
+	if exit, out := runCommand(t, args...); exit != 7 || !strings.Contains(out, "remove the file there") {
 		t.Fatalf("exit code %d: %s", exit, out)
 	}
 	l.deliver(args...)
+}
+
+func TestUploadLogsTheTemporaryFileThatStays(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	l := newLateWrite(t, 1)
+	handler := &webdav.Handler{FileSystem: webdav.Dir(l.served), LockSystem: webdav.NewMemLS()}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == http.MethodDelete:
+			w.WriteHeader(http.StatusForbidden)
+		case r.Method == http.MethodPut && l.fails(r.URL.Path):
+			handler.ServeHTTP(httptest.NewRecorder(), r)
+			w.WriteHeader(http.StatusGatewayTimeout)
+		default:
+			handler.ServeHTTP(w, r)
+		}
+	}))
+	defer server.Close()
+	exit, out := runCommand(t, "put", "--log-level", "warn", l.source+"/file", "webdav://"+server.Listener.Addr().String()+"/")
+	if exit != 0 || !strings.Contains(out, "could not be removed") || !strings.Contains(out, ".godwit-part") {
+		t.Errorf("exit code %d: %s", exit, out)
+	}
 }
 
 // Many servers refuse removals, so a copy must not give up a temporary name without a cause.

@@ -79,7 +79,10 @@ func (c *copier) copy(ctx context.Context) error {
 	c.noteAttributes(&source.File)
 	read := filetree.Digest{Version: source.Version, CRC64: file.CRC64()}
 	err = c.write(ctx, file, read, source.Metadata())
-	if err != nil && backend.AsError(err).Code == errcode.DestExists {
+	switch {
+	case errors.Is(err, errTruncated):
+		return leftTruncated()
+	case err != nil && backend.AsError(err).Code == errcode.DestExists:
 		c.keptAll = false
 		err = c.verifier.existing(ctx, read)
 	}

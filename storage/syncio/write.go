@@ -15,6 +15,12 @@ import (
 
 var errTruncated = errors.New("the server has published less than it was sent")
 
+// leftTruncated returns the error for a truncated copy that stays. Its code ends the attempts of the run, because the
+// next one would make that copy the backup.
+func leftTruncated() error {
+	return errcode.Errorf(errcode.DestExists, "%v; remove the file there before the next run, which might keep it or back it up", errTruncated)
+}
+
 // write publishes a small file at the destination, and ends the entry.
 func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
 	if err := c.preparer.makeRoom(ctx); err != nil {
@@ -38,7 +44,7 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 	if c.Unrecorded {
 		resent = int64(len(file.Bytes()))
 	}
-	// A truncated copy is written again at once or not at all, because another attempt would make it the backup.
+	// A truncated copy is written again at once or not at all.
 	repairing := false
 	for {
 		if !to.Replace && c.learned.unconditional.Load() {
@@ -57,7 +63,7 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 		c.noteWrite(err)
 		switch {
 		case err != nil && repairing:
-			return exists
+			return errTruncated
 		case errors.Is(err, storage.ErrUnsupported) && !to.Replace && x.Local == nil:
 			c.learned.unconditional.Store(true)
 			continue
@@ -71,7 +77,7 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 			return err
 		}
 		if repairing || c.Destination == nil { // a short file at a free name may be that of another writer
-			return exists
+			return errTruncated
 		}
 		repairing = true
 	}
