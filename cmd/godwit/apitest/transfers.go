@@ -75,6 +75,17 @@ func (s *Transfers) ListTransfers(_ context.Context, r *connect.Request[pb.ListT
 	return connect.NewResponse(list), nil
 }
 
+// WatchTransfers sends the state of one transfer. If the transfer has the label "next", it then changes to that status.
+func (s *Transfers) WatchTransfers(_ context.Context, r *connect.Request[pb.WatchTransfersRequest], out *connect.ServerStream[pb.WatchTransfersResponse]) error {
+	t := s.ByID[r.Msg.GetIds()[0]]
+	next := t.GetLabels()["next"]
+	if err := out.Send(&pb.WatchTransfersResponse{Transfer: t}); err != nil || next == "" {
+		return err
+	}
+	t.Status = pb.Transfer_Status(pb.Transfer_Status_value[next])
+	return out.Send(&pb.WatchTransfersResponse{Transfer: t})
+}
+
 // GetTransfer returns the transfer, which must exist.
 func (s *Transfers) GetTransfer(_ context.Context, r *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
 	return connect.NewResponse(s.ByID[r.Msg.GetId()]), nil
@@ -89,6 +100,11 @@ func (s *Transfers) set(verb, id string, status pb.Transfer_Status) (*connect.Re
 // ResumeTransfer queues the transfer.
 func (s *Transfers) ResumeTransfer(_ context.Context, r *connect.Request[pb.ResumeTransferRequest]) (*connect.Response[pb.Transfer], error) {
 	return s.set("resume", r.Msg.GetId(), pb.Transfer_QUEUED)
+}
+
+// PauseTransfer pauses the transfer.
+func (s *Transfers) PauseTransfer(_ context.Context, r *connect.Request[pb.PauseTransferRequest]) (*connect.Response[pb.Transfer], error) {
+	return s.set("pause", r.Msg.GetId(), pb.Transfer_PAUSED)
 }
 
 // RetryTransfer queues the transfer.

@@ -23,6 +23,10 @@ import (
 // command that is repeated this often is stuck in a loop.
 const maxSeries = 1000
 
+// busyRetries is how often a command looks again at a download that writes to its destination. One that was left
+// unfinished may publish twice: see settle.
+const busyRetries = 2
+
 // step is the action that a command takes when a transfer with its id already exists.
 type step int
 
@@ -136,8 +140,8 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	}
 	if q.derivedID && want.GetDirection() != pb.Transfer_UPLOAD {
 		found, err := q.acquireDownload(ctx, want)
-		if q.last != nil && client.CodeOf(err) == string(errcode.DestBusy) {
-			uncached := *q // another command has begun one since they were listed
+		for i := 0; i < busyRetries && err != nil && cli.Describe(err).GetCode() == string(errcode.DestBusy); i++ {
+			uncached := *q // a download has begun since they were listed, or has just stopped running
 			uncached.last = nil
 			found, err = uncached.acquireDownload(ctx, want)
 		}

@@ -54,6 +54,11 @@ func TestAcquire(t *testing.T) {
 	completed := func(id string, labels map[string]string, p *pb.Progress) *pb.Transfer {
 		return &pb.Transfer{Id: id, Status: pb.Transfer_COMPLETED, Labels: labels, Progress: p}
 	}
+	unasked := &pb.Transfer{Id: "u", Status: pb.Transfer_RUNNING, PauseReasons: []pb.Transfer_PauseReason{pb.Transfer_SYSTEM_POLICY}}
+	publishing := func(next string) []*pb.Transfer {
+		all := &pb.Progress{BytesDone: 10, BytesTotal: new(int64(10))}
+		return []*pb.Transfer{{Id: "u", Status: pb.Transfer_RUNNING, Labels: map[string]string{"next": next}, Progress: all}}
+	}
 	for name, c := range map[string]struct {
 		existing []*pb.Transfer
 		method   string
@@ -74,6 +79,9 @@ func TestAcquire(t *testing.T) {
 		"canceled twice":                 {existing: []*pb.Transfer{{Id: "t", Status: 6}, {Id: "t-2", Status: 6}}, wantLog: "create t-3", wantID: "t-3"},
 		"canceled, id given":             {existing: []*pb.Transfer{{Id: "t", Status: 6}}, fixedID: true, wantCode: "id.conflict"},
 		"live with other options":        {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_RUNNING}}, method: "POST", wantCode: "dest.busy"},
+		"it runs unasked":                {existing: []*pb.Transfer{unasked}, method: "POST", wantLog: "pause u, replace u, resume u", wantID: "u"},
+		"its publication fails":          {existing: publishing("QUEUED"), method: "POST", wantLog: "replace u", wantID: "u"},
+		"its publication succeeds":       {existing: publishing("COMPLETED"), method: "POST", wantLog: "create t", wantID: "t"},
 		"failed with other options":      {existing: []*pb.Transfer{{Id: "t", Status: pb.Transfer_FAILED}}, method: "POST", wantLog: "replace t, retry t", wantID: "t"},
 		"another URL, paused":            {existing: []*pb.Transfer{{Id: "u", Status: pb.Transfer_PAUSED}}, method: "POST", wantLog: "replace u, resume u", wantID: "u"},
 		"another URL, complete":          {existing: []*pb.Transfer{completed("u", kept, ten)}, wantLog: "create t", wantID: "t"},

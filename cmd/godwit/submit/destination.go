@@ -6,6 +6,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,6 +18,9 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
+
+// settleTimeout is how long a command waits for an earlier download to publish its file.
+const settleTimeout = 10 * time.Second
 
 // acquireDownload resumes the last download to the same destination even if its options differ, for
 // example because a signed URL was renewed, a token replaced or a host corrected. If there is
@@ -129,6 +133,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	same.Id = last.GetId()
 	t, err := q.whileBusy(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
 	if client.CodeOf(err) == string(errcode.State) {
+		q.settle(ctx, last)
 		return acquired{}, false, &cli.Error{
 			Code:    string(errcode.DestBusy),
 			Err:     err,
@@ -142,6 +147,24 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	found, over, err = q.runStep(ctx, t, true)
 	found.restarts = last.GetProgress().GetRestarts()
 	return found, over, err
+}
+
+// settle lets a running download come to rest if it is about to end, or if no command has asked it to run. A download
+// whose command was stopped while it published its file does that as soon as any request reaches it, and starts
+// over if its content was only in memory.
+func (q *acquirer) settle(ctx context.Context, last *pb.Transfer) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	for t, err := range q.session.Watch(ctx, last.GetId()) {
+		p := t.GetProgress()
+		hasAll := p != nil && p.BytesTotal != nil && p.GetBytesDone() == p.GetBytesTotal()
+		if err != nil || t.GetStatus() != pb.Transfer_RUNNING || !hasAll {
+			break
+		}
+	}
+	if session.Unattended(last) {
+		_, _ = q.session.Pause(ctx, last.GetId()) // the caller's next attempt meets the cause of a failure
+	}
 }
 
 // create creates a transfer with the next free id of its series. last is the latest transfer with
