@@ -7,7 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"godwit/internal/speedtest"
 )
 
 // TestLongListReportsItsExceptions has enough files for brief states, which must hide nothing.
@@ -35,5 +38,49 @@ func TestLongListReportsItsExceptions(t *testing.T) {
 				t.Errorf("the output lacks %q:\n%s", want, out)
 			}
 		}
+	}
+}
+
+func TestListWithOneDestinationBehindLink(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.URL.Path) }))
+	defer server.Close()
+	folder := t.TempDir()
+	writeFiles(t, folder, map[string]string{
+		"v1/other":  "",
+		"different": server.URL + "/a\tv1/new/x.bin\n" + server.URL + "/b\tlatest/new/x.bin\n",
+		"distinct":  server.URL + "/a\tv1/new/x.bin\n" + server.URL + "/b\tlatest/new/y.bin\n",
+	})
+	if err := os.Symlink("v1", filepath.Join(folder, "latest")); err != nil {
+		t.Fatal(err)
+	}
+	get := func(list string) (int, string) {
+		return runCommand(t, "get", "--if-exists", "overwrite", "-i", filepath.Join(folder, list), folder+"/")
+	}
+	if exit, out := get("different"); exit != 2 || !strings.Contains(out, "lines 1 and 2 have the same destination") {
+		t.Errorf("exit code %d: %s", exit, out)
+	}
+	if exit, out := get("distinct"); exit != 0 {
+		t.Errorf("exit code %d: %s", exit, out)
+	}
+}
+
+func TestListOnBusyServer(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/list.txt" && requests.Add(1) <= 2 {
+			w.WriteHeader(http.StatusTooManyRequests)
+			return
+		}
+		_, _ = io.WriteString(w, "http://"+r.Host+"/file\n")
+	}))
+	defer server.Close()
+	args := []string{"get", "-i", server.URL + "/list.txt", t.TempDir() + "/"}
+	if exit, out := runCommand(t, append(args, "--retries", "0")...); exit != 1 {
+		t.Errorf("without retries: exit code %d: %s", exit, out)
+	}
+	if exit, out := runCommand(t, args...); exit != 0 || !strings.Contains(out, "list.txt waits") {
+		t.Errorf("exit code %d: %s", exit, out)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -46,7 +47,11 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 	template.BodySource = nil
 	template.Mirrors = nil
 	template.ExpectedSize = nil
-	found, err := s.InspectSource(ctx, template, &pb.InspectSourceRequest{ReadBytes: maxDocument})
+	found, err := submit.InspectWhileBusy(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: maxDocument}, func(line string) {
+		if !d.Quiet.Quiet {
+			d.App.Warn(line)
+		}
+	})
 	if len(found.GetContent()) >= maxDocument {
 		return nil, cli.Usagef("%s has %s or more; download it first, and name the file", cli.Printable(place.FileName(at)), cli.HumanBytes(maxDocument))
 	}

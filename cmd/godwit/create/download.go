@@ -124,7 +124,6 @@ func (dl *downloader) distinct(all []*file) ([]*file, error) {
 	writers := make(map[string]*file, len(all))
 	kept := make([]*file, 0, len(all))
 	for _, f := range all {
-		to := f.request.Destination
 		key := f.destinationKey()
 		if f.nameless { // its destination is not final
 			key += "\n" + f.request.ID
@@ -134,20 +133,24 @@ func (dl *downloader) distinct(all []*file) ([]*file, error) {
 			writers[key] = f
 			kept = append(kept, f)
 		case first.request.ID != f.request.ID:
-			what := "lines"
-			how := "add a tab and another name to one of the lines"
-			if dl.input == "" {
-				what = "URLs"
-				how = "get them one by one, with a DEST"
-			}
-			return nil, cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, f.entry.Line, cli.ShownPlace(to), how)
+			return nil, dl.errSameDestination(first, f)
 		default:
 			if err := dl.merge(first, f); err != nil {
 				return nil, err
 			}
 		}
 	}
-	return kept, nil
+	return kept, dl.checkLinkedFolders(kept)
+}
+
+func (dl *downloader) errSameDestination(first, second *file) error {
+	what := "lines"
+	how := "add a tab and another name to one of the lines"
+	if dl.input == "" {
+		what = "URLs"
+		how = "get them one by one, with a DEST"
+	}
+	return cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, second.entry.Line, cli.ShownPlace(second.request.Destination), how)
 }
 
 // merge adds the checks of a repeated entry to the first one.

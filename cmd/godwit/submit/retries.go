@@ -9,6 +9,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -35,6 +36,19 @@ func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries f
 		err = context.Cause(ctx)
 	}
 	return withReason(err, want, why)
+}
+
+// InspectWhileBusy inspects the source of a transfer, and repeats that while its server is busy. note prints the waits.
+func InspectWhileBusy(
+	ctx context.Context, s *session.Session, want *pb.Transfer, req *pb.InspectSourceRequest, note func(line string),
+) (found *pb.InspectSourceResponse, err error) {
+	q := acquirer{session: s, note: note}
+	named := &pb.Transfer{Destination: want.GetSource(), Retries: want.Retries} // messages name the source
+	err = q.withRetries(ctx, named, isBusy, func() (err error) {
+		found, err = s.InspectSource(ctx, want, req)
+		return err
+	})
+	return found, err
 }
 
 func isTemporary(e *client.Error) bool { return errcode.Code(e.Code).Retryable() }

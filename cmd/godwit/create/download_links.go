@@ -1,0 +1,52 @@
+package create
+
+import (
+	"path/filepath"
+	"strings"
+
+	"godwit/transfer/place"
+)
+
+// checkLinkedFolders refuses downloads of different URLs that a symbolic link to a folder leads to one local file.
+func (dl *downloader) checkLinkedFolders(all []*file) error {
+	if !dl.local() {
+		return nil
+	}
+	resolved := map[string]string{}
+	names := map[string]int{}
+	for _, f := range all {
+		folder, _ := place.ParentURL(f.request.Destination)
+		if _, known := resolved[folder]; known {
+			continue
+		}
+		if path, isLocal := place.FilePath(folder); isLocal {
+			resolved[folder] = resolveExisting(path)
+			names[resolved[folder]]++
+		}
+	}
+	writers := map[[2]string]*file{}
+	for _, f := range all {
+		folder, _ := place.ParentURL(f.request.Destination)
+		if f.nameless || names[resolved[folder]] < 2 {
+			continue
+		}
+		key := [2]string{resolved[folder], strings.TrimPrefix(f.request.Destination, folder)}
+		if first := writers[key]; first != nil && first.request.Source != f.request.Source {
+			return dl.errSameDestination(first, f)
+		}
+		writers[key] = f
+	}
+	return nil
+}
+
+// resolveExisting resolves the symbolic links in the part of an absolute path that exists.
+func resolveExisting(path string) string {
+	path = filepath.Clean(path)
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolveExisting(parent), filepath.Base(path))
+	}
+	return path
+}
