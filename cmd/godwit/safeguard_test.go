@@ -33,6 +33,30 @@ func TestValueThatLooksLikeAFlag(t *testing.T) {
 	))
 }
 
+func TestFlagWithTypographicDash(t *testing.T) {
+	playSituations(t, slices.Concat(
+		refused("a/x=1", "write --dry-run", "rm -r a --yes —dry-run", "mv a/x –dry-run", "rm a/x ––dry-run=true"),
+		refused("a/x=1", "write -r", "rm a/x –r"),
+		[]situation{{name: "files with such names", before: "a=1 —yes=2 —other=3", commands: "rm ./—yes —other", after: "a=1"}},
+	))
+}
+
+func TestPatternThatTheShellHasExpanded(t *testing.T) {
+	const before = "logs/old=1 raw1/f=2 raw2/f=3 a.tmp=4 b.tmp=5"
+	playSituations(t, slices.Concat(
+		refused(before, "Quote the pattern",
+			"rm -r --yes . --exclude raw1 raw2",
+			"rm -r --yes --exclude a.tmp b.tmp logs",
+			"rm -r --yes logs --include raw1/ raw2/",
+			"mv -r logs c --exclude raw1 raw2"),
+		refused(before, "this is a file", "rm -r --yes logs b.tmp --exclude keep"),
+		[]situation{
+			{name: "with an equals sign", before: before, commands: "rm -r --yes logs --exclude=raw1 raw2", after: "logs/ raw1/f=2 raw2/ a.tmp=4 b.tmp=5"},
+			{name: "unrelated names", before: before, commands: "rm -r --yes --exclude raw1 logs raw2", after: "logs/ raw1/f=2 raw2/ a.tmp=4 b.tmp=5"},
+		},
+	))
+}
+
 func TestPatternThatCannotMatch(t *testing.T) {
 	speedtest.Slow(t)
 	const before = "logs/old=1 logs/keep/a=2 b/keep/c=3 list=logs/keep s3://one/logs/keep/a=4"

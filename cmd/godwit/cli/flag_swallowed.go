@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"unicode"
 
 	"github.com/spf13/pflag"
 )
@@ -69,6 +70,22 @@ func (a *App) checkSwallowed() error {
 			return a.swallowedError(s, isOwn)
 		case !s.attached: // in curl, -uann is common
 			a.Warn(s.cause(false) + "; " + s.remedy())
+		}
+	}
+	return nil
+}
+
+// checkDashes refuses a flag whose hyphens a word processor has replaced with a dash, because it would be taken for a file.
+func (a *App) checkDashes() error {
+	isDash := func(r rune) bool { return unicode.Is(unicode.Dash, r) }
+	for _, arg := range a.Command.Flags().Args() {
+		name, _, _ := strings.Cut(strings.TrimLeftFunc(arg, isDash), "=")
+		flag := "--" + name
+		if len(name) == 1 {
+			flag = "-" + name
+		}
+		if strings.IndexFunc(arg, isDash) == 0 && arg[0] != '-' && a.isOwnFlag(flag) {
+			return Usagef("an argument begins with a typographic dash; write %s for the flag, or ./ before the name of a file", flag)
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -98,7 +99,7 @@ func (a *App) CheckLookalikes(cmd *cobra.Command, invalid bool) error {
 	if err != nil {
 		return err
 	}
-	return a.checkSwallowed()
+	return cmp.Or(a.checkDashes(), a.checkSwallowed())
 }
 
 // namesNamespace reports whether the command line has a namespace other than that of the environment.

@@ -23,7 +23,6 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
-	"godwit/transfer/syncs"
 )
 
 // A request removes at most removalEntries entries, which have about removalBytes.
@@ -184,8 +183,8 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 			continue
 		}
 		// A refused login must not be repeated, half a listing is not what the user has asked for, and a
-		// mistaken pattern concerns all targets.
-		concernsAll := client.CodeOf(err) == string(errcode.Login) || cli.Describe(err).GetField() == syncs.PatternsField
+		// mistaken filter concerns all targets.
+		concernsAll := client.CodeOf(err) == string(errcode.Login) || client.CodeOf(err) == string(errcode.Filter)
 		if len(targets) == 1 || t.entries > 0 || ctx.Err() != nil || concernsAll {
 			return cli.WithLocation(err, t.shown())
 		}

@@ -2,6 +2,9 @@ package create
 
 import (
 	"context"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -31,6 +34,35 @@ func (g *safeguard) checkNotRoot(folder *pb.Endpoint) error {
 		return e
 	}
 	return nil
+}
+
+// checkNotExpanded refuses a pattern of rm or mv that the shell seems to have expanded, because its second match has
+// become one of the places in args.
+func (g *safeguard) checkNotExpanded(args []string) error {
+	hasSpare := (g.removes && len(args) > 1) || (g.moves && len(args) > 2)
+	for typed := g.App.Args; hasSpare && len(typed) > 2; typed = typed[1:] {
+		flag := typed[0]
+		if (flag == "--include" || flag == "--exclude") && slices.Contains(args, typed[2]) && matchOnePattern(typed[1], typed[2]) {
+			return cli.WithAdvice(
+				cli.Usagef("%s %s is followed by %s, as if the shell had expanded a pattern", flag, cli.ShownPath(typed[1]), cli.ShownPath(typed[2])),
+				"Quote the pattern. If the second name is a place, write "+flag+"=PATTERN.")
+		}
+	}
+	return nil
+}
+
+// matchOnePattern reports whether two paths exist in one local folder, and have the same extension or begin alike.
+func matchOnePattern(a, b string) bool {
+	const prefixLength = 2
+	_, errA := os.Lstat(a)
+	_, errB := os.Lstat(b)
+	if errA != nil || errB != nil || filepath.Dir(filepath.Clean(a)) != filepath.Dir(filepath.Clean(b)) {
+		return false
+	}
+	a = filepath.Base(a)
+	b = filepath.Base(b)
+	samePrefix := len(a) >= prefixLength && strings.HasPrefix(b, a[:prefixLength])
+	return samePrefix || (filepath.Ext(a) != "" && filepath.Ext(a) == filepath.Ext(b))
 }
 
 // checkFolderReadings refuses a sync that removes files if an argument has two readings. With --delete that
