@@ -76,11 +76,11 @@ func TestListOnBusyServer(t *testing.T) {
 		_, _ = io.WriteString(w, "http://"+r.Host+"/file\n")
 	}))
 	defer server.Close()
-	args := []string{"get", "-i", server.URL + "/list.txt", t.TempDir() + "/"}
+	args := []string{"get", "-i", server.URL + "/list.txt?sig=a/SECRET", t.TempDir() + "/"}
 	if exit, out := runCommand(t, append(args, "--retries", "0")...); exit != 1 {
 		t.Errorf("without retries: exit code %d: %s", exit, out)
 	}
-	if exit, out := runCommand(t, args...); exit != 0 || !strings.Contains(out, "list.txt waits") {
+	if exit, out := runCommand(t, args...); exit != 0 || !strings.Contains(out, "list.txt waits") || strings.Contains(out, "SECRET") {
 		t.Errorf("exit code %d: %s", exit, out)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -43,7 +44,8 @@ func InspectWhileBusy(
 	ctx context.Context, s *session.Session, want *pb.Transfer, req *pb.InspectSourceRequest, note func(line string),
 ) (found *pb.InspectSourceResponse, err error) {
 	q := acquirer{session: s, note: note}
-	named := &pb.Transfer{Destination: want.GetSource(), Retries: want.Retries} // messages name the source
+	name := place.FileName(want.GetSource().GetUrl()) // for messages, which must not show the query
+	named := &pb.Transfer{Destination: &pb.Endpoint{Url: name}, Retries: want.Retries}
 	err = q.withRetries(ctx, named, isBusy, func() (err error) {
 		found, err = s.InspectSource(ctx, want, req)
 		return err
