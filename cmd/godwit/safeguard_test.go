@@ -49,6 +49,9 @@ func TestPatternThatTheShellHasExpanded(t *testing.T) {
 			"rm -r --yes --exclude a.tmp b.tmp logs",
 			"rm -r --yes logs --include raw1/ raw2/",
 			"mv -r logs c --exclude raw1 raw2"),
+		refused("logs/old=1 .env=2 .git/HEAD=3 a/keep/f=4 b/keep/f=5", "Quote the pattern",
+			"rm -r --yes logs --exclude .env .git",
+			"rm -r --yes . --exclude a/keep b/keep"),
 		refused(before, "this is a file", "rm -r --yes logs b.tmp --exclude keep"),
 		[]situation{
 			{name: "with an equals sign", before: before, commands: "rm -r --yes logs --exclude=raw1 raw2", after: "logs/ raw1/f=2 raw2/ a.tmp=4 b.tmp=5"},

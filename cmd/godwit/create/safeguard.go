@@ -3,7 +3,6 @@ package create
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -51,18 +50,17 @@ func (g *safeguard) checkNotExpanded(args []string) error {
 	return nil
 }
 
-// matchOnePattern reports whether two paths exist in one local folder, and have the same extension or begin alike.
+// matchOnePattern reports whether two paths exist here, and begin or end alike.
 func matchOnePattern(a, b string) bool {
-	const prefixLength = 2
+	const suffixLength = 2 // many unrelated names end in one letter
 	_, errA := os.Lstat(a)
 	_, errB := os.Lstat(b)
-	if errA != nil || errB != nil || filepath.Dir(filepath.Clean(a)) != filepath.Dir(filepath.Clean(b)) {
+	if errA != nil || errB != nil {
 		return false
 	}
-	a = filepath.Base(a)
-	b = filepath.Base(b)
-	samePrefix := len(a) >= prefixLength && strings.HasPrefix(b, a[:prefixLength])
-	return samePrefix || (filepath.Ext(a) != "" && filepath.Ext(a) == filepath.Ext(b))
+	a = strings.TrimSuffix(a, "/")
+	suffix := a[max(len(a)-suffixLength, 0):]
+	return strings.HasPrefix(a, b[:1]) || strings.HasSuffix(strings.TrimSuffix(b, "/"), suffix)
 }
 
 // checkFolderReadings refuses a sync that removes files if an argument has two readings. With --delete that
