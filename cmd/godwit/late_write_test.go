@@ -196,7 +196,7 @@ func TestSyncReportsVeryLateWrite(t *testing.T) {
 	t.Parallel()
 	l := newLateWrite(t, 2)
 	args := append([]string{"sync", l.source + "/"}, l.serveFTP()...)
-	if exit, out := runCommand(t, args...); exit != 7 || !strings.Contains(out, "remove the file there") {
+	if exit, out := runCommand(t, args...); exit != 7 || !strings.Contains(out, "shorter than what was sent") {
 		t.Fatalf("exit code %d: %s", exit, out)
 	}
 	l.deliver(args...)

@@ -18,7 +18,8 @@ var errTruncated = errors.New("the server has published less than it was sent")
 // leftTruncated returns the error for a truncated copy that stays. Its code ends the attempts of the run, because the
 // next one would make that copy the backup.
 func leftTruncated() error {
-	return errcode.Errorf(errcode.DestExists, "%v; remove the file there before the next run, which might keep it or back it up", errTruncated)
+	return errcode.Errorf(errcode.DestExists, "the file on the server is shorter than what was sent; "+
+		"unless another program wrote it, remove it before the next run, which might keep it or back it up")
 }
 
 // write publishes a small file at the destination, and ends the entry.
