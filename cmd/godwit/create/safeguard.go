@@ -58,9 +58,11 @@ func matchOnePattern(a, b string) bool {
 	if errA != nil || errB != nil {
 		return false
 	}
-	a = strings.TrimSuffix(a, "/")
+	a = strings.Trim(a, "/") // /tmp is a usual pattern, and /srv a usual place
+	b = strings.Trim(b, "/")
+	prefix := a[:min(len(a), 1)]
 	suffix := a[max(len(a)-suffixLength, 0):]
-	return strings.HasPrefix(a, b[:1]) || strings.HasSuffix(strings.TrimSuffix(b, "/"), suffix)
+	return strings.HasPrefix(b, prefix) || strings.HasSuffix(b, suffix)
 }
 
 // checkFolderReadings refuses a sync that removes files if an argument has two readings. With --delete that
