@@ -177,7 +177,7 @@ func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcod
 		err := uploads.Discard(c, &u, e.Upload.ID)
 		if err != nil && ended && u.Session.Protocol.WritesFiles() {
 			t.cfg.Logger.WarnContext(c, "a temporary file could not be removed", slog.String("transfer", t.ID),
-				slog.String("file", place.FileName(e.Upload.ID)), slog.Any("error", err))
+				slog.String("file", path.Base(place.Of(e.Upload.ID).Path())), slog.Any("error", err))
 		}
 		return err
 	}
