@@ -11,7 +11,7 @@ import (
 )
 
 // LastRelease is the commit of the release that nodes are upgraded from.
-const LastRelease = "b47905e"
+const LastRelease = "443f0d7"
 
 // The commits of earlier releases, named for what they lack.
 const (
