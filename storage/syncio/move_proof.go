@@ -56,7 +56,7 @@ func (r *sourceRemover) prove(ctx context.Context, path string, verified bool) e
 	if err := filemove.Prove(ctx, source); err != nil {
 		return err
 	}
-	was.Proven = true
+	was.MarkProven()
 	r.Synced = &was
 	return nil
 }

@@ -38,8 +38,7 @@ func (r *sourceRemover) removeSource(ctx context.Context) error {
 	case err != nil:
 		return err
 	default:
-		r.Action = syncs.NoAction
-		r.Removed = true
+		r.EndRemoved()
 	}
 	return nil
 }
@@ -63,11 +62,10 @@ func (r *sourceRemover) keepSource(ctx context.Context) error {
 
 // checkCopy reports whether the copy is still there, or is the recipient's by now.
 func (r *sourceRemover) checkCopy(ctx context.Context, path string) (intact bool, err error) {
-	was := *r.Synced
-	collectable := r.rules.Collectable(&r.Entry)
-	if collectable && was.Proven && !r.ArrivedIn(r.rules.Run) {
+	if !r.rules.MustLookAtCopy(&r.Entry) {
 		return true, nil
 	}
+	collectable := r.rules.Collectable(&r.Entry)
 	now, err := r.destination.Stat(ctx, path)
 	if err != nil || now == nil {
 		return collectable, err
@@ -77,9 +75,11 @@ func (r *sourceRemover) checkCopy(ctx context.Context, path string) (intact bool
 			return false, err
 		}
 	}
-	same := was.Destination.Compare(now) != content.Unequal
-	if now.Kind != content.Regular || was.Source.Kind != content.Regular || (same && was.Proven && r.ArrivedIn(r.rules.Run)) {
-		return same, nil
+	if now.Kind != content.Regular || r.Synced.Source.Kind != content.Regular {
+		return r.Synced.Destination.Compare(now) != content.Unequal, nil
+	}
+	if !r.rules.MustProveCopy(&r.Entry, now) {
+		return true, nil
 	}
 	switch err := r.prove(ctx, path, false); {
 	case errors.Is(err, filemove.ErrCopyLost) && collectable:
@@ -105,7 +105,7 @@ func (r *sourceRemover) take(ctx context.Context, path string) error {
 	was := r.Synced
 	source := filemove.Copied{File: r.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
 	source.StaysAside = true
-	source.OnlyAside = r.Action != syncs.RemoveSource
+	source.OnlyAside = !r.IsRemoving()
 	if r.ArrivedIn(r.rules.Run) {
 		source.Version.Seen = r.rules.Started
 	}

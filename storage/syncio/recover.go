@@ -101,11 +101,11 @@ func (r *recovery) findOwnCopy(ctx context.Context) error {
 	}
 	if verdict == evidence.Equal {
 		r.succeed(filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
-		r.Synced.Proven = true
+		r.Synced.MarkProven()
 		return nil
 	}
 	r.succeed(filetree.Digest{Version: *r.Source, CRC64: c.Copy.CRC64}, *found)
-	r.Synced.Proven = true // the checksum is that of the copy
+	r.Synced.MarkProven() // the checksum is that of the copy
 	if !gone {
 		r.Outcome = syncs.Unstable
 	}

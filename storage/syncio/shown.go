@@ -15,7 +15,7 @@ func (e *entry) checkShown(ctx context.Context, shown syncs.Shown) error {
 	}
 	refusal := shown.Check(&e.Entry, e.rules.RemoveSource)
 	switch {
-	case refusal != nil && e.Action == syncs.RemoveSource: // the preview lacks a source that is gone already
+	case refusal != nil && e.IsRemoving(): // the preview lacks a source that is gone already
 		if now, err := e.source.Stat(ctx, e.Path); err != nil || now == nil {
 			return err
 		}

@@ -181,7 +181,7 @@ func (v *verifier) confirm(ctx context.Context, c *comparison) error {
 	}
 	synced := v.rules.InSync(c.source, destination)
 	synced.CRC64, synced.HasCRC64 = c.CRC64()
-	synced.Proven = v.rules.RemoveSource
+	synced.MarkProven()
 	if synced.HasCRC64 && v.wasReplaced(synced.CRC64) {
 		v.Outcome = syncs.Changed
 	}
@@ -227,7 +227,7 @@ func (v *verifier) existing(ctx context.Context, source filetree.Digest) error {
 	}
 	if err == nil {
 		v.succeed(source, there)
-		v.Synced.Proven = v.rules.RemoveSource
+		v.Synced.MarkProven()
 	}
 	return err
 }

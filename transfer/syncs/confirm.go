@@ -1,7 +1,5 @@
 package syncs
 
-import "godwit/transfer/errcode"
-
 // CopyState is what a look at the copy of an arrival has shown.
 type CopyState uint8
 
@@ -34,7 +32,7 @@ func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Pa
 // Decide decides about the next entry, and reports whether it has changed it.
 func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	noRoom := c.Blocked || (c.OneEvent && c.size.isFull())
-	canWait := !c.LastRun && e.Action != RemoveSource // an interrupted removal may have succeeded
+	canWait := !c.LastRun && !e.IsRemoving() // an interrupted removal may have succeeded
 	switch {
 	case state == CopyLost:
 		e.LoseCopy()
@@ -47,21 +45,8 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 		return true
 	}
 	c.size.add(e.Path)
-	e.Synced = clone(e.Synced)
-	e.Synced.Announced = true
+	e.markAnnounced()
 	return true
-}
-
-// LoseCopy fails an arrival whose copy is gone or has changed. No event names it.
-func (e *Entry) LoseCopy() {
-	problem := "the source was kept, because its copy has since been removed or changed; the next run copies it again, " +
-		"unless --outbox says that a recipient collects the copies"
-	if e.Removed {
-		problem = "another program has removed the copy after the source was removed, and before an event named it; " +
-			"if a recipient collects the copies without waiting for events, pass --outbox"
-	}
-	e.Synced = nil
-	e.Fail(errcode.Errorf(errcode.NotRemoved, "%s", problem))
 }
 
 // leaveToNextRun turns an arrival into a copy that may have been written; see [planner.resumeMove].

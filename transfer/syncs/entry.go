@@ -155,6 +155,9 @@ func (e *Entry) IsInSync() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
 
+// hasOutcome reports whether the run has reached the outcome of the entry. Only a removal may still be pending.
+func (e *Entry) hasOutcome() bool { return e.Action == NoAction || e.IsRemoving() }
+
 // Blocked reports whether the entry has failed because another name of the destination is in its
 // way, such as a folder in place of the file or a name that differs only in case.
 func (e *Entry) Blocked() bool {

@@ -35,7 +35,7 @@ type PastRun struct {
 
 // ChangedIn reports whether a run has copied, deleted, removed or failed on the file.
 func (e *Entry) ChangedIn(run int64) bool {
-	if e.Action != NoAction && e.Action != RemoveSource {
+	if !e.hasOutcome() {
 		return false
 	}
 	switch e.OutcomeIn(run) {

@@ -15,65 +15,6 @@ func (s *Spec) handsOver() bool {
 	return s.RemoveSource && (s.Outbox || s.Task != nil || s.Every != 0 || s.Cron != "")
 }
 
-// Collectable reports whether the copy of an arrival counts as delivered even if it is gone. Any other
-// source is removed only while its copy is there, and is otherwise copied again.
-func (r *Rules) Collectable(e *Entry) bool {
-	if !e.Synced.isArrival() {
-		return false
-	}
-	proven := e.Synced.Proven || e.Synced.Source.Kind == content.Link
-	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path) // StepRemoveDone follows the early events
-	return r.Outbox || (proven && e.Synced.Announced && eventEnded)
-}
-
-// ArrivedIn reports whether the event of a run names the entry.
-func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Synced.Arrived == run }
-
-func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
-
-// AllowsRemoval reports whether s, which may be nil, is the proven copy of a source that may still exist.
-func (s *Synced) AllowsRemoval() bool { return s.isArrival() && !s.Superseded }
-
-func (e *Entry) removable() bool {
-	return e.Action == RemoveSource || (e.IsInSync() && e.Synced.AllowsRemoval() && !e.Removed)
-}
-
-func (e *Entry) armRemoval() {
-	e.Action = RemoveSource
-	e.Copied = e.Outcome == New || e.Outcome == Changed
-}
-
-func (c *Counts) countMove(e *Entry, run int64) {
-	if e.ArrivedIn(run) {
-		c.Arrived++
-	}
-	if e.removable() {
-		c.Removable++
-	}
-	if e.Action == RemoveSource {
-		c.Removing++
-	}
-	if e.Copied && (e.Outcome == Failed || e.Outcome == Unstable) {
-		c.UnremovedBytes += e.Size()
-	}
-	if e.Removed {
-		c.Removed++
-	}
-	if e.Removed && e.Stripped {
-		c.Stripped++
-	}
-	if e.Renamed {
-		c.Renamed.add(Amount{1, e.Size()})
-	}
-}
-
-// Supersede ends the pending action for a source that no longer has the content of its copy.
-func (e *Entry) Supersede(outcome Outcome) {
-	synced := *e.Synced
-	synced.Superseded = true
-	e.Succeed(outcome, &synced)
-}
-
 // PredictRemovals marks the entries of a dry run whose sources a run would remove.
 func (r *Rules) PredictRemovals(entries []Entry) {
 	for i := range entries {
@@ -116,11 +57,6 @@ func (r *Rules) decideMove(e *Entry) {
 		e.Action = Verify
 		e.Outcome = Adopted
 	}
-}
-
-// Delivered reports whether the content in e.Synced needs no other copy.
-func (r *Rules) Delivered(e *Entry) bool {
-	return r.Collectable(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
 // MayHaveGrown reports whether the destination is the move's own copy of a source that was not removed and
@@ -200,4 +136,28 @@ func (p *planner) noteUnremoved(last *Entry) {
 		p.unremoved = p.unremoved[:n-1]
 	}
 	p.unremoved = append(p.unremoved, last)
+}
+
+func (c *Counts) countMove(e *Entry, run int64) {
+	if e.ArrivedIn(run) {
+		c.Arrived++
+	}
+	if e.removable() {
+		c.Removable++
+	}
+	if e.IsRemoving() {
+		c.Removing++
+	}
+	if e.Copied && (e.Outcome == Failed || e.Outcome == Unstable) {
+		c.UnremovedBytes += e.Size()
+	}
+	if e.Removed {
+		c.Removed++
+	}
+	if e.Removed && e.Stripped {
+		c.Stripped++
+	}
+	if e.Renamed {
+		c.Renamed.add(Amount{1, e.Size()})
+	}
 }

@@ -156,7 +156,7 @@ func unstableReason(spec *Spec, run *Run) string {
 // changed any.
 func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
-		if step == StepRemove && e.Action != NoAction && e.Action != RemoveSource { // see [Run.RemovesAfterFailure]
+		if step == StepRemove && !e.hasOutcome() { // see [Run.RemovesAfterFailure]
 			entries[i].Fail(errNoRoom())
 			changed = true
 		}

@@ -36,14 +36,6 @@ func (r *Rules) renamesLink(e *Entry) bool {
 	return r.Renames && r.RemoveSourceDirs && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
 }
 
-// EndRenamed ends the action Copy for a source that has become the destination, with this version.
-func (r *Rules) EndRenamed(e *Entry, v content.Version) {
-	e.Succeed(e.Outcome, r.InSync(v, v))
-	e.Synced.Proven = true // it is the same file
-	e.Removed = true
-	e.Renamed = true
-}
-
 // HasTakenSources reports whether the run has removed, archived or renamed anything of its source.
 func (r *Run) HasTakenSources() bool { return r.Counts.Removed > 0 || r.RenamedFolders > 0 }
 
