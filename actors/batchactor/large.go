@@ -80,7 +80,7 @@ var errOvertaken = errors.New("another writer has changed the destination")
 
 // attempt is like run, but may return errOvertaken.
 func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) error {
-	if refusal := syncer.Shown.Check(&c.Entry, c.spec.RemoveSource); refusal != nil { // the run was bound when it resumed
+	if refusal := syncer.Shown.Check(&c.Entry, &c.spec.Options); refusal != nil { // the run was bound when it resumed
 		c.Entry.Fail(refusal)
 		return nil
 	}

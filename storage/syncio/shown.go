@@ -13,7 +13,7 @@ func (e *entry) checkShown(ctx context.Context, shown syncs.Shown) error {
 	if shown == nil {
 		return nil
 	}
-	refusal := shown.Check(&e.Entry, e.rules.RemoveSource)
+	refusal := shown.Check(&e.Entry, &e.rules.Options)
 	switch {
 	case refusal != nil && e.IsRemoving(): // the preview lacks a source that is gone already
 		if now, err := e.source.Stat(ctx, e.Path); err != nil || now == nil {

@@ -43,9 +43,6 @@ type EarlyEvents struct {
 	Through string
 }
 
-// awaitsEvents reports whether a sync is a move that takes turns with the recipient of its events.
-func (s *Spec) awaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }
-
 // AssumeEventsOpen counts the events of all known runs as open. It is for a record that does not list them.
 func (s *State) AssumeEventsOpen() {
 	for _, run := range slices.Backward(s.Runs) {

@@ -254,7 +254,7 @@ func (m *machine) resume() {
 // dropQueued drops the queued run. An ended run that has left its tasks to that run is wrapped up
 // again, and creates them itself.
 func (m *machine) dropQueued() {
-	if run := m.Last(); m.Work.Outdated && run.Status.Ended() && !run.DryRun && !m.moves(run) {
+	if run := m.Last(); m.Work.Outdated && run.Status.Ended() && m.mayLeaveTasks(run) {
 		if m.Spec.Task != nil {
 			run.TaskID = m.taskID(run, "task")
 		}

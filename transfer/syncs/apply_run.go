@@ -182,14 +182,8 @@ func (m *machine) startPlan() {
 		Plan:    m.plans,
 		Index:   m.activity.index,
 		Apart:   m.Apart,
-		Emptied: m.activity.spec.RemoveSource && m.mayHaveMoved(),
+		Emptied: m.mayHaveMoved(),
 	})
-}
-
-// mayHaveMoved reports whether a run may have taken something from the source.
-func (m *machine) mayHaveMoved() bool {
-	hasRun := len(m.activity.index) > 0 || m.run().Earlier.Number != 0 || !m.LastSuccess.IsZero()
-	return hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders)
 }
 
 func (m *machine) isPlanning(plan int64) bool {
@@ -313,7 +307,7 @@ func (m *machine) endStep() {
 		m.endPreview(a.status, a.reason, nil)
 	case pass.Run.DryRun:
 		m.endRun(a.status, a.reason, m.Index)
-	case !pass.Run.Partial && (a.spec.Perms || a.spec.EmptyDirs || a.spec.RemoveSourceDirs):
+	case !pass.Run.Partial && a.spec.changesFolders():
 		m.call(FinishFolders{Pass: pass, Prune: a.spec.Delete == DeleteAll && a.status == StatusSucceeded, Done: m.Work.Done})
 	default:
 		m.onFoldersFinished(nil)
@@ -416,17 +410,6 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 		m.persist()
 	}
 	m.endActivity()
-}
-
-// foundNothing reports whether the run of a move that has just ended has written no page and creates no task.
-// Nothing depends on the record of its end, so one write after the wrap-up is enough.
-func (m *machine) foundNothing(index Table) bool {
-	if !m.Spec.RemoveSource || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
-		return false
-	}
-	before := &m.Runs[1]
-	clean := before.Status == m.Last().Status && before.Earlier.Number == 0 && !before.Partial
-	return clean && len(m.Work.Spent) == 0 && slices.Equal(index, m.Index) && slices.Equal(index, m.Last().Table)
 }
 
 // wrapUp returns the call that follows the end of a run.

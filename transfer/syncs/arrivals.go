@@ -73,6 +73,9 @@ func (s *State) isReported(outdated bool) bool {
 	return !outdated
 }
 
+// mayLeaveTasks reports whether a run creates no tasks if it is outdated, although it otherwise would.
+func (s *State) mayLeaveTasks(run *Run) bool { return !run.DryRun && !s.moves(run) }
+
 // hasNewTrouble reports whether the last run has more failures than the run before it, or another error.
 func (s *State) hasNewTrouble() bool {
 	code, failures := s.Last().trouble()

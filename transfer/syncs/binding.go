@@ -87,8 +87,8 @@ func (e *Entry) ShowsLoss() bool {
 type Shown map[string]Entry
 
 // Check returns an error if the pending action of an entry causes a loss that the preview has not shown. The
-// argument moves is set if the run removes its sources.
-func (s Shown) Check(e *Entry, moves bool) *errcode.Error {
+// options are those of the run.
+func (s Shown) Check(e *Entry, o *Options) *errcode.Error {
 	if s == nil {
 		return nil
 	}
@@ -103,17 +103,8 @@ func (s Shown) Check(e *Entry, moves bool) *errcode.Error {
 		if e.Destination != nil && (shown.Action != Copy || !sameEnds) {
 			return NotPreviewed("replaced")
 		}
-		if moves && !shown.removes(e.Source) {
-			return NotPreviewed("moved")
-		}
-	case RemoveSource:
-		copied := e.Synced.Source
-		copied.Changed = time.Time{} // the removal of another hard link changes it
-		if !shown.removes(&copied) {
-			return NotPreviewed("removed from the source")
-		}
 	}
-	return nil
+	return o.policy().checkSourceShown(e, &shown)
 }
 
 // removes reports whether an entry of a preview removes a version of its source.

@@ -168,17 +168,10 @@ func (r *Rules) progressOf(e *Entry, listed *content.Version) fileStates {
 		return fileLate
 	case e.Outcome == Ignored && !e.Withheld && r.Filter.needsVersion(listed) && r.Filter.MinAge == 0:
 		return fileExcluded
-	case e.Outcome == Ignored, e.Outcome == Skipped && (r.RemoveSource || e.Err != nil):
+	case e.Outcome == Ignored, e.Outcome == Skipped && e.Err != nil:
 		return fileLeft
-	case e.Outcome == Skipped: // the settings prefer the file of the destination
-		return fileArrived
-	case !e.IsInSync() || e.Synced == nil:
-		return fileLate
-	case r.Compare == CompareSize && e.Synced.Destination.Size == listed.Size && !r.RemoveSource:
-	case r.SourceChanged(*listed, e.Synced.Source):
-		return fileLate
 	}
-	return fileArrived | fileUnremoved
+	return r.policy().progressOf(r, e, listed)
 }
 
 func (r *Release) note(path string, state fileStates) {

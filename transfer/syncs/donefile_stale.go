@@ -22,7 +22,7 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 	for i := range page.Entries {
 		e := &page.Entries[i]
 		for _, path := range r.Filter.Done.For(e.Path) {
-			if f := found[path]; r.movesNewer(e, &f) {
+			if f := found[path]; r.policy().mayOutdate(e, &f) {
 				older = append(older, Entry{Path: path})
 			}
 		}
@@ -32,16 +32,12 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 
 // isStale reports whether a done file belongs to an earlier delivery than the file of an entry.
 func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool {
-	if !r.movesNewer(e, doneFile) {
+	if !r.policy().mayOutdate(e, doneFile) {
 		return false
 	}
 	last := indexed[doneFile.Path]
 	delivered := last.Synced.isArrival() && !last.Removed && !r.SourceChanged(last.Synced.Source, doneFile.Version)
 	return delivered || !r.Filter.SelectsPath(doneFile.Path)
-}
-
-func (r *Rules) movesNewer(e *Entry, doneFile *File) bool {
-	return r.RemoveSource && e.mayBeCopied() && modifiedAfter(e.Source, &doneFile.Version)
 }
 
 // modifiedAfter reports whether the times of two files are precise, and show that v is the later one.

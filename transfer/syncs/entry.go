@@ -166,8 +166,7 @@ func (e *Entry) Blocked() bool {
 
 // differed returns the value of Differed for the next run.
 func (e *Entry) differed() bool {
-	refused := e.Err != nil && e.Err.Code == errcode.DestExists
-	return e.Differed || (e.Synced == nil && refused)
+	return e.Differed || (e.Synced == nil && e.foundOtherFile())
 }
 
 // opBlocked is the operation of the errors that [InTheWay] returns.

@@ -57,8 +57,7 @@ func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errco
 // MayBeLost returns the failure for a missing source that the run may have opened, because some servers deliver a
 // file only once. It returns nil for all other entries, which need a [Relisting].
 func (r *Rules) MayBeLost(e *Entry, source place.Scheme) *errcode.Error {
-	// Reading takes nothing from a store, and the folder of a move may have another mover.
-	if !e.Opened || (r.RemoveSource && source.IsStore()) {
+	if !r.policy().mayHaveConsumed(e, source) {
 		return nil
 	}
 	return errcode.Errorf(errcode.SourceMissing, "the file has disappeared after godwit began to read it, and was not copied; "+

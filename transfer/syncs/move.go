@@ -2,31 +2,35 @@ package syncs
 
 import (
 	"strings"
+	"time"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
-// This file has the rules of a move, which is a sync that removes its source files.
+// move is the [policy] of a sync that removes its source files. Its index has only unfinished work. The file
+// move_states.go says when a source may be removed.
+type move struct{}
 
-// handsOver reports whether a move may have a recipient, who takes the copies away.
-func (s *Spec) handsOver() bool {
-	return s.RemoveSource && (s.Outbox || s.Task != nil || s.Every != 0 || s.Cron != "")
-}
-
-// PredictRemovals marks the entries of a dry run whose sources a run would remove.
-func (r *Rules) PredictRemovals(entries []Entry) {
-	for i := range entries {
-		e := &entries[i]
-		e.Removed = r.RemoveSource && (e.Action == Copy || e.Action == RecoverCopy || e.removable())
-		e.Renamed = r.Renames && e.Action == Copy
+func (move) inherit(was *Synced) *Synced {
+	if !was.isArrival() {
+		return nil
 	}
+	return was
 }
 
-// decideMoved decides for a path that the source of a move does not have. A removal that is not recorded
-// is repeated, because it may have stopped halfway.
-func (r *Rules) decideMoved(e *Entry) {
+func (move) arrival(run int64) int64 { return run }
+
+func (move) attempted(_ *Rules, e *Entry) bool { return e.leftOpen() && !e.foundOtherFile() }
+
+func (move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
+	return last, p.resumeMove(last, from, to)
+}
+
+// decideAbsent repeats a removal that is not recorded, because it may have stopped halfway.
+func (move) decideAbsent(_ *Rules, e *Entry) {
 	if e.Synced.AllowsRemoval() {
 		e.Succeed(Unchanged, e.Synced)
 		return
@@ -35,8 +39,8 @@ func (r *Rules) decideMoved(e *Entry) {
 	e.ignore()
 }
 
-// decideMove decides for a path that the source of a move has. Sizes can only show a difference.
-func (r *Rules) decideMove(e *Entry) {
+// decidePresent adopts no file by its size or time, which can only show a difference.
+func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	s := e.Source
 	d := e.Destination
 	delivered := r.Delivered(e)
@@ -74,18 +78,60 @@ func (e *Entry) hasSyncedDestination() bool {
 	return e.Synced != nil && e.Destination != nil && e.Synced.Destination.Same(e.Destination)
 }
 
-// errDiffers returns the error for a destination that has other content and must not be replaced.
-func (r *Rules) errDiffers() *errcode.Error {
-	if !r.RemoveSource {
-		return errcode.Errorf(errcode.DestExists, "the destination exists and differs from the source")
-	}
+func (move) keepsEntry(_, _ *Entry) bool { return false }
+
+func (move) errDiffers() *errcode.Error {
 	return errcode.Errorf(errcode.DestExists, "the destination has another file with this name, so the source was kept; "+
 		"move that file away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-// KeepsAllBackups reports whether no backup may replace another, because it may be the only copy.
-func (r *Rules) KeepsAllBackups() bool {
-	return r.RemoveSource && strings.Contains(r.BackupSuffix, timeVariable)
+// mayHaveConsumed excepts stores: reading takes nothing from them, and another move may have taken the file.
+func (move) mayHaveConsumed(e *Entry, source place.Scheme) bool { return e.Opened && !source.IsStore() }
+
+func (move) mayOutdate(e *Entry, doneFile *File) bool {
+	return e.mayBeCopied() && modifiedAfter(e.Source, &doneFile.Version)
+}
+
+func (move) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
+	switch {
+	case e.Outcome == Skipped:
+		return fileLeft
+	case !e.IsInSync() || e.Synced == nil, r.SourceChanged(*listed, e.Synced.Source):
+		return fileLate
+	}
+	return fileArrived | fileUnremoved
+}
+
+func (move) checkSourceShown(e, shown *Entry) *errcode.Error {
+	switch {
+	case e.Action == Copy && !shown.removes(e.Source):
+		return NotPreviewed("moved")
+	case e.IsRemoving():
+		copied := e.Synced.Source
+		copied.Changed = time.Time{} // the removal of another hard link changes it
+		if !shown.removes(&copied) {
+			return NotPreviewed("removed from the source")
+		}
+	}
+	return nil
+}
+
+func (move) predict(r *Rules, e *Entry) {
+	e.Removed = e.Action == Copy || e.Action == RecoverCopy || e.removable()
+	e.Renamed = r.Renames && e.Action == Copy
+}
+
+// finalSteps removes the sources of files before it copies their done file, because a recipient may take the
+// files as soon as it sees that. One that waits for events does not, and the events of StepRemove have to name
+// the done files.
+func (move) finalSteps(s *Spec) []Step {
+	switch {
+	case s.DoneFile == "":
+		return []Step{StepRemove}
+	case s.awaitsEvents():
+		return []Step{StepCopyDone, StepRemove, StepRemoveDone}
+	}
+	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
 }
 
 // resumeMove plans the action RecoverCopy if an earlier run may have written a copy without recording it, and
@@ -94,7 +140,7 @@ func (p *planner) resumeMove(last *Entry, from, to side) bool {
 	if last.Synced.AllowsRemoval() {
 		p.noteUnremoved(last)
 	}
-	if !from.known || !to.known || !p.rules.attempted(last) || last.Source.Kind != content.Regular {
+	if !from.known || !to.known || !p.rules.policy().attempted(p.rules, last) || last.Source.Kind != content.Regular {
 		return false
 	}
 	if (from.version != nil && !last.MayHaveWritten(to.version)) || p.rules.Excludes(last.Path, from.version) || p.rules.CheckPath(last.Path) != nil {

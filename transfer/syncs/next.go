@@ -56,24 +56,9 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	return "", StatusIncomplete, "nothing was deleted, because " + reason
 }
 
-// finalSteps returns the steps that follow the copying of files, apart from deletions. A recipient may take files
-// as soon as it sees their done file, so their sources are removed first. One that waits for events does not, and
-// the events of StepRemove have to name the done files.
-func finalSteps(spec *Spec) []Step {
-	switch {
-	case !spec.RemoveSource:
-		return []Step{StepCopyDone}
-	case spec.DoneFile == "":
-		return []Step{StepRemove}
-	case spec.awaitsEvents():
-		return []Step{StepCopyDone, StepRemove, StepRemoveDone}
-	}
-	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
-}
-
 // nextFinalStep returns the next of the final steps that has work, or "".
 func nextFinalStep(spec *Spec, run *Run) Step {
-	steps := finalSteps(spec)
+	steps := spec.policy().finalSteps(spec)
 	for _, step := range steps[slices.Index(steps, run.Step)+1:] {
 		if step.hasWork(&run.Counts) {
 			return step

@@ -37,6 +37,13 @@ func (p *Page) MustBeApart(checked bool) bool {
 	})
 }
 
+// PredictRemovals marks the entries of a dry run whose sources a run would remove.
+func (r *Rules) PredictRemovals(entries []Entry) {
+	for i := range entries {
+		r.policy().predict(r, &entries[i])
+	}
+}
+
 // Predict counts the entries of a dry run as if their actions had succeeded.
 func Predict(entries []Entry, run int64) (counts Counts) {
 	for _, e := range entries {

@@ -242,12 +242,11 @@ func (p *planner) carry(last *Entry) {
 func (p *planner) decide(path string, from, to side, last *Entry) {
 	source := from.version
 	destination := to.version
-	switch {
-	case last == nil:
-	case !p.rules.RemoveSource:
-		last = p.rules.recoverCopy(last, destination)
-	case p.resumeMove(last, from, to):
-		return
+	if last != nil {
+		var planned bool
+		if last, planned = p.rules.policy().resume(p, last, from, to); planned {
+			return
+		}
 	}
 	if source == nil && destination == nil && p.findsListedFolder(path) {
 		return

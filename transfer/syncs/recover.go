@@ -16,7 +16,7 @@ const coarsestTime = 2 * time.Second
 // and recording it. Nothing is known about the file's content, so it is not adopted by its time either:
 // the source may have changed again within the same second. Any other file does not become the sync's own.
 func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
-	if !r.attempted(last) || !last.MayHaveWritten(found) {
+	if !r.policy().attempted(r, last) || !last.MayHaveWritten(found) {
 		return last
 	}
 	if !last.mayHavePublished() {
@@ -33,14 +33,14 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 // mayHavePublished reports whether the entry was interrupted, or has ended after a write with an unknown result.
 func (e *Entry) mayHavePublished() bool { return e.Action != NoAction || e.Unrecorded }
 
-// attempted reports whether the run of an entry may have tried to copy its file, and has recorded no copy.
-func (r *Rules) attempted(e *Entry) bool {
-	if e.Err != nil && e.Err.Code == errcode.DestExists && (r.RemoveSource || !r.MayReplace()) {
-		return false
-	}
+// leftOpen reports whether the entry has a source, and its run has neither recorded a copy nor been blocked.
+func (e *Entry) leftOpen() bool {
 	open := e.Action != NoAction || e.Outcome == Vanished || e.Outcome == Failed || e.Outcome == Ignored
 	return open && e.Source != nil && !e.Blocked()
 }
+
+// foundOtherFile reports whether the entry has failed because the destination had another file.
+func (e *Entry) foundOtherFile() bool { return e.Err != nil && e.Err.Code == errcode.DestExists }
 
 // MayHaveWritten reports whether found, which may be nil, looks like the result of the entry's copy.
 func (e *Entry) MayHaveWritten(found *content.Version) bool {
@@ -58,7 +58,7 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	}
 	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting, Owed: last.owed()}
 	r.inheritMissed(&e, last)
-	if r.LooksUp() && r.attempted(last) {
+	if r.LooksUp() && r.policy().attempted(r, last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 		e.Unrecorded = last.mayHavePublished()

@@ -6,7 +6,6 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/evidence"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -102,14 +101,11 @@ type Rules struct {
 func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
-		e.Synced = last.Synced
+		e.Synced = r.policy().inherit(last.Synced)
 		e.Differed = destination != nil && last.differed()
 		e.Sighting = last.Sighting
 		e.Owed = source != nil && last.owed()
 		r.inheritMissed(&e, last)
-	}
-	if r.RemoveSource && !e.Synced.isArrival() {
-		e.Synced = nil
 	}
 	if destination == nil && r.MayHide(path) && !r.LooksUp() {
 		e.Destination = unlisted(&e)
@@ -117,18 +113,18 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	switch {
 	case r.DeleteExcluded && r.Excludes(path, source):
 		e.Source = nil
-		r.decideExtra(&e)
+		r.policy().decideAbsent(r, &e)
 	case !r.Filter.SelectsPath(path):
 		e.ignore()
 	case source == nil:
-		r.decideExtra(&e)
+		r.policy().decideAbsent(r, &e)
 		if e.Outcome == Ignored && (r.Partial || r.Filter.lists(path)) {
 			e.repeat(Vanished) // the user has listed the path
 		}
 	default:
 		r.decide(&e, false)
 	}
-	if e.Action == NoAction && e.Outcome == Unchanged && last != nil && last.Synced == e.Synced && last.IsInSync() && !r.RemoveSource {
+	if last != nil && r.policy().keepsEntry(last, &e) {
 		return *last, true
 	}
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.Missed
@@ -146,9 +142,6 @@ func (r *Rules) Excludes(path string, source *content.Version) bool {
 	limited := source != nil && source.Kind == content.Regular && !f.Done.Matches(path)
 	return limited && !f.needsVersion(source) && !f.selectsVersion(source, r.Started)
 }
-
-// LooksUp reports whether the run asks the destination for the paths of the source, instead of listing it.
-func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
 
 // MayHide reports whether the destination may have a path that its listing omits. The WebDAV module of
 // nginx and many FTP servers do not list names that begin with a dot. An S3 server that does not escape
@@ -191,10 +184,7 @@ func (r *Rules) Differs(e *Entry) {
 
 // InSync returns the Synced record for a source and a destination that have the same content.
 func (r *Rules) InSync(source, destination content.Version) *Synced {
-	synced := &Synced{Source: source, Destination: destination}
-	if r.RemoveSource {
-		synced.Arrived = r.Run
-	}
+	synced := &Synced{Source: source, Destination: destination, Arrived: r.policy().arrival(r.Run)}
 	synced.Source.Seen = time.Time{}
 	synced.Destination.Seen = time.Time{}
 	if source.Kind != content.Regular {
@@ -236,62 +226,13 @@ func (e *Entry) ignore() {
 	e.repeat(Ignored)
 }
 
-// decideExtra decides for a path that the source does not have.
-func (r *Rules) decideExtra(e *Entry) {
-	if r.RemoveSource {
-		r.decideMoved(e)
-		return
-	}
-	d := e.Destination
-	if d == nil || (e.Synced != nil && d.Conclusive() && !r.isOwn(e)) {
-		e.Synced = nil // the file is gone, or somebody else has written it
-	}
-	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
-	if d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil {
-		e.ignore()
-		return
-	}
-	e.Action = Delete
-	e.Outcome = Deleted
-}
-
-// isOwn reports whether the destination is the file that the index has. Two S3 servers may give different
-// objects one ETag, unless it is a hash.
-func (r *Rules) isOwn(e *Entry) bool {
-	inS3 := r.DestinationScheme.HasBuckets() && !r.DestinationScheme.HasProvider()
-	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
-		return false
-	}
-	return e.Synced.Destination.Same(e.Destination)
-}
-
-// protects reports whether a file that only the destination has is a backup, is outside the limits
-// of size and age, or may be the done file of files that are not selected.
-func (r *Rules) protects(e *Entry) bool {
-	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
-		return e.Synced == nil && r.Filter.Restricts()
-	}
-	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.selectsVersion(e.original(), r.Started))
-}
-
-// original returns the version of the destination with the modification time that its source had, if
-// that is known. Many servers date a file by its upload.
-func (e *Entry) original() *content.Version {
-	v := *e.Destination
-	if e.Synced != nil && !e.Synced.Source.ModTime.IsZero() {
-		v.ModTime = e.Synced.Source.ModTime
-	}
-	return &v
-}
-
 // decide decides for a path that the source has. Exact means that no more precise versions are
 // available.
 func (r *Rules) decide(e *Entry, exact bool) {
 	s := e.Source
 	d := e.Destination
-	was := e.Synced
 	switch {
-	case r.breaks(s) && d != nil && was != nil && was.Source.Kind == content.Regular:
+	case r.breaks(s) && d != nil && e.Synced != nil && e.Synced.Source.Kind == content.Regular:
 		e.Fail(errBrokenLink())
 		return
 	case r.skips(s) && !r.renamesLink(e), IsMarker(r.SourceScheme, e.Path, s.Size):
@@ -321,43 +262,9 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	case !r.observe(e):
 		e.Outcome = Unstable
 		e.Run = 0 // so that the page stays the same while the file waits
-	case r.RemoveSource:
-		r.decideMove(e)
-		return
-	case d == nil && e.Synced == nil:
-		e.Action = Copy
-		e.Outcome = New
-	case d == nil && e.Synced.Source.Same(s):
-		e.Action = Copy
-		e.Outcome = Repaired
-	case d == nil:
-		e.Action = Copy
-		e.Outcome = Changed
-	case e.Synced == nil:
-		r.decideUnknown(e)
 	default:
-		r.decideKnown(e)
+		r.policy().decidePresent(r, e, exact)
 	}
-	if !e.IsInSync() || s.Kind != content.Regular {
-		return
-	}
-	switch {
-	case r.Unverified(e):
-		e.reopen(Verify, s, d, was)
-	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
-		e.reopen(Stat, s, d, was)
-	case e.Synced.Verified != r.fingerprint(e.Path): // the checksum is no longer declared
-		e.Synced = clone(e.Synced)
-		e.Synced.Verified = 0
-	}
-}
-
-// reopen gives an entry that counts as in sync one more action.
-func (e *Entry) reopen(action Action, source, destination *content.Version, was *Synced) {
-	e.Action = action
-	e.Source = source
-	e.Destination = destination
-	e.Synced = was
 }
 
 // skips reports whether a source is of a kind that the sync does not copy.
@@ -382,66 +289,13 @@ func mayBeEqual(s, d *content.Version) bool {
 	return d.Kind == content.Regular && (s.Size == d.Size || s.Size < 0 || d.Size < 0)
 }
 
-// decideUnknown decides for a destination that the sync has not written.
-func (r *Rules) decideUnknown(e *Entry) {
-	s := e.Source
-	d := e.Destination
-	switch sized := s.Size >= 0 && d.Size >= 0; {
-	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
-		r.replace(e, Changed)
-	case s.Kind == content.Link, sized && r.Compare == CompareSize:
-		e.Succeed(Adopted, r.InSync(*s, *d))
-	case sized && r.Compare != CompareChecksum && !e.Differed && r.provesEqual(s, d):
-		e.Succeed(Adopted, r.InSync(*s, *d))
-	default:
-		e.Action = Verify
-		e.Outcome = Adopted
-	}
-}
-
-// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5 or is in
-// a bucket, the same modification time.
-func (r *Rules) provesEqual(s, d *content.Version) bool {
-	if s.MD5() != "" || d.MD5() != "" {
-		return s.MD5() == d.MD5()
-	}
-	// A bucket lists the time of the upload, which tells nothing about the content.
-	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
-		return false
-	}
-	return evidence.TimeShowsCopy(s, d, r.Started)
-}
-
-// decideKnown decides for a destination that was in sync.
-func (r *Rules) decideKnown(e *Entry) {
-	s := e.Source
-	d := e.Destination
-	was := e.Synced
-	sameSource := was.Source.Same(s) || was.Source.SameListing(s)
-	sameDestination := was.Destination.Same(d) || was.Destination.SameListing(d)
-	trusted := !was.Recent && !was.Superseded && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
-	switch {
-	case sameSource && sameDestination && (s.Kind == content.Link || trusted):
-		e.Succeed(Unchanged, was)
-	case !mayBeEqual(s, d), r.Hashes && r.Compare != CompareSize && sameDestination && s.ETag != "" && was.Source.ETag != "" && s.ETag != was.Source.ETag:
-		r.Differs(e)
-	case s.Kind == content.Link:
-		e.Succeed(Unchanged, r.InSync(*s, *d))
-	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.fingerprint(e.Path) == 0):
-		e.Succeed(Unchanged, was) // Synced stays, so that another comparison finds the change
-	default:
-		e.Action = Verify
-		e.Outcome = Unchanged
-	}
-}
-
 // replace applies IfExists to a destination that differs from its source.
 func (r *Rules) replace(e *Entry, outcome Outcome) {
 	switch r.IfExists {
 	case request.IfExistsSkip:
 		e.repeat(Skipped)
 	case request.IfExistsFail:
-		e.Fail(r.errDiffers())
+		e.Fail(r.policy().errDiffers())
 	default:
 		e.Action = Copy
 		e.Outcome = outcome

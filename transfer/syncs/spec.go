@@ -176,6 +176,9 @@ func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 // batch and each transfer uses the whole limit, so they must take turns.
 func (s *Spec) HasRunLimit() bool { return s.Template.HasOwnRate() || s.Template.Connections > 0 }
 
+// changesFolders reports whether a run ends by creating or removing folders, or by setting their modes.
+func (s *Spec) changesFolders() bool { return s.Perms || s.EmptyDirs || s.RemoveSourceDirs }
+
 // Rules returns the rules for the run with the given number and start time.
 func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	source := s.Template.Source.Scheme()

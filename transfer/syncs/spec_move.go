@@ -69,3 +69,38 @@ func checkStableFor(s *Spec) *errcode.Error {
 	}
 	return nil
 }
+
+// updateMove is the part of [Spec.Updated] for the settings of a move.
+func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Error {
+	switch {
+	case s.ArchiveDir != "" && next.ArchiveDir == "" && !named("remove_source"):
+		return errcode.Invalid(errcode.Field, "archive_dir",
+			"without an archive folder the sources would be deleted; confirm that with --remove-source, or keep them with --remove-source=false")
+	case next.ArchiveDir != "" && !next.RemoveSource && named("remove_source") && !named("archive_dir"):
+		next.ArchiveDir = ""
+	}
+	moves := next.RemoveSource || next.ArchiveDir != ""
+	if s.RemoveSource && !moves {
+		next.Outbox = false
+		next.RemoveSourceDirs = false
+	}
+	if moves && !named("if_exists") && s.IfExists == s.defaultIfExists() {
+		next.IfExists = "" // the default of a copy could cost the only copy of a moved file
+	}
+	return nil
+}
+
+func (s *Spec) defaultIfExists() request.IfExists {
+	if s.RemoveSource && !strings.Contains(s.BackupSuffix, timeVariable) {
+		return request.IfExistsFail
+	}
+	return request.IfExistsOverwrite
+}
+
+// handsOver reports whether a move may have a recipient, who takes the copies away.
+func (s *Spec) handsOver() bool {
+	return s.RemoveSource && (s.Outbox || s.Task != nil || s.Every != 0 || s.Cron != "")
+}
+
+// awaitsEvents reports whether a sync is a move that takes turns with the recipient of its events.
+func (s *Spec) awaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }

@@ -17,10 +17,6 @@ type Sighting struct {
 	Since   time.Time
 }
 
-// CopiesListedVersion reports whether a file that has changed since the listing is left for later. Other
-// syncs copy whatever version they find.
-func (r *Rules) CopiesListedVersion() bool { return r.RemoveSource || r.StableFor > 0 }
-
 // SourceChanged reports whether two observations of a source show a change. Entity tags count only where
 // listings and responses are known to have the same.
 func (r *Rules) SourceChanged(before, now content.Version) bool {

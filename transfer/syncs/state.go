@@ -46,7 +46,7 @@ const (
 	StepUnblock Step = "UNBLOCK"
 	// StepRemove removes the sources whose copies the earlier steps have recorded.
 	StepRemove Step = "REMOVE"
-	// StepCopyDone copies the done files whose files have arrived; [finalSteps] has its position.
+	// StepCopyDone copies the done files whose files have arrived; [policy.finalSteps] has its position.
 	StepCopyDone Step = "COPY_DONE"
 	// StepRemoveDone removes the done files whose files have left the source.
 	StepRemoveDone Step = "REMOVE_DONE"

@@ -1,0 +1,60 @@
+package syncs
+
+import (
+	"net/http"
+	"slices"
+
+	"godwit/transfer/errcode"
+)
+
+// This file has the parts of a run that only a move has, except for its events.
+
+// mayHaveMoved reports whether a run may have taken something from the source.
+func (m *machine) mayHaveMoved() bool {
+	hasRun := len(m.activity.index) > 0 || m.run().Earlier.Number != 0 || !m.LastSuccess.IsZero()
+	return m.activity.spec.RemoveSource && (hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders))
+}
+
+// foundNothing reports whether the run of a move that has just ended has written no page and creates no task.
+// Nothing depends on the record of its end, so one write after the wrap-up is enough.
+func (m *machine) foundNothing(index Table) bool {
+	if !m.Spec.RemoveSource || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
+		return false
+	}
+	before := &m.Runs[1]
+	clean := before.Status == m.Last().Status && before.Earlier.Number == 0 && !before.Partial
+	return clean && len(m.Work.Spent) == 0 && slices.Equal(index, m.Index) && slices.Equal(index, m.Last().Table)
+}
+
+// removesAfterFailure reports whether the active run, which is being aborted, has yet to remove sources. A move
+// removes those of its complete copies after the destination has become full: the run is aborted, executes the
+// step StepRemove with Run.Err set, and is aborted again.
+func (m *machine) removesAfterFailure() bool {
+	run := m.Last()
+	if m.Work.Ending != StatusFailed || run.Err == nil || !m.Spec.RemoveSource || run.DryRun {
+		return false
+	}
+	if steps := m.Spec.policy().finalSteps(&m.Spec); slices.Index(steps, run.Step) >= slices.Index(steps, StepRemove) {
+		return false
+	}
+	return run.Err.Code == errcode.StoreFull || run.Err.Status == http.StatusInsufficientStorage
+}
+
+// removeAfterFailure hands the aborted run to an activity that executes its step StepRemove.
+func (m *machine) removeAfterFailure() {
+	m.commitStep()
+	m.Last().Step = StepRemove
+	m.Work.Ending = ""
+	m.persist()
+	m.endActivity()
+}
+
+// RemovesAfterFailure reports whether a run that has failed is still removing sources.
+func (r *Run) RemovesAfterFailure() bool {
+	return r.Step == StepRemove && r.Err != nil && !r.Status.Ended()
+}
+
+// errNoRoom returns the error of a file that such a run has not copied.
+func errNoRoom() *errcode.Error {
+	return errcode.Errorf(errcode.StoreFull, "the file was not copied, because the destination is full")
+}

@@ -1,0 +1,64 @@
+package syncs
+
+import (
+	"strings"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// policy has the decisions in which a [mirror] and a [move] differ. All other decisions hold for both.
+type policy interface {
+	// inherit returns the record of the index that a run may rely on. Both may be nil.
+	inherit(was *Synced) *Synced
+	// arrival returns [Synced.Arrived] for a copy that a run has made or found.
+	arrival(run int64) int64
+	// attempted reports whether the run of an entry may have tried to copy its file, and has recorded no copy.
+	attempted(r *Rules, e *Entry) bool
+	// resume handles what an earlier run has left unfinished for a path. It returns the entry of the index with
+	// which the plan continues, or reports that it has planned the path.
+	resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool)
+	// decidePresent chooses the action for a stable, selected file. With exact, no more precise versions are available.
+	decidePresent(r *Rules, e *Entry, exact bool)
+	// decideAbsent chooses the action for a path that the source does not have.
+	decideAbsent(r *Rules, e *Entry)
+	// keepsEntry reports whether the entry of the index can stand for the new one, which saves writing its page.
+	keepsEntry(last, e *Entry) bool
+	// errDiffers returns the error for a destination that has other content and must not be replaced.
+	errDiffers() *errcode.Error
+	// mayHaveConsumed reports whether a source that is missing may be gone because the run has opened it.
+	mayHaveConsumed(e *Entry, source place.Scheme) bool
+	// mayOutdate reports whether the file of an entry may belong to a later delivery than a done file.
+	mayOutdate(e *Entry, doneFile *File) bool
+	// progressOf returns the state of a file of a done file that the run has examined, and that the source still has.
+	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
+	// checkSourceShown returns an error if the pending action takes a source that its entry in a preview has kept.
+	checkSourceShown(e, shown *Entry) *errcode.Error
+	// predict notes in an entry of a dry run what a run would do to its source.
+	predict(r *Rules, e *Entry)
+	// finalSteps returns the steps that follow the copying of files, apart from deletions.
+	finalSteps(s *Spec) []Step
+}
+
+// policy returns the policy for these settings. A run has one policy, because a change of the settings cancels it.
+func (o *Options) policy() policy {
+	if o.RemoveSource {
+		return move{}
+	}
+	return mirror{}
+}
+
+// A move shares the following behavior with some mirrors.
+
+// LooksUp reports whether the run asks the destination for the paths of the source, instead of listing it.
+func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
+
+// CopiesListedVersion reports whether a file that has changed since the listing is left for later. Other
+// syncs copy whatever version they find.
+func (r *Rules) CopiesListedVersion() bool { return r.RemoveSource || r.StableFor > 0 }
+
+// KeepsAllBackups reports whether no backup may replace another, because it may be the only copy.
+func (r *Rules) KeepsAllBackups() bool {
+	return r.RemoveSource && strings.Contains(r.BackupSuffix, timeVariable)
+}
