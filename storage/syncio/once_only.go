@@ -27,7 +27,7 @@ func (r *reader) beforeOpen(checked *bool) func(backend.Info) *errcode.Error {
 func (r *reader) declines() bool {
 	if !r.copying {
 		wasRead := r.Synced != nil && r.Synced.Source.Same(r.Source) // and the server still has it
-		askedToRead := r.rules.Compare == syncs.CompareChecksum && !r.spec.OverwritesOnce()
+		askedToRead := r.rules.Compare == syncs.CompareChecksum && r.rules.CompareMode != syncs.CompareOrOverwrite
 		mayBeUndelivered := r.source.Scheme.SSH && !wasRead && !askedToRead
 		return mayBeUndelivered && (r.preview || r.comparisonMayLose())
 	}

@@ -91,7 +91,7 @@ func (v *verifier) verify(ctx context.Context) error {
 	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
 		return v.adopt(ctx)
 	}
-	if v.spec.OverwritesOnce() && v.source.Scheme.ReadsUnchecked() && v.Source.Size > syncs.LargeFile {
+	if v.rules.CompareMode == syncs.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && v.Source.Size > syncs.LargeFile {
 		v.rules.Differs(&v.Entry) // too large to keep, and the server may deliver it only once
 		return nil
 	}
@@ -114,7 +114,7 @@ func (v *verifier) verify(ctx context.Context) error {
 		return v.compare(ctx, c)
 	}
 	tag := evidence.Tag
-	if !v.mustKnow() {
+	if !v.rules.MustCompare() {
 		tag = evidence.Computed // a false difference costs only a copy
 		c.Source.NoRead = !c.Source.Local && !sameSource
 		c.Copy.NoRead = !c.Copy.Local
@@ -134,14 +134,8 @@ func (v *verifier) adopt(ctx context.Context) error {
 	c := v.newComparison(evidence.Likely)
 	v.acceptTimes(c)
 	// A download costs the same as reading the source, and resumes.
-	c.Source.NoRead = v.Source.Size > syncs.LargeFile && !c.Source.Local && c.Copy.Local && !v.mustKnow()
+	c.Source.NoRead = v.Source.Size > syncs.LargeFile && !c.Source.Local && c.Copy.Local && !v.rules.MustCompare()
 	return v.compare(ctx, c)
-}
-
-// mustKnow reports whether files have to be compared even if a copy is cheaper. That includes a
-// destination that must not be replaced, because it is an error only if it differs.
-func (v *verifier) mustKnow() bool {
-	return v.rules.Compare == syncs.CompareChecksum || !v.rules.MayReplace() || v.rules.Backups || v.rules.RemoveSource
 }
 
 // compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
@@ -150,9 +144,9 @@ func (v *verifier) compare(ctx context.Context, c *comparison) error {
 	switch {
 	case filework.IsStop(err), err != nil && ctx.Err() != nil:
 		return err
-	case c.Copy.Failed && v.mustKnow() && !v.spec.OverwritesOnce():
+	case c.Copy.Failed && v.rules.MustCompare() && v.rules.CompareMode != syncs.CompareOrOverwrite:
 		return v.differs(v.explainUnreadable(err))
-	case c.Source.Failed && (v.mustKnow() || v.Source.Size <= syncs.LargeFile || v.rules.Unverified(&v.Entry)):
+	case c.Source.Failed && (v.rules.MustCompare() || v.Source.Size <= syncs.LargeFile || v.rules.Unverified(&v.Entry)):
 		return v.reader.sourceFailed(ctx, err)
 	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
 		return v.confirm(ctx, c)

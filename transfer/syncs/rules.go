@@ -23,6 +23,25 @@ const (
 	CompareSize Comparison = "SIZE"
 )
 
+// CompareMode is what a run does about two files whose content is costly, risky or impossible to compare.
+type CompareMode uint8
+
+// The modes.
+const (
+	// CompareIfCheaper copies a file if comparing it would cost as much; see [Rules.MustCompare] for exceptions.
+	CompareIfCheaper CompareMode = iota
+	// CompareOrFail is for runs in which a difference does not simply cause a copy: moves, and runs that replace nothing.
+	CompareOrFail
+	// CompareOrOverwrite is for cp and get with --if-exists overwrite, which compare only to save a write. It replaces
+	// a destination that cannot be read, and reads no source for a comparison that its server may deliver only once.
+	CompareOrOverwrite
+)
+
+// MustCompare reports whether files have to be compared even if a copy is cheaper.
+func (r *Rules) MustCompare() bool {
+	return r.CompareMode == CompareOrFail || r.Compare == CompareChecksum || r.Backups
+}
+
 // DeleteMode selects the files to delete among those that only the destination has.
 type DeleteMode string
 
@@ -53,8 +72,9 @@ const clockMargin = time.Minute
 // Rules are the settings and circumstances of one run.
 type Rules struct {
 	Options
-	Filter  Selection
-	Compare Comparison
+	Filter      Selection
+	Compare     Comparison
+	CompareMode CompareMode
 	// IfExists applies to a destination that differs from its source. The zero value overwrites.
 	IfExists request.IfExists
 	Delete   DeleteMode

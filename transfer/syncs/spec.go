@@ -134,11 +134,16 @@ func (s *Spec) OneOff() bool {
 	return generatedName.MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
 }
 
-// OverwritesOnce reports whether a sync is a single run of cp or get that replaces differing files.
-// Those commands choose [CompareChecksum] for it by default.
-func (s *Spec) OverwritesOnce() bool {
+// compareMode returns the mode of the runs. A one-off sync has the name of the command that has created it.
+func (s *Spec) compareMode() CompareMode {
 	command, _, _ := strings.Cut(namespace.Plain(s.Name), "-")
-	return s.OneOff() && (command == "cp" || command == "get") && s.IfExists == request.IfExistsOverwrite
+	switch {
+	case s.RemoveSource, s.IfExists == request.IfExistsSkip, s.IfExists == request.IfExistsFail:
+		return CompareOrFail
+	case s.OneOff() && (command == "cp" || command == "get"):
+		return CompareOrOverwrite
+	}
+	return CompareIfCheaper
 }
 
 // ends identifies the two folders of a template.
@@ -187,6 +192,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Options:           s.Options,
 		Filter:            s.Selection(),
 		Compare:           s.Compare,
+		CompareMode:       s.compareMode(),
 		IfExists:          s.IfExists,
 		Delete:            s.Delete,
 		Backups:           s.BackupSuffix != "" || s.BackupDir != "",
