@@ -2,8 +2,10 @@ package syncio
 
 import (
 	"context"
+	"errors"
 
 	"godwit/storage/backend"
+	"godwit/storage/filemove"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -13,61 +15,65 @@ import (
 // error concerns the whole run, and the entries that have not ended are still pending.
 func (s *Syncer) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
 	pending := func(e *syncs.Entry) bool { return e.Action != syncs.NoAction && e.Action != syncs.Delete }
-	return s.applyEach(ctx, entries, hooks, pending, (*applier).apply)
+	return s.applyEach(ctx, entries, hooks, false, pending, (*applier).apply)
 }
 
 // Preview executes the actions Stat and Verify as [Syncer.Apply] does, and changes nothing at the
 // destination. Afterwards the entries that a run would copy have the action Copy.
 func (s *Syncer) Preview(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
 	undecided := func(e *syncs.Entry) bool { return e.Action == syncs.Stat || e.Action == syncs.Verify || s.mayKeep(e) }
-	return s.applyEach(ctx, entries, hooks, undecided, func(a *applier, ctx context.Context) error {
-		a.preview = true
-		return a.apply(ctx)
-	})
+	return s.applyEach(ctx, entries, hooks, true, undecided, (*applier).apply)
 }
 
-// applyEach calls action with an applier for each entry that selects accepts.
-func (s *Syncer) applyEach(
-	ctx context.Context, entries []syncs.Entry, hooks Hooks, selects func(*syncs.Entry) bool, action func(*applier, context.Context) error,
-) error {
+// step is a method of applier, or a function of the same form.
+type step func(*applier, context.Context, *syncs.Entry) error
+
+// applyEach executes a step for each entry that selects accepts.
+func (s *Syncer) applyEach(ctx context.Context, entries []syncs.Entry, hooks Hooks, preview bool, selects func(*syncs.Entry) bool, do step) error {
 	if hooks.Memory == nil {
 		hooks.Memory = backend.NewBufferPool(syncs.LargeFile)
 	}
+	p := &page{pair: s.pair, guard: hooks.Guard, preview: preview}
 	again := newRelister(s.pair, entries)
-	return s.execute(ctx, entries, hooks, selects, func(_ int, e *entry) attempt {
-		a := s.newApplier(e, &hooks, again)
-		return func(ctx context.Context) error { return a.try(ctx, action) }
+	return s.execute(ctx, entries, hooks, selects, func(_ int, e *syncs.Entry, at *attempt) action {
+		a := s.newApplier(p, at, &hooks, again)
+		a.copier.alternate = e.Unrecorded
+		return func(ctx context.Context) error { return a.try(ctx, e, do) }
 	})
 }
 
 // applier chooses the steps for the action of an entry.
 type applier struct {
-	*entry
+	*page
+	attempt *attempt
 	shown   syncs.Shown
 	learned *learned
 	// resumed is [Hooks.Resumed].
 	resumed bool
 
-	remover   sourceRemover
-	preparer  preparer
-	reader    reader
-	verifier  verifier
-	recovery  recovery
-	stability stability
-	copier    copier
-	mover     mover
+	attributes attributeKeeper
+	remover    sourceRemover
+	preparer   preparer
+	reader     reader
+	verifier   verifier
+	recovery   recovery
+	stability  stability
+	copier     copier
+	mover      mover
 }
 
-func (s *Syncer) newApplier(e *entry, hooks *Hooks, again *relister) *applier {
-	a := &applier{entry: e, shown: s.Shown, learned: &s.learned, resumed: hooks.Resumed}
-	a.remover = sourceRemover{entry: e, archive: s.archive}
-	a.preparer = preparer{entry: e, backups: backupMaker{entry: e, backup: s.backup}}
-	a.reader = reader{entry: e, preparer: &a.preparer, relister: again, transferred: hooks.Transferred}
-	a.verifier = verifier{entry: e, reader: &a.reader}
-	a.recovery = recovery{entry: e, verifier: &a.verifier}
-	a.stability = stability{entry: e, reader: &a.reader, recovery: &a.recovery}
+func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister) *applier {
+	a := &applier{page: p, attempt: at, shown: s.Shown, learned: &s.learned, resumed: hooks.Resumed}
+	a.attributes = attributeKeeper{p}
+	a.remover = sourceRemover{page: p, archive: s.archive}
+	a.preparer = preparer{page: p, backups: backupMaker{pair: s.pair, backup: s.backup}}
+	a.reader = reader{page: p, attempt: at, preparer: &a.preparer, relister: again, transferred: hooks.Transferred}
+	a.verifier = verifier{page: p, attempt: at, reader: &a.reader, attributes: &a.attributes}
+	a.recovery = recovery{page: p, attempt: at, verifier: &a.verifier}
+	a.stability = stability{page: p, attempt: at, reader: &a.reader, recovery: &a.recovery}
 	a.copier = copier{
-		entry:     e,
+		page:      p,
+		attempt:   at,
 		preparer:  &a.preparer,
 		reader:    &a.reader,
 		verifier:  &a.verifier,
@@ -75,111 +81,120 @@ func (s *Syncer) newApplier(e *entry, hooks *Hooks, again *relister) *applier {
 		memory:    hooks.Memory,
 		learned:   &s.learned,
 	}
-	a.mover = mover{entry: e, preparer: &a.preparer, reader: &a.reader, verifier: &a.verifier, recovery: &a.recovery, stability: &a.stability}
+	a.mover = mover{page: p, attempt: at, preparer: &a.preparer, reader: &a.reader, verifier: &a.verifier, recovery: &a.recovery, stability: &a.stability}
 	return a
 }
 
-// try makes one attempt at an action.
-func (a *applier) try(ctx context.Context, action func(*applier, context.Context) error) error {
-	copies := a.Action == syncs.Copy
+// try makes one attempt at a step.
+func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
+	copies := e.Action == syncs.Copy
 	shared := ctx
 	if !a.reader.whole {
-		shared = a.item.Share(ctx, &a.Entry)
+		shared = a.attempt.item.Share(ctx, e)
 	}
-	if err := a.copier.keepingAttributes(shared, func() error { return action(a, shared) }); err != nil {
+	if err := a.copier.keepingAttributes(shared, e, func() error { return do(a, shared, e) }); err != nil {
 		return err
 	}
-	a.item.Disconnect()
-	if copies && a.Action == syncs.NoAction && a.Outcome != syncs.Failed {
+	a.attempt.item.Disconnect()
+	if copies && e.Action == syncs.NoAction && e.Outcome != syncs.Failed {
 		a.learned.hasCopied.Store(true)
 	}
-	a.copier.confirmKey(ctx)
+	a.copier.confirmKey(ctx, e)
 	return nil
 }
 
 // apply executes actions until the entry has ended or is left to the caller.
-func (a *applier) apply(ctx context.Context) error {
-	if err := a.item.Connect(ctx); err != nil {
+func (a *applier) apply(ctx context.Context, e *syncs.Entry) error {
+	if err := a.attempt.item.Connect(ctx); err != nil {
 		return err
 	}
-	switch a.Action {
+	switch e.Action {
 	case syncs.RemoveSource:
-		if err := a.checkShown(ctx, a.shown); err != nil {
+		if err := a.checkShown(ctx, e, a.shown); err != nil {
 			return err
 		}
-		return a.remover.removeSource(ctx)
+		return a.remover.removeSource(ctx, e)
 	case syncs.Restore:
-		return a.remover.restore(ctx)
+		return a.remover.restore(ctx, e)
 	}
-	if _, err := a.remover.finishRemoval(ctx, a.Path); err != nil {
+	if _, err := a.remover.finishRemoval(ctx, e, e.Path); err != nil {
 		return err
 	}
-	if a.Action == syncs.RecoverCopy {
-		return a.recovery.recoverCopy(ctx)
+	if e.Action == syncs.RecoverCopy {
+		return a.recovery.recoverCopy(ctx, e)
 	}
 	if a.resumed && !a.source.Scheme.IsStore() {
-		a.Opened = true // perhaps by the interrupted attempt
+		e.Opened = true // perhaps by the interrupted attempt
 	}
-	if a.maybeWritten && !a.preview {
-		if err := a.recovery.recover(ctx); err != nil {
+	if a.attempt.maybeWritten && !a.preview {
+		if err := a.recovery.recover(ctx, e); err != nil {
 			return err
 		}
 	}
-	if a.Action == syncs.Stat {
-		if err := a.verifier.statBoth(ctx); err != nil {
+	if e.Action == syncs.Stat {
+		if err := a.verifier.statBoth(ctx, e); err != nil {
 			return err
 		}
 	}
-	if err := a.stability.confirmStable(ctx); err != nil {
+	if err := a.stability.confirmStable(ctx, e); err != nil {
 		return err
 	}
-	if a.Action == syncs.Verify {
+	if e.Action == syncs.Verify {
 		verify := a.verifier.verify
 		switch {
 		case a.rules.RemoveSource:
 			verify = a.mover.verifyMove
-		case a.rules.StoredAgain(&a.Entry):
+		case a.rules.StoredAgain(e):
 			verify = a.verifier.refresh
-		case a.verifier.needsRecheck():
+		case a.verifier.needsRecheck(e):
 			verify = a.verifier.recheck
 		}
-		if err := verify(ctx); err != nil {
+		if err := verify(ctx, e); err != nil {
 			return err
 		}
 	}
-	if a.mayKeep(&a.Entry) {
-		if err := a.reader.keepIfNewer(ctx); err != nil {
+	if a.mayKeep(e) {
+		if err := a.reader.keepIfNewer(ctx, e); err != nil {
 			return err
 		}
 	}
-	if a.Action != syncs.Copy || a.preview {
+	if e.Action != syncs.Copy || a.preview {
 		return nil
 	}
-	if err := a.checkShown(ctx, a.shown); err != nil {
+	if err := a.checkShown(ctx, e, a.shown); err != nil {
 		return err
 	}
-	pending := a.Entry
+	pending := *e
 	a.copier.verified = false
-	err := a.renameOrCopy(ctx)
+	err := a.renameOrCopy(ctx, e)
 	if err == nil {
-		return a.remover.proveArrival(ctx, pending, a.copier.verified)
+		return a.proveArrival(ctx, e, pending, a.copier.verified)
 	}
-	if a.preparer.clearsFolder(ctx, err) {
-		return a.apply(ctx)
+	if a.preparer.clearsFolder(ctx, e, err) {
+		return a.apply(ctx, e)
+	}
+	return err
+}
+
+// proveArrival is [sourceRemover.proveArrival]. After a damaged copy, the file of the listing is gone.
+func (a *applier) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs.Entry, verified bool) error {
+	err := a.remover.proveArrival(ctx, e, pending, verified)
+	if errors.Is(err, filemove.ErrDamaged) {
+		a.attempt.listedDestination = nil
 	}
 	return err
 }
 
 // renameOrCopy executes the action Copy.
-func (a *applier) renameOrCopy(ctx context.Context) error {
+func (a *applier) renameOrCopy(ctx context.Context, e *syncs.Entry) error {
 	if a.rules.Renames {
-		if err := a.mover.rename(ctx); !errcode.Has(err, errcode.NotRenamed) {
-			return a.preparer.explainObstacle(ctx, err)
+		if err := a.mover.rename(ctx, e); !errcode.Has(err, errcode.NotRenamed) {
+			return a.preparer.explainObstacle(ctx, e, err)
 		}
 	}
-	if a.Source.Kind == content.Link && a.rules.Links != syncs.LinksKeep {
-		a.Skip()
+	if e.Source.Kind == content.Link && a.rules.Links != syncs.LinksKeep {
+		e.Skip()
 		return nil
 	}
-	return a.copier.copy(ctx)
+	return a.copier.copy(ctx, e)
 }

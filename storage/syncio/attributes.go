@@ -14,22 +14,25 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// keepAttributes gives a file that has the right content the modification time unless that is zero, and
+// attributeKeeper gives a copy the time and the mode of its source.
+type attributeKeeper struct{ *page }
+
+// keep gives a file that has the right content the modification time unless that is zero, and
 // a local file the mode that the rules ask for. The file has the version v; the result is its new version.
-func (e *entry) keepAttributes(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
-	x := e.destination
+func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Version, modified time.Time) (content.Version, error) {
+	x := a.destination
 	switch {
-	case e.preview, v.Kind != content.Regular:
+	case a.preview, v.Kind != content.Regular:
 		return v, nil
 	case x.Local == nil:
-		return e.keepTimeOnServer(ctx, v, modified)
+		return a.keepTimeOnServer(ctx, e, v, modified)
 	}
 	mode := v.Mode
-	if e.rules.HasModes() {
-		source, err := e.source.Backend.Stat(ctx, e.source.At(e.Path))
+	if a.rules.HasModes() {
+		source, err := a.source.Backend.Stat(ctx, a.source.At(e.Path))
 		switch {
 		case err == nil:
-			mode = e.rules.Mode(uint32(source.Mode), v.Mode, e.Synced)
+			mode = a.rules.Mode(uint32(source.Mode), v.Mode, e.Synced)
 		case !filetree.IsMissing(err): // the copy is good even if its source has been removed since
 			return v, err
 		}
@@ -38,12 +41,12 @@ func (e *entry) keepAttributes(ctx context.Context, v content.Version, modified 
 	if mode == v.Mode && !setTime {
 		return v, nil
 	}
-	if err := e.guard.check(ctx); err != nil {
+	if err := a.guard.check(ctx); err != nil {
 		return v, err
 	}
 	// Some file systems have no modes, and only the owner of a file may change its mode or time.
 	if mode != v.Mode {
-		if err := x.Local.Chmod(ctx, x.At(e.Path), fs.FileMode(mode)); err != nil && e.rules.Perms {
+		if err := x.Local.Chmod(ctx, x.At(e.Path), fs.FileMode(mode)); err != nil && a.rules.Perms {
 			return v, err
 		}
 	}
@@ -53,12 +56,12 @@ func (e *entry) keepAttributes(ctx context.Context, v content.Version, modified 
 	return x.written(ctx, e.Path)
 }
 
-// keepTimeOnServer is keepAttributes for a file on a server. If the server cannot set the time, the
+// keepTimeOnServer is keep for a file on a server. If the server cannot set the time, the
 // file stays as it is. The index gets the new time of the source anyway, so no later run tries again.
-func (e *entry) keepTimeOnServer(ctx context.Context, v content.Version, modified time.Time) (content.Version, error) {
-	x := e.destination
+func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, modified time.Time) (content.Version, error) {
+	x := a.destination
 	setter, ok := x.Backend.(backend.TimeSetter)
-	if !ok || !e.rules.MayReplace() || !e.isNewTime(modified) {
+	if !ok || !a.rules.MayReplace() || !isNewTime(e, modified) {
 		return v, nil
 	}
 	if v.ETag == "" {
@@ -67,17 +70,17 @@ func (e *entry) keepTimeOnServer(ctx context.Context, v content.Version, modifie
 			return v, err
 		}
 	}
-	if err := e.guard.check(ctx); err != nil {
+	if err := a.guard.check(ctx); err != nil {
 		return v, err
 	}
 	etag, err := setter.SetModTime(ctx, x.At(e.Path), backend.TimeChange{
 		ModTime: modified,
 		ETag:    v.ETag,
-		Header:  e.header,
+		Header:  a.header,
 	})
 	switch {
 	case errors.Is(err, storage.ErrCorrupt):
-		return v, e.copyAgain(ctx)
+		return v, a.copyAgain(ctx, e)
 	case err != nil && filetree.StopsRun(backend.AsError(err)):
 		return v, err
 	case err != nil:
@@ -94,18 +97,18 @@ func (e *entry) keepTimeOnServer(ctx context.Context, v content.Version, modifie
 
 // copyAgain handles a copy that its server has destroyed. It returns a temporary error, and the next attempt
 // copies the file.
-func (e *entry) copyAgain(ctx context.Context) (err error) {
+func (a *attributeKeeper) copyAgain(ctx context.Context, e *syncs.Entry) (err error) {
 	e.Synced = nil
 	e.Action = syncs.Copy
 	e.Outcome = syncs.Changed
-	if e.Destination, err = e.destination.Stat(ctx, e.Path); err != nil {
+	if e.Destination, err = a.destination.Stat(ctx, e.Path); err != nil {
 		return err
 	}
 	return errcode.Errorf(errcode.StatusRetry, "the server has lost the content of the object while setting its time")
 }
 
 // isNewTime reports whether the index has the source with another modification time.
-func (e *entry) isNewTime(modified time.Time) bool {
+func isNewTime(e *syncs.Entry, modified time.Time) bool {
 	if e.Synced == nil || modified.IsZero() {
 		return false
 	}

@@ -19,7 +19,7 @@ import (
 
 // backupMaker keeps the file that an entry replaces or deletes.
 type backupMaker struct {
-	*entry
+	*pair
 	// backup is the backup folder, or the destination if backups have only a suffix.
 	backup *side
 }
@@ -33,10 +33,10 @@ const (
 // usualMaxName is the length in bytes of the longest name that most file systems accept.
 const usualMaxName = 255
 
-// backUp copies the destination, whose version is v, to its place among the backups. If an earlier backup
-// is in the way, because a file has become a folder or the reverse, both are kept.
-func (b *backupMaker) backUp(ctx context.Context, v *content.Version) error {
-	path, err := b.backupPath(ctx, v)
+// backUp copies a file of the destination, which was listed with a kind and has the version v now, to its place among
+// the backups. If an earlier backup is in the way, because a file has become a folder or the reverse, both are kept.
+func (b *backupMaker) backUp(ctx context.Context, file string, listed content.Kind, v *content.Version) error {
+	path, err := b.backupPath(ctx, file, v)
 	if err != nil || path == "" {
 		return err
 	}
@@ -48,14 +48,14 @@ func (b *backupMaker) backUp(ctx context.Context, v *content.Version) error {
 			return errcode.Errorf(errcode.NameCollision, "the source has a file with the name of the backup, %.200q; "+
 				"exclude that file, or choose another --backup-suffix", path)
 		}
-		return b.backUpAs(ctx, v, path) // a name with a mark would not be recognized as a backup
+		return b.backUpAs(ctx, file, listed, v, path) // a name with a mark would not be recognized as a backup
 	}
-	err = b.backUpAs(ctx, v, path)
+	err = b.backUpAs(ctx, file, listed, v, path)
 	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
 		return err
 	}
 	if free := b.backup.besideObstacles(ctx, path, backend.IsPathTaken(backend.AsError(err))); free != path {
-		return b.backUpAs(ctx, v, free)
+		return b.backUpAs(ctx, file, listed, v, free)
 	}
 	return err
 }
@@ -63,13 +63,13 @@ func (b *backupMaker) backUp(ctx context.Context, v *content.Version) error {
 // maxBackupNames is how many names a backup tries if it must not replace another.
 const maxBackupNames = 1000
 
-// backupPath returns the path for the backup of the destination, or "" if that backup exists already.
-func (b *backupMaker) backupPath(ctx context.Context, v *content.Version) (string, error) {
+// backupPath returns the path for the backup of a file, or "" if that backup exists already.
+func (b *backupMaker) backupPath(ctx context.Context, file string, v *content.Version) (string, error) {
 	if !b.rules.KeepsAllBackups() {
-		return b.rules.BackupPath(b.Path), nil
+		return b.rules.BackupPath(file), nil
 	}
 	for seconds := range maxBackupNames {
-		path := b.rules.LaterBackupPath(b.Path, seconds)
+		path := b.rules.LaterBackupPath(file, seconds)
 		there, err := b.backup.Stat(ctx, path)
 		if there == nil {
 			return path, backupFailed(path, err)
@@ -77,7 +77,7 @@ func (b *backupMaker) backupPath(ctx context.Context, v *content.Version) (strin
 		if there.Kind != content.Regular || v.Kind != content.Regular || there.Size != v.Size {
 			continue
 		}
-		proof, err := filemove.FindCopy(ctx, b.destination.movable(b.Path), b.backup.movable(path))
+		proof, err := filemove.FindCopy(ctx, b.destination.movable(file), b.backup.movable(path))
 		if proof != nil || (err != nil && !errcode.Has(err, errcode.DestExists)) {
 			return "", err
 		}
@@ -108,23 +108,23 @@ func (x *side) besideObstacles(ctx context.Context, path string, taken bool) str
 	return free
 }
 
-// backUpAs copies the destination to a path in the backup folder.
-func (b *backupMaker) backUpAs(ctx context.Context, v *content.Version, path string) error {
+// backUpAs copies a file of the destination to a path in the backup folder.
+func (b *backupMaker) backUpAs(ctx context.Context, file string, listed content.Kind, v *content.Version, path string) error {
 	x := b.destination
 	if x.Local != nil {
-		if err := b.backup.prepareFolders(ctx, path, x, b.Path, false); err != nil {
+		if err := b.backup.prepareFolders(ctx, path, x, file, false); err != nil {
 			return err
 		}
-		return x.Local.LinkTo(ctx, x.At(b.Path), b.backup.Local, b.backup.At(path), b.token(path))
+		return x.Local.LinkTo(ctx, x.At(file), b.backup.Local, b.backup.At(path), b.token(path))
 	}
-	if v.Size < 0 || b.Destination.Kind != content.Regular {
+	if v.Size < 0 || listed != content.Regular {
 		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
 	}
 	to := b.targetIn(b.backup, path)
 	to.Replace = true
 	to.TrustServer = true
 	to.Header = placement(b.header)
-	return backupFailed(path, filecopy.Duplicate(ctx, x.file(b.Path, v), to))
+	return backupFailed(path, filecopy.Duplicate(ctx, x.file(file, v), to))
 }
 
 // backupFailed says that an error, which may be nil, concerns the backup at a path. Servers refuse a

@@ -1,9 +1,13 @@
 package syncio
 
 import (
+	"context"
+
 	"godwit/storage/filecompare"
+	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/evidence"
+	"godwit/transfer/syncs"
 )
 
 // comparison compares the two files of an entry.
@@ -16,23 +20,25 @@ type comparison struct {
 // unknownVersion stands for whichever file has a name.
 var unknownVersion = content.Version{Size: content.UnknownSize}
 
-func (v *verifier) newComparison(need evidence.Strength) *comparison {
-	return v.comparisonOf(need, *v.Source, *v.Destination)
+func (v *verifier) newComparison(e *syncs.Entry, need evidence.Strength) *comparison {
+	return v.comparisonOf(e, need, *e.Source, *e.Destination)
 }
 
 // comparisonOf is like newComparison, for other versions than those of the entry.
-func (v *verifier) comparisonOf(need evidence.Strength, source, destination content.Version) *comparison {
+func (v *verifier) comparisonOf(e *syncs.Entry, need evidence.Strength, source, destination content.Version) *comparison {
+	openSource := func(ctx context.Context) (*filetree.File, error) { return v.reader.openSource(ctx, e) }
+	openDestination := func(ctx context.Context) (*filetree.File, error) { return v.reader.openDestination(ctx, e.Path) }
 	c := &comparison{source: source, destination: destination}
 	c.Need = need
-	c.Source = v.source.Comparable(v.Path, &c.source, v.reader.openSource)
-	c.Copy = v.destination.Comparable(v.Path, &c.destination, v.reader.openDestination)
+	c.Source = v.source.Comparable(e.Path, &c.source, openSource)
+	c.Copy = v.destination.Comparable(e.Path, &c.destination, openDestination)
 	return c
 }
 
 // acceptTimes lets equal modification times count, unless the history of the entry speaks against them. After an
 // interruption, for example, the destination may be the copy of content that has changed within a second.
-func (v *verifier) acceptTimes(c *comparison) {
-	if v.Synced == nil && !v.maybeWritten && !v.Differed && !v.rules.MayHide(v.Path) {
+func (v *verifier) acceptTimes(e *syncs.Entry, c *comparison) {
+	if e.Synced == nil && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {
 		c.Now = v.rules.Started
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filetree"
+	"godwit/storage/filework"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -20,7 +21,7 @@ import (
 
 // deleter executes the action Delete.
 type deleter struct {
-	*entry
+	*page
 	shown   syncs.Shown
 	backups backupMaker
 }
@@ -31,9 +32,9 @@ type deleter struct {
 // of date.
 func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
 	deletes := func(e *syncs.Entry) bool { return e.Action == syncs.Delete }
-	err := s.execute(ctx, entries, hooks, deletes, func(_ int, e *entry) attempt {
-		d := &deleter{entry: e, shown: s.Shown, backups: backupMaker{entry: e, backup: s.backup}}
-		return d.delete
+	d := &deleter{page: &page{pair: s.pair, guard: hooks.Guard}, shown: s.Shown, backups: backupMaker{pair: s.pair, backup: s.backup}}
+	err := s.execute(ctx, entries, hooks, deletes, func(_ int, e *syncs.Entry, at *attempt) action {
+		return func(ctx context.Context) error { return d.delete(ctx, e, at.item, at.maybeWritten) }
 	})
 	if err != nil {
 		return err
@@ -122,129 +123,129 @@ func (x *side) removeEmptyOnce(ctx context.Context, folder string) error {
 	return nil
 }
 
-func (d *deleter) delete(ctx context.Context) error {
-	ctx = d.item.Share(ctx, &d.Entry)
+func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Item, maybeWritten bool) error {
+	ctx = item.Share(ctx, e)
 	// A version with narrower patterns may have planned the deletion.
-	if !d.rules.DeleteExcluded && !d.rules.Filter.SelectsPath(d.Path) {
-		d.Succeed(syncs.Skipped, d.Synced)
+	if !d.rules.DeleteExcluded && !d.rules.Filter.SelectsPath(e.Path) {
+		e.Succeed(syncs.Skipped, e.Synced)
 		return nil
 	}
-	if err := d.checkShown(ctx, d.shown); err != nil {
+	if err := d.checkShown(ctx, e, d.shown); err != nil {
 		return err
 	}
-	if err := d.item.Connect(ctx); err != nil {
+	if err := item.Connect(ctx); err != nil {
 		return err
 	}
-	switch present, err := d.sourceHas(ctx); {
+	switch present, err := d.sourceHas(ctx, e.Path); {
 	case err != nil:
 		return err
 	case present:
 		return errcode.Errorf(errcode.ListFailed, "the source has this file although its listing did not; the file was not deleted")
 	}
 	x := d.destination
-	now, err := x.Stat(ctx, d.Path)
+	now, err := x.Stat(ctx, e.Path)
 	switch {
 	case err != nil:
 		return err
-	case now == nil && x.MayBeGarbled(d.Path):
-		d.Succeed(syncs.Skipped, nil)
+	case now == nil && x.MayBeGarbled(e.Path):
+		e.Succeed(syncs.Skipped, nil)
 		return nil
-	case now == nil && d.Destination.Kind == content.Regular:
-		d.Succeed(syncs.Deleted, nil)
+	case now == nil && e.Destination.Kind == content.Regular:
+		e.Succeed(syncs.Deleted, nil)
 		return nil
-	case now == nil, d.Destination.Kind == content.Link && x.Local == nil: // a server describes the target of a link
-		now = d.Destination
-	case !d.unchanged(now):
-		d.Succeed(syncs.Skipped, nil)
+	case now == nil, e.Destination.Kind == content.Link && x.Local == nil: // a server describes the target of a link
+		now = e.Destination
+	case !d.unchanged(e, now, maybeWritten):
+		e.Succeed(syncs.Skipped, nil)
 		return nil
 	}
-	switch wanted, err := d.isWantedAsAlias(ctx); {
+	switch wanted, err := d.isWantedAsAlias(ctx, e.Path); {
 	case err != nil:
 		return err
 	case wanted:
-		d.Succeed(syncs.Skipped, nil)
+		e.Succeed(syncs.Skipped, nil)
 		return nil
 	}
 	if err := d.guard.check(ctx); err != nil {
 		return err
 	}
-	if err := x.CheckDispensable(d.Path); err != nil {
+	if err := x.CheckDispensable(e.Path); err != nil {
 		return err
 	}
-	d.openFolders(ctx)
+	d.openFolders(ctx, e.Path)
 	if d.rules.Backups {
-		if err := d.backups.backUp(ctx, now); err != nil {
+		if err := d.backups.backUp(ctx, e.Path, e.Destination.Kind, now); err != nil {
 			// What is missing may also be a part of the backup folder.
-			if there, statErr := x.Stat(ctx, d.Path); !filetree.IsMissing(err) || statErr != nil || there != nil {
+			if there, statErr := x.Stat(ctx, e.Path); !filetree.IsMissing(err) || statErr != nil || there != nil {
 				return err
 			}
 		}
 	}
 	if x.Local != nil {
-		d.item.AwaitDisk(ctx)
+		item.AwaitDisk(ctx)
 	}
-	switch err := x.Remove(ctx, d.Path, now); {
+	switch err := x.Remove(ctx, e.Path, now); {
 	case storage.KindOf(err) == storage.ErrMismatch:
-		d.Succeed(syncs.Skipped, nil)
+		e.Succeed(syncs.Skipped, nil)
 	case err != nil:
 		return err
 	default:
-		d.Succeed(syncs.Deleted, nil)
+		e.Succeed(syncs.Deleted, nil)
 	}
 	return nil
 }
 
-// sourceHas asks the source for the file of the entry.
-func (d *deleter) sourceHas(ctx context.Context) (bool, error) {
-	if !d.rules.SourceMayHave(d.Path) || (d.rules.DeleteExcluded && d.isExcluded(ctx)) {
+// sourceHas asks the source for a file.
+func (d *deleter) sourceHas(ctx context.Context, path string) (bool, error) {
+	if !d.rules.SourceMayHave(path) || (d.rules.DeleteExcluded && d.isExcluded(ctx, path)) {
 		return false, nil
 	}
-	present, err := d.source.IsFile(ctx, d.Path)
+	present, err := d.source.IsFile(ctx, path)
 	switch {
 	case err == nil && present:
-		marker, err := d.isMarker(ctx, d.Path)
+		marker, err := d.isMarker(ctx, path)
 		return !marker, err
 	case err == nil:
 		return present, nil
 	case backend.AsError(err).Code == errcode.PathInvalid: // a folder or a link is in the way
 		return false, nil
-	case !filetree.ConcernsAll(backend.AsError(err)) && d.source.HasFileAbove(ctx, d.Path):
+	case !filetree.ConcernsAll(backend.AsError(err)) && d.source.HasFileAbove(ctx, path):
 		return false, nil
 	}
 	return false, err
 }
 
-// isExcluded reports whether the filter excludes the file of the entry, by its path or by the size and
+// isExcluded reports whether the filter excludes a file, by its path or by the size and
 // the age that it has at the source now.
-func (d *deleter) isExcluded(ctx context.Context) bool {
-	if d.rules.Excludes(d.Path, nil) {
+func (d *deleter) isExcluded(ctx context.Context, path string) bool {
+	if d.rules.Excludes(path, nil) {
 		return true
 	}
-	source, err := d.source.Stat(ctx, d.Path)
-	return err == nil && d.rules.Excludes(d.Path, source)
+	source, err := d.source.Stat(ctx, path)
+	return err == nil && d.rules.Excludes(path, source)
 }
 
 // unchanged reports whether the destination is still the file that was listed. If the sync deletes
 // only its own files, the destination must also be the file that the sync wrote.
-func (d *deleter) unchanged(now *content.Version) bool {
-	listed := *d.Destination
-	if !filetree.Exact(&listed) && d.rules.Delete == syncs.DeleteOwn && d.Synced != nil {
-		listed = d.Synced.Destination
+func (d *deleter) unchanged(e *syncs.Entry, now *content.Version, maybeWritten bool) bool {
+	listed := *e.Destination
+	if !filetree.Exact(&listed) && d.rules.Delete == syncs.DeleteOwn && e.Synced != nil {
+		listed = e.Synced.Destination
 	}
-	if d.maybeWritten && d.rules.Backups {
+	if maybeWritten && d.rules.Backups {
 		listed.Changed = now.Changed // an earlier attempt may have linked the file to its backup
 	}
 	return filetree.Matches(&listed, now)
 }
 
-// openFolders gives the owner full access to the existing folders above the entry's path, if they have
+// openFolders gives the owner full access to the existing folders above a path, if they have
 // got the modes of their source.
-func (d *deleter) openFolders(ctx context.Context) {
+func (d *deleter) openFolders(ctx context.Context, path string) {
 	if !d.rules.Perms {
 		return
 	}
 	x := d.destination
-	for folder := range foldersOf(d.Path) {
+	for folder := range foldersOf(path) {
 		if mode, found := x.folderMode(folder); found && mode&ownerAccess != ownerAccess {
 			_ = x.Local.ChmodFolder(ctx, x.At(folder), mode|ownerAccess) // the deletion reports the error
 		}

@@ -5,20 +5,24 @@
 // [Lister] feeds the plan. [Syncer.Apply] and [Syncer.Delete] execute the entries of one page, and leave a large
 // file to the caller. [Folders] finishes the run.
 //
-// Each step of an entry has its own type, which uses only those above it:
+// Each step of an entry has its own type, which uses only those above it. A step gets the entry as an argument, or
+// only the path if that is enough. These steps keep nothing between calls:
 //
-//	entry          the state that all steps share
-//	backupMaker    keeps a file that is replaced or deleted
-//	deleter        deletes a file of the destination
-//	sourceRemover  proves the copy of a move, and removes its source
-//	preparer       makes room for a copy
-//	reader         opens the source, and finds out why it is missing
-//	verifier       compares the two files
-//	recovery       finds what an interrupted attempt has written
-//	stability      postpones a source that is changing
-//	copier         copies the file
-//	mover          compares and renames the file of a move
-//	applier        chooses the steps for the action of the entry
+//	backupMaker      keeps a file that is replaced or deleted
+//	deleter          deletes a file of the destination
+//	sourceRemover    proves the copy of a move, and removes its source
+//	preparer         makes room for a copy
+//	attributeKeeper  sets the time and the mode of a copy
+//
+// These belong to one entry, and share its attempt: the connections, and whether an earlier attempt may have written.
+//
+//	reader           opens the source, and finds out why it is missing
+//	verifier         compares the two files
+//	recovery         finds what an interrupted attempt has written
+//	stability        postpones a source that is changing
+//	copier           copies the file
+//	mover            compares and renames the file of a move
+//	applier          chooses the steps for the action of the entry
 //
 // An error that concerns one file fails its entry. An error that would fail every file stops the
 // page and leaves its entries pending; see [filetree.StopsRun].

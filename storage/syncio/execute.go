@@ -37,25 +37,29 @@ type Hooks struct {
 // A WaitFunc receives the path of a file or folder that will be retried, and the cause.
 type WaitFunc = func(path string, err *errcode.Error)
 
-// attempt is one attempt at an entry.
-type attempt func(ctx context.Context) error
+// action makes one attempt at an entry.
+type action func(ctx context.Context) error
 
 // execute works on the entries that selects accepts, and changes them in place. It calls begin once for each
-// of them, with its index.
-func (s *Syncer) execute(ctx context.Context, entries []syncs.Entry, hooks Hooks, selects func(*syncs.Entry) bool, begin func(int, *entry) attempt) error {
+// of them, with its index and the copy of it on which the attempts work.
+func (s *Syncer) execute(
+	ctx context.Context, entries []syncs.Entry, hooks Hooks, selects func(*syncs.Entry) bool, begin func(int, *syncs.Entry, *attempt) action,
+) error {
 	type selected struct {
 		index   int
-		entry   *entry
+		entry   syncs.Entry
 		attempt attempt
+		action  action
 	}
-	var all []selected
+	var all []*selected
 	var paths []string
 	for i := range entries {
 		if e := &entries[i]; selects(e) {
-			state := &entry{Entry: *e, pair: s.pair, guard: hooks.Guard, listed: e.Source, listedDestination: e.Destination, maybeWritten: hooks.Resumed}
-			state.Unrecorded = e.Unrecorded || hooks.Resumed
-			state.alternate = state.Unrecorded
-			all = append(all, selected{index: i, entry: state, attempt: begin(i, state)})
+			one := &selected{index: i, entry: *e}
+			one.entry.Unrecorded = e.Unrecorded || hooks.Resumed
+			one.attempt = attempt{listed: e.Source, listedDestination: e.Destination, maybeWritten: hooks.Resumed}
+			one.action = begin(i, &one.entry, &one.attempt)
+			all = append(all, one)
 			paths = append(paths, e.Path)
 		}
 	}
@@ -68,17 +72,17 @@ func (s *Syncer) execute(ctx context.Context, entries []syncs.Entry, hooks Hooks
 	}
 	work.Attempt = func(ctx context.Context, it *filework.Item) error {
 		one := all[it.Index]
-		one.entry.item = it
-		err := one.attempt(ctx)
+		one.attempt.item = it
+		err := one.action(ctx)
 		if err == nil || filework.IsStop(err) {
 			return err
 		}
-		one.entry.maybeWritten = true
+		one.attempt.maybeWritten = true
 		return s.explainRefusal(backend.AsError(err))
 	}
 	work.Done = func(it *filework.Item, failure *errcode.Error) {
 		one := all[it.Index]
-		entries[one.index] = one.entry.result(failure)
+		entries[one.index] = s.result(one.entry, one.attempt.listed, failure)
 		hooks.report(one.index, entries[one.index])
 	}
 	return s.pool.Run(hooks.Guard.fence(ctx), paths, work)

@@ -19,22 +19,22 @@ func errGarbled() *errcode.Error {
 
 // confirmKey fails an entry that has succeeded with a path such as "a//b", if the destination has stored it
 // as "a/b". Servers that keep their objects in folders do that.
-func (c *copier) confirmKey(ctx context.Context) {
-	hasEmptyName := strings.HasPrefix(c.Path, "/") || strings.Contains(c.Path, "//")
-	written := c.Action == syncs.NoAction && c.Outcome >= syncs.New && c.Outcome <= syncs.Repaired
+func (c *copier) confirmKey(ctx context.Context, e *syncs.Entry) {
+	hasEmptyName := strings.HasPrefix(e.Path, "/") || strings.Contains(e.Path, "//")
+	written := e.Action == syncs.NoAction && e.Outcome >= syncs.New && e.Outcome <= syncs.Repaired
 	if !hasEmptyName || !written || c.learned.keepsSlashes.Load() {
 		return
 	}
-	for info, err := range c.destination.ListOnly(ctx, []string{c.Path}) {
+	for info, err := range c.destination.ListOnly(ctx, []string{e.Path}) {
 		switch {
-		case info.Path == c.Path:
+		case info.Path == e.Path:
 			c.learned.keepsSlashes.Store(true)
 			return
 		case info.Path == "" && !filetree.IsMissing(err):
-			c.Fail(errcode.Errorf(errcode.ListFailed, "the key cannot be confirmed: %s", backend.AsError(err).Message))
+			e.Fail(errcode.Errorf(errcode.ListFailed, "the key cannot be confirmed: %s", backend.AsError(err).Message))
 			return
 		}
 	}
-	c.Fail(errcode.Errorf(errcode.PathInvalid,
+	e.Fail(errcode.Errorf(errcode.PathInvalid,
 		"the server has stored the object under a key without the extra slash; rename or exclude the file"))
 }

@@ -19,21 +19,21 @@ import (
 // prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the
 // transfer would not: it gets an exact version of the source, refuses a path through a local link,
 // and creates the backup.
-func (c *copier) prepareLarge(ctx context.Context) error {
-	if !filetree.Exact(c.Source) {
-		if v, err := c.source.Stat(ctx, c.Path); err != nil {
+func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
+	if !filetree.Exact(e.Source) {
+		if v, err := c.source.Stat(ctx, e.Path); err != nil {
 			return err
 		} else if v != nil {
-			c.Source = new(filetree.Described(c.Source, *v))
+			e.Source = new(filetree.Described(e.Source, *v))
 		}
 	}
-	if err := c.preparer.obstacle(ctx); err != nil {
+	if err := c.preparer.obstacle(ctx, e); err != nil {
 		return err
 	}
-	if err := c.preparer.makeRoom(ctx); err != nil || c.destination.Local == nil {
+	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil || c.destination.Local == nil {
 		return err
 	}
-	return c.destination.Local.MakeFolder(ctx, c.destination.At(c.Path))
+	return c.destination.Local.MakeFolder(ctx, c.destination.At(e.Path))
 }
 
 // MustReplace reports whether the transfer of a new large file needs the permission to replace one,
@@ -55,48 +55,48 @@ func (s *Syncer) MustReplace(ctx context.Context, e *syncs.Entry) (bool, error) 
 // Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a
 // small file, the entry ends, or is left to the caller to replace what the destination has now.
 func (s *Syncer) Overtaken(ctx context.Context, e *syncs.Entry, guard Guard) error {
-	return s.one(ctx, e, guard, func(a *applier, ctx context.Context) error {
-		switch err := a.copier.lookAgain(ctx); {
+	return s.one(ctx, e, guard, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+		switch err := a.copier.lookAgain(ctx, e); {
 		case errcode.Has(err, errcode.DestExists):
-			return a.finishExisting(ctx)
+			return a.finishExisting(ctx, e)
 		case err != nil:
 			return err
 		}
-		if a.mayKeep(&a.Entry) {
-			if err := a.reader.keepIfNewer(ctx); err != nil || a.Action != syncs.Copy {
+		if a.mayKeep(e) {
+			if err := a.reader.keepIfNewer(ctx, e); err != nil || e.Action != syncs.Copy {
 				return err
 			}
 		}
-		return a.copier.prepareLarge(ctx)
+		return a.copier.prepareLarge(ctx, e)
 	})
 }
 
 // Finish ends an entry whose large file the caller has copied. stored has the size, the ETag and the CRC-64 of
 // the copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
 func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info) error {
-	return s.one(ctx, e, nil, func(a *applier, ctx context.Context) error {
-		written, err := a.copier.copied(ctx, stored)
+	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+		written, err := a.copier.copied(ctx, e, stored)
 		if err == nil {
-			written, err = a.keepAttributes(ctx, written, time.Time{})
+			written, err = a.attributes.keep(ctx, e, written, time.Time{})
 		}
 		if err != nil {
 			return err
 		}
-		source := *a.Source
+		source := *e.Source
 		if !filetree.Exact(&source) { // the caller has kept the listed version; the copy has the time of its source
-			if v, _ := a.source.Stat(ctx, a.Path); v != nil && v.Size == written.Size && v.SameTime(&written) {
+			if v, _ := a.source.Stat(ctx, e.Path); v != nil && v.Size == written.Size && v.SameTime(&written) {
 				source = *v
-				source.Seen = a.Source.Seen
+				source.Seen = e.Source.Seen
 			}
 		}
-		pending := a.Entry
+		pending := *e
 		synced := a.rules.InSync(source, written)
 		synced.CRC64 = stored.CRC64
 		synced.HasCRC64 = stored.HasCRC64
-		a.Succeed(a.Outcome, synced)
-		err = a.remover.proveArrival(ctx, pending, false)
+		e.Succeed(e.Outcome, synced)
+		err = a.proveArrival(ctx, e, pending, false)
 		if errors.Is(err, filemove.ErrDamaged) {
-			a.Fail(backend.AsError(err)) // the run retries it with a new transfer
+			e.Fail(backend.AsError(err)) // the run retries it with a new transfer
 			return nil
 		}
 		return err
@@ -105,11 +105,11 @@ func (s *Syncer) Finish(ctx context.Context, e *syncs.Entry, stored backend.Info
 
 // copied returns the version of a large file's copy. In a bucket, the ETag that the server has
 // confirmed is the whole version, as it is for a small file.
-func (c *copier) copied(ctx context.Context, stored backend.Info) (content.Version, error) {
+func (c *copier) copied(ctx context.Context, e *syncs.Entry, stored backend.Info) (content.Version, error) {
 	if stored.ETag != "" && c.rules.DestinationScheme.HasBuckets() {
 		return c.destination.Version(stored), nil
 	}
-	return c.destination.written(ctx, c.Path)
+	return c.destination.written(ctx, e.Path)
 }
 
 // FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry
@@ -118,12 +118,12 @@ func (s *Syncer) FinishExisting(ctx context.Context, e *syncs.Entry) error {
 	return s.one(ctx, e, nil, (*applier).finishExisting)
 }
 
-func (a *applier) finishExisting(ctx context.Context) error {
-	r, err := a.reader.readSource(ctx)
+func (a *applier) finishExisting(ctx context.Context, e *syncs.Entry) error {
+	r, err := a.reader.readSource(ctx, e)
 	if err != nil {
-		return a.reader.sourceFailed(ctx, err)
+		return a.reader.sourceFailed(ctx, e, err)
 	}
-	return a.verifier.existing(ctx, r)
+	return a.verifier.existing(ctx, e, r)
 }
 
 // changeCodes are the errors with which a transfer fails if its source has changed.
@@ -138,24 +138,26 @@ func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcod
 	case cause.Code == errcode.DestExists:
 		return s.FinishExisting(ctx, e)
 	case s.rules.CopiesListedVersion() && slices.Contains(changeCodes, cause.Code):
-		return s.one(ctx, e, nil, func(a *applier, ctx context.Context) error {
-			err := a.stability.postponeIfChanged(ctx)
-			if err == nil && a.Action != syncs.NoAction {
-				a.Fail(cause)
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+			err := a.stability.postponeIfChanged(ctx, e)
+			if err == nil && e.Action != syncs.NoAction {
+				e.Fail(cause)
 			}
 			return err
 		})
 	case cause.Code == errcode.SourceMissing, cause.Code == errcode.StoreArchived, aboutSource && errcode.IsMissing(cause):
-		return s.one(ctx, e, nil, func(a *applier, ctx context.Context) error { return a.reader.sourceFailed(ctx, cause) })
+		return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *syncs.Entry) error {
+			return a.reader.sourceFailed(ctx, e, cause)
+		})
 	}
 	e.Fail(s.explainFailure(cause))
 	return nil
 }
 
-// one calls action with an applier for a single entry.
-func (s *Syncer) one(ctx context.Context, e *syncs.Entry, guard Guard, action func(*applier, context.Context) error) error {
+// one executes a step for a single entry.
+func (s *Syncer) one(ctx context.Context, e *syncs.Entry, guard Guard, do step) error {
 	entries := []syncs.Entry{*e}
-	err := s.applyEach(ctx, entries, Hooks{Guard: guard}, func(*syncs.Entry) bool { return true }, action)
+	err := s.applyEach(ctx, entries, Hooks{Guard: guard}, false, func(*syncs.Entry) bool { return true }, do)
 	*e = entries[0]
 	return err
 }

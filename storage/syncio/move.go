@@ -13,7 +13,8 @@ import (
 
 // mover executes the steps in which a move differs from a sync: it compares by content, and renames.
 type mover struct {
-	*entry
+	*page
+	attempt   *attempt
 	preparer  *preparer
 	reader    *reader
 	verifier  *verifier
@@ -22,56 +23,56 @@ type mover struct {
 }
 
 // verifyMove executes the action Verify for a move.
-func (m *mover) verifyMove(ctx context.Context) error {
-	if m.Destination != nil && m.Destination.Kind == content.Regular { // its recipient may have taken it
-		now, err := m.destination.Stat(ctx, m.Path)
+func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
+	if e.Destination != nil && e.Destination.Kind == content.Regular { // its recipient may have taken it
+		now, err := m.destination.Stat(ctx, e.Path)
 		if err != nil {
 			return err
 		}
-		m.Destination = now
+		e.Destination = now
 	}
-	if m.rules.Delivered(&m.Entry) && m.Synced.HasCRC64 {
-		if err := m.compareWithDelivered(ctx); err != nil || m.Action != syncs.Verify {
+	if m.rules.Delivered(e) && e.Synced.HasCRC64 {
+		if err := m.compareWithDelivered(ctx, e); err != nil || e.Action != syncs.Verify {
 			return err
 		}
 	}
-	m.Outcome = syncs.Adopted
+	e.Outcome = syncs.Adopted
 	switch {
-	case m.Destination == nil && m.copyMayLookListed():
-		m.Action = syncs.NoAction // until a plan has recorded that the name is free
-		m.Outcome = syncs.Unstable
-	case m.Destination == nil:
-		m.Action = syncs.Copy
-		m.Outcome = syncs.New
-	case m.Destination.Kind != content.Regular:
-		m.rules.Differs(&m.Entry)
-	case m.rules.Compare == syncs.CompareChecksum, m.spec.Checksums[m.Path].Algorithm != "":
-		return m.verifier.compare(ctx, m.verifier.newComparison(evidence.Bytes))
+	case e.Destination == nil && m.copyMayLookListed(e):
+		e.Action = syncs.NoAction // until a plan has recorded that the name is free
+		e.Outcome = syncs.Unstable
+	case e.Destination == nil:
+		e.Action = syncs.Copy
+		e.Outcome = syncs.New
+	case e.Destination.Kind != content.Regular:
+		m.rules.Differs(e)
+	case m.rules.Compare == syncs.CompareChecksum, m.spec.Checksums[e.Path].Algorithm != "":
+		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Bytes))
 	default:
-		return m.verifier.compare(ctx, m.verifier.newComparison(evidence.Proof))
+		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Proof))
 	}
 	return nil
 }
 
 // copyMayLookListed reports whether a copy could get the size and the time of the file that the plan has
 // found at the destination. After an interruption, nobody would notice that the copy has arrived.
-func (m *mover) copyMayLookListed() bool {
-	listed := m.listedDestination
-	if listed == nil || listed.Size != m.Source.Size || m.destination.Scheme.HasBuckets() {
+func (m *mover) copyMayLookListed(e *syncs.Entry) bool {
+	listed := m.attempt.listedDestination
+	if listed == nil || listed.Size != e.Source.Size || m.destination.Scheme.HasBuckets() {
 		return false
 	}
-	return listed.SameTime(m.Source) || m.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
+	return listed.SameTime(e.Source) || m.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
 }
 
 // compareWithDelivered ends the entry if the source has the content that has arrived before, and chooses
 // the action Copy if the source was only appended to.
-func (m *mover) compareWithDelivered(ctx context.Context) error {
-	was := *m.Synced
-	f, err := m.reader.openSource(ctx)
+func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error {
+	was := *e.Synced
+	f, err := m.reader.openSource(ctx, e)
 	if err != nil {
-		return m.reader.sourceFailed(ctx, err)
+		return m.reader.sourceFailed(ctx, e, err)
 	}
-	unplanned := m.isUnplanned(f.Version)
+	unplanned := m.isUnplanned(e, f.Version)
 	start := filecopy.NewReader(io.LimitReader(f, was.Destination.Size), content.UnknownSize)
 	if !unplanned {
 		_, err = io.Copy(io.Discard, start)
@@ -79,17 +80,17 @@ func (m *mover) compareWithDelivered(ctx context.Context) error {
 	f.Close()
 	switch {
 	case unplanned:
-		return m.stability.leaveUnstable(ctx, f.Version)
+		return m.stability.leaveUnstable(ctx, e, f.Version)
 	case err != nil:
-		return m.reader.sourceFailed(ctx, err)
+		return m.reader.sourceFailed(ctx, e, err)
 	case start.Len() != was.Destination.Size || start.CRC64() != was.CRC64:
-	case m.Source.Size == was.Destination.Size:
-		was.Source = filetree.Recorded(m.Source, f.Version)
+	case e.Source.Size == was.Destination.Size:
+		was.Source = filetree.Recorded(e.Source, f.Version)
 		was.Superseded = false
-		m.Succeed(syncs.Unchanged, &was)
-	case m.MayHaveGrown():
-		m.Action = syncs.Copy
-		m.Outcome = syncs.Changed
+		e.Succeed(syncs.Unchanged, &was)
+	case e.MayHaveGrown():
+		e.Action = syncs.Copy
+		e.Outcome = syncs.Changed
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 
+	"godwit/storage/filework"
 	"godwit/transfer/syncs"
 )
 
@@ -11,33 +12,34 @@ import (
 func (s *Syncer) LookAtCopies(ctx context.Context, entries []syncs.Entry, selects func(*syncs.Entry) bool) ([]syncs.CopyState, error) {
 	states := make([]syncs.CopyState, len(entries))
 	scratch := append([]syncs.Entry{}, entries...) // a failure must not become the outcome of an entry
-	look := func(ctx context.Context, i int, r *sourceRemover) error {
-		ctx = r.item.Share(ctx, &r.Entry)
-		if err := r.item.Connect(ctx); err != nil {
+	remover := sourceRemover{page: &page{pair: s.pair}}
+	look := func(ctx context.Context, i int, e *syncs.Entry, item *filework.Item) error {
+		ctx = item.Share(ctx, e)
+		if err := item.Connect(ctx); err != nil {
 			return err
 		}
-		present, err := r.hasCopy(ctx)
+		present, err := remover.hasCopy(ctx, e)
 		if err != nil {
 			return err
 		}
-		entries[i].Synced = r.Synced
+		entries[i].Synced = e.Synced
 		states[i] = syncs.CopyLost
 		if present {
 			states[i] = syncs.CopyPresent
 		}
 		return nil
 	}
-	err := s.execute(ctx, scratch, Hooks{}, selects, func(i int, e *entry) attempt {
-		return func(ctx context.Context) error { return look(ctx, i, &sourceRemover{entry: e}) }
+	err := s.execute(ctx, scratch, Hooks{}, selects, func(i int, e *syncs.Entry, at *attempt) action {
+		return func(ctx context.Context) error { return look(ctx, i, e, at.item) }
 	})
 	return states, err
 }
 
 // hasCopy reports whether an event may name the entry. Once the source is gone, any file has to do.
-func (r *sourceRemover) hasCopy(ctx context.Context) (bool, error) {
-	if !r.Removed {
-		return r.checkCopy(ctx, r.Path)
+func (r *sourceRemover) hasCopy(ctx context.Context, e *syncs.Entry) (bool, error) {
+	if !e.Removed {
+		return r.checkCopy(ctx, e, e.Path)
 	}
-	now, err := r.destination.Stat(ctx, r.Path)
+	now, err := r.destination.Stat(ctx, e.Path)
 	return now != nil, err
 }

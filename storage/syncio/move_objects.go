@@ -16,11 +16,11 @@ func (p *pair) movesAttributes() bool {
 }
 
 // inherit adds the attributes of a moved object to its target.
-func (c *copier) inherit(ctx context.Context, to *filecopy.Target) error {
+func (c *copier) inherit(ctx context.Context, e *syncs.Entry, to *filecopy.Target) error {
 	if !c.movesAttributes() {
 		return nil
 	}
-	err := filecopy.Inherit(ctx, c.source.file(c.Path, c.Source), to)
+	err := filecopy.Inherit(ctx, c.source.file(e.Path, e.Source), to)
 	c.keptAll = to.HasAll || (c.keptAll && !c.destination.Scheme.HasBuckets())
 	return err
 }
@@ -37,24 +37,24 @@ func (c *copier) noteAttributes(source *backend.Info) {
 
 // keepingAttributes executes an action. If that finds or makes the copy of a moved object, the entry succeeds only if
 // the copy has what the object has, or is in a place that cannot have it.
-func (c *copier) keepingAttributes(ctx context.Context, action func() error) error {
+func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action func() error) error {
 	if !c.movesAttributes() {
 		return action()
 	}
-	before := c.Clone()
+	before := e.Clone()
 	c.keptAll = false
 	if err := action(); err != nil {
 		return err
 	}
 	delivers := before.Action == syncs.Copy || before.Action == syncs.Verify || before.Action == syncs.Stat || before.Action == syncs.RecoverCopy
-	if !delivers || c.keptAll || c.Action != syncs.NoAction || c.Outcome == syncs.Failed || !c.Synced.AllowsRemoval() {
+	if !delivers || c.keptAll || e.Action != syncs.NoAction || e.Outcome == syncs.Failed || !e.Synced.AllowsRemoval() {
 		return nil
 	}
-	warning, err := filecopy.CheckAttributes(ctx, c.source.file(c.Path, &c.Synced.Source), c.target(), c.Synced.Destination.ETag)
+	warning, err := filecopy.CheckAttributes(ctx, c.source.file(e.Path, &e.Synced.Source), c.target(e, c.attempt.maybeWritten), e.Synced.Destination.ETag)
 	if err != nil {
-		c.Entry = before
+		*e = before
 		return err
 	}
-	c.Stripped = warning != nil && c.spec.ArchiveDir == "" // the archived object keeps them
+	e.Stripped = warning != nil && c.spec.ArchiveDir == "" // the archived object keeps them
 	return nil
 }

@@ -20,12 +20,12 @@ const proofAttempts = 3
 // proveArrival proves the copy with which an entry has just ended, so that no event names a damaged file. If
 // the copy is damaged, or after a temporary error, it restores the pending entry and returns the error. A copy
 // that is missing or cannot be read is left to the removal of the source.
-func (r *sourceRemover) proveArrival(ctx context.Context, pending syncs.Entry, verified bool) (err error) {
-	if r.Synced == pending.Synced || !r.Synced.AllowsRemoval() || r.Synced.Proven {
+func (r *sourceRemover) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs.Entry, verified bool) (err error) {
+	if e.Synced == pending.Synced || !e.Synced.AllowsRemoval() || e.Synced.Proven {
 		return nil
 	}
 	for range proofAttempts {
-		err = r.prove(ctx, r.Path, verified)
+		err = r.prove(ctx, e, e.Path, verified)
 		if err == nil || backend.AsError(err).Code.Class() != errcode.Transient {
 			break
 		}
@@ -34,18 +34,17 @@ func (r *sourceRemover) proveArrival(ctx context.Context, pending syncs.Entry, v
 	case errors.Is(err, filemove.ErrDamaged):
 		pending.Synced = nil
 		pending.Destination = nil
-		r.listedDestination = nil
 	case err == nil, filetree.IsRefused(err):
 		return nil
 	}
-	r.Entry = pending
-	r.Unrecorded = true
+	*e = pending
+	e.Unrecorded = true
 	return err
 }
 
 // prove proves the copy in the field Synced; see [filemove.Prove]. With verified, the store has confirmed its checksum.
-func (r *sourceRemover) prove(ctx context.Context, path string, verified bool) error {
-	was := *r.Synced
+func (r *sourceRemover) prove(ctx context.Context, e *syncs.Entry, path string, verified bool) error {
+	was := *e.Synced
 	source := filemove.Copied{File: r.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
 	source.Copy = r.destination.movable(path)
 	source.Collectable = r.rules.Outbox
@@ -57,14 +56,14 @@ func (r *sourceRemover) prove(ctx context.Context, path string, verified bool) e
 		return err
 	}
 	was.MarkProven()
-	r.Synced = &was
+	e.Synced = &was
 	return nil
 }
 
 // explainUnreadable says what an error of reading the destination means for a move.
-func (e *entry) explainUnreadable(err error) error {
+func (p *pair) explainUnreadable(err error) error {
 	aboutContent := errcode.Has(err, errcode.Mismatch) || errcode.Has(err, errcode.SourceChanged) || errors.Is(err, backend.ErrUnfinished)
-	if !e.rules.RemoveSource || filetree.IsMissing(err) || !filetree.IsRefused(err) || aboutContent {
+	if !p.rules.RemoveSource || filetree.IsMissing(err) || !filetree.IsRefused(err) || aboutContent {
 		return err
 	}
 	return filemove.Unreadable(err)

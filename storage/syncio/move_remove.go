@@ -13,75 +13,75 @@ import (
 
 // sourceRemover proves the copy of a moved file, and removes or archives its source.
 type sourceRemover struct {
-	*entry
+	*page
 	// archive is the archive folder, or nil.
 	archive *side
 }
 
 // removeSource executes the action RemoveSource.
-func (r *sourceRemover) removeSource(ctx context.Context) error {
-	intact, err := r.checkCopy(ctx, r.Path)
+func (r *sourceRemover) removeSource(ctx context.Context, e *syncs.Entry) error {
+	intact, err := r.checkCopy(ctx, e, e.Path)
 	if err != nil {
 		return err
 	}
 	if !intact {
-		return r.keepSource(ctx)
+		return r.keepSource(ctx, e)
 	}
-	switch err := r.take(ctx, r.Path); {
+	switch err := r.take(ctx, e, e.Path); {
 	case errors.Is(err, filemove.ErrCopyLost):
-		r.LoseCopy()
+		e.LoseCopy()
 	case errcode.Has(err, errcode.SourceChanged):
-		r.Supersede(syncs.Unstable)
+		e.Supersede(syncs.Unstable)
 	case errcode.Has(err, errcode.DestInvalid): // the copy is the source itself
-		r.Synced = nil
+		e.Synced = nil
 		return err
 	case err != nil:
 		return err
 	default:
-		r.EndRemoved()
+		e.EndRemoved()
 	}
 	return nil
 }
 
 // keepSource ends an entry whose copy is lost. If an earlier run has removed the source without recording
 // that, nothing is left to do.
-func (r *sourceRemover) keepSource(ctx context.Context) error {
-	if !r.ArrivedIn(r.rules.Run) {
-		source, err := r.source.Stat(ctx, r.Path)
+func (r *sourceRemover) keepSource(ctx context.Context, e *syncs.Entry) error {
+	if !e.ArrivedIn(r.rules.Run) {
+		source, err := r.source.Stat(ctx, e.Path)
 		if err != nil {
 			return err
 		}
 		if source == nil {
-			r.Entry = syncs.Entry{Path: r.Path}
+			*e = syncs.Entry{Path: e.Path}
 			return nil
 		}
 	}
-	r.LoseCopy()
+	e.LoseCopy()
 	return nil
 }
 
 // checkCopy reports whether the copy is still there, or is the recipient's by now.
-func (r *sourceRemover) checkCopy(ctx context.Context, path string) (intact bool, err error) {
-	if !r.rules.MustLookAtCopy(&r.Entry) {
+func (r *sourceRemover) checkCopy(ctx context.Context, e *syncs.Entry, path string) (intact bool, err error) {
+	if !r.rules.MustLookAtCopy(e) {
 		return true, nil
 	}
-	collectable := r.rules.Collectable(&r.Entry)
+	collectable := r.rules.Collectable(e)
 	now, err := r.destination.Stat(ctx, path)
 	if err != nil || now == nil {
 		return collectable, err
 	}
-	if r.Outcome == syncs.Adopted && now.Kind == content.Regular {
-		if err := r.flushCopy(ctx); err != nil {
+	if e.Outcome == syncs.Adopted && now.Kind == content.Regular {
+		if err := r.flushCopy(ctx, e.Path); err != nil {
 			return false, err
 		}
 	}
-	if now.Kind != content.Regular || r.Synced.Source.Kind != content.Regular {
-		return r.Synced.Destination.Compare(now) != content.Unequal, nil
+	if now.Kind != content.Regular || e.Synced.Source.Kind != content.Regular {
+		return e.Synced.Destination.Compare(now) != content.Unequal, nil
 	}
-	if !r.rules.MustProveCopy(&r.Entry, now) {
+	if !r.rules.MustProveCopy(e, now) {
 		return true, nil
 	}
-	switch err := r.prove(ctx, path, false); {
+	switch err := r.prove(ctx, e, path, false); {
 	case errors.Is(err, filemove.ErrCopyLost) && collectable:
 		now, err := r.destination.Stat(ctx, path)
 		return now == nil, err
@@ -93,29 +93,29 @@ func (r *sourceRemover) checkCopy(ctx context.Context, path string) (intact bool
 }
 
 // flushCopy makes a copy durable that this attempt has not written.
-func (e *entry) flushCopy(ctx context.Context) error {
-	return filemove.Flush(ctx, e.destination.movable(e.Path))
+func (p *pair) flushCopy(ctx context.Context, path string) error {
+	return filemove.Flush(ctx, p.destination.movable(path))
 }
 
 // take removes or archives the source at a path, if it has the content in the field Synced.
-func (r *sourceRemover) take(ctx context.Context, path string) error {
+func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) error {
 	if err := r.source.CheckDispensable(path); err != nil {
 		return err
 	}
-	was := r.Synced
+	was := e.Synced
 	source := filemove.Copied{File: r.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
 	source.StaysAside = true
-	source.OnlyAside = !r.IsRemoving()
-	if r.ArrivedIn(r.rules.Run) {
+	source.OnlyAside = !e.IsRemoving()
+	if e.ArrivedIn(r.rules.Run) {
 		source.Version.Seen = r.rules.Started
 	}
 	source.Copy = r.destination.movable(path) // it may be a link to the source
-	source.Collectable = r.rules.Collectable(&r.Entry)
+	source.Collectable = r.rules.Collectable(e)
 	if err := r.guard.check(ctx); err != nil {
 		return err
 	}
 	if r.archive == nil && !source.Collectable {
-		return filemove.RemoveDuplicate(ctx, source, r.Outcome != syncs.New)
+		return filemove.RemoveDuplicate(ctx, source, e.Outcome != syncs.New)
 	}
 	if r.archive == nil {
 		return filemove.Remove(ctx, source)
@@ -131,14 +131,14 @@ func (r *sourceRemover) take(ctx context.Context, path string) error {
 
 // finishRemoval removes the source that an earlier run has delivered from a path and left aside. Without
 // the field Synced that file would arrive again. If it has other content, it is restored.
-func (r *sourceRemover) finishRemoval(ctx context.Context, path string) (restored bool, err error) {
-	if !r.rules.RemoveSource || !r.Synced.AllowsRemoval() || r.preview {
+func (r *sourceRemover) finishRemoval(ctx context.Context, e *syncs.Entry, path string) (restored bool, err error) {
+	if !r.rules.RemoveSource || !e.Synced.AllowsRemoval() || r.preview {
 		return false, nil
 	}
-	if intact, err := r.checkCopy(ctx, path); err != nil || !intact {
+	if intact, err := r.checkCopy(ctx, e, path); err != nil || !intact {
 		return false, err
 	}
-	err = r.take(ctx, path)
+	err = r.take(ctx, e, path)
 	if errcode.Has(err, errcode.SourceChanged) {
 		return true, nil
 	}
@@ -147,31 +147,31 @@ func (r *sourceRemover) finishRemoval(ctx context.Context, path string) (restore
 
 // restore executes the action Restore. A file that gets its name back is left to the next run, unless the
 // entry of that name removes it.
-func (r *sourceRemover) restore(ctx context.Context) error {
-	original, _ := filemove.Original(r.Path)
-	switch restored, err := r.finishRemoval(ctx, original); {
+func (r *sourceRemover) restore(ctx context.Context, e *syncs.Entry) error {
+	original, _ := filemove.Original(e.Path)
+	switch restored, err := r.finishRemoval(ctx, e, original); {
 	case errcode.Has(err, errcode.NotRemoved):
-		r.Synced = nil // the entry of the former name keeps it
+		e.Synced = nil // the entry of the former name keeps it
 		return err
 	case err != nil:
 		return err
 	case restored:
-		r.Succeed(r.Outcome, nil)
+		e.Succeed(e.Outcome, nil)
 		return nil
 	}
-	if r.Synced == nil {
-		filemove.AwaitRemoval(ctx, r.source.movable(r.Path))
+	if e.Synced == nil {
+		filemove.AwaitRemoval(ctx, r.source.movable(e.Path))
 	}
 	if err := r.guard.check(ctx); err != nil {
 		return err
 	}
-	name, err := filemove.Restore(ctx, r.source.movable(r.Path))
+	name, err := filemove.Restore(ctx, r.source.movable(e.Path))
 	if err != nil {
 		return err
 	}
-	if name == "" || (r.Synced != nil && name == path.Base(original)) {
-		r.Outcome = syncs.Ignored
+	if name == "" || (e.Synced != nil && name == path.Base(original)) {
+		e.Outcome = syncs.Ignored
 	}
-	r.Succeed(r.Outcome, nil)
+	e.Succeed(e.Outcome, nil)
 	return nil
 }

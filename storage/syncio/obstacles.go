@@ -13,14 +13,14 @@ import (
 
 // explainObstacle returns the cause of a failed write if another name of the destination is in its
 // way, and err otherwise. Each kind of server reports that case differently.
-func (p *preparer) explainObstacle(ctx context.Context, err error) error {
+func (p *preparer) explainObstacle(ctx context.Context, e *syncs.Entry, err error) error {
 	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
 		return err
 	}
-	if e := backend.AsError(err); backend.IsPathTaken(e) {
-		return p.explainFailure(e)
+	if cause := backend.AsError(err); backend.IsPathTaken(cause) {
+		return p.explainFailure(cause)
 	}
-	if obstacle := p.obstacle(ctx); obstacle != nil {
+	if obstacle := p.obstacle(ctx, e); obstacle != nil {
 		return obstacle
 	}
 	return err
@@ -57,15 +57,15 @@ func (p *pair) folderInTheWay(what string) *errcode.Error {
 
 // obstacle returns an error if the destination has a folder in place of the file, or something else in
 // place of one of the file's folders.
-func (p *preparer) obstacle(ctx context.Context) error {
+func (p *preparer) obstacle(ctx context.Context, e *syncs.Entry) error {
 	x := p.destination
-	if x.Scheme.HasBuckets() || p.Destination != nil {
+	if x.Scheme.HasBuckets() || e.Destination != nil {
 		return nil
 	}
 	switch {
-	case x.IsFolder(ctx, p.Path):
+	case x.IsFolder(ctx, e.Path):
 		return p.folderInTheWay("a folder in place of this file")
-	case x.HasFileAbove(ctx, p.Path):
+	case x.HasFileAbove(ctx, e.Path):
 		return inTheWay(p.rules, "a file or link in place of a folder of this file")
 	}
 	return nil
@@ -73,12 +73,12 @@ func (p *preparer) obstacle(ctx context.Context) error {
 
 // clearsFolder reports whether a copy has failed because of a folder without files, and removes that
 // folder if the sync deletes. No deletion of a file would remove it.
-func (p *preparer) clearsFolder(ctx context.Context, err error) bool {
-	if p.rules.Delete == "" || !syncs.IsInTheWay(err) || !p.destination.IsFolder(ctx, p.Path) {
+func (p *preparer) clearsFolder(ctx context.Context, e *syncs.Entry, err error) bool {
+	if p.rules.Delete == "" || !syncs.IsInTheWay(err) || !p.destination.IsFolder(ctx, e.Path) {
 		return false
 	}
-	p.removeEmptyFolders(ctx, p.Path)
-	return !p.destination.HasFolder(ctx, p.Path)
+	p.removeEmptyFolders(ctx, e.Path)
+	return !p.destination.HasFolder(ctx, e.Path)
 }
 
 // removeEmptyFolders removes a folder of the destination, unless a file is in it or below it.

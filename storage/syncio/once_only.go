@@ -10,10 +10,10 @@ import (
 // content, and keeps the content for its further steps and attempts.
 
 // beforeOpen returns the [backend.Request.BeforeOpen] for the source. It keeps the description in the field described.
-func (r *reader) beforeOpen(checked *bool) func(backend.Info) *errcode.Error {
+func (r *reader) beforeOpen(e *syncs.Entry, checked *bool) func(backend.Info) *errcode.Error {
 	return func(info backend.Info) *errcode.Error {
 		r.described = new(r.source.Version(info))
-		switch declines := r.declines(); {
+		switch declines := r.declines(e); {
 		case !declines && *checked:
 			return nil
 		case !declines:
@@ -24,41 +24,41 @@ func (r *reader) beforeOpen(checked *bool) func(backend.Info) *errcode.Error {
 }
 
 // declines reports whether the source that the field described describes must stay unopened.
-func (r *reader) declines() bool {
+func (r *reader) declines(e *syncs.Entry) bool {
 	if !r.copying {
-		wasRead := r.Synced != nil && r.Synced.Source.Same(r.Source) // and the server still has it
+		wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source) // and the server still has it
 		askedToRead := r.rules.Compare == syncs.CompareChecksum && r.rules.CompareMode != syncs.CompareOrOverwrite
 		mayBeUndelivered := r.source.Scheme.SSH && !wasRead && !askedToRead
-		return mayBeUndelivered && (r.preview || r.comparisonMayLose())
+		return mayBeUndelivered && (r.preview || r.comparisonMayLose(e))
 	}
 	size := r.described.Size
-	if size < 0 && r.Source.Size <= backend.SmallFile { // the backend finds the size of such a file
-		size = r.Source.Size
+	if size < 0 && e.Source.Size <= backend.SmallFile { // the backend finds the size of such a file
+		size = e.Source.Size
 	}
 	limit := int64(syncs.LargeFile)
 	if r.whole || r.source.Growing { // a longer response has no size
 		limit = backend.SmallFile
 	}
 	mayBeLarge := size <= 0 || size > limit // some servers report the size 0 for all files
-	return mayBeLarge || r.isUnplanned(*r.described)
+	return mayBeLarge || r.isUnplanned(e, *r.described)
 }
 
 // comparisonMayLose reports whether the source is to be compared with a file that is too old to be its copy, and
 // could not be stored if they differ.
-func (r *reader) comparisonMayLose() bool {
-	mayHaveGrown := r.rules.RemoveSource && r.MayHaveGrown()
-	if r.Action != syncs.Verify || r.Destination == nil || mayHaveGrown || !r.described.NewerThan(r.Destination) {
+func (r *reader) comparisonMayLose(e *syncs.Entry) bool {
+	mayHaveGrown := r.rules.RemoveSource && e.MayHaveGrown()
+	if e.Action != syncs.Verify || e.Destination == nil || mayHaveGrown || !r.described.NewerThan(e.Destination) {
 		return false
 	}
-	return !r.rules.MayReplace() || r.Source.Size > syncs.LargeFile
+	return !r.rules.MayReplace() || e.Source.Size > syncs.LargeFile
 }
 
 // compareDeclined continues a comparison after beforeOpen has declined the source.
-func (r *reader) compareDeclined() {
+func (r *reader) compareDeclined(e *syncs.Entry) {
 	if !r.preview {
-		r.rules.Differs(&r.Entry)
+		r.rules.Differs(e)
 		return
 	}
-	r.Action = syncs.Copy
-	r.Outcome = syncs.Changed
+	e.Action = syncs.Copy
+	e.Outcome = syncs.Changed
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 
 	"godwit/storage/filetree"
+	"godwit/transfer/syncs"
 )
 
 // This file decides whether an entry is ready to take a file from a server that may deliver it only once.
@@ -15,27 +16,27 @@ var errUnchecked = errors.New("the destination was not checked")
 
 // openWhenReady opens the source. The checks run between two requests, because they may need the connection
 // of the source.
-func (r *reader) openWhenReady(ctx context.Context) (*filetree.File, error) {
-	req := r.source.Request(r.Path, r.whole)
-	checked := r.isReady()
-	req.BeforeOpen = r.beforeOpen(&checked)
+func (r *reader) openWhenReady(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+	req := r.source.Request(e.Path, r.whole)
+	checked := r.isReady(e)
+	req.BeforeOpen = r.beforeOpen(e, &checked)
 	r.described = nil
 	f, err := r.source.OpenRequest(ctx, req)
 	if errors.Is(err, errUnchecked) {
-		if err := r.checkBeforeOpen(ctx); err != nil {
+		if err := r.checkBeforeOpen(ctx, e); err != nil {
 			return nil, &unopenedError{err}
 		}
 		checked = true
 		f, err = r.source.OpenRequest(ctx, req)
 	}
-	r.noteOpened(err)
+	r.noteOpened(e, err)
 	if err != nil {
 		return nil, err
 	}
 	if r.described != nil {
-		r.item.Took(r.source.Tree)
+		r.attempt.item.Took(r.source.Tree)
 	} else {
-		r.item.SourceKeepsFiles()
+		r.attempt.item.SourceKeepsFiles()
 	}
 	return f, nil
 }
@@ -46,50 +47,50 @@ type unopenedError struct{ error }
 func (e *unopenedError) Unwrap() error { return e.error }
 
 // isReady reports whether [reader.checkBeforeOpen] has nothing to do.
-func (r *reader) isReady() bool {
-	if r.item.OtherIsStranded() || r.mayKeepUnread() {
+func (r *reader) isReady(e *syncs.Entry) bool {
+	if r.attempt.item.OtherIsStranded() || r.mayKeepUnread(e) {
 		return false
 	}
-	return !r.copying || (r.destination.writable.isDone(r.checkedFolder()) && !r.looksForObstacle())
+	return !r.copying || (r.destination.writable.isDone(r.checkedFolder(e)) && !r.looksForObstacle(e))
 }
 
 // checkBeforeOpen returns an error if the content of the source could not be stored.
-func (r *reader) checkBeforeOpen(ctx context.Context) error {
-	if err := r.item.CheckStranded(); err != nil {
+func (r *reader) checkBeforeOpen(ctx context.Context, e *syncs.Entry) error {
+	if err := r.attempt.item.CheckStranded(); err != nil {
 		return err
 	}
-	if r.mayKeepUnread() {
-		return r.checkNotNewer(ctx)
+	if r.mayKeepUnread(e) {
+		return r.checkNotNewer(ctx, e)
 	}
 	if !r.copying {
 		return nil
 	}
-	if r.looksForObstacle() {
-		if err := r.preparer.obstacle(ctx); err != nil {
+	if r.looksForObstacle(e) {
+		if err := r.preparer.obstacle(ctx, e); err != nil {
 			return err
 		}
 	}
 	for {
 		own := false
-		err := r.destination.writable.do(ctx, r.checkedFolder(), func() error {
+		err := r.destination.writable.do(ctx, r.checkedFolder(e), func() error {
 			own = true
-			return r.preparer.checkWritable(ctx)
+			return r.preparer.checkWritable(ctx, e, r.attempt.maybeWritten)
 		})
 		if err == nil || own || ctx.Err() != nil || !filetree.IsRefused(err) { // a refusal may concern only the name of another entry
-			return r.preparer.explainObstacle(ctx, err)
+			return r.preparer.explainObstacle(ctx, e, err)
 		}
 	}
 }
 
 // looksForObstacle reports whether each new name is examined. That would slow down ordinary FTP servers.
-func (r *reader) looksForObstacle() bool {
-	return r.source.Scheme.SSH && r.Destination == nil && !r.destination.Scheme.HasBuckets()
+func (r *reader) looksForObstacle(e *syncs.Entry) bool {
+	return r.source.Scheme.SSH && e.Destination == nil && !r.destination.Scheme.HasBuckets()
 }
 
 // checkedFolder returns the folder whose check stands for the entry.
-func (r *reader) checkedFolder() string {
+func (r *reader) checkedFolder(e *syncs.Entry) string {
 	if r.destination.Scheme.HasBuckets() {
 		return ""
 	}
-	return path.Dir(r.Path)
+	return path.Dir(e.Path)
 }

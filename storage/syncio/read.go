@@ -6,11 +6,13 @@ import (
 	"godwit/storage/filetree"
 	"godwit/storage/filework"
 	"godwit/transfer/content"
+	"godwit/transfer/syncs"
 )
 
 // reader opens the files of an entry, and finds out why a source cannot be read.
 type reader struct {
-	*entry
+	*page
+	attempt  *attempt
 	preparer *preparer
 	relister *relister
 	// transferred is [Hooks.Transferred].
@@ -26,31 +28,31 @@ type reader struct {
 }
 
 // openSource opens the source of the entry, with the hooks and the declared checksum.
-func (r *reader) openSource(ctx context.Context) (*filetree.File, error) {
-	if held := r.item.Held(); held != nil {
+func (r *reader) openSource(ctx context.Context, e *syncs.Entry) (*filetree.File, error) {
+	if held := r.attempt.item.Held(); held != nil {
 		return held, nil
 	}
-	f, err := r.openWhenReady(ctx)
+	f, err := r.openWhenReady(ctx, e)
 	if err != nil {
 		return nil, err
 	}
-	f.Declared = r.spec.Checksums[r.Path]
+	f.Declared = r.spec.Checksums[e.Path]
 	if r.transferred != nil {
 		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }
 	}
-	if err := r.expected().Check(ctx, f); err != nil {
+	if err := r.expected(e).Check(ctx, f); err != nil {
 		f.Close()
 		return nil, err
 	}
 	if r.described != nil {
-		return r.item.Hold(f)
+		return r.attempt.item.Hold(f)
 	}
 	return f, nil
 }
 
 // readSource reads the source to its end.
-func (r *reader) readSource(ctx context.Context) (filetree.Digest, error) {
-	f, err := r.openSource(ctx)
+func (r *reader) readSource(ctx context.Context, e *syncs.Entry) (filetree.Digest, error) {
+	f, err := r.openSource(ctx, e)
 	if err != nil {
 		return filetree.Digest{}, err
 	}
@@ -58,8 +60,8 @@ func (r *reader) readSource(ctx context.Context) (filetree.Digest, error) {
 }
 
 // readDestination is readSource for the destination.
-func (r *reader) readDestination(ctx context.Context) (filetree.Digest, error) {
-	f, err := r.destination.Open(ctx, r.Path, false)
+func (r *reader) readDestination(ctx context.Context, path string) (filetree.Digest, error) {
+	f, err := r.destination.Open(ctx, path, false)
 	if err != nil {
 		return filetree.Digest{}, err
 	}
@@ -67,8 +69,8 @@ func (r *reader) readDestination(ctx context.Context) (filetree.Digest, error) {
 }
 
 // openDestination opens the destination. Reading it from a server counts towards the rate limit.
-func (r *reader) openDestination(ctx context.Context) (*filetree.File, error) {
-	f, err := r.destination.Open(ctx, r.Path, false)
+func (r *reader) openDestination(ctx context.Context, path string) (*filetree.File, error) {
+	f, err := r.destination.Open(ctx, path, false)
 	if err == nil && r.destination.Local == nil && r.transferred != nil {
 		f.Transferred = func(n int) error { return filework.Stop(r.transferred(ctx, n)) }
 	}

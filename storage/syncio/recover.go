@@ -15,69 +15,70 @@ import (
 
 // recovery finds what an interrupted attempt has written for an entry.
 type recovery struct {
-	*entry
+	*page
+	attempt  *attempt
 	verifier *verifier
 }
 
 // recover removes the leftovers of an earlier attempt, and ends the entry if that attempt has
 // published the file. File servers keep no token, so their files are written again.
-func (r *recovery) recover(ctx context.Context) error {
+func (r *recovery) recover(ctx context.Context, e *syncs.Entry) error {
 	x := r.destination
 	if err := r.guard.check(ctx); err != nil {
 		return err
 	}
-	if err := r.discard(ctx, r.Path); err != nil {
+	if err := r.discard(ctx, e.Path); err != nil {
 		return err
 	}
 	if r.rules.RemoveSource { // a token does not tell which content the file has
-		return r.findOwnCopy(ctx)
+		return r.findOwnCopy(ctx, e)
 	}
-	if !x.Scheme.IsStore() || r.Action != syncs.Copy || r.Source.Kind != content.Regular {
+	if !x.Scheme.IsStore() || e.Action != syncs.Copy || e.Source.Kind != content.Regular {
 		return nil
 	}
-	info, err := x.Backend.Stat(ctx, x.At(r.Path))
-	if err != nil || info.Token != r.token(r.Path) || (r.Source.Size >= 0 && info.Size != r.Source.Size) {
+	info, err := x.Backend.Stat(ctx, x.At(e.Path))
+	if err != nil || info.Token != r.token(e.Path) || (e.Source.Size >= 0 && info.Size != e.Source.Size) {
 		return nil //nolint:nilerr // copying reports the error
 	}
 	if x.Local != nil {
 		// Check the time too. If another program writes to a local file, the file keeps its token
 		// but gets a new modification time.
-		if !info.ModTime.Before(r.rules.Started) && !info.ModTime.Truncate(r.Source.Precision).Equal(r.Source.ModTime) {
+		if !info.ModTime.Before(r.rules.Started) && !info.ModTime.Truncate(e.Source.Precision).Equal(e.Source.ModTime) {
 			return nil
 		}
-		if info.CRC64, err = r.VerifyContent(ctx, r.Path); err != nil {
+		if info.CRC64, err = r.VerifyContent(ctx, e.Path); err != nil {
 			return err
 		}
-		if err := x.Local.SyncFolder(ctx, x.At(r.Path)); err != nil {
+		if err := x.Local.SyncFolder(ctx, x.At(e.Path)); err != nil {
 			return err
 		}
 		info.HasCRC64 = true
 	}
-	r.succeedUnread(r.listed, info)
+	r.succeedUnread(e, r.attempt.listed, info)
 	return nil
 }
 
 // findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file has arrived
 // whatever has become of the source, but only equal content allows the removal.
-func (r *recovery) findOwnCopy(ctx context.Context) error {
-	if err := r.findRenamed(ctx); err != nil || r.Renamed {
+func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
+	if err := r.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
 	}
-	if !r.rules.RemoveSource || r.Source.Kind != content.Regular {
+	if !r.rules.RemoveSource || e.Source.Kind != content.Regular {
 		return nil
 	}
-	found, err := r.destination.Stat(ctx, r.Path)
-	planned := syncs.Entry{Source: r.Source, Destination: r.listedDestination}
+	found, err := r.destination.Stat(ctx, e.Path)
+	planned := syncs.Entry{Source: e.Source, Destination: r.attempt.listedDestination}
 	if err != nil && !filetree.IsRefused(err) {
 		return err
 	}
 	if !planned.MayHaveWritten(found) {
 		return nil
 	}
-	if err := r.checkSpelling(ctx); err != nil {
+	if err := r.checkSpelling(ctx, e.Path); err != nil {
 		return err
 	}
-	c := r.verifier.comparisonOf(evidence.Bytes, unknownVersion, unknownVersion)
+	c := r.verifier.comparisonOf(e, evidence.Bytes, unknownVersion, unknownVersion)
 	verdict, err := c.Run(ctx)
 	gone := filetree.IsMissing(err)
 	switch {
@@ -88,70 +89,70 @@ func (r *recovery) findOwnCopy(ctx context.Context) error {
 	}
 	aside := false
 	if verdict != evidence.Equal {
-		if aside, err = filemove.IsAside(ctx, r.source.movable(r.Path), r.Source); err != nil {
+		if aside, err = filemove.IsAside(ctx, r.source.movable(e.Path), e.Source); err != nil {
 			return err
 		}
 	}
-	if err := r.flushCopy(ctx); err != nil {
+	if err := r.flushCopy(ctx, e.Path); err != nil {
 		return err
 	}
-	r.Outcome = syncs.New
+	e.Outcome = syncs.New
 	if planned.Destination != nil {
-		r.Outcome = syncs.Changed
+		e.Outcome = syncs.Changed
 	}
 	if verdict == evidence.Equal {
-		r.succeed(filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
-		r.Synced.MarkProven()
+		r.succeed(e, filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
+		e.Synced.MarkProven()
 		return nil
 	}
-	r.succeed(filetree.Digest{Version: *r.Source, CRC64: c.Copy.CRC64}, *found)
-	r.Synced.MarkProven() // the checksum is that of the copy
+	r.succeed(e, filetree.Digest{Version: *e.Source, CRC64: c.Copy.CRC64}, *found)
+	e.Synced.MarkProven() // the checksum is that of the copy
 	if !gone {
-		r.Outcome = syncs.Unstable
+		e.Outcome = syncs.Unstable
 	}
 	if !aside { // otherwise the removal compares that file with the copy
-		r.Supersede(r.Outcome)
+		e.Supersede(e.Outcome)
 	}
 	return nil
 }
 
 // recoverCopy executes the action RecoverCopy.
-func (r *recovery) recoverCopy(ctx context.Context) error {
-	if err := r.findOwnCopy(ctx); err != nil || r.Action == syncs.NoAction {
+func (r *recovery) recoverCopy(ctx context.Context, e *syncs.Entry) error {
+	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == syncs.NoAction {
 		return err
 	}
-	now, err := r.source.Stat(ctx, r.Path)
+	now, err := r.source.Stat(ctx, e.Path)
 	switch {
 	case err != nil:
 		return err
 	case now != nil:
-		r.rules.Postpone(&r.Entry, *now)
+		r.rules.Postpone(e, *now)
 	default:
-		r.Entry = syncs.Entry{Path: r.Path, Voucher: r.Voucher, Missed: r.Missed}
+		*e = syncs.Entry{Path: e.Path, Voucher: e.Voucher, Missed: e.Missed}
 	}
 	return nil
 }
 
 // findRenamed ends the entry if an earlier attempt has renamed its source, unless another file has taken
 // the former name.
-func (r *recovery) findRenamed(ctx context.Context) error {
-	replaced := r.listedDestination
-	wasThere := replaced != nil && !r.rules.MayReplace() && r.Source.SurvivesAs(replaced)
+func (r *recovery) findRenamed(ctx context.Context, e *syncs.Entry) error {
+	replaced := r.attempt.listedDestination
+	wasThere := replaced != nil && !r.rules.MayReplace() && e.Source.SurvivesAs(replaced)
 	if !r.rules.Renames || wasThere {
 		return nil
 	}
-	renamed, err := filemove.IsRenamed(ctx, r.source.movable(r.Path), r.destination.movable(r.Path), *r.Source)
+	renamed, err := filemove.IsRenamed(ctx, r.source.movable(e.Path), r.destination.movable(e.Path), *e.Source)
 	if errcode.Has(err, errcode.SourceChanged) {
 		return nil
 	}
 	if err != nil || !renamed {
 		return err
 	}
-	r.Outcome = syncs.New
+	e.Outcome = syncs.New
 	if replaced != nil {
-		r.Outcome = syncs.Changed
+		e.Outcome = syncs.Changed
 	}
-	r.rules.EndRenamed(&r.Entry, *r.Source)
+	r.rules.EndRenamed(e, *e.Source)
 	return nil
 }
 

@@ -44,41 +44,41 @@ func (x *side) fromAbove(path string) filemove.File {
 }
 
 // rename ends the entry, or fails with source.not_renamed if the file is left to a copy.
-func (m *mover) rename(ctx context.Context) error {
-	verified, err := m.examineSource(ctx)
-	if err != nil || m.Action != syncs.Copy {
+func (m *mover) rename(ctx context.Context, e *syncs.Entry) error {
+	verified, err := m.examineSource(ctx, e)
+	if err != nil || e.Action != syncs.Copy {
 		return err
 	}
-	if err := m.source.CheckDispensable(m.Path); err != nil {
+	if err := m.source.CheckDispensable(e.Path); err != nil {
 		return err
 	}
-	if err := m.preparer.makeRoom(ctx); err != nil {
+	if err := m.preparer.makeRoom(ctx, e, m.attempt.maybeWritten); err != nil {
 		return err
 	}
 	if m.destination.Local != nil {
-		m.item.AwaitDisk(ctx) // many files share a flush
+		m.attempt.item.AwaitDisk(ctx) // many files share a flush
 	}
-	replace := m.Destination != nil && m.Source.Kind == content.Regular
-	if err := filemove.Rename(ctx, m.source.movable(m.Path), m.destination.movable(m.Path), replace); err != nil {
-		return m.renameFailed(ctx, err)
+	replace := e.Destination != nil && e.Source.Kind == content.Regular
+	if err := filemove.Rename(ctx, m.source.movable(e.Path), m.destination.movable(e.Path), replace); err != nil {
+		return m.renameFailed(ctx, e, err)
 	}
-	m.rules.EndRenamed(&m.Entry, *m.Source)
+	m.rules.EndRenamed(e, *e.Source)
 	if verified != nil {
-		m.Synced.CRC64 = verified.CRC64
-		m.Synced.HasCRC64 = true
+		e.Synced.CRC64 = verified.CRC64
+		e.Synced.HasCRC64 = true
 	}
 	return nil
 }
 
 // renameFailed returns the error of a rename, unless that has succeeded in spite of a refusal.
-func (m *mover) renameFailed(ctx context.Context, cause error) error {
+func (m *mover) renameFailed(ctx context.Context, e *syncs.Entry, cause error) error {
 	if !errcode.Has(cause, errcode.NotRenamed) {
 		return cause
 	}
-	if err := m.item.Connect(ctx); err != nil {
+	if err := m.attempt.item.Connect(ctx); err != nil {
 		return err
 	}
-	if err := m.recovery.findRenamed(ctx); err != nil || m.Renamed {
+	if err := m.recovery.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
 	}
 	return cause
@@ -86,29 +86,29 @@ func (m *mover) renameFailed(ctx context.Context, cause error) error {
 
 // examineSource ends the entry unless its source has the planned version. It reads the source, and returns its
 // digest, if a checksum is declared, or for the event that names a small local file.
-func (m *mover) examineSource(ctx context.Context) (*filetree.Digest, error) {
-	if m.Source.Kind != content.Regular {
+func (m *mover) examineSource(ctx context.Context, e *syncs.Entry) (*filetree.Digest, error) {
+	if e.Source.Kind != content.Regular {
 		return nil, nil
 	}
-	now, err := m.source.Stat(ctx, m.Path)
+	now, err := m.source.Stat(ctx, e.Path)
 	switch {
 	case err != nil && !filetree.IsRefused(err):
 		return nil, err
 	case now == nil:
 		return nil, errcode.Errorf(errcode.NotRenamed, "the source cannot be found")
-	case !m.Source.SurvivesAs(now):
-		return nil, m.stability.leaveUnstable(ctx, *now)
+	case !e.Source.SurvivesAs(now):
+		return nil, m.stability.leaveUnstable(ctx, e, *now)
 	}
-	announced := m.spec.Task != nil && m.source.Local != nil && m.Source.Size <= syncs.LargeFile
-	if !announced && m.spec.Checksums[m.Path].Algorithm == "" {
+	announced := m.spec.Task != nil && m.source.Local != nil && e.Source.Size <= syncs.LargeFile
+	if !announced && m.spec.Checksums[e.Path].Algorithm == "" {
 		return nil, nil
 	}
-	read, err := m.reader.readSource(ctx)
+	read, err := m.reader.readSource(ctx, e)
 	if err != nil {
-		return nil, m.reader.sourceFailed(ctx, err)
+		return nil, m.reader.sourceFailed(ctx, e, err)
 	}
-	if !m.Source.SurvivesAs(&read.Version) {
-		return nil, m.stability.leaveUnstable(ctx, read.Version)
+	if !e.Source.SurvivesAs(&read.Version) {
+		return nil, m.stability.leaveUnstable(ctx, e, read.Version)
 	}
 	return &read, nil
 }

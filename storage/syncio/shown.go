@@ -9,14 +9,14 @@ import (
 )
 
 // checkShown refuses the pending action of a bound run if it causes a loss that the preview has not shown.
-func (e *entry) checkShown(ctx context.Context, shown syncs.Shown) error {
+func (p *pair) checkShown(ctx context.Context, e *syncs.Entry, shown syncs.Shown) error {
 	if shown == nil {
 		return nil
 	}
-	refusal := shown.Check(&e.Entry, &e.rules.Options)
+	refusal := shown.Check(e, &p.rules.Options)
 	switch {
 	case refusal != nil && e.IsRemoving(): // the preview lacks a source that is gone already
-		if now, err := e.source.Stat(ctx, e.Path); err != nil || now == nil {
+		if now, err := p.source.Stat(ctx, e.Path); err != nil || now == nil {
 			return err
 		}
 		return refusal
@@ -26,7 +26,7 @@ func (e *entry) checkShown(ctx context.Context, shown syncs.Shown) error {
 		return nil
 	}
 	// The listing may be hours old, and most places cannot make a write depend on a version.
-	now, err := e.destination.Stat(ctx, e.Path)
+	now, err := p.destination.Stat(ctx, e.Path)
 	if err == nil && now != nil && !filetree.Matches(e.Destination, now) {
 		return syncs.NotPreviewed("replaced")
 	}

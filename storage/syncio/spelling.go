@@ -17,33 +17,33 @@ import (
 
 // checkSpelling fails if the file at the destination has a differently spelled name that the
 // destination treats as equal. File systems that ignore case or Unicode normalization do that.
-func (e *entry) checkSpelling(ctx context.Context) error {
-	x := e.destination
-	if x.Scheme.HasBuckets() || !x.mayHaveAlias(ctx, e.Path) {
+func (p *pair) checkSpelling(ctx context.Context, path string) error {
+	x := p.destination
+	if x.Scheme.HasBuckets() || !x.mayHaveAlias(ctx, path) {
 		return nil
 	}
-	exact, other, err := x.spellings(ctx, e.Path)
-	if err != nil || exact || (!other && e.rules.MayHide(e.Path)) {
+	exact, other, err := x.spellings(ctx, path)
+	if err != nil || exact || (!other && p.rules.MayHide(path)) {
 		return err
 	}
 	return errOtherSpelling("name")
 }
 
 // isWantedAsAlias reports whether a file that is about to be deleted may be the copy of a source file
-// with another spelling. [entry.checkSpelling] cannot rule that out for a file that listings omit.
-func (d *deleter) isWantedAsAlias(ctx context.Context) (bool, error) {
+// with another spelling. [pair.checkSpelling] cannot rule that out for a file that listings omit.
+func (d *deleter) isWantedAsAlias(ctx context.Context, path string) (bool, error) {
 	x := d.destination
-	if x.Scheme.HasBuckets() || !d.rules.MayHide(d.Path) {
+	if x.Scheme.HasBuckets() || !d.rules.MayHide(path) {
 		return false, nil
 	}
 	// A destination that distinguishes case may have the new spelling too, but hardly this one.
-	if v, err := x.Stat(ctx, flipLastLetter(d.Path)); err != nil || v == nil {
+	if v, err := x.Stat(ctx, flipLastLetter(path)); err != nil || v == nil {
 		return false, err
 	}
-	if listed, _, err := x.spellings(ctx, d.Path); err != nil || listed {
+	if listed, _, err := x.spellings(ctx, path); err != nil || listed {
 		return false, err
 	}
-	_, wanted, err := d.source.spellings(ctx, d.Path)
+	_, wanted, err := d.source.spellings(ctx, path)
 	return wanted, err
 }
 
@@ -73,12 +73,12 @@ func errOtherSpelling(what string) error {
 
 // checkFolderSpelling fails if the destination would put a new file into a folder with another spelling.
 // The next listing would then show the file under a path that the source does not have.
-func (p *preparer) checkFolderSpelling(ctx context.Context) error {
+func (p *preparer) checkFolderSpelling(ctx context.Context, e *syncs.Entry) error {
 	x := p.destination
-	if x.Scheme.HasBuckets() || p.Destination != nil || x.spelled.isDone(lastFolderOf(p.Path)) {
+	if x.Scheme.HasBuckets() || e.Destination != nil || x.spelled.isDone(lastFolderOf(e.Path)) {
 		return nil
 	}
-	for folder := range foldersOf(p.Path) {
+	for folder := range foldersOf(e.Path) {
 		if err := x.spelled.do(ctx, folder, func() error { return x.checkFolder(ctx, folder) }); err != nil {
 			return err
 		}

@@ -19,19 +19,19 @@ func (p *pair) mayKeep(e *syncs.Entry) bool {
 }
 
 // keepIfNewer skips the entry if its destination was modified later than its source.
-func (r *reader) keepIfNewer(ctx context.Context) error {
+func (r *reader) keepIfNewer(ctx context.Context, e *syncs.Entry) error {
 	// Many servers date a file by its upload. The sync's own copy has the time that its source had.
-	if was := r.Synced; was != nil && was.Destination.Same(r.Destination) {
-		if was.Source.NewerThan(r.Source) {
-			r.Skip()
+	if was := e.Synced; was != nil && was.Destination.Same(e.Destination) {
+		if was.Source.NewerThan(e.Source) {
+			e.Skip()
 		}
 		return nil
 	}
-	source, err := r.source.dated(ctx, r.Path, r.Source)
+	source, err := r.source.dated(ctx, e.Path, e.Source)
 	if err != nil {
-		return r.sourceFailed(ctx, err)
+		return r.sourceFailed(ctx, e, err)
 	}
-	destination, err := r.destination.dated(ctx, r.Path, r.Destination)
+	destination, err := r.destination.dated(ctx, e.Path, e.Destination)
 	switch {
 	case filetree.IsMissing(err):
 	case err != nil:
@@ -40,7 +40,7 @@ func (r *reader) keepIfNewer(ctx context.Context) error {
 		return errcode.Errorf(errcode.DestExists, "the files differ, and a server reports no time that shows "+
 			"which is newer; remove the file at the destination, or omit --update")
 	case destination.NewerThan(source):
-		r.Skip()
+		e.Skip()
 	}
 	return nil
 }
@@ -66,16 +66,15 @@ func (x *side) dated(ctx context.Context, path string, listed *content.Version) 
 var errNewer = errors.New("the destination is newer")
 
 // mayKeepUnread reports whether a comparison could take a file from a mailbox that the sync would then skip.
-func (r *reader) mayKeepUnread() bool {
-	wasRead := r.Synced != nil && r.Synced.Source.Same(r.Source) // and the server still has it
-	return r.rules.Update && r.Action == syncs.Verify && !wasRead && r.Destination != nil && r.Destination.Kind == content.Regular
+func (r *reader) mayKeepUnread(e *syncs.Entry) bool {
+	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source) // and the server still has it
+	return r.rules.Update && e.Action == syncs.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
 }
 
 // checkNotNewer returns errNewer if the entry would be skipped after its files were found to differ.
-func (r *reader) checkNotNewer(ctx context.Context) error {
-	trial := *r
-	trial.entry = new(*r.entry)
-	switch err := trial.keepIfNewer(ctx); {
+func (r *reader) checkNotNewer(ctx context.Context, e *syncs.Entry) error {
+	trial := *e
+	switch err := new(*r).keepIfNewer(ctx, &trial); {
 	case err != nil && !filetree.IsRefused(err):
 		return err
 	case trial.Action == syncs.NoAction && trial.Outcome == syncs.Skipped:

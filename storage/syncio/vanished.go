@@ -14,32 +14,32 @@ import (
 
 // sourceFailed ends the entry as vanished if its source is gone, or as skipped if the source is archived
 // and the sync skips such objects. It returns any other error.
-func (r *reader) sourceFailed(ctx context.Context, err error) error {
+func (r *reader) sourceFailed(ctx context.Context, e *syncs.Entry, err error) error {
 	if unopened, ok := errors.AsType[*unopenedError](err); ok {
 		if errors.Is(err, errNewer) {
-			r.Skip()
+			e.Skip()
 			return nil
 		}
 		return unopened.error
 	}
 	r.whole = r.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
 	if r.rules.SkipArchived && errcode.Has(err, errcode.StoreArchived) {
-		r.Skip()
-		r.Err = backend.AsError(err)
+		e.Skip()
+		e.Err = backend.AsError(err)
 		return nil
 	}
 	if errors.Is(err, backend.ErrDeclined) {
-		r.compareDeclined()
+		r.compareDeclined(e)
 		return nil
 	}
 	if !filetree.IsMissing(err) {
 		return err
 	}
-	if r.source.MayBeGarbled(r.Path) {
+	if r.source.MayBeGarbled(e.Path) {
 		return errGarbled()
 	}
-	if lost := r.rules.MayBeLost(&r.Entry, r.source.Scheme); lost != nil {
-		r.restoreDestination()
+	if lost := r.rules.MayBeLost(e, r.source.Scheme); lost != nil {
+		r.restoreDestination(e)
 		return lost
 	}
 	listing, listErr := r.relister.list(ctx)
@@ -49,31 +49,31 @@ func (r *reader) sourceFailed(ctx context.Context, err error) error {
 	case listErr != nil:
 		return listErr
 	}
-	switch verdict, cause := listing.Judge(r.Path, backend.AsError(err)); verdict {
+	switch verdict, cause := listing.Judge(e.Path, backend.AsError(err)); verdict {
 	case syncs.SourceGone:
 		return filework.Stop(cause)
 	case syncs.FileWithheld:
 		return cause
 	}
-	r.restoreDestination()
-	r.Vanish()
+	r.restoreDestination(e)
+	e.Vanish()
 	return nil
 }
 
 // restoreDestination gives an entry whose source is gone the destination of the listing. The steps may have seen
 // the copy of an interrupted attempt, which the next run recognizes by the difference.
-func (r *reader) restoreDestination() {
-	if r.Unrecorded {
-		r.Destination = r.listedDestination
+func (r *reader) restoreDestination(e *syncs.Entry) {
+	if e.Unrecorded {
+		e.Destination = r.attempt.listedDestination
 	}
 }
 
 // noteOpened records a request for the content of the source, which has ended with err or nil.
-func (r *reader) noteOpened(err error) {
+func (r *reader) noteOpened(e *syncs.Entry, err error) {
 	if err == nil {
-		r.Opened = true
+		e.Opened = true
 	} else if !errors.Is(err, backend.ErrDeclined) {
-		r.Opened = r.Opened || r.source.Scheme.MayHaveOpened(backend.AsError(err))
+		e.Opened = e.Opened || r.source.Scheme.MayHaveOpened(backend.AsError(err))
 	}
 }
 

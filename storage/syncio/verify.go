@@ -16,102 +16,104 @@ import (
 
 // verifier finds out whether the destination of an entry has the content of its source.
 type verifier struct {
-	*entry
-	reader *reader
+	*page
+	attempt    *attempt
+	reader     *reader
+	attributes *attributeKeeper
 }
 
 // statBoth executes the action Stat.
-func (v *verifier) statBoth(ctx context.Context) error {
-	source := v.Source
-	destination := v.Destination
+func (v *verifier) statBoth(ctx context.Context, e *syncs.Entry) error {
+	source := e.Source
+	destination := e.Destination
 	if !filetree.Exact(source) || source.ModTime.IsZero() {
-		info, err := v.source.Backend.Stat(ctx, v.source.At(v.Path))
+		info, err := v.source.Backend.Stat(ctx, v.source.At(e.Path))
 		if err != nil {
-			return v.reader.sourceFailed(ctx, err)
+			return v.reader.sourceFailed(ctx, e, err)
 		}
 		source = new(filetree.Described(source, v.source.Version(info)))
 	}
 	if destination != nil && !filetree.Exact(destination) {
 		var err error
-		if destination, err = v.destination.Stat(ctx, v.Path); err != nil {
+		if destination, err = v.destination.Stat(ctx, e.Path); err != nil {
 			return err
 		}
 		if destination != nil {
-			destination = new(filetree.Described(v.Destination, *destination))
+			destination = new(filetree.Described(e.Destination, *destination))
 		}
-		if destination != nil && v.rules.MayHide(v.Path) {
-			if err := v.checkSpelling(ctx); err != nil {
+		if destination != nil && v.rules.MayHide(e.Path) {
+			if err := v.checkSpelling(ctx, e.Path); err != nil {
 				return err
 			}
 		}
 	}
-	v.Source = source
-	v.Destination = destination
-	return v.decideExactly(ctx)
+	e.Source = source
+	e.Destination = destination
+	return v.decideExactly(ctx, e)
 }
 
 // decideExactly chooses the next action after Stat, and corrects the mode of a file that is in sync.
-func (v *verifier) decideExactly(ctx context.Context) error {
-	decided := v.Entry
+func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
+	decided := *e
 	v.rules.DecideExactly(&decided)
 	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
-	unrecorded := v.Synced == nil && (v.maybeWritten || v.rules.MayHide(v.Path))
-	if inSync && unrecorded && v.Source.Kind == content.Regular {
+	unrecorded := e.Synced == nil && (v.attempt.maybeWritten || v.rules.MayHide(e.Path))
+	if inSync && unrecorded && e.Source.Kind == content.Regular {
 		// An earlier attempt or a canceled run may have written the file, from content that has changed
 		// within the same second.
-		v.Action = syncs.Verify
-		v.Outcome = syncs.Adopted
+		e.Action = syncs.Verify
+		e.Outcome = syncs.Adopted
 		return nil
 	}
 	if inSync && v.rules.HasModes() && !v.rules.RemoveSource {
-		now, err := v.keepAttributes(ctx, *v.Destination, time.Time{})
+		now, err := v.attributes.keep(ctx, e, *e.Destination, time.Time{})
 		if err != nil {
 			return err
 		}
 		synced := *decided.Synced
-		synced.Source.Mode = v.Source.Mode
-		if synced.Destination.Same(v.Destination) {
+		synced.Source.Mode = e.Source.Mode
+		if synced.Destination.Same(e.Destination) {
 			synced.Destination = now
 		}
 		decided.Synced = &synced
 	}
-	v.Entry = decided
+	*e = decided
 	return nil
 }
 
 // verify executes the action Verify. If the index shows a change, and a proof would cost as much as a copy,
 // the files are treated as different.
-func (v *verifier) verify(ctx context.Context) error {
-	was := v.Synced
-	declared := v.spec.Checksums[v.Path]
+func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
+	was := e.Synced
+	declared := v.spec.Checksums[e.Path]
 	thorough := v.rules.Compare == syncs.CompareChecksum
-	mustReadSource := v.rules.Unverified(&v.Entry)
+	mustReadSource := v.rules.Unverified(e)
 	hashed := declared.Algorithm == "" && v.source.Scheme.Hashes
-	showsNoChange := was == nil || v.Source.Coarse() || !filetree.Exact(v.Destination)
+	showsNoChange := was == nil || e.Source.Coarse() || !filetree.Exact(e.Destination)
 	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
-		return v.adopt(ctx)
+		return v.adopt(ctx, e)
 	}
-	if v.rules.CompareMode == syncs.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && v.Source.Size > syncs.LargeFile {
-		v.rules.Differs(&v.Entry) // too large to keep, and the server may deliver it only once
+	if v.rules.CompareMode == syncs.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && e.Source.Size > syncs.LargeFile {
+		v.rules.Differs(e) // too large to keep, and the server may deliver it only once
 		return nil
 	}
 	if thorough {
-		return v.compare(ctx, v.newComparison(evidence.Bytes))
+		return v.compare(ctx, e, v.newComparison(e, evidence.Bytes))
 	}
 
-	c := v.newComparison(evidence.Likely)
+	c := v.newComparison(e, evidence.Likely)
 	c.Source.Forget()
 	c.Copy.Forget()
-	if was != nil && was.HasCRC64 && was.Destination.Same(v.Destination) {
+	if was != nil && was.HasCRC64 && was.Destination.Same(e.Destination) {
 		c.Copy.SetCRC64(was.CRC64)
 	}
-	sameSource := was != nil && was.Source.Same(v.Source)
+	sameSource := was != nil && was.Source.Same(e.Source)
 	stable := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
 	if stable && sameSource && c.Copy.Local {
 		c.Source.Add(declared, evidence.Computed)
 	}
 	if mustReadSource {
-		return v.compare(ctx, c)
+		return v.compare(ctx, e, c)
 	}
 	tag := evidence.Tag
 	if !v.rules.MustCompare() {
@@ -120,74 +122,74 @@ func (v *verifier) verify(ctx context.Context) error {
 		c.Copy.NoRead = !c.Copy.Local
 	}
 	if stable && declared.Algorithm == "" && c.Copy.Local {
-		c.Source.Add(md5Of(v.Source), tag)
+		c.Source.Add(md5Of(e.Source), tag)
 	}
 	if !c.Copy.HasCRC64 && c.Source.Local {
-		c.Copy.Add(md5Of(v.Destination), tag)
+		c.Copy.Add(md5Of(e.Destination), tag)
 	}
-	return v.compare(ctx, c)
+	return v.compare(ctx, e, c)
 }
 
 // adopt executes the action Verify for files about which the index tells nothing. Files of one size are
 // most likely equal then, so they are compared even if that costs as much as a copy.
-func (v *verifier) adopt(ctx context.Context) error {
-	c := v.newComparison(evidence.Likely)
-	v.acceptTimes(c)
+func (v *verifier) adopt(ctx context.Context, e *syncs.Entry) error {
+	c := v.newComparison(e, evidence.Likely)
+	v.acceptTimes(e, c)
 	// A download costs the same as reading the source, and resumes.
-	c.Source.NoRead = v.Source.Size > syncs.LargeFile && !c.Source.Local && c.Copy.Local && !v.rules.MustCompare()
-	return v.compare(ctx, c)
+	c.Source.NoRead = e.Source.Size > syncs.LargeFile && !c.Source.Local && c.Copy.Local && !v.rules.MustCompare()
+	return v.compare(ctx, e, c)
 }
 
 // compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
-func (v *verifier) compare(ctx context.Context, c *comparison) error {
+func (v *verifier) compare(ctx context.Context, e *syncs.Entry, c *comparison) error {
 	verdict, err := c.Run(ctx)
 	switch {
 	case filework.IsStop(err), err != nil && ctx.Err() != nil:
 		return err
 	case c.Copy.Failed && v.rules.MustCompare() && v.rules.CompareMode != syncs.CompareOrOverwrite:
-		return v.differs(v.explainUnreadable(err))
-	case c.Source.Failed && (v.rules.MustCompare() || v.Source.Size <= syncs.LargeFile || v.rules.Unverified(&v.Entry)):
-		return v.reader.sourceFailed(ctx, err)
+		return v.differs(e, v.explainUnreadable(err))
+	case c.Source.Failed && (v.rules.MustCompare() || e.Source.Size <= syncs.LargeFile || v.rules.Unverified(e)):
+		return v.reader.sourceFailed(ctx, e, err)
 	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
-		return v.confirm(ctx, c)
+		return v.confirm(ctx, e, c)
 	}
-	v.rules.Differs(&v.Entry) // a copy needs no readable destination, and that of a large file resumes
+	v.rules.Differs(e) // a copy needs no readable destination, and that of a large file resumes
 	return nil
 }
 
 // differs handles an error from a comparison. If err means that a file is missing or has a
 // different checksum, differs treats the files as different, chooses the entry's next action and
 // returns nil. It returns any other error.
-func (v *verifier) differs(err error) error {
+func (v *verifier) differs(e *syncs.Entry, err error) error {
 	hasNoContent := filetree.IsMissing(err) || errors.Is(err, backend.ErrUnfinished)
-	if e, ok := err.(*errcode.Error); hasNoContent || (ok && e.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
-		v.rules.Differs(&v.Entry)
+	if cause, ok := err.(*errcode.Error); hasNoContent || (ok && cause.Code == errcode.Mismatch) { //nolint:errorlint // a reader returns it
+		v.rules.Differs(e)
 		return nil
 	}
 	return err
 }
 
 // confirm ends the entry successfully, once a comparison has found its files equal.
-func (v *verifier) confirm(ctx context.Context, c *comparison) error {
-	destination, err := v.keepAttributes(ctx, c.destination, v.source.timeOf(&c.source))
+func (v *verifier) confirm(ctx context.Context, e *syncs.Entry, c *comparison) error {
+	destination, err := v.attributes.keep(ctx, e, c.destination, v.source.timeOf(&c.source))
 	if err != nil {
 		return err
 	}
 	synced := v.rules.InSync(c.source, destination)
 	synced.CRC64, synced.HasCRC64 = c.CRC64()
 	synced.MarkProven()
-	if synced.HasCRC64 && v.wasReplaced(synced.CRC64) {
-		v.Outcome = syncs.Changed
+	if synced.HasCRC64 && v.wasReplaced(e, synced.CRC64) {
+		e.Outcome = syncs.Changed
 	}
-	v.Succeed(v.Outcome, synced)
+	e.Succeed(e.Outcome, synced)
 	return nil
 }
 
 // wasReplaced reports whether an interrupted attempt of this run has copied the file: the destination
 // was listed as the index has it, and now has another checksum.
-func (v *verifier) wasReplaced(crc uint64) bool {
-	was := v.Synced
-	return v.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(v.Destination)
+func (v *verifier) wasReplaced(e *syncs.Entry, crc uint64) bool {
+	was := e.Synced
+	return v.attempt.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(e.Destination)
 }
 
 // md5Of returns the MD5 that the ETag of a version looks like, or the zero value.
@@ -200,11 +202,11 @@ func md5Of(v *content.Version) content.Checksum {
 
 // existing handles a destination file that was expected to be new but already exists. It ends the
 // entry if that file has the content of the source, and returns an error otherwise.
-func (v *verifier) existing(ctx context.Context, source filetree.Digest) error {
-	if err := v.checkSpelling(ctx); err != nil {
+func (v *verifier) existing(ctx context.Context, e *syncs.Entry, source filetree.Digest) error {
+	if err := v.checkSpelling(ctx, e.Path); err != nil {
 		return err
 	}
-	c := v.comparisonOf(evidence.Proof, source.Version, unknownVersion)
+	c := v.comparisonOf(e, evidence.Proof, source.Version, unknownVersion)
 	c.Source.Forget()
 	c.Source.NoRead = true
 	c.Source.SetCRC64(source.CRC64)
@@ -215,35 +217,35 @@ func (v *verifier) existing(ctx context.Context, source filetree.Digest) error {
 	case verdict != evidence.Equal:
 		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
 	}
-	there, err := v.keepAttributes(ctx, c.destination, time.Time{})
+	there, err := v.attributes.keep(ctx, e, c.destination, time.Time{})
 	if err == nil && v.rules.RemoveSource {
-		err = v.flushCopy(ctx)
+		err = v.flushCopy(ctx, e.Path)
 	}
 	if err == nil {
-		v.succeed(source, there)
-		v.Synced.MarkProven()
+		v.succeed(e, source, there)
+		e.Synced.MarkProven()
 	}
 	return err
 }
 
 // refresh executes the action Verify for an object that was stored again with the same content. A local
 // copy gets the object's modification time. Any other copy is replaced, to give it the new metadata.
-func (v *verifier) refresh(ctx context.Context) error {
+func (v *verifier) refresh(ctx context.Context, e *syncs.Entry) error {
 	if v.destination.Local == nil {
-		v.rules.Differs(&v.Entry)
+		v.rules.Differs(e)
 		return nil
 	}
-	if !v.Synced.Destination.Same(v.Destination) || v.rules.Compare == syncs.CompareChecksum || v.rules.Unverified(&v.Entry) {
-		return v.verify(ctx)
+	if !e.Synced.Destination.Same(e.Destination) || v.rules.Compare == syncs.CompareChecksum || v.rules.Unverified(e) {
+		return v.verify(ctx, e)
 	}
-	object, err := v.source.Backend.Stat(ctx, v.source.At(v.Path))
+	object, err := v.source.Backend.Stat(ctx, v.source.At(e.Path))
 	if err != nil {
-		return v.reader.sourceFailed(ctx, err)
+		return v.reader.sourceFailed(ctx, e, err)
 	}
-	synced := *v.Synced
-	synced.Source = *v.Source
-	if synced.Destination, err = v.keepAttributes(ctx, *v.Destination, object.Metadata.ModTime); err == nil {
-		v.Succeed(v.Outcome, &synced)
+	synced := *e.Synced
+	synced.Source = *e.Source
+	if synced.Destination, err = v.attributes.keep(ctx, e, *e.Destination, object.Metadata.ModTime); err == nil {
+		e.Succeed(e.Outcome, &synced)
 	}
 	return err
 }

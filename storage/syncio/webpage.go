@@ -4,34 +4,35 @@ import (
 	"context"
 
 	"godwit/storage/filetree"
+	"godwit/transfer/syncs"
 	"godwit/transfer/webpage"
 )
 
 // refuseLargePage is [filetree.Expected.RefusePage] for a file that a transfer will copy. A transfer does not
 // know the listing, and would save a page that replaces nothing.
-func (r *reader) refuseLargePage(ctx context.Context) error {
+func (r *reader) refuseLargePage(ctx context.Context, e *syncs.Entry) error {
 	if !r.source.Scheme.OverHTTP() {
 		return nil
 	}
-	req := r.source.At(r.Path).Request()
+	req := r.source.At(e.Path).Request()
 	req.Length = webpage.HeadSize
 	resp, err := r.source.Backend.Open(ctx, req)
-	r.noteOpened(err)
+	r.noteOpened(e, err)
 	if err != nil {
 		return nil //nolint:nilerr // the transfer handles it, and the server may refuse only ranges
 	}
 	defer func() { _ = resp.Body.Close() }()
-	return r.expected().RefusePage(ctx, resp)
+	return r.expected(e).RefusePage(ctx, resp)
 }
 
-func (r *reader) expected() *filetree.Expected {
+func (r *reader) expected(e *syncs.Entry) *filetree.Expected {
 	return &filetree.Expected{
 		From:     r.source.Tree,
 		To:       r.destination.Tree,
-		Path:     r.Path,
+		Path:     e.Path,
 		Spec:     r.spec,
-		Listed:   r.listed,
-		Version:  r.Source,
-		Replaced: r.Destination,
+		Listed:   r.attempt.listed,
+		Version:  e.Source,
+		Replaced: e.Destination,
 	}
 }

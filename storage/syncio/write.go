@@ -11,6 +11,7 @@ import (
 	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
 )
 
 var errTruncated = errors.New("the server has published less than it was sent")
@@ -23,33 +24,33 @@ func leftTruncated() error {
 }
 
 // write publishes a small file at the destination, and ends the entry.
-func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
-	if err := c.preparer.makeRoom(ctx); err != nil {
+func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
+	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
 		return err
 	}
 	x := c.destination
-	exists := &storage.Error{Op: "put", Name: x.Name(c.Path), Kind: storage.ErrExists}
-	to := c.target()
+	exists := &storage.Error{Op: "put", Name: x.Name(e.Path), Kind: storage.ErrExists}
+	to := c.target(e, c.attempt.maybeWritten)
 	to.Metadata = metadata
-	if err := c.inherit(ctx, &to); err != nil {
+	if err := c.inherit(ctx, e, &to); err != nil {
 		return err
 	}
 	if x.Local != nil && !to.Replace && !to.TrustServer {
 		// Without extended attributes the backend would take an equal file for the result of an earlier
 		// attempt, even if it has another spelling and is about to be deleted.
-		if there, _ := x.Stat(ctx, c.Path); there != nil {
+		if there, _ := x.Stat(ctx, e.Path); there != nil {
 			return exists
 		}
 	}
 	var resent int64
-	if c.Unrecorded {
+	if e.Unrecorded {
 		resent = int64(len(file.Bytes()))
 	}
 	// A truncated copy is written again at once or not at all.
 	repairing := false
 	for {
 		if !to.Replace && c.learned.unconditional.Load() {
-			there, err := x.Stat(ctx, c.Path)
+			there, err := x.Stat(ctx, e.Path)
 			if err != nil {
 				return err
 			}
@@ -61,7 +62,7 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 		to.Alternate = c.alternate
 		c.alternate = !c.alternate
 		info, err := filecopy.Publish(ctx, file, to)
-		c.noteWrite(err)
+		noteWrite(e, err)
 		switch {
 		case err != nil && repairing:
 			return errTruncated
@@ -69,15 +70,15 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 			c.learned.unconditional.Store(true)
 			continue
 		case storage.KindOf(err) == storage.ErrMismatch:
-			return c.overtaken(ctx)
+			return c.overtaken(ctx, e)
 		case err != nil:
 			return to.Explain(err)
 		}
-		err = c.published(ctx, read, info, resent)
+		err = c.published(ctx, e, read, info, resent)
 		if !errors.Is(err, errTruncated) {
 			return err
 		}
-		if repairing || c.Destination == nil { // a short file at a free name may be that of another writer
+		if repairing || e.Destination == nil { // a short file at a free name may be that of another writer
 			return errTruncated
 		}
 		repairing = true
@@ -85,36 +86,36 @@ func (c *copier) write(ctx context.Context, file *filecopy.File, read filetree.D
 }
 
 // noteWrite records a write of the copy, which has ended with err or nil. A refused write has published nothing.
-func (c *copier) noteWrite(err error) {
+func noteWrite(e *syncs.Entry, err error) {
 	refused := err != nil && (storage.KindOf(err) == storage.ErrMismatch || filetree.IsRefused(err))
-	c.Unrecorded = c.Unrecorded || !refused
+	e.Unrecorded = e.Unrecorded || !refused
 }
 
 // published ends the entry after a write that the backend has confirmed with info.
 // resent is the size of the file if an earlier attempt may have sent it too, and otherwise 0.
-func (c *copier) published(ctx context.Context, read filetree.Digest, info backend.Info, resent int64) error {
+func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Digest, info backend.Info, resent int64) error {
 	x := c.destination
 	// An attempt that a rollback of the state store has forgotten may have written the listed version.
-	changed := c.listed != nil && c.rules.SourceChanged(*c.listed, read.Version)
-	doubtful := (c.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
+	changed := c.attempt.listed != nil && c.rules.SourceChanged(*c.attempt.listed, read.Version)
+	doubtful := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
 	switch {
 	case info.ETag == "":
-		written, err := x.written(ctx, c.Path)
+		written, err := x.written(ctx, e.Path)
 		if err != nil {
 			return err
 		}
 		if x.isTruncated(written, resent) {
 			return errTruncated
 		}
-		c.succeed(read, written)
+		c.succeed(e, read, written)
 	case doubtful && c.rules.RemoveSource:
-		return c.verifier.existing(ctx, read)
+		return c.verifier.existing(ctx, e, read)
 	case doubtful:
 		// The object was recognized by its token alone, which all attempts of a run share.
-		c.succeedUnread(c.listed, info)
+		c.succeedUnread(e, c.attempt.listed, info)
 	default:
 		c.verified = info.Verified
-		c.succeed(read, x.Version(info))
+		c.succeed(e, read, x.Version(info))
 	}
 	return nil
 }
@@ -122,8 +123,8 @@ func (c *copier) published(ctx context.Context, read filetree.Digest, info backe
 // overtaken handles a write that was refused because another writer has changed the destination. It
 // returns a temporary error, and the next attempt replaces what the destination has now. A node whose
 // run was taken over makes no such attempt, because the Guard hook is called after this look.
-func (c *copier) overtaken(ctx context.Context) error {
-	if err := c.lookAgain(ctx); err != nil {
+func (c *copier) overtaken(ctx context.Context, e *syncs.Entry) error {
+	if err := c.lookAgain(ctx, e); err != nil {
 		return err
 	}
 	return KeepsChanging()
@@ -135,15 +136,15 @@ func KeepsChanging() *errcode.Error {
 }
 
 // lookAgain gives the entry the version that another writer has left at the destination.
-func (c *copier) lookAgain(ctx context.Context) error {
-	now, err := c.destination.Stat(ctx, c.Path)
+func (c *copier) lookAgain(ctx context.Context, e *syncs.Entry) error {
+	now, err := c.destination.Stat(ctx, e.Path)
 	if err != nil {
 		return err
 	}
 	if now != nil && !c.rules.MayReplace() { // a move was about to replace its own copy
 		return errcode.Errorf(errcode.DestExists, "another writer has changed the object at the destination")
 	}
-	c.Destination = now
+	e.Destination = now
 	return nil
 }
 
