@@ -108,21 +108,11 @@ func (a *applier) apply(ctx context.Context, e *syncs.Entry) error {
 	if err := a.attempt.item.Connect(ctx); err != nil {
 		return err
 	}
-	switch e.Action {
-	case syncs.RemoveSource:
-		if err := a.checkShown(ctx, e, a.shown); err != nil {
-			return err
-		}
-		return a.remover.removeSource(ctx, e)
-	case syncs.Restore:
-		return a.remover.restore(ctx, e)
-	}
-	if _, err := a.remover.finishRemoval(ctx, e, e.Path); err != nil {
-		return err
-	}
-	if e.Action == syncs.RecoverCopy {
-		return a.recovery.recoverCopy(ctx, e)
-	}
+	return a.policy.apply(ctx, a, e)
+}
+
+// deliver executes the actions Stat, Verify and Copy.
+func (a *applier) deliver(ctx context.Context, e *syncs.Entry) error {
 	if a.resumed && !a.source.Scheme.IsStore() {
 		e.Opened = true // perhaps by the interrupted attempt
 	}
@@ -140,16 +130,7 @@ func (a *applier) apply(ctx context.Context, e *syncs.Entry) error {
 		return err
 	}
 	if e.Action == syncs.Verify {
-		verify := a.verifier.verify
-		switch {
-		case a.rules.RemoveSource:
-			verify = a.mover.verifyMove
-		case a.rules.StoredAgain(e):
-			verify = a.verifier.refresh
-		case a.verifier.needsRecheck(e):
-			verify = a.verifier.recheck
-		}
-		if err := verify(ctx, e); err != nil {
+		if err := a.policy.verify(ctx, a, e); err != nil {
 			return err
 		}
 	}

@@ -73,7 +73,7 @@ func (c *copier) copy(ctx context.Context, e *syncs.Entry) error {
 	case err != nil:
 		return c.reader.sourceFailed(ctx, e, err)
 	}
-	if now := c.stability.changedSince(ctx, e, source.Version); now != nil {
+	if now := c.policy.changedSince(ctx, c.pair, e, source.Version); now != nil {
 		return c.stability.leaveUnstable(ctx, e, *now)
 	}
 	if c.destination.Local != nil {

@@ -5,6 +5,8 @@
 // [Lister] feeds the plan. [Syncer.Apply] and [Syncer.Delete] execute the entries of one page, and leave a large
 // file to the caller. [Folders] finishes the run.
 //
+// A run is a mirror or a move. The steps in which they differ are listed in policy.go.
+//
 // Each step of an entry has its own type, which uses only those above it. A step gets the entry as an argument, or
 // only the path if that is enough. These steps keep nothing between calls:
 //

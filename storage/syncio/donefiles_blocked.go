@@ -18,7 +18,11 @@ import (
 // FailBlockedDoneFiles gives an error to each found done file that a move could not take along. It would stay
 // at the source, and vouch for the next file of the same name.
 func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]syncs.File) error {
-	if !l.rules.RemoveSource || l.rules.MayReplace() {
+	return l.policy.checkDoneFiles(ctx, l, found)
+}
+
+func (move) checkDoneFiles(ctx context.Context, l *Lister, found map[string]syncs.File) error {
+	if l.rules.MayReplace() {
 		return nil
 	}
 	paths := slices.DeleteFunc(slices.Sorted(maps.Keys(found)), func(path string) bool {

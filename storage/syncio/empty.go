@@ -67,9 +67,7 @@ func (f *Folders) createFolder(ctx context.Context, folder string, links map[str
 		return errcode.Errorf(errcode.PathDenied, "this folder of the destination belongs to godwit; exclude it")
 	}
 	inTheWay := errcode.Errorf(errcode.NameCollision, "the folder cannot be created, because a file or a link is in its way; remove that")
-	if !f.rules.RemoveSource {
-		inTheWay.Message += ", or use 'godwit sync --delete' (--delete=all if that sync did not write it)"
-	}
+	inTheWay.Message += f.policy.suggestDelete(", or use 'godwit sync --delete' (--delete=all if that sync did not write it)")
 	for above := range foldersOf(folder) {
 		if links[above] {
 			return inTheWay

@@ -42,7 +42,7 @@ func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
 func (s *Syncer) MustReplace(ctx context.Context, e *syncs.Entry) (bool, error) {
 	x := s.destination
 	server, ok := x.Backend.(backend.ConditionChecker)
-	if !ok || e.Destination != nil || (s.spec.IfExists != request.IfExistsOverwrite && !s.spec.RemoveSource) {
+	if !ok || e.Destination != nil || !s.policy.mayWriteUnconditionally(s.rules) {
 		return false, nil
 	}
 	if !s.learned.unconditional.Load() && !errors.Is(server.CheckConditions(ctx, x.At(e.Path)), storage.ErrUnsupported) {

@@ -2,14 +2,12 @@ package syncio
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"strings"
 
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
-	"godwit/storage/filemove"
 	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -25,6 +23,7 @@ type Lister struct {
 	FoundPartial func(Partial)
 
 	rules               *syncs.Rules
+	policy              folderPolicy
 	source, destination *filetree.Tree
 	// backup is the backup folder, or nil.
 	backup *filetree.Tree
@@ -36,7 +35,7 @@ type Lister struct {
 
 // NewLister returns a Lister for two folders outside a run.
 func NewLister(source, destination *filetree.Tree, rules *syncs.Rules) *Lister {
-	return &Lister{rules: rules, source: source, destination: destination, lookups: 1}
+	return &Lister{rules: rules, policy: policyOf(rules), source: source, destination: destination, lookups: 1}
 }
 
 // Lister returns the Lister of the run.
@@ -57,7 +56,7 @@ const readAheadFiles = 2048
 // ends the listing, such as a missing source, is yielded as a File with an empty Path.
 func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		ls := l.newListing(l.source, after, l.guardWrites(l.markAside(yield)))
+		ls := l.newListing(l.source, after, l.guardWrites(l.policy.markSources(l.source, yield)))
 		flush := l.omitMarkers(ctx, ls)
 		err := ls.list(ctx)
 		if err == nil {
@@ -67,7 +66,7 @@ func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.Fi
 		if err.Code == errcode.SourceMissing && !ls.begun && l.source.IsObject(ctx) {
 			err = errcode.Errorf(errcode.NotFolder, "the URL names an object, not a folder")
 		}
-		if ls.begun || !l.isEmptied(err) {
+		if ls.begun || !l.policy.isEmptied(l, err) {
 			yield(syncs.File{Err: err})
 		}
 	})
@@ -136,12 +135,9 @@ type listing struct {
 
 // newListing returns the listing of a side. The destination is listed whole if excluded files are deleted.
 func (l *Lister) newListing(x *filetree.Tree, after string, yield func(syncs.File) bool) *listing {
-	ls := &listing{Tree: x, opts: x.ListOptions(), filter: &l.rules.Filter, after: after, yield: yield}
+	ls := &listing{Tree: x, opts: l.policy.listOptions(x), filter: &l.rules.Filter, after: after, yield: yield}
 	ls.opts.SplitPoints = l.SplitPoints
 	ls.opts.Retry = l.Retry
-	if l.rules.RemoveSource && x.Scheme.HasBuckets() {
-		ls.opts.Concurrency = 1 // ranges cost requests, and an inbox is listed all day
-	}
 	if x == l.destination && l.rules.DeleteExcluded {
 		ls.filter = &syncs.Selection{}
 	}
@@ -185,27 +181,6 @@ func (ls *listing) list(ctx context.Context) *errcode.Error {
 
 func (ls *listing) skipsFolder(folder string) bool {
 	return ls.filter.SkipsFolder(folder) || (ls.skips != nil && ls.skips(folder))
-}
-
-// markAside wraps yield to mark the sources of a move that an interrupted removal has renamed.
-func (l *Lister) markAside(yield func(syncs.File) bool) func(syncs.File) bool {
-	if _, renames := l.source.Backend.(backend.Renamer); !renames || !l.rules.RemoveSource {
-		return yield
-	}
-	return func(f syncs.File) bool {
-		if !f.Absent {
-			f.Original, _ = filemove.Original(f.Path)
-		}
-		return yield(f)
-	}
-}
-
-// isEmptied reports whether the error of listing the source only means that a move has nothing to do.
-func (l *Lister) isEmptied(err *errcode.Error) bool {
-	if l.rules.RemoveSourceDirs {
-		return l.emptied && err.Code == errcode.SourceMissing
-	}
-	return l.rules.RemoveSource && errors.Is(err, backend.ErrNoKeys)
 }
 
 // HidesSource reports whether [Lister.ListSource] omits a path because it belongs to the node or to

@@ -57,7 +57,7 @@ func (l *Lister) listFolders(ctx context.Context, x *filetree.Tree, skips func(f
 	switch err := ls.list(ctx); {
 	case err == nil:
 		t.folders[""] = true
-	case !l.isEmptied(err):
+	case !l.policy.isEmptied(l, err):
 		add(syncs.File{Err: err})
 	}
 	return t

@@ -25,7 +25,7 @@ const (
 // NamedSource yields the files of the source with the given sorted paths, without a listing.
 func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs.File] {
 	return func(yield func(syncs.File) bool) {
-		yield = l.guardWrites(l.markAside(yield))
+		yield = l.guardWrites(l.policy.markSources(l.source, yield))
 		for _, f := range l.statAll(ctx, l.source, paths) {
 			if !yield(f) {
 				return

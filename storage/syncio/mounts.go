@@ -47,8 +47,7 @@ func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry)
 		if slices.Contains(mounts, point) {
 			continue
 		}
-		// The index of a move has no earlier files to look for.
-		if folder, concerns := m.mountIn(m.destination, point); concerns && (m.rules.RemoveSource || m.destination.hasLost(folder, sample)) {
+		if folder, concerns := m.mountIn(m.destination, point); concerns && m.policy.hasLostCopies(m.destination, folder, sample) {
 			return known, nil, errUnmounted(errcode.DestUnmounted, point, forget)
 		}
 		switch folder, concerns := m.mountIn(m.source, point); {

@@ -2,95 +2,131 @@ package syncio
 
 import (
 	"context"
-	"io"
+	"errors"
 
-	"godwit/storage/filecopy"
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
 	"godwit/storage/filetree"
 	"godwit/transfer/content"
-	"godwit/transfer/evidence"
 	"godwit/transfer/syncs"
 )
 
-// mover executes the steps in which a move differs from a sync: it compares by content, and renames.
-type mover struct {
-	*page
-	attempt   *attempt
-	preparer  *preparer
-	reader    *reader
-	verifier  *verifier
-	recovery  *recovery
-	stability *stability
+// move is the [policy] of a sync that removes its source files. No later run can repair a copy whose source is gone.
+type move struct{}
+
+func (move) listOptions(x *filetree.Tree) backend.ListOptions {
+	opts := x.ListOptions()
+	if x.Scheme.HasBuckets() {
+		opts.Concurrency = 1 // ranges cost requests, and an inbox is listed all day
+	}
+	return opts
 }
 
-// verifyMove executes the action Verify for a move.
-func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
-	if e.Destination != nil && e.Destination.Kind == content.Regular { // its recipient may have taken it
-		now, err := m.destination.Stat(ctx, e.Path)
-		if err != nil {
-			return err
+// markSources marks the files that an interrupted removal has renamed.
+func (move) markSources(source *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
+	if _, renames := source.Backend.(backend.Renamer); !renames {
+		return yield
+	}
+	return func(f syncs.File) bool {
+		if !f.Absent {
+			f.Original, _ = filemove.Original(f.Path)
 		}
-		e.Destination = now
+		return yield(f)
 	}
-	if m.rules.Delivered(e) && e.Synced.HasCRC64 {
-		if err := m.compareWithDelivered(ctx, e); err != nil || e.Action != syncs.Verify {
-			return err
-		}
-	}
-	e.Outcome = syncs.Adopted
-	switch {
-	case e.Destination == nil && m.copyMayLookListed(e):
-		e.Action = syncs.NoAction // until a plan has recorded that the name is free
-		e.Outcome = syncs.Unstable
-	case e.Destination == nil:
-		e.Action = syncs.Copy
-		e.Outcome = syncs.New
-	case e.Destination.Kind != content.Regular:
-		m.rules.Differs(e)
-	case m.rules.Compare == syncs.CompareChecksum, m.spec.Checksums[e.Path].Algorithm != "":
-		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Bytes))
-	default:
-		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Proof))
-	}
-	return nil
 }
 
-// copyMayLookListed reports whether a copy could get the size and the time of the file that the plan has
-// found at the destination. After an interruption, nobody would notice that the copy has arrived.
-func (m *mover) copyMayLookListed(e *syncs.Entry) bool {
-	listed := m.attempt.listedDestination
-	if listed == nil || listed.Size != e.Source.Size || m.destination.Scheme.HasBuckets() {
-		return false
-	}
-	return listed.SameTime(e.Source) || m.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
-}
-
-// compareWithDelivered ends the entry if the source has the content that has arrived before, and chooses
-// the action Copy if the source was only appended to.
-func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error {
-	was := *e.Synced
-	f, err := m.reader.openSource(ctx, e)
-	if err != nil {
-		return m.reader.sourceFailed(ctx, e, err)
-	}
-	unplanned := m.isUnplanned(e, f.Version)
-	start := filecopy.NewReader(io.LimitReader(f, was.Destination.Size), content.UnknownSize)
-	if !unplanned {
-		_, err = io.Copy(io.Discard, start)
-	}
-	f.Close()
+// relist does not take an empty source for a missing disk, because an inbox is often empty.
+func (move) relist(ctx context.Context, source *side, paths []string) (*syncs.Relisting, error) {
+	listing, err := source.relist(ctx, paths)
 	switch {
-	case unplanned:
-		return m.stability.leaveUnstable(ctx, e, f.Version)
+	case errors.Is(err, backend.ErrNoKeys):
+		return &syncs.Relisting{}, nil
 	case err != nil:
-		return m.reader.sourceFailed(ctx, e, err)
-	case start.Len() != was.Destination.Size || start.CRC64() != was.CRC64:
-	case e.Source.Size == was.Destination.Size:
-		was.Source = filetree.Recorded(e.Source, f.Version)
-		was.Superseded = false
-		e.Succeed(syncs.Unchanged, &was)
-	case e.MayHaveGrown():
-		e.Action = syncs.Copy
-		e.Outcome = syncs.Changed
+		return nil, err
 	}
+	listing.Empty = false
+	return listing, nil
+}
+
+// hasLostCopies assumes the worst, because the index has no earlier files to look for.
+func (move) hasLostCopies(*side, string, func(string) []syncs.Entry) bool { return true }
+
+// watch watches nothing, because a move looks at each copy before it removes the source.
+func (move) watch(*side) FolderWatch { return FolderWatch{} }
+
+func (move) suggestDelete(string) string { return "" }
+
+func (move) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
+	switch {
+	case e.IsRemoving():
+		if err := a.checkShown(ctx, e, a.shown); err != nil {
+			return err
+		}
+		return a.remover.removeSource(ctx, e)
+	case e.Action == syncs.Restore:
+		return a.remover.restore(ctx, e)
+	}
+	if _, err := a.remover.finishRemoval(ctx, e, e.Path); err != nil {
+		return err
+	}
+	if e.Action == syncs.RecoverCopy {
+		return a.recovery.recoverCopy(ctx, e)
+	}
+	return a.deliver(ctx, e)
+}
+
+// findPublished compares the content, because a token does not tell which version the file has.
+func (move) findPublished(ctx context.Context, r *recovery, e *syncs.Entry) error {
+	return r.findOwnCopy(ctx, e)
+}
+
+// postpone first looks for a copy of the planned version, which an earlier step may have made. No event would name it.
+func (move) postpone(ctx context.Context, r *recovery, e *syncs.Entry, now content.Version) error {
+	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == syncs.NoAction {
+		return err
+	}
+	r.rules.Postpone(e, now)
 	return nil
+}
+
+func (move) awaitsWriter(ctx context.Context, source filemove.File) bool {
+	return filemove.IsOpen(ctx, source)
+}
+
+// changedSince looks at the source again. The copy of a file that has changed while it was read could mix two
+// versions, and would take the name that the new version needs.
+func (move) changedSince(ctx context.Context, p *pair, e *syncs.Entry, opened content.Version) *content.Version {
+	scheme := p.source.Scheme
+	justChecked := scheme.ReadsUnchecked() && opened.Size <= backend.SmallFile
+	if scheme.HasBuckets() || justChecked {
+		return nil
+	}
+	now, _ := p.source.Stat(ctx, e.Path) // some servers deliver a file only once, so a failure must not discard it
+	if now == nil || !p.isUnplanned(e, *now) {
+		return nil
+	}
+	return now
+}
+
+func (move) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
+	return a.mover.verifyMove(ctx, e)
+}
+
+func (move) mayExtend(e *syncs.Entry) bool { return e.MayHaveGrown() }
+
+// correctMode leaves the copy alone, because it may be its recipient's by now.
+func (move) correctMode(_ context.Context, _ *attributeKeeper, _ *syncs.Entry, synced *syncs.Synced) (*syncs.Synced, error) {
+	return synced, nil
+}
+
+// mayWriteUnconditionally allows it even if no file may be replaced, because a move has no other way.
+func (move) mayWriteUnconditionally(*syncs.Rules) bool { return true }
+
+func (move) endDoubtful(ctx context.Context, v *verifier, e *syncs.Entry, read filetree.Digest, _ backend.Info) error {
+	return v.existing(ctx, e, read)
+}
+
+// adoptFile makes the file durable, because it is about to be the only copy.
+func (move) adoptFile(ctx context.Context, found filemove.File) error {
+	return filemove.Flush(ctx, found)
 }

@@ -3,6 +3,7 @@ package syncio
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -47,6 +48,13 @@ func (p *pair) pathInSource(x *side) string {
 		return ""
 	}
 	return folder
+}
+
+func (move) isEmptied(l *Lister, err *errcode.Error) bool {
+	if l.rules.RemoveSourceDirs {
+		return l.emptied && err.Code == errcode.SourceMissing
+	}
+	return errors.Is(err, backend.ErrNoKeys)
 }
 
 // RemoveSource removes the empty folders of the source, if the sync does that. With a filter those

@@ -60,10 +60,9 @@ func (r *sourceRemover) prove(ctx context.Context, e *syncs.Entry, path string, 
 	return nil
 }
 
-// explainUnreadable says what an error of reading the destination means for a move.
-func (p *pair) explainUnreadable(err error) error {
+func (move) explainUnreadable(err error) error {
 	aboutContent := errcode.Has(err, errcode.Mismatch) || errcode.Has(err, errcode.SourceChanged) || errors.Is(err, backend.ErrUnfinished)
-	if !p.rules.RemoveSource || filetree.IsMissing(err) || !filetree.IsRefused(err) || aboutContent {
+	if filetree.IsMissing(err) || !filetree.IsRefused(err) || aboutContent {
 		return err
 	}
 	return filemove.Unreadable(err)

@@ -18,7 +18,7 @@ type sourceRemover struct {
 	archive *side
 }
 
-// removeSource executes the action RemoveSource.
+// removeSource executes the pending removal of a source.
 func (r *sourceRemover) removeSource(ctx context.Context, e *syncs.Entry) error {
 	intact, err := r.checkCopy(ctx, e, e.Path)
 	if err != nil {
@@ -132,7 +132,7 @@ func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) e
 // finishRemoval removes the source that an earlier run has delivered from a path and left aside. Without
 // the field Synced that file would arrive again. If it has other content, it is restored.
 func (r *sourceRemover) finishRemoval(ctx context.Context, e *syncs.Entry, path string) (restored bool, err error) {
-	if !r.rules.RemoveSource || !e.Synced.AllowsRemoval() || r.preview {
+	if !e.Synced.AllowsRemoval() || r.preview {
 		return false, nil
 	}
 	if intact, err := r.checkCopy(ctx, e, path); err != nil || !intact {

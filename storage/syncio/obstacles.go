@@ -38,8 +38,8 @@ func (p *pair) explainFailure(err *errcode.Error) *errcode.Error {
 // inTheWay returns the error for a file whose place is taken by what.
 func inTheWay(rules *syncs.Rules, what string) *errcode.Error {
 	remedy := "; remove it"
-	if rules.Delete == "" && !rules.RemoveSource {
-		remedy += ", or let 'godwit sync --delete' do that if this sync wrote it"
+	if rules.Delete == "" {
+		remedy += policyOf(rules).suggestDelete(", or let 'godwit sync --delete' do that if this sync wrote it")
 	}
 	return syncs.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
 }

@@ -46,8 +46,7 @@ func (r *reader) declines(e *syncs.Entry) bool {
 // comparisonMayLose reports whether the source is to be compared with a file that is too old to be its copy, and
 // could not be stored if they differ.
 func (r *reader) comparisonMayLose(e *syncs.Entry) bool {
-	mayHaveGrown := r.rules.RemoveSource && e.MayHaveGrown()
-	if e.Action != syncs.Verify || e.Destination == nil || mayHaveGrown || !r.described.NewerThan(e.Destination) {
+	if e.Action != syncs.Verify || e.Destination == nil || r.policy.mayExtend(e) || !r.described.NewerThan(e.Destination) {
 		return false
 	}
 	return !r.rules.MayReplace() || e.Source.Size > syncs.LargeFile

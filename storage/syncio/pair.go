@@ -18,6 +18,7 @@ import (
 type pair struct {
 	spec                *syncs.Spec
 	rules               *syncs.Rules
+	policy              policy
 	source, destination *side
 	// header has the headers that the user gives to new objects.
 	header http.Header

@@ -21,18 +21,21 @@ type recovery struct {
 }
 
 // recover removes the leftovers of an earlier attempt, and ends the entry if that attempt has
-// published the file. File servers keep no token, so their files are written again.
+// published the file.
 func (r *recovery) recover(ctx context.Context, e *syncs.Entry) error {
-	x := r.destination
 	if err := r.guard.check(ctx); err != nil {
 		return err
 	}
 	if err := r.discard(ctx, e.Path); err != nil {
 		return err
 	}
-	if r.rules.RemoveSource { // a token does not tell which content the file has
-		return r.findOwnCopy(ctx, e)
-	}
+	return r.policy.findPublished(ctx, r, e)
+}
+
+// findByToken ends the entry if its destination has the token of this run. File servers keep no token, so their
+// files are written again.
+func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
+	x := r.destination
 	if !x.Scheme.IsStore() || e.Action != syncs.Copy || e.Source.Kind != content.Regular {
 		return nil
 	}
@@ -64,7 +67,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 	if err := r.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
 	}
-	if !r.rules.RemoveSource || e.Source.Kind != content.Regular {
+	if e.Source.Kind != content.Regular {
 		return nil
 	}
 	found, err := r.destination.Stat(ctx, e.Path)
@@ -83,7 +86,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 	gone := filetree.IsMissing(err)
 	switch {
 	case c.Copy.Failed:
-		return r.explainUnreadable(err)
+		return r.policy.explainUnreadable(err)
 	case err != nil && !gone && !errcode.Has(err, errcode.SourceChanged):
 		return err
 	}

@@ -21,14 +21,12 @@ type FolderWatch struct {
 	born time.Time
 }
 
-// WatchDestination begins to watch the destination. A move needs no watch, because it looks at each copy.
+// WatchDestination begins to watch the destination.
 func (s *Syncer) WatchDestination() FolderWatch {
-	if s.destination.Local == nil || s.rules.RemoveSource {
+	if s.destination.Local == nil {
 		return FolderWatch{}
 	}
-	w := FolderWatch{destination: s.destination}
-	w.Observe()
-	return w
+	return s.policy.watch(s.destination)
 }
 
 // Observe remembers the folder the first time that it exists.

@@ -51,6 +51,17 @@ func (s *Syncer) CheckSourceLink(ctx context.Context) error {
 	return filetree.Safeguard(syncs.Destruction{Link: link})
 }
 
+// checkDestruction refuses a run that would remove files in the root folder, or in another folder than it lists.
+func (p *pair) checkDestruction() error {
+	if err := filetree.Safeguard(syncs.Destruction{Root: destroysInRoot(p.spec, p.source, p.destination)}); err != nil {
+		return err
+	}
+	if (p.spec.RemoveSource && p.source.hasTwoMeanings()) || (p.spec.Delete != "" && p.destination.hasTwoMeanings()) {
+		return filetree.ErrLeavesName()
+	}
+	return nil
+}
+
 // destroysInRoot reports whether the folder in which the sync removes files is the local root folder.
 func destroysInRoot(spec *syncs.Spec, source, destination *side) bool {
 	return (spec.RemoveSource && source.IsRoot()) || (spec.Delete != "" && destination.IsRoot())

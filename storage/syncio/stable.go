@@ -4,8 +4,6 @@ import (
 	"context"
 
 	"godwit/internal/retry"
-	"godwit/storage/backend"
-	"godwit/storage/filemove"
 	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/syncs"
@@ -25,7 +23,7 @@ func (s *stability) confirmStable(ctx context.Context, e *syncs.Entry) error {
 	if e.Action == syncs.NoAction || e.Source.Kind != content.Regular {
 		return nil
 	}
-	if s.rules.RemoveSource && filemove.IsOpen(ctx, s.source.movable(e.Path)) {
+	if s.policy.awaitsWriter(ctx, s.source.movable(e.Path)) {
 		return s.leaveUnstable(ctx, e, *e.Source)
 	}
 	if s.rules.StableFor == 0 {
@@ -55,33 +53,14 @@ func (s *stability) postponeIfChanged(ctx context.Context, e *syncs.Entry) error
 	return nil
 }
 
-// changedSince returns the new version of a move's source that has changed since it was opened, or nil. Its
-// copy could mix two versions, and would take the name that the new version needs.
-func (s *stability) changedSince(ctx context.Context, e *syncs.Entry, opened content.Version) *content.Version {
-	scheme := s.source.Scheme
-	justChecked := scheme.ReadsUnchecked() && opened.Size <= backend.SmallFile
-	if !s.rules.RemoveSource || scheme.HasBuckets() || justChecked {
-		return nil
-	}
-	now, _ := s.source.Stat(ctx, e.Path) // some servers deliver a file only once, so a failure must not discard it
-	if now == nil || !s.isUnplanned(e, *now) {
-		return nil
-	}
-	return now
-}
-
 // isUnplanned reports whether the source has a version that this attempt must not copy.
 func (p *pair) isUnplanned(e *syncs.Entry, now content.Version) bool {
 	return p.rules.CopiesListedVersion() && p.rules.SourceChanged(*e.Source, now)
 }
 
-// leaveUnstable ends the entry of a source that has changed. An earlier step may have copied its planned version.
+// leaveUnstable ends the entry of a source that has changed.
 func (s *stability) leaveUnstable(ctx context.Context, e *syncs.Entry, now content.Version) error {
-	if err := s.recovery.findOwnCopy(ctx, e); err != nil || e.Action == syncs.NoAction {
-		return err
-	}
-	s.rules.Postpone(e, now)
-	return nil
+	return s.policy.postpone(ctx, s.recovery, e, now)
 }
 
 // leaveOpened is like leaveUnstable, for a source that was opened and may be gone for that reason.

@@ -64,7 +64,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	// A template has no network settings for the second end unless both are on servers.
 	from.Network.FirstByteTimeout = cmp.Or(from.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	to.Network.FirstByteTimeout = cmp.Or(to.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
-	s := &Syncer{pair: &pair{spec: spec, rules: rules, header: http.Header{}}, systemMounts: systemMounts}
+	s := &Syncer{pair: &pair{spec: spec, rules: rules, policy: policyOf(rules), header: http.Header{}}, systemMounts: systemMounts}
 	for _, h := range t.ObjectHeaders {
 		s.header.Add(h.Name, h.Value)
 	}
@@ -80,11 +80,8 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	if s.destination, err = newSide(backends, to, opts); err != nil {
 		return nil, err
 	}
-	if err := filetree.Safeguard(syncs.Destruction{Root: destroysInRoot(spec, s.source, s.destination)}); err != nil {
+	if err := s.checkDestruction(); err != nil {
 		return nil, err
-	}
-	if (rules.RemoveSource && s.source.hasTwoMeanings()) || (spec.Delete != "" && s.destination.hasTwoMeanings()) {
-		return nil, filetree.ErrLeavesName()
 	}
 	s.destination.inPlace = t.Outgoing.InPlace
 	s.pool = &filework.Pool{

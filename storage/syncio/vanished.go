@@ -97,15 +97,7 @@ func newRelister(p *pair, entries []syncs.Entry) *relister {
 // list returns the second listing.
 func (r *relister) list(ctx context.Context) (*syncs.Relisting, error) {
 	err := r.relisting.do(ctx, "", func() (err error) {
-		r.relisted, err = r.source.relist(ctx, r.paths)
-		switch {
-		case !r.rules.RemoveSource:
-		case err == nil: // an inbox is often empty
-			r.relisted.Empty = false
-		case errors.Is(err, backend.ErrNoKeys):
-			r.relisted = &syncs.Relisting{}
-			return nil
-		}
+		r.relisted, err = r.policy.relist(ctx, r.source, r.paths)
 		return err
 	})
 	if err != nil {

@@ -65,17 +65,11 @@ func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
 		e.Outcome = syncs.Adopted
 		return nil
 	}
-	if inSync && v.rules.HasModes() && !v.rules.RemoveSource {
-		now, err := v.attributes.keep(ctx, e, *e.Destination, time.Time{})
-		if err != nil {
+	if inSync && v.rules.HasModes() {
+		var err error
+		if decided.Synced, err = v.policy.correctMode(ctx, v.attributes, e, decided.Synced); err != nil {
 			return err
 		}
-		synced := *decided.Synced
-		synced.Source.Mode = e.Source.Mode
-		if synced.Destination.Same(e.Destination) {
-			synced.Destination = now
-		}
-		decided.Synced = &synced
 	}
 	*e = decided
 	return nil
@@ -147,7 +141,7 @@ func (v *verifier) compare(ctx context.Context, e *syncs.Entry, c *comparison) e
 	case filework.IsStop(err), err != nil && ctx.Err() != nil:
 		return err
 	case c.Copy.Failed && v.rules.MustCompare() && v.rules.CompareMode != syncs.CompareOrOverwrite:
-		return v.differs(e, v.explainUnreadable(err))
+		return v.differs(e, v.policy.explainUnreadable(err))
 	case c.Source.Failed && (v.rules.MustCompare() || e.Source.Size <= syncs.LargeFile || v.rules.Unverified(e)):
 		return v.reader.sourceFailed(ctx, e, err)
 	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
@@ -213,13 +207,13 @@ func (v *verifier) existing(ctx context.Context, e *syncs.Entry, source filetree
 	c.Copy.Forget()
 	switch verdict, err := c.Run(ctx); {
 	case err != nil:
-		return v.explainUnreadable(err)
+		return v.policy.explainUnreadable(err)
 	case verdict != evidence.Equal:
 		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
 	}
 	there, err := v.attributes.keep(ctx, e, c.destination, time.Time{})
-	if err == nil && v.rules.RemoveSource {
-		err = v.flushCopy(ctx, e.Path)
+	if err == nil {
+		err = v.policy.adoptFile(ctx, v.destination.movable(e.Path))
 	}
 	if err == nil {
 		v.succeed(e, source, there)

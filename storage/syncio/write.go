@@ -108,11 +108,8 @@ func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Di
 			return errTruncated
 		}
 		c.succeed(e, read, written)
-	case doubtful && c.rules.RemoveSource:
-		return c.verifier.existing(ctx, e, read)
-	case doubtful:
-		// The object was recognized by its token alone, which all attempts of a run share.
-		c.succeedUnread(e, c.attempt.listed, info)
+	case doubtful: // the object was recognized by its token alone, which all attempts of a run share
+		return c.policy.endDoubtful(ctx, c.verifier, e, read, info)
 	default:
 		c.verified = info.Verified
 		c.succeed(e, read, x.Version(info))
