@@ -19,6 +19,7 @@ import (
 // Comparison is a question about two files; see [evidence.Question] for the other fields.
 type Comparison struct {
 	Need         evidence.Strength
+	Budget       evidence.Budget
 	Source, Copy *File
 	Now          time.Time
 	WithinStore  bool
@@ -30,6 +31,7 @@ func (c Comparison) Run(ctx context.Context) (evidence.Verdict, error) {
 	for {
 		step := evidence.Judge(&evidence.Question{
 			Need:        c.Need,
+			Budget:      c.Budget,
 			Source:      c.Source.File,
 			Copy:        c.Copy.File,
 			Now:         c.Now,
@@ -106,10 +108,15 @@ func (f *File) read(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
+	f.NoteRead(crc, size)
+	return nil
+}
+
+// NoteRead records that the file has just been read to its end.
+func (f *File) NoteRead(crc uint64, size int64) {
 	f.Size = size
 	f.Read = true
 	f.SetCRC64(crc)
-	return nil
 }
 
 // replace records a computed checksum in place of an earlier one in its algorithm.

@@ -30,16 +30,23 @@ type File struct {
 	version content.Version
 }
 
-// NewFile returns a version of a file, with the checksum that its entity tag may stand for. Reading it fails
+// NewBareFile returns a version of a file without any checksum. Its place is not asked for one. Reading it fails
 // with checksum.mismatch unless it has the expected checksums, and with source.changed if it is an object
 // and has been replaced.
-func NewFile(b backend.Backend, at backend.Location, v content.Version, expected ...content.Checksum) *File {
-	scheme := at.Scheme()
+func NewBareFile(b backend.Backend, at backend.Location, v content.Version, expected ...content.Checksum) *File {
 	f := &File{backend: b, at: at, version: v}
 	f.ReadTo = func(ctx context.Context, w io.Writer) (uint64, int64, error) { return f.copyTo(ctx, w, expected) }
 	f.Size = v.Size
 	f.Time = v
-	f.Local = scheme.IsLocal()
+	f.Local = at.Scheme().IsLocal()
+	return f
+}
+
+// NewFile is like [NewBareFile], but adds the checksum that the entity tag may stand for, and lets a bucket be
+// asked for others.
+func NewFile(b backend.Backend, at backend.Location, v content.Version, expected ...content.Checksum) *File {
+	f := NewBareFile(b, at, v, expected...)
+	scheme := at.Scheme()
 	switch {
 	case scheme.Hashes:
 		f.Add(content.RepositoryChecksum(v.ETag, v.Size), evidence.Computed)

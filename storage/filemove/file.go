@@ -134,8 +134,7 @@ func (f File) comparable(v content.Version, expected ...content.Checksum) *filec
 
 // unread is like comparable for a file about which its place is not asked.
 func (f File) unread(v content.Version) *filecompare.File {
-	known := f.comparable(v)
-	known.Forget()
+	known := filecompare.NewBareFile(f.Backend, f.At, v)
 	known.NoRead = true
 	return known
 }

@@ -100,7 +100,15 @@ func (f *File) Close() { _ = f.Body.Close() } // the file was only read
 
 // Comparable returns a file that is read with open, which also updates its version.
 func (t *Tree) Comparable(path string, v *content.Version, open func(context.Context) (*File, error)) *filecompare.File {
-	file := filecompare.NewFile(t.Backend, t.At(path), *v)
+	return readWith(filecompare.NewFile(t.Backend, t.At(path), *v), v, open)
+}
+
+// BareComparable is like [Tree.Comparable] for a [filecompare.NewBareFile].
+func (t *Tree) BareComparable(path string, v *content.Version, open func(context.Context) (*File, error)) *filecompare.File {
+	return readWith(filecompare.NewBareFile(t.Backend, t.At(path), *v), v, open)
+}
+
+func readWith(file *filecompare.File, v *content.Version, open func(context.Context) (*File, error)) *filecompare.File {
 	file.ReadTo = func(ctx context.Context, w io.Writer) (uint64, int64, error) {
 		f, err := open(ctx)
 		if err != nil {

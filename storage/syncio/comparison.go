@@ -26,13 +26,68 @@ func (v *verifier) newComparison(e *syncs.Entry, need evidence.Strength) *compar
 
 // comparisonOf is like newComparison, for other versions than those of the entry.
 func (v *verifier) comparisonOf(e *syncs.Entry, need evidence.Strength, source, destination content.Version) *comparison {
-	openSource := func(ctx context.Context) (*filetree.File, error) { return v.reader.openSource(ctx, e) }
-	openDestination := func(ctx context.Context) (*filetree.File, error) { return v.reader.openDestination(ctx, e.Path) }
+	openSource, openDestination := v.openers(e)
 	c := &comparison{source: source, destination: destination}
 	c.Need = need
 	c.Source = v.source.Comparable(e.Path, &c.source, openSource)
 	c.Copy = v.destination.Comparable(e.Path, &c.destination, openDestination)
 	return c
+}
+
+// An opener opens one of the files of an entry.
+type opener = func(context.Context) (*filetree.File, error)
+
+func (v *verifier) openers(e *syncs.Entry) (source, destination opener) {
+	source = func(ctx context.Context) (*filetree.File, error) { return v.reader.openSource(ctx, e) }
+	destination = func(ctx context.Context) (*filetree.File, error) { return v.reader.openDestination(ctx, e.Path) }
+	return source, destination
+}
+
+// comparisonAfterChange returns the comparison for files that were in sync and probably differ now, or whose declared
+// checksum is not verified. It asks no place for checksums, and uses what the index and the listings have.
+func (v *verifier) comparisonAfterChange(e *syncs.Entry) *comparison {
+	openSource, openDestination := v.openers(e)
+	c := &comparison{source: *e.Source, destination: *e.Destination}
+	c.Need = evidence.Likely
+	c.Source = v.source.BareComparable(e.Path, &c.source, openSource)
+	c.Copy = v.destination.BareComparable(e.Path, &c.destination, openDestination)
+
+	was := e.Synced
+	declared := v.spec.Checksums[e.Path]
+	sameSource := was != nil && was.Source.Same(e.Source)
+	stable := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
+	if was != nil && was.HasCRC64 && was.Destination.Same(e.Destination) {
+		c.Copy.SetCRC64(was.CRC64)
+	}
+	if stable && sameSource && c.Copy.Local {
+		c.Source.Add(declared, evidence.Computed)
+	}
+	if v.rules.Unverified(e) { // with a tag, the verdict might come without the read that checks the declared checksum
+		return c
+	}
+	if stable && declared.Algorithm == "" && c.Copy.Local {
+		c.Source.Add(md5Of(e.Source), evidence.Tag)
+	}
+	if !c.Copy.HasCRC64 && c.Source.Local {
+		c.Copy.Add(md5Of(e.Destination), evidence.Tag)
+	}
+	switch {
+	case v.rules.MustCompare():
+		c.Budget = evidence.ReadAnything
+	case sameSource:
+		c.Budget = evidence.ReadSource
+	default:
+		c.Budget = evidence.ReadLocal
+	}
+	return c
+}
+
+// md5Of returns the MD5 that the ETag of a version looks like, or the zero value.
+func md5Of(v *content.Version) content.Checksum {
+	if v.MD5() == "" {
+		return content.Checksum{}
+	}
+	return content.TagChecksum(v.ETag)
 }
 
 // acceptTimes lets equal modification times count, unless the history of the entry speaks against them. After an

@@ -94,34 +94,7 @@ func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
 	if thorough {
 		return v.compare(ctx, e, v.newComparison(e, evidence.Bytes))
 	}
-
-	c := v.newComparison(e, evidence.Likely)
-	c.Source.Forget()
-	c.Copy.Forget()
-	if was != nil && was.HasCRC64 && was.Destination.Same(e.Destination) {
-		c.Copy.SetCRC64(was.CRC64)
-	}
-	sameSource := was != nil && was.Source.Same(e.Source)
-	stable := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
-	if stable && sameSource && c.Copy.Local {
-		c.Source.Add(declared, evidence.Computed)
-	}
-	if mustReadSource {
-		return v.compare(ctx, e, c)
-	}
-	tag := evidence.Tag
-	if !v.rules.MustCompare() {
-		tag = evidence.Computed // a false difference costs only a copy
-		c.Source.NoRead = !c.Source.Local && !sameSource
-		c.Copy.NoRead = !c.Copy.Local
-	}
-	if stable && declared.Algorithm == "" && c.Copy.Local {
-		c.Source.Add(md5Of(e.Source), tag)
-	}
-	if !c.Copy.HasCRC64 && c.Source.Local {
-		c.Copy.Add(md5Of(e.Destination), tag)
-	}
-	return v.compare(ctx, e, c)
+	return v.compare(ctx, e, v.comparisonAfterChange(e))
 }
 
 // adopt executes the action Verify for files about which the index tells nothing. Files of one size are
@@ -129,8 +102,9 @@ func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
 func (v *verifier) adopt(ctx context.Context, e *syncs.Entry) error {
 	c := v.newComparison(e, evidence.Likely)
 	v.acceptTimes(e, c)
-	// A download costs the same as reading the source, and resumes.
-	c.Source.NoRead = e.Source.Size > syncs.LargeFile && !c.Source.Local && c.Copy.Local && !v.rules.MustCompare()
+	if e.Source.Size > syncs.LargeFile && c.Copy.Local && !v.rules.MustCompare() {
+		c.Budget = evidence.ReadLocal // a download costs the same as reading the source, and resumes
+	}
 	return v.compare(ctx, e, c)
 }
 
@@ -186,25 +160,14 @@ func (v *verifier) wasReplaced(e *syncs.Entry, crc uint64) bool {
 	return v.attempt.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(e.Destination)
 }
 
-// md5Of returns the MD5 that the ETag of a version looks like, or the zero value.
-func md5Of(v *content.Version) content.Checksum {
-	if v.MD5() == "" {
-		return content.Checksum{}
-	}
-	return content.TagChecksum(v.ETag)
-}
-
 // existing handles a destination file that was expected to be new but already exists. It ends the
 // entry if that file has the content of the source, and returns an error otherwise.
 func (v *verifier) existing(ctx context.Context, e *syncs.Entry, source filetree.Digest) error {
 	if err := v.checkSpelling(ctx, e.Path); err != nil {
 		return err
 	}
-	c := v.comparisonOf(e, evidence.Proof, source.Version, unknownVersion)
-	c.Source.Forget()
-	c.Source.NoRead = true
-	c.Source.SetCRC64(source.CRC64)
-	c.Copy.Forget()
+	c := v.comparisonOf(e, evidence.Bytes, source.Version, unknownVersion)
+	c.Source.NoteRead(source.CRC64, source.Version.Size)
 	switch verdict, err := c.Run(ctx); {
 	case err != nil:
 		return v.policy.explainUnreadable(err)

@@ -70,7 +70,7 @@ type File struct {
 	Local bool
 	// Describable means that the place may have checksums, and has not been asked for them.
 	Describable bool
-	// NoRead means that the file cannot be read, or that reading it would cost more than the verdict is worth.
+	// NoRead means that the file cannot be read.
 	NoRead bool
 	// Read means that the file was read during this comparison.
 	Read bool
@@ -96,9 +96,24 @@ func (f *File) computed(algorithm string) (content.Checksum, bool) {
 	return f.Sums[i].Checksum, true
 }
 
+// Budget limits what is read, for a caller that copies the file if the verdict is [Unknown].
+type Budget int
+
+// The budgets.
+const (
+	// ReadAnything reads both files if necessary.
+	ReadAnything Budget = iota
+	// ReadSource reads local files, and a source on a server unless the copy lacks a checksum that the source reports.
+	// That checksum may be no hash of the content, but the read would cost as much as a needless copy.
+	ReadSource
+	// ReadLocal reads only local files.
+	ReadLocal
+)
+
 // Question asks whether a file is a copy of a source.
 type Question struct {
 	Need         Strength
+	Budget       Budget
 	Source, Copy File
 	// Now, if set, lets equal modification times count; see [TimeShowsCopy].
 	Now time.Time
@@ -112,7 +127,8 @@ type Verdict int
 
 // The verdicts.
 const (
-	// Unknown is the verdict while steps remain, and if a file would have to be read that has NoRead set.
+	// Unknown is the verdict while steps remain, and if a file would have to be read that has NoRead set or
+	// exceeds the budget.
 	Unknown Verdict = iota
 	Different
 	Equal

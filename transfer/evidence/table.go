@@ -56,6 +56,17 @@ func (q *Question) other(f *File) *File {
 
 func (q *Question) do(action Action, f *File) Step { return Step{Action: action, OnCopy: f == &q.Copy} }
 
+// mayRead reports whether a file can be read within the budget.
+func (q *Question) mayRead(f *File) bool {
+	switch {
+	case f.NoRead:
+		return false
+	case f.Local, q.Budget == ReadAnything:
+		return true
+	}
+	return q.Budget == ReadSource && f == &q.Source && len(q.Copy.Refuted) == 0
+}
+
 // sums returns the checksums of a file that count for the question, the most reliable first.
 func (q *Question) sums(f *File) []Sum {
 	return slices.DeleteFunc(slices.Clone(f.Sums), func(s Sum) bool {
@@ -163,14 +174,14 @@ func readOneFile(q *Question) Step {
 // test returns the step that tests a file against the best checksum of the other, if that is worthwhile.
 func (q *Question) test(f *File) Step {
 	sums := q.sums(q.other(f))
-	if len(sums) == 0 || f.NoRead || slices.Contains(f.Refuted, sums[0].Checksum) {
+	if len(sums) == 0 || !q.mayRead(f) || slices.Contains(f.Refuted, sums[0].Checksum) {
 		return Step{}
 	}
 	best := sums[0].Checksum
 	_, compared := f.computed(best.Algorithm)
 	_, hasCRC := f.computed(content.CRC64)
 	// Reading the other file costs the same as reading this one again, and decides.
-	if compared || (hasCRC && !f.Local && !q.other(f).NoRead) {
+	if compared || (hasCRC && !f.Local && q.mayRead(q.other(f))) {
 		return Step{}
 	}
 	step := q.do(Read, f)
@@ -206,7 +217,7 @@ func readBothFiles(q *Question) Step {
 		}
 	}
 	switch {
-	case slices.ContainsFunc(unread, func(f *File) bool { return f.NoRead }):
+	case slices.ContainsFunc(unread, func(f *File) bool { return !q.mayRead(f) }):
 		return Step{}
 	case len(unread) > 0:
 		return q.do(action, unread[0])

@@ -150,3 +150,32 @@ func TestTimeShowsCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestBudget(t *testing.T) {
+	var (
+		unknown    = Step{}
+		readSource = Step{Action: Read}
+		readCopy   = Step{Action: Read, OnCopy: true}
+		testCopy   = Step{Action: Read, OnCopy: true, Test: md5A}
+	)
+	for _, c := range []struct {
+		name         string
+		source, copy File
+		// want has the steps for ReadAnything, ReadSource and ReadLocal.
+		want [3]Step
+	}{
+		{"two local files", file(local), file(local), [3]Step{readCopy, readCopy, readCopy}},
+		{"source on a server", file(), file(local), [3]Step{readCopy, readCopy, unknown}},
+		{"copy on a server", file(local), file(), [3]Step{readCopy, unknown, unknown}},
+		{"recorded copy", file(), file(has(crcA, Computed)), [3]Step{readSource, readSource, unknown}},
+		{"tag of the source", file(has(md5A, Tag)), file(local), [3]Step{testCopy, testCopy, testCopy}},
+		{"tag refuted", file(has(md5A, Tag)), file(local, read(crcA), lacks(md5A)), [3]Step{readSource, unknown, unknown}},
+	} {
+		for budget, want := range c.want {
+			q := Question{Need: Likely, Budget: Budget(budget), Source: c.source, Copy: c.copy}
+			if got := Judge(&q); got != want {
+				t.Errorf("%s, budget %d: got %+v, want %+v", c.name, budget, got, want)
+			}
+		}
+	}
+}
