@@ -89,7 +89,8 @@ func liveStep(t *pb.Transfer, start bool) step {
 	return stepFollow
 }
 
-// acquired is the transfer of a command.
+// acquired is the transfer of a command. The steps that examine an earlier transfer return the zero value if
+// that transfer is of no use, so that a new one is needed.
 type acquired struct {
 	transfer *pb.Transfer
 	// done reports that the transfer had already completed and its result still exists.
@@ -98,6 +99,14 @@ type acquired struct {
 	unchanged bool
 	// restarts is how often the transfer had restarted before this command.
 	restarts int32
+}
+
+// doneIf returns a completed transfer if its result is still the right one, and otherwise the zero value.
+func doneIf(current bool, t *pb.Transfer) acquired {
+	if !current {
+		return acquired{}
+	}
+	return acquired{transfer: t, done: true}
 }
 
 // acquirer finds the transfer of a command, or creates it.
@@ -173,8 +182,8 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		}
 		// A transfer that waits for its start fails if its source has changed, so it may be taken for a new one.
 		waits := got.GetStatus() == pb.Transfer_QUEUED || got.GetStatus() == pb.Transfer_IDLE
-		found, over, err := q.reuse(ctx, got, want, same, n > last && waits)
-		if err != nil || !over {
+		found, err := q.reuse(ctx, got, want, same, n > last && waits)
+		if err != nil || found.transfer != nil {
 			return found, err
 		}
 		if !q.derivedID {
@@ -189,19 +198,20 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 }
 
 // reuse does what remains to be done for t, the transfer with the id of want. The argument same reports that
-// t has the options of want, and isNew that t was just created. The result over reports that t is of no use.
-func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew bool) (found acquired, over bool, err error) {
+// t has the options of want, and isNew that t was just created.
+func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew bool) (acquired, error) {
 	if !isNew {
 		switch outdated, err := q.isOutdated(ctx, t, want); {
 		case err != nil:
-			return acquired{}, false, err
+			return acquired{}, err
 		case outdated:
-			return acquired{}, true, q.cancelOutdated(ctx, t)
+			return acquired{}, q.cancelOutdated(ctx, t)
 		}
 	}
 	if !same && q.derivedID && mayResumeUpload(t) {
+		var err error
 		if t, same, err = q.changeOptions(ctx, t, want); err != nil {
-			return acquired{}, false, err
+			return acquired{}, err
 		}
 	}
 	if nextStep(t, same, q.start) != stepCheckResult {
@@ -209,7 +219,7 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 	}
 	if t.GetDirection() == pb.Transfer_UPLOAD || want.GetRemoveSource() {
 		done, err := q.isCurrent(ctx, t, want)
-		return acquired{transfer: t, done: done}, !done, err
+		return doneIf(done, t), err
 	}
 	return q.revalidateNamed(ctx, t, want)
 }
@@ -285,8 +295,9 @@ func mayResumeUpload(t *pb.Transfer) bool {
 	return !client.Terminal(t.GetStatus()) && t.GetStatus() != pb.Transfer_RUNNING
 }
 
-// runStep executes the next step. The result over reports that the transfer is no longer usable.
-func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (found acquired, over bool, err error) {
+// runStep executes the next step.
+func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acquired, error) {
+	var err error
 	switch nextStep(t, same, q.start) {
 	case stepStart:
 		t, err = q.session.Start(ctx, t.GetId())
@@ -296,21 +307,21 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (foun
 		t, err = q.session.Retry(ctx, t.GetId())
 	case stepCheckResult:
 		inPlace, err := resultInPlace(q.session, ctx, t)
-		return acquired{transfer: t, done: inPlace}, !inPlace, err
+		return doneIf(inPlace, t), err
 	case stepCreateNext:
-		return acquired{}, true, nil
+		return acquired{}, nil
 	case stepCancelAndCreateNext:
 		_, err = q.session.Cancel(ctx, t.GetId(), "replaced by the same command with other options")
-		return acquired{}, true, err
+		return acquired{}, err
 	case stepRefuse:
-		return acquired{}, false, &cli.Error{
+		return acquired{}, &cli.Error{
 			Code: string(errcode.IDConflict),
 			Message: fmt.Sprintf(
 				"transfer %s is unfinished and has other options", t.GetId()),
 			Advice: conflictAdvice(t.GetId()),
 		}
 	}
-	return acquired{transfer: t}, false, err
+	return acquired{transfer: t}, err
 }
 
 // conflictAdvice says what can be done when the transfer has other options than the command.

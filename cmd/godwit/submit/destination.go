@@ -30,11 +30,11 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if err != nil {
 		return acquired{}, err
 	}
-	found, over, err := q.useExisting(ctx, last, want)
+	found, err := q.useExisting(ctx, last, want)
 	if group := want.GetCompletionGroup(); err == nil && found.done && group != "" {
 		_, err = q.session.AddTransfers(ctx, group, found.transfer.GetId())
 	}
-	if err != nil || !over {
+	if err != nil || found.transfer != nil {
 		return found, err
 	}
 	q.continueExistingFile(ctx, want)
@@ -99,34 +99,33 @@ func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownl
 }
 
 // useExisting tries to reuse last, the latest download to the destination, and does any work that
-// remains. last may be nil. The result over reports that a new transfer is needed.
-func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
+// remains. last may be nil.
+func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	switch status := last.GetStatus(); {
 	case status == pb.Transfer_COMPLETED:
 		return q.revalidate(ctx, last, want)
 	case last == nil && q.onlyNewer, status == pb.Transfer_CANCELED && overwrites(want):
 		return q.findResult(ctx, last, want)
 	case last == nil, status == pb.Transfer_CANCELED:
-		return acquired{}, true, nil
+		return acquired{}, nil
 	case status == pb.Transfer_FAILED && overwrites(want) && last.GetProgress().GetBytesDone() == 0:
 		// The result of an earlier download may still be current.
-		if found, over, err = q.findResult(ctx, last, want); !over {
-			return found, false, err
+		if found, err := q.findResult(ctx, last, want); err != nil || found.done {
+			return found, err
 		}
 	}
 	return q.continueLast(ctx, last, want)
 }
 
-// continueLast resumes an unfinished download to the same destination. The result over reports that
-// the download is no longer usable.
-func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
+// continueLast resumes an unfinished download to the same destination.
+func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	if want.GetContinueFrom() == nil {
 		want.ContinueFrom = last.GetContinueFrom()
 	}
 	if last.GetStatus() == pb.Transfer_FAILED {
 		q.continueExistingFile(ctx, want)
 		if err := checkDestinationFree(q.session, want); err != nil {
-			return acquired{}, false, err
+			return acquired{}, err
 		}
 	}
 	same := proto.CloneOf(want)
@@ -134,7 +133,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	t, err := q.whileBusy(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
 	if client.CodeOf(err) == string(errcode.State) {
 		q.settle(ctx, last)
-		return acquired{}, false, &cli.Error{
+		return acquired{}, &cli.Error{
 			Code:    string(errcode.DestBusy),
 			Err:     err,
 			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", cli.Quote(last.GetId())),
@@ -142,11 +141,11 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 		}
 	}
 	if err != nil {
-		return acquired{}, false, err
+		return acquired{}, err
 	}
-	found, over, err = q.runStep(ctx, t, true)
+	found, err := q.runStep(ctx, t, true)
 	found.restarts = last.GetProgress().GetRestarts()
-	return found, over, err
+	return found, err
 }
 
 // settle lets a running download come to rest if it is about to end, or if no command has asked it to run. A download

@@ -21,55 +21,55 @@ import (
 )
 
 // revalidate determines the work that remains after a completed download to the same destination.
-func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
+func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	if want.GetRemoveSource() {
 		done, err := q.isCurrent(ctx, last, want)
-		return acquired{transfer: last, done: done}, !done, err
+		return doneIf(done, last), err
 	}
 	if last.GetRemoveSource() { // whatever has the name of its source now is another file
-		return acquired{}, true, nil
+		return acquired{}, nil
 	}
 	if overwrites(want) {
 		return q.findResult(ctx, last, want)
 	}
 	inPlace, err := resultInPlace(q.session, ctx, last)
 	if err != nil || !inPlace {
-		return acquired{}, true, err
+		return acquired{}, err
 	}
 	if err := verifyChecksums(ctx, q.session, last, want); err != nil {
-		return acquired{}, false, err
+		return acquired{}, err
 	}
 	// Ids are derived from the source and the destination, so a matching id means the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
 	if sameURL && !otherUser && !q.asksSource(last, want) {
-		return acquired{transfer: last, done: true}, false, nil
+		return acquired{transfer: last, done: true}, nil
 	}
-	found, over, err = q.findResult(ctx, last, want)
+	found, err := q.findResult(ctx, last, want)
 	found.unchanged = found.unchanged && (!sameURL || otherUser)
-	return found, over, err
+	return found, err
 }
 
 // revalidateNamed is like revalidate for a download with an id of the user, which cannot be repeated.
-func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (found acquired, over bool, err error) {
+func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (acquired, error) {
 	inPlace, err := resultInPlace(q.session, ctx, done)
 	switch {
 	case err != nil || !inPlace:
-		return acquired{}, true, err
+		return acquired{}, err
 	case q.onlyNewer:
 		return q.findResult(ctx, done, want)
 	}
 	if err := verifyChecksums(ctx, q.session, done, want); err != nil {
-		return acquired{}, false, err
+		return acquired{}, err
 	}
 	// The record of a skipped download from a server has no version to compare with.
 	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
 	if unrecorded || !q.asksSource(done, want) {
-		return acquired{transfer: done, done: true}, false, nil
+		return acquired{transfer: done, done: true}, nil
 	}
-	found, over, err = q.findResult(ctx, done, want)
+	found, err := q.findResult(ctx, done, want)
 	found.unchanged = false
-	return found, over, err
+	return found, err
 }
 
 // asksSource reports whether the source of a download is examined although no file may be replaced. A
@@ -89,7 +89,7 @@ func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Tra
 	}
 	adopting := *q
 	adopting.onlyNewer = true
-	if _, over, err := adopting.findResult(ctx, recognized, want); err != nil || !over {
+	if found, err := adopting.findResult(ctx, recognized, want); err != nil || found.done {
 		return err
 	}
 	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(want.GetDestination().GetUrl()) + " already exists"}
@@ -108,17 +108,17 @@ func sourceUserKey(want *pb.Transfer) string {
 func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }
 
 // findResult asks the node whether the destination holds the current content of the source. The
-// argument last is the last transfer to the destination, or nil. The result over reports that the
-// content must be downloaded.
-func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
+// argument last is the last transfer to the destination, or nil.
+func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	if want.GetRemoveSource() { // only a transfer proves a copy and removes its source
-		return acquired{}, true, nil
+		return acquired{}, nil
 	}
 	next := proto.CloneOf(want) // an adopted file is recorded under the next id of the series
 	if n := numberInSeries(last.GetId(), want.GetId()); n > 0 && q.derivedID {
 		next.Id = fmt.Sprintf("%s-%d", want.GetId(), n+1)
 	}
 	var t *pb.Transfer
+	var err error
 	refusedIfUnproven := q.asksServers && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
 	if (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven {
 		// A brief outage of the source must not cause a new download, nor its refusal.
@@ -127,12 +127,12 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (fou
 			return err
 		})
 		if err != nil {
-			return acquired{}, false, fmt.Errorf("ask whether the source has changed: %w", err)
+			return acquired{}, fmt.Errorf("ask whether the source has changed: %w", err)
 		}
 	} else if t, err = q.session.FindResult(ctx, next, q.onlyNewer); err != nil {
-		return acquired{}, true, ctx.Err() // the transfer will report the error
+		return acquired{}, ctx.Err() // the transfer will report the error
 	}
-	return acquired{transfer: t, done: t != nil, unchanged: t != nil}, t == nil, nil
+	return acquired{transfer: t, done: t != nil, unchanged: t != nil}, nil
 }
 
 // localFile returns the path of the destination if the embedded node writes it, or "".
