@@ -110,6 +110,32 @@ func TestAcquire(t *testing.T) {
 	}
 }
 
+func TestQueuedDownloadKeepsItsSource(t *testing.T) {
+	for name, c := range map[string]struct {
+		source   string
+		failure  *pb.Error
+		wantCode string
+	}{
+		"another file":     {source: "https://a.test/2/f", wantCode: "dest.busy"},
+		"a renewed URL":    {source: "https://a.test/1/f?signature=2"},
+		"a corrected host": {source: "https://b.test/1/f", failure: &pb.Error{Code: "net.connect"}},
+	} {
+		queued := &pb.Transfer{Id: "u", Status: pb.Transfer_QUEUED, Error: c.failure, Source: &pb.Endpoint{Url: "https://a.test/1/f?signature=1"}}
+		_, handler := godwitv1connect.NewTransferServiceHandler(&apitest.Transfers{ByID: map[string]*pb.Transfer{"u": queued}})
+		server := httptest.NewServer(handler)
+		cl, err := client.New(client.Config{Servers: []string{server.URL}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
+		_, err = q.acquire(t.Context(), &pb.Transfer{Id: "t", Source: &pb.Endpoint{Url: c.source}})
+		server.Close()
+		if codeOf(err) != c.wantCode {
+			t.Errorf("a download of %s to the same destination got %v, want code %q", name, err, c.wantCode)
+		}
+	}
+}
+
 // TestAcquireMany checks that completed downloads are listed once, and that the others are looked
 // up by destination, because they may have changed since.
 func TestAcquireMany(t *testing.T) {
