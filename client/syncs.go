@@ -18,6 +18,13 @@ func (c *Client) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb
 	return call[*pb.Sync](ctx, c, operation{name: "create sync", id: req.GetSync().GetName()}, req)
 }
 
+// NameSync returns the name of the sync for a single copy or move of a folder, and changes nothing. A server
+// of release 0.5.0 fails with [CodeIncompatible].
+func (c *Client) NameSync(ctx context.Context, req *pb.NameSyncRequest) (string, error) {
+	response, err := call[*pb.NameSyncResponse](ctx, c, operation{name: "name sync"}, req)
+	return response.GetName(), err
+}
+
 // UpdateSync gives the sync with the name of values new values for some fields, such as "cron" or
 // "filter.exclude". The other settings and the index are kept.
 func (c *Client) UpdateSync(ctx context.Context, values *pb.Sync, fields ...string) (*pb.Sync, error) {

@@ -211,6 +211,7 @@ var isolationSteps = []isolationStep{
 	{"ListRemotes", lists, `{}`, "MARK"},
 	{"UpdateRemote", names, `{"remote":{"name":"r","readOnly":true},"updateMask":"readOnly"}`, "MARK"},
 	{"CreateSync", creates, `{"sync":{"name":"s","template":{"source":{"url":"r:"},"destination":{"url":"ROOT/mirror/"}},"delete":"ALL","webhook":{"url":"HOOK/MARK"}}}`, "ROOT/tree/"},
+	{"NameSync", creates, `{"command":"cp","sync":{"name":"s","template":{"source":{"url":"r:"},"destination":{"url":"ROOT/mirror/"}}}}`, `"name":"s"`},
 	{"UpdateSync", names, `{"sync":{"name":"s","keepRuns":5},"updateMask":"keepRuns"}`, "MARK"},
 	{"PauseSync", names, `{"name":"s"}`, "MARK"},
 	{"ResumeSync", names, `{"name":"s"}`, "MARK"},

@@ -35,6 +35,8 @@ const (
 type Syncs interface {
 	// Create takes a normalized spec, and applies the access rules; see CreateSyncRequest.
 	Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error)
+	// Name returns the plain name for the work of a normalized spec; see NameSyncRequest.
+	Name(ctx context.Context, spec *syncs.Spec, command string) (string, error)
 	// CreateBound and RunBound request a run that is bound to a preview; see SyncPreview.
 	CreateBound(ctx context.Context, spec *syncs.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error)
 	RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error)

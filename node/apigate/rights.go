@@ -99,6 +99,7 @@ var routeRules = map[string]rule{
 	"PlaceService/RemoveEntries":          {write, audit.Change},
 
 	"SyncService/CreateSync":      {write, audit.Change},
+	"SyncService/NameSync":        {write, ""},
 	"SyncService/UpdateSync":      {write, audit.Change},
 	"SyncService/GetSync":         {view, ""},
 	"SyncService/ListSyncs":       {view, ""},

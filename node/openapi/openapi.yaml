@@ -871,6 +871,27 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - SyncService
+  /godwit.v1.SyncService/NameSync:
+    post:
+      description: Returns the name of the sync for a single copy or move of a folder, and changes nothing. The same work gets the same name, so that it is resumed. Other folders, servers, users or selections of files get another name.
+      operationId: NameSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/NameSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/NameSyncResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
   /godwit.v1.SyncService/PauseSync:
     post:
       operationId: PauseSync
@@ -3327,7 +3348,7 @@ components:
           $ref: '#/components/schemas/SyncPreview'
           description: Binds the requested run to a dry run. Needs run.
         replace:
-          description: Applies the new settings to an existing sync, and cancels a run that has different settings. The index is kept. The source may change, but not the destination. A sync with a derived name that deletes takes over from an idle sync of the same kind with the same destination. If sync.dry_run is set, the settings are used for one dry run, and are not stored. A sync that does not exist is then not created, but its report is kept for an hour. Only without run, or with a schedule, are such settings stored, and never in place of a sync that copies.
+          description: Applies the new settings to an existing sync, and cancels a run that has different settings. The index is kept. The source may change, but not the destination. A sync with a derived name that deletes takes over from an idle sync of the same kind with the same destination. The run of a sync with a derived name and no schedule is canceled only if it is paused; otherwise the request fails with id.conflict. If sync.dry_run is set, the settings are used for one dry run, and are not stored. A sync that does not exist is then not created, but its report is kept for an hour. Only without run, or with a schedule, are such settings stored, and never in place of a sync that copies.
           type: boolean
         run:
           description: Also requests a run, as RunSync does.
@@ -4747,6 +4768,33 @@ components:
         - id
         - where
       type: object
+    NameSyncRequest:
+      additionalProperties: false
+      examples:
+        - command: cp
+          sync:
+            template:
+              destination:
+                url: file:///srv/files/out/
+              source:
+                url: file:///srv/files/in/
+      properties:
+        command:
+          description: Required. "cp", "get" or "mv", with which a new name begins.
+          type: string
+        sync:
+          $ref: '#/components/schemas/Sync'
+          description: Required. If its name belongs to a sync that does the same work, that name is returned.
+      required:
+        - sync
+        - command
+      type: object
+    NameSyncResponse:
+      properties:
+        name:
+          type: string
+      type: object
+      x-go-name: NameSyncAnswer
     Namespace:
       description: Namespace owns transfers, syncs, groups, tasks, warm sets and remotes. A call selects its namespace with the header Godwit-Namespace. The namespace "default" always exists.
       properties:

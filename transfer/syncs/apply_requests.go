@@ -98,7 +98,11 @@ func (m *machine) create(ev Create) *errcode.Error {
 		return refusal
 	case m.asksForPreview(ev):
 		return m.preview(spec, ev.Sealed, change, Scope{})
-	case change != nil:
+	}
+	if refusal := m.checkNotCanceling(spec); refusal != nil && !updates {
+		return refusal
+	}
+	if change != nil {
 		m.SourceChange = change
 	}
 	if changed && !sameWork(spec, &m.Spec) {

@@ -15,6 +15,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	"godwit/internal/manifest"
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/sasurl"
@@ -129,7 +130,7 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 		steps = append(steps, func() error { return c.files.copy(ctx, s, r, all.files) })
 	}
 	for _, want := range all.folders {
-		steps = append(steps, func() error { return submit.RunSyncOnce(ctx, &c.Runner, s, want) })
+		steps = append(steps, func() error { return c.copyFolder(ctx, s, want) })
 	}
 	for _, failure := range all.failures {
 		steps = append(steps, func() error { return failure })
@@ -150,6 +151,13 @@ func (c *copyCommand) copySources(ctx context.Context, s *session.Session, r rou
 		}
 	}
 	return failed
+}
+
+func (c *copyCommand) copyFolder(ctx context.Context, s *session.Session, want *pb.Sync) error {
+	if err := c.syncs.askName(ctx, s, want); err != nil {
+		return err
+	}
+	return submit.RunSyncOnce(ctx, &c.Runner, s, want)
 }
 
 // prepareFiles makes the requests for the single files among the sources.

@@ -10,10 +10,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
 // singleRun returns the sync with which get, cp or mv copies a folder, or what matches a wildcard in it.
@@ -38,7 +41,6 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 		want.Filter.Include = filter.Include
 		want.Filter.Exclude = append(want.Filter.Exclude, filter.Exclude...)
 	}
-	from := want.GetTemplate().GetSource()
 	to := want.GetTemplate().GetDestination()
 	if b.moves {
 		if want.GetUpdate() && b.ifExists == "" {
@@ -54,8 +56,29 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 			want.Filter.Include = []string{"**"}
 		}
 	}
-	// Give this sync its own name, so that it does not affect the settings and runs of other syncs
-	// between these folders.
+	want.Name = earlierName(b.flagSet.Name(), source, want)
+	return want, nil
+}
+
+// askName gives a sync from singleRun the name that the node has for its work.
+func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.Sync) error {
+	if b.Detached() && s.Embedded() {
+		labels := map[string]string{syncs.DetachedLabel: "true"}
+		proto.Merge(want.GetTemplate(), &pb.Transfer{Labels: labels})
+	}
+	name, err := s.NameSync(ctx, &pb.NameSyncRequest{Sync: want, Command: b.flagSet.Name()})
+	if client.CodeOf(err) == client.CodeIncompatible { // release 0.5.0
+		return nil
+	}
+	want.Name = name
+	return err
+}
+
+// earlierName returns the name that release 0.5.0 has given to a single run. The node resumes unfinished work
+// under it, and a server of that release needs it. It must not change.
+func earlierName(command, source string, want *pb.Sync) string {
+	from := want.GetTemplate().GetSource()
+	to := want.GetTemplate().GetDestination()
 	folder := from.GetUrl()
 	if place.SchemeOf(folder).IsLocal() && from.GetRemote() == "" && !strings.Contains(source, "://") {
 		folder = strings.TrimSuffix(folder, "/.")
@@ -64,6 +87,5 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 	identity = append(identity, want.GetFilter().GetInclude()...)
 	identity = append(identity, want.GetFilter().GetFiles()...)
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))
-	want.Name = fmt.Sprintf("%s-%x", b.flagSet.Name(), sum[:8])
-	return want, nil
+	return fmt.Sprintf("%s-%x", command, sum[:8])
 }

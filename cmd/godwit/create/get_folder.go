@@ -100,5 +100,8 @@ func (c *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 	if err != nil {
 		return err
 	}
+	if err := c.syncs.askName(ctx, s, want); err != nil {
+		return err
+	}
 	return submit.RunSync(ctx, &c.Runner, s, want)
 }

@@ -68,6 +68,12 @@ CreateSync:
       destination: {url: "file:///srv/files/out/"}
     filter: {include: ["*.csv"]}
   run: true
+NameSync:
+  command: cp
+  sync:
+    template:
+      source: {url: "file:///srv/files/in/"}
+      destination: {url: "file:///srv/files/out/"}
 WatchSync: {name: mirror, run: 1}
 GetSync: {name: mirror}
 ListSyncs: {statuses: [COMPLETED, INCOMPLETE]}

@@ -1688,6 +1688,8 @@ type CreateSyncRequest struct {
 	// Applies the new settings to an existing sync, and cancels a run that has different settings.
 	// The index is kept. The source may change, but not the destination. A sync with a derived name
 	// that deletes takes over from an idle sync of the same kind with the same destination.
+	// The run of a sync with a derived name and no schedule is canceled only if it is paused; otherwise
+	// the request fails with id.conflict.
 	//
 	// If sync.dry_run is set, the settings are used for one dry run, and are not stored. A sync that
 	// does not exist is then not created, but its report is kept for an hour. Only without run, or with
@@ -1759,6 +1761,104 @@ func (x *CreateSyncRequest) GetPreview() *SyncPreview {
 	return nil
 }
 
+type NameSyncRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. If its name belongs to a sync that does the same work, that name is returned.
+	Sync *Sync `protobuf:"bytes,1,opt,name=sync,proto3" json:"sync,omitempty"`
+	// Required. "cp", "get" or "mv", with which a new name begins.
+	Command       string `protobuf:"bytes,2,opt,name=command,proto3" json:"command,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NameSyncRequest) Reset() {
+	*x = NameSyncRequest{}
+	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NameSyncRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NameSyncRequest) ProtoMessage() {}
+
+func (x *NameSyncRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NameSyncRequest.ProtoReflect.Descriptor instead.
+func (*NameSyncRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *NameSyncRequest) GetSync() *Sync {
+	if x != nil {
+		return x.Sync
+	}
+	return nil
+}
+
+func (x *NameSyncRequest) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+type NameSyncResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NameSyncResponse) Reset() {
+	*x = NameSyncResponse{}
+	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NameSyncResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NameSyncResponse) ProtoMessage() {}
+
+func (x *NameSyncResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NameSyncResponse.ProtoReflect.Descriptor instead.
+func (*NameSyncResponse) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *NameSyncResponse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 type UpdateSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. The name of the sync, and the new values.
@@ -1774,7 +1874,7 @@ type UpdateSyncRequest struct {
 
 func (x *UpdateSyncRequest) Reset() {
 	*x = UpdateSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1786,7 +1886,7 @@ func (x *UpdateSyncRequest) String() string {
 func (*UpdateSyncRequest) ProtoMessage() {}
 
 func (x *UpdateSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1799,7 +1899,7 @@ func (x *UpdateSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSyncRequest.ProtoReflect.Descriptor instead.
 func (*UpdateSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpdateSyncRequest) GetSync() *Sync {
@@ -1826,7 +1926,7 @@ type GetSyncRequest struct {
 
 func (x *GetSyncRequest) Reset() {
 	*x = GetSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1938,7 @@ func (x *GetSyncRequest) String() string {
 func (*GetSyncRequest) ProtoMessage() {}
 
 func (x *GetSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1951,7 @@ func (x *GetSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSyncRequest.ProtoReflect.Descriptor instead.
 func (*GetSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetSyncRequest) GetName() string {
@@ -1876,7 +1976,7 @@ type ListSyncsRequest struct {
 
 func (x *ListSyncsRequest) Reset() {
 	*x = ListSyncsRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1888,7 +1988,7 @@ func (x *ListSyncsRequest) String() string {
 func (*ListSyncsRequest) ProtoMessage() {}
 
 func (x *ListSyncsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1901,7 +2001,7 @@ func (x *ListSyncsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncsRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncsRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListSyncsRequest) GetPageSize() int32 {
@@ -1945,7 +2045,7 @@ type ListSyncsResponse struct {
 
 func (x *ListSyncsResponse) Reset() {
 	*x = ListSyncsResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2057,7 @@ func (x *ListSyncsResponse) String() string {
 func (*ListSyncsResponse) ProtoMessage() {}
 
 func (x *ListSyncsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2070,7 @@ func (x *ListSyncsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncsResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncsResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListSyncsResponse) GetSyncs() []*Sync {
@@ -2016,7 +2116,7 @@ type RunSyncRequest struct {
 
 func (x *RunSyncRequest) Reset() {
 	*x = RunSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2028,7 +2128,7 @@ func (x *RunSyncRequest) String() string {
 func (*RunSyncRequest) ProtoMessage() {}
 
 func (x *RunSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2041,7 +2141,7 @@ func (x *RunSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSyncRequest.ProtoReflect.Descriptor instead.
 func (*RunSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RunSyncRequest) GetName() string {
@@ -2095,7 +2195,7 @@ type SyncPreview struct {
 
 func (x *SyncPreview) Reset() {
 	*x = SyncPreview{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2207,7 @@ func (x *SyncPreview) String() string {
 func (*SyncPreview) ProtoMessage() {}
 
 func (x *SyncPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2220,7 @@ func (x *SyncPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncPreview.ProtoReflect.Descriptor instead.
 func (*SyncPreview) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SyncPreview) GetName() string {
@@ -2147,7 +2247,7 @@ type PauseSyncRequest struct {
 
 func (x *PauseSyncRequest) Reset() {
 	*x = PauseSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +2259,7 @@ func (x *PauseSyncRequest) String() string {
 func (*PauseSyncRequest) ProtoMessage() {}
 
 func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2172,7 +2272,7 @@ func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSyncRequest.ProtoReflect.Descriptor instead.
 func (*PauseSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PauseSyncRequest) GetName() string {
@@ -2192,7 +2292,7 @@ type ResumeSyncRequest struct {
 
 func (x *ResumeSyncRequest) Reset() {
 	*x = ResumeSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2304,7 @@ func (x *ResumeSyncRequest) String() string {
 func (*ResumeSyncRequest) ProtoMessage() {}
 
 func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2317,7 @@ func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSyncRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ResumeSyncRequest) GetName() string {
@@ -2237,7 +2337,7 @@ type CancelSyncRequest struct {
 
 func (x *CancelSyncRequest) Reset() {
 	*x = CancelSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2349,7 @@ func (x *CancelSyncRequest) String() string {
 func (*CancelSyncRequest) ProtoMessage() {}
 
 func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2362,7 @@ func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelSyncRequest.ProtoReflect.Descriptor instead.
 func (*CancelSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CancelSyncRequest) GetName() string {
@@ -2287,7 +2387,7 @@ type ApproveSyncRequest struct {
 
 func (x *ApproveSyncRequest) Reset() {
 	*x = ApproveSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2299,7 +2399,7 @@ func (x *ApproveSyncRequest) String() string {
 func (*ApproveSyncRequest) ProtoMessage() {}
 
 func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2312,7 +2412,7 @@ func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveSyncRequest.ProtoReflect.Descriptor instead.
 func (*ApproveSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ApproveSyncRequest) GetName() string {
@@ -2346,7 +2446,7 @@ type DeleteSyncRequest struct {
 
 func (x *DeleteSyncRequest) Reset() {
 	*x = DeleteSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2458,7 @@ func (x *DeleteSyncRequest) String() string {
 func (*DeleteSyncRequest) ProtoMessage() {}
 
 func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2471,7 @@ func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeleteSyncRequest) GetName() string {
@@ -2389,7 +2489,7 @@ type DeleteSyncResponse struct {
 
 func (x *DeleteSyncResponse) Reset() {
 	*x = DeleteSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2401,7 +2501,7 @@ func (x *DeleteSyncResponse) String() string {
 func (*DeleteSyncResponse) ProtoMessage() {}
 
 func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2414,7 +2514,7 @@ func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
 }
 
 type ExplainSyncRequest struct {
@@ -2427,7 +2527,7 @@ type ExplainSyncRequest struct {
 
 func (x *ExplainSyncRequest) Reset() {
 	*x = ExplainSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2439,7 +2539,7 @@ func (x *ExplainSyncRequest) String() string {
 func (*ExplainSyncRequest) ProtoMessage() {}
 
 func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2452,7 +2552,7 @@ func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncRequest.ProtoReflect.Descriptor instead.
 func (*ExplainSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ExplainSyncRequest) GetName() string {
@@ -2473,7 +2573,7 @@ type ExplainSyncResponse struct {
 
 func (x *ExplainSyncResponse) Reset() {
 	*x = ExplainSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2485,7 +2585,7 @@ func (x *ExplainSyncResponse) String() string {
 func (*ExplainSyncResponse) ProtoMessage() {}
 
 func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2598,7 @@ func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncResponse.ProtoReflect.Descriptor instead.
 func (*ExplainSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExplainSyncResponse) GetSync() *Sync {
@@ -2527,7 +2627,7 @@ type WatchSyncRequest struct {
 
 func (x *WatchSyncRequest) Reset() {
 	*x = WatchSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2639,7 @@ func (x *WatchSyncRequest) String() string {
 func (*WatchSyncRequest) ProtoMessage() {}
 
 func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2652,7 @@ func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSyncRequest.ProtoReflect.Descriptor instead.
 func (*WatchSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WatchSyncRequest) GetName() string {
@@ -2589,7 +2689,7 @@ type ListSyncEntriesRequest struct {
 
 func (x *ListSyncEntriesRequest) Reset() {
 	*x = ListSyncEntriesRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2701,7 @@ func (x *ListSyncEntriesRequest) String() string {
 func (*ListSyncEntriesRequest) ProtoMessage() {}
 
 func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2714,7 @@ func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListSyncEntriesRequest) GetName() string {
@@ -2661,7 +2761,7 @@ type ListSyncEntriesResponse struct {
 
 func (x *ListSyncEntriesResponse) Reset() {
 	*x = ListSyncEntriesResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[24]
+	mi := &file_godwit_v1_sync_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2673,7 +2773,7 @@ func (x *ListSyncEntriesResponse) String() string {
 func (*ListSyncEntriesResponse) ProtoMessage() {}
 
 func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[24]
+	mi := &file_godwit_v1_sync_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2686,7 +2786,7 @@ func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{24}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListSyncEntriesResponse) GetEntries() []*SyncEntry {
@@ -2708,7 +2808,7 @@ type VerifySyncRequest struct {
 
 func (x *VerifySyncRequest) Reset() {
 	*x = VerifySyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[25]
+	mi := &file_godwit_v1_sync_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2720,7 +2820,7 @@ func (x *VerifySyncRequest) String() string {
 func (*VerifySyncRequest) ProtoMessage() {}
 
 func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[25]
+	mi := &file_godwit_v1_sync_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2733,7 +2833,7 @@ func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifySyncRequest.ProtoReflect.Descriptor instead.
 func (*VerifySyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{25}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *VerifySyncRequest) GetName() string {
@@ -2971,7 +3071,12 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x04sync\x18\x01 \x01(\v2\x0f.godwit.v1.SyncR\x04sync\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
 	"\x03run\x18\x03 \x01(\bR\x03run\x120\n" +
-	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\"u\n" +
+	"\apreview\x18\x04 \x01(\v2\x16.godwit.v1.SyncPreviewR\apreview\"P\n" +
+	"\x0fNameSyncRequest\x12#\n" +
+	"\x04sync\x18\x01 \x01(\v2\x0f.godwit.v1.SyncR\x04sync\x12\x18\n" +
+	"\acommand\x18\x02 \x01(\tR\acommand\"&\n" +
+	"\x10NameSyncResponse\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"u\n" +
 	"\x11UpdateSyncRequest\x12#\n" +
 	"\x04sync\x18\x01 \x01(\v2\x0f.godwit.v1.SyncR\x04sync\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
@@ -3029,10 +3134,11 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\aentries\x18\x01 \x03(\v2\x14.godwit.v1.SyncEntryR\aentries\"A\n" +
 	"\x11VerifySyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\acontent\x18\x02 \x01(\bR\acontent2\xd4\a\n" +
+	"\acontent\x18\x02 \x01(\bR\acontent2\x9b\b\n" +
 	"\vSyncService\x12=\n" +
 	"\n" +
-	"CreateSync\x12\x1c.godwit.v1.CreateSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12=\n" +
+	"CreateSync\x12\x1c.godwit.v1.CreateSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12E\n" +
+	"\bNameSync\x12\x1a.godwit.v1.NameSyncRequest\x1a\x1b.godwit.v1.NameSyncResponse\"\x00\x12=\n" +
 	"\n" +
 	"UpdateSync\x12\x1c.godwit.v1.UpdateSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12:\n" +
 	"\aGetSync\x12\x19.godwit.v1.GetSyncRequest\x1a\x0f.godwit.v1.Sync\"\x03\x90\x02\x01\x12K\n" +
@@ -3065,7 +3171,7 @@ func file_godwit_v1_sync_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_godwit_v1_sync_proto_goTypes = []any{
 	(Sync_Status)(0),                // 0: godwit.v1.Sync.Status
 	(Sync_Compare)(0),               // 1: godwit.v1.Sync.Compare
@@ -3080,111 +3186,116 @@ var file_godwit_v1_sync_proto_goTypes = []any{
 	(*SyncFailure)(nil),             // 10: godwit.v1.SyncFailure
 	(*SyncEntry)(nil),               // 11: godwit.v1.SyncEntry
 	(*CreateSyncRequest)(nil),       // 12: godwit.v1.CreateSyncRequest
-	(*UpdateSyncRequest)(nil),       // 13: godwit.v1.UpdateSyncRequest
-	(*GetSyncRequest)(nil),          // 14: godwit.v1.GetSyncRequest
-	(*ListSyncsRequest)(nil),        // 15: godwit.v1.ListSyncsRequest
-	(*ListSyncsResponse)(nil),       // 16: godwit.v1.ListSyncsResponse
-	(*RunSyncRequest)(nil),          // 17: godwit.v1.RunSyncRequest
-	(*SyncPreview)(nil),             // 18: godwit.v1.SyncPreview
-	(*PauseSyncRequest)(nil),        // 19: godwit.v1.PauseSyncRequest
-	(*ResumeSyncRequest)(nil),       // 20: godwit.v1.ResumeSyncRequest
-	(*CancelSyncRequest)(nil),       // 21: godwit.v1.CancelSyncRequest
-	(*ApproveSyncRequest)(nil),      // 22: godwit.v1.ApproveSyncRequest
-	(*DeleteSyncRequest)(nil),       // 23: godwit.v1.DeleteSyncRequest
-	(*DeleteSyncResponse)(nil),      // 24: godwit.v1.DeleteSyncResponse
-	(*ExplainSyncRequest)(nil),      // 25: godwit.v1.ExplainSyncRequest
-	(*ExplainSyncResponse)(nil),     // 26: godwit.v1.ExplainSyncResponse
-	(*WatchSyncRequest)(nil),        // 27: godwit.v1.WatchSyncRequest
-	(*ListSyncEntriesRequest)(nil),  // 28: godwit.v1.ListSyncEntriesRequest
-	(*ListSyncEntriesResponse)(nil), // 29: godwit.v1.ListSyncEntriesResponse
-	(*VerifySyncRequest)(nil),       // 30: godwit.v1.VerifySyncRequest
-	nil,                             // 31: godwit.v1.Sync.ChecksumsEntry
-	(*Transfer)(nil),                // 32: godwit.v1.Transfer
-	(ExistsPolicy_IfExists)(0),      // 33: godwit.v1.ExistsPolicy.IfExists
-	(*durationpb.Duration)(nil),     // 34: google.protobuf.Duration
-	(*Webhook)(nil),                 // 35: godwit.v1.Webhook
-	(*Notification)(nil),            // 36: godwit.v1.Notification
-	(*Error)(nil),                   // 37: godwit.v1.Error
-	(*timestamppb.Timestamp)(nil),   // 38: google.protobuf.Timestamp
-	(*fieldmaskpb.FieldMask)(nil),   // 39: google.protobuf.FieldMask
+	(*NameSyncRequest)(nil),         // 13: godwit.v1.NameSyncRequest
+	(*NameSyncResponse)(nil),        // 14: godwit.v1.NameSyncResponse
+	(*UpdateSyncRequest)(nil),       // 15: godwit.v1.UpdateSyncRequest
+	(*GetSyncRequest)(nil),          // 16: godwit.v1.GetSyncRequest
+	(*ListSyncsRequest)(nil),        // 17: godwit.v1.ListSyncsRequest
+	(*ListSyncsResponse)(nil),       // 18: godwit.v1.ListSyncsResponse
+	(*RunSyncRequest)(nil),          // 19: godwit.v1.RunSyncRequest
+	(*SyncPreview)(nil),             // 20: godwit.v1.SyncPreview
+	(*PauseSyncRequest)(nil),        // 21: godwit.v1.PauseSyncRequest
+	(*ResumeSyncRequest)(nil),       // 22: godwit.v1.ResumeSyncRequest
+	(*CancelSyncRequest)(nil),       // 23: godwit.v1.CancelSyncRequest
+	(*ApproveSyncRequest)(nil),      // 24: godwit.v1.ApproveSyncRequest
+	(*DeleteSyncRequest)(nil),       // 25: godwit.v1.DeleteSyncRequest
+	(*DeleteSyncResponse)(nil),      // 26: godwit.v1.DeleteSyncResponse
+	(*ExplainSyncRequest)(nil),      // 27: godwit.v1.ExplainSyncRequest
+	(*ExplainSyncResponse)(nil),     // 28: godwit.v1.ExplainSyncResponse
+	(*WatchSyncRequest)(nil),        // 29: godwit.v1.WatchSyncRequest
+	(*ListSyncEntriesRequest)(nil),  // 30: godwit.v1.ListSyncEntriesRequest
+	(*ListSyncEntriesResponse)(nil), // 31: godwit.v1.ListSyncEntriesResponse
+	(*VerifySyncRequest)(nil),       // 32: godwit.v1.VerifySyncRequest
+	nil,                             // 33: godwit.v1.Sync.ChecksumsEntry
+	(*Transfer)(nil),                // 34: godwit.v1.Transfer
+	(ExistsPolicy_IfExists)(0),      // 35: godwit.v1.ExistsPolicy.IfExists
+	(*durationpb.Duration)(nil),     // 36: google.protobuf.Duration
+	(*Webhook)(nil),                 // 37: godwit.v1.Webhook
+	(*Notification)(nil),            // 38: godwit.v1.Notification
+	(*Error)(nil),                   // 39: godwit.v1.Error
+	(*timestamppb.Timestamp)(nil),   // 40: google.protobuf.Timestamp
+	(*fieldmaskpb.FieldMask)(nil),   // 41: google.protobuf.FieldMask
 }
 var file_godwit_v1_sync_proto_depIdxs = []int32{
-	32, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
+	34, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
 	7,  // 1: godwit.v1.Sync.filter:type_name -> godwit.v1.SyncFilter
 	1,  // 2: godwit.v1.Sync.compare:type_name -> godwit.v1.Sync.Compare
-	33, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
+	35, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
 	2,  // 4: godwit.v1.Sync.delete:type_name -> godwit.v1.Sync.Delete
 	3,  // 5: godwit.v1.Sync.links:type_name -> godwit.v1.Sync.Links
-	31, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
-	34, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
-	35, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
-	36, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
-	34, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
+	33, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
+	36, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
+	37, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
+	38, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
+	36, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
 	0,  // 11: godwit.v1.Sync.status:type_name -> godwit.v1.Sync.Status
 	8,  // 12: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
 	9,  // 13: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
 	10, // 14: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
-	37, // 15: godwit.v1.Sync.error:type_name -> godwit.v1.Error
-	38, // 16: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
-	38, // 17: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
-	38, // 18: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
-	38, // 19: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
-	38, // 20: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
+	39, // 15: godwit.v1.Sync.error:type_name -> godwit.v1.Error
+	40, // 16: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
+	40, // 17: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
+	40, // 18: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
+	40, // 19: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
+	40, // 20: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
 	6,  // 21: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
 	0,  // 22: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
-	38, // 23: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
-	38, // 24: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	40, // 23: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	40, // 24: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
 	8,  // 25: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
-	37, // 26: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
-	34, // 27: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	34, // 28: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	37, // 29: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	39, // 26: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	36, // 27: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	36, // 28: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	39, // 29: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
 	4,  // 30: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	38, // 31: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	37, // 32: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	40, // 31: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	39, // 32: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
 	5,  // 33: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	18, // 34: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 35: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
-	39, // 36: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
-	0,  // 37: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
-	5,  // 38: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	18, // 39: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 40: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 41: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 42: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 43: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 44: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
-	14, // 45: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	15, // 46: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	17, // 47: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	19, // 48: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	20, // 49: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	21, // 50: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	22, // 51: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	23, // 52: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	25, // 53: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	27, // 54: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	28, // 55: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	30, // 56: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 57: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	5,  // 58: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
-	5,  // 59: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	16, // 60: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 61: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 62: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 63: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 64: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 65: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	24, // 66: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	26, // 67: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 68: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	29, // 69: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	29, // 70: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	57, // [57:71] is the sub-list for method output_type
-	43, // [43:57] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	20, // 34: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 35: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
+	5,  // 36: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
+	41, // 37: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
+	0,  // 38: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 39: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	20, // 40: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 41: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 42: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 43: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 44: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 45: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
+	15, // 46: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
+	16, // 47: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	17, // 48: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	19, // 49: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	21, // 50: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	22, // 51: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	23, // 52: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	24, // 53: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	25, // 54: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	27, // 55: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	29, // 56: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	30, // 57: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	32, // 58: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 59: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	14, // 60: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
+	5,  // 61: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
+	5,  // 62: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	18, // 63: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 64: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 65: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 66: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 67: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 68: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	26, // 69: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	28, // 70: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 71: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	31, // 72: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	31, // 73: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	59, // [59:74] is the sub-list for method output_type
+	44, // [44:59] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }
@@ -3199,14 +3310,14 @@ func file_godwit_v1_sync_proto_init() {
 	file_godwit_v1_sync_proto_msgTypes[4].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[5].OneofWrappers = []any{}
 	file_godwit_v1_sync_proto_msgTypes[6].OneofWrappers = []any{}
-	file_godwit_v1_sync_proto_msgTypes[11].OneofWrappers = []any{}
+	file_godwit_v1_sync_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_sync_proto_rawDesc), len(file_godwit_v1_sync_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   27,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,6 +36,8 @@ const (
 const (
 	// SyncServiceCreateSyncProcedure is the fully-qualified name of the SyncService's CreateSync RPC.
 	SyncServiceCreateSyncProcedure = "/godwit.v1.SyncService/CreateSync"
+	// SyncServiceNameSyncProcedure is the fully-qualified name of the SyncService's NameSync RPC.
+	SyncServiceNameSyncProcedure = "/godwit.v1.SyncService/NameSync"
 	// SyncServiceUpdateSyncProcedure is the fully-qualified name of the SyncService's UpdateSync RPC.
 	SyncServiceUpdateSyncProcedure = "/godwit.v1.SyncService/UpdateSync"
 	// SyncServiceGetSyncProcedure is the fully-qualified name of the SyncService's GetSync RPC.
@@ -71,6 +73,10 @@ type SyncServiceClient interface {
 	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
 	// secret.
 	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
+	// Returns the name of the sync for a single copy or move of a folder, and changes nothing. The
+	// same work gets the same name, so that it is resumed. Other folders, servers, users or selections
+	// of files get another name.
+	NameSync(context.Context, *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error)
 	// Changes some settings, and keeps the others and the index. An unfinished run is canceled if the
 	// change concerns which files are copied, replaced or deleted.
 	UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error)
@@ -116,6 +122,12 @@ func NewSyncServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+SyncServiceCreateSyncProcedure,
 			connect.WithSchema(syncServiceMethods.ByName("CreateSync")),
+			connect.WithClientOptions(opts...),
+		),
+		nameSync: connect.NewClient[v1.NameSyncRequest, v1.NameSyncResponse](
+			httpClient,
+			baseURL+SyncServiceNameSyncProcedure,
+			connect.WithSchema(syncServiceMethods.ByName("NameSync")),
 			connect.WithClientOptions(opts...),
 		),
 		updateSync: connect.NewClient[v1.UpdateSyncRequest, v1.Sync](
@@ -205,6 +217,7 @@ func NewSyncServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 // syncServiceClient implements SyncServiceClient.
 type syncServiceClient struct {
 	createSync      *connect.Client[v1.CreateSyncRequest, v1.Sync]
+	nameSync        *connect.Client[v1.NameSyncRequest, v1.NameSyncResponse]
 	updateSync      *connect.Client[v1.UpdateSyncRequest, v1.Sync]
 	getSync         *connect.Client[v1.GetSyncRequest, v1.Sync]
 	listSyncs       *connect.Client[v1.ListSyncsRequest, v1.ListSyncsResponse]
@@ -223,6 +236,11 @@ type syncServiceClient struct {
 // CreateSync calls godwit.v1.SyncService.CreateSync.
 func (c *syncServiceClient) CreateSync(ctx context.Context, req *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error) {
 	return c.createSync.CallUnary(ctx, req)
+}
+
+// NameSync calls godwit.v1.SyncService.NameSync.
+func (c *syncServiceClient) NameSync(ctx context.Context, req *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error) {
+	return c.nameSync.CallUnary(ctx, req)
 }
 
 // UpdateSync calls godwit.v1.SyncService.UpdateSync.
@@ -296,6 +314,10 @@ type SyncServiceHandler interface {
 	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
 	// secret.
 	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
+	// Returns the name of the sync for a single copy or move of a folder, and changes nothing. The
+	// same work gets the same name, so that it is resumed. Other folders, servers, users or selections
+	// of files get another name.
+	NameSync(context.Context, *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error)
 	// Changes some settings, and keeps the others and the index. An unfinished run is canceled if the
 	// change concerns which files are copied, replaced or deleted.
 	UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error)
@@ -337,6 +359,12 @@ func NewSyncServiceHandler(svc SyncServiceHandler, opts ...connect.HandlerOption
 		SyncServiceCreateSyncProcedure,
 		svc.CreateSync,
 		connect.WithSchema(syncServiceMethods.ByName("CreateSync")),
+		connect.WithHandlerOptions(opts...),
+	)
+	syncServiceNameSyncHandler := connect.NewUnaryHandler(
+		SyncServiceNameSyncProcedure,
+		svc.NameSync,
+		connect.WithSchema(syncServiceMethods.ByName("NameSync")),
 		connect.WithHandlerOptions(opts...),
 	)
 	syncServiceUpdateSyncHandler := connect.NewUnaryHandler(
@@ -424,6 +452,8 @@ func NewSyncServiceHandler(svc SyncServiceHandler, opts ...connect.HandlerOption
 		switch r.URL.Path {
 		case SyncServiceCreateSyncProcedure:
 			syncServiceCreateSyncHandler.ServeHTTP(w, r)
+		case SyncServiceNameSyncProcedure:
+			syncServiceNameSyncHandler.ServeHTTP(w, r)
 		case SyncServiceUpdateSyncProcedure:
 			syncServiceUpdateSyncHandler.ServeHTTP(w, r)
 		case SyncServiceGetSyncProcedure:
@@ -461,6 +491,10 @@ type UnimplementedSyncServiceHandler struct{}
 
 func (UnimplementedSyncServiceHandler) CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.CreateSync is not implemented"))
+}
+
+func (UnimplementedSyncServiceHandler) NameSync(context.Context, *connect.Request[v1.NameSyncRequest]) (*connect.Response[v1.NameSyncResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.NameSync is not implemented"))
 }
 
 func (UnimplementedSyncServiceHandler) UpdateSync(context.Context, *connect.Request[v1.UpdateSyncRequest]) (*connect.Response[v1.Sync], error) {

@@ -1,0 +1,34 @@
+package syncactor
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"godwit/internal/caller"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+// maxFamily is how many syncs of one family are examined. Further ones are found by their derived names.
+const maxFamily = 20
+
+// Name returns the plain name of the sync with which a command does the work of a normalized spec; see
+// [syncs.Spec.NameFor]. The name in spec is the one under which release 0.5.0 has recorded that work.
+func (s *Requests) Name(ctx context.Context, spec *syncs.Spec, command string) (string, error) {
+	own := *spec
+	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
+	prefix := caller.Qualify(ctx, own.FamilyPrefix(command))
+	known, _, err := s.List(ctx, prefix, maxFamily)
+	if err != nil {
+		return "", err
+	}
+	known = slices.DeleteFunc(known, func(other *syncs.State) bool { return !strings.HasPrefix(other.Spec.Name, prefix) })
+	switch earlier, err := s.Get(ctx, own.Name); {
+	case err == nil:
+		known = append(known, earlier)
+	case !errcode.Has(err, errcode.SyncNotFound):
+		return "", err
+	}
+	return own.NameFor(command, known, s.OnDemand), nil
+}

@@ -1,0 +1,28 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"godwit/internal/speedtest"
+)
+
+func TestDifferentFolderCopiesHaveDifferentNames(t *testing.T) {
+	speedtest.Slow(t)
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	writeFiles(t, ".", map[string]string{"a/x": "1"})
+	nameOf := func(options string) string {
+		out := w.cp(t, 0, append([]string{"-r", "a", "b"}, strings.Fields(options)...)...)
+		return regexp.MustCompile(`cp-[0-9a-f]{16}`).FindString(out)
+	}
+	plain := nameOf("")
+	for options, wantSame := range map[string]bool{
+		"--exclude=y": false, "--max-size=1K": false, "--max-age=1h": false, "--links=skip": true, "--if-exists=skip": true,
+	} {
+		if name := nameOf(options); (name == plain) != wantSame {
+			t.Errorf("cp -r has the name %q, and with %s %q; want that they are equal: %t", plain, options, name, wantSame)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package syncs
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+)
+
+// Each setting of a sync is either part of its identity or an option. The identity says which files go where.
+// Options say how they get there, so a command may resume its work with other options.
+// TestEveryFieldIsIdentityOrOption has the class of each field.
+
+// DetachedLabel marks a single run that goes on without its command, on a node that runs only for commands.
+const DetachedLabel = "detached"
+
+// identity returns a text that is equal for normalized specs which stand for the same work.
+func (s *Spec) identity() string {
+	f := &s.Filter
+	return fmt.Sprintf("%q", []string{
+		s.family(),
+		serverOf(s.Template.Source, s.Template.Site),
+		serverOf(s.Template.Destination, s.Template.Site),
+		fmt.Sprintf("%q", f.Exclude),
+		fmt.Sprintf("%d %d %d %d", f.MinSize, f.MaxSize, f.MinAge, f.MaxAge),
+		string(cmp.Or(s.Links, LinksSkip)),
+		s.DoneFile,
+	})
+}
+
+// family returns the part of the identity that a user does not change in order to correct a command: the
+// folders, what the command names in them, and whether it moves the files.
+func (s *Spec) family() string {
+	folders := []string{folderOf(s.Template.Source), folderOf(s.Template.Destination)}
+	return fmt.Sprintf("%q %q %q %t", folders, s.Filter.Include, s.Filter.Files, s.RemoveSource)
+}
+
+// serverOf identifies the server and the user of an end, as far as its URL does not name them.
+func serverOf(e place.End, site string) string {
+	server := ""
+	if e.Scheme().HasBuckets() && !e.Account.HasOwnServer() {
+		server = e.Scheme().ServerIn(site)
+	}
+	return fmt.Sprintf("%q", []string{server, e.Account.Identity(), e.UserKey()})
+}
+
+// CheckCommand returns an error unless a command copies folders with a single run.
+func CheckCommand(command string) *errcode.Error {
+	if !slices.Contains([]string{"cp", "get", "mv"}, command) {
+		return errcode.Invalid(errcode.Enum, "command", "the command is cp, get or mv")
+	}
+	return nil
+}
+
+// FamilyPrefix returns the beginning of the names that [Spec.NameFor] derives for a family.
+func (s *Spec) FamilyPrefix(command string) string { return command + "-" + shortHash(s.family()) }
+
+func shortHash(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return fmt.Sprintf("%x", sum[:4])
+}
+
+// NameFor returns the plain name of the sync with which a command does the work of a normalized spec. The
+// argument known has the syncs whose names have the [Spec.FamilyPrefix], and the one with the name that
+// release 0.5.0 has given to the work. See [Sync] for onDemand.
+func (s *Spec) NameFor(command string, known []*State, onDemand bool) string {
+	// A request without a name finds the sync of the command sync, whose settings must stay.
+	known = slices.DeleteFunc(slices.Clone(known), func(other *State) bool { return other.Spec.unnamed() })
+	identity := s.identity()
+	for _, other := range known {
+		if other.Spec.identity() == identity {
+			return namespace.Plain(other.Spec.Name)
+		}
+	}
+	// A user who has interrupted cp -r may repeat it with another --exclude. As a separate sync, that command
+	// would fail on the large files that the interrupted one still holds. See TestNameFor.
+	for _, other := range known {
+		if onDemand && other.isAbandoned() && other.Spec.family() == s.family() && s.SameEnds(&other.Spec) {
+			return namespace.Plain(other.Spec.Name)
+		}
+	}
+	// A sync that was taken over in this way has a name that belongs to another identity.
+	for {
+		name := s.FamilyPrefix(command) + shortHash(identity)
+		if !slices.ContainsFunc(known, func(other *State) bool { return strings.HasSuffix(other.Spec.Name, name) }) {
+			return name
+		}
+		identity += name
+	}
+}
+
+// isAbandoned reports whether the command of a single run has told its user that the work is not done. That is
+// true only on a node that runs for commands.
+func (s *State) isAbandoned() bool {
+	last := s.Last()
+	if last == nil || !s.Spec.OneOff() || s.Spec.Template.Labels[DetachedLabel] != "" {
+		return false
+	}
+	if s.Active() != nil || s.Queued {
+		return s.Interrupted || s.Paused
+	}
+	return last.Status != StatusSucceeded
+}
+
+// checkNotCanceling refuses the settings of a command if they would end the run of another command. That
+// command may be detached, and nobody would learn that its files have not arrived. Syncs that have a name or
+// a schedule are meant to be changed. See TestCommandDoesNotCancelAnother.
+func (m *machine) checkNotCanceling(spec *Spec) *errcode.Error {
+	proceeds := !m.waits() && (m.Queued || (m.Active() != nil && m.Work.Ending == ""))
+	if !proceeds || !m.Spec.OneOff() || (sameWork(spec, &m.Spec) && spec.identity() == m.Spec.identity()) {
+		return nil
+	}
+	return m.refuse(errcode.IDConflict, "another command is running between these folders with other options; "+
+		"wait for its end, or cancel it: godwit sync cancel "+namespace.Plain(m.Name))
+}
