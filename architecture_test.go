@@ -240,7 +240,7 @@ func TestModulesHaveOwners(t *testing.T) {
 // purely are all packages that those of transfer may import besides the standard
 // library; acts are those of the standard library that act on the world.
 var (
-	purely = []string{"github.com/robfig/cron/v3", "golang.org/x/net/idna", "golang.org/x/net/http/httpguts", "golang.org/x/text/unicode/norm"}
+	purely = []string{"github.com/robfig/cron/v3", "golang.org/x/net/idna", "golang.org/x/net/http/httpguts", "golang.org/x/text/cases", "golang.org/x/text/unicode/norm"}
 	acts   = []string{"context", "io", "io/fs", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "os", "os/exec", "runtime", "sync", "sync/atomic", "syscall", "testing"}
 )
 

@@ -15,6 +15,12 @@ func (c *Client) ComparePlaces(ctx context.Context, req *pb.ComparePlacesRequest
 	return responses[*pb.ComparePlacesResponse](ctx, c, "compare places", withPlaceRetries(ctx, req))
 }
 
+// CompareNames reports whether a folder takes two names for one. It writes and removes a small file there.
+func (c *Client) CompareNames(ctx context.Context, req *pb.CompareNamesRequest) (same bool, err error) {
+	response, err := call[*pb.CompareNamesResponse](ctx, c, operation{name: "compare names", noTimeout: true}, req)
+	return response.GetSame(), err
+}
+
 // PlanRemoval yields the entries that [Client.RemoveEntries] needs to remove a file or a folder. It
 // changes nothing.
 func (c *Client) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest) iter.Seq2[*pb.PlanRemovalResponse, error] {

@@ -169,6 +169,7 @@ var isolationSteps = []isolationStep{
 	{"FindResult", creates, `{"transfer":{` + download + `t"}}}`, `"id":"t"`},
 	{"ListEntries", creates, `{"url":"ROOT/"}`, `"path":"t"`},
 	{"ComparePlaces", creates, `{"source":{"url":"ROOT/t"},"destination":{"url":"ROOT/t"}}`, `"equal":"1"`},
+	{"CompareNames", creates, `{"folder":{"url":"ROOT/"},"name":"a","other":"a"}`, `"same":true`},
 	{"PlanRemoval", creates, `{"place":{"url":"ROOT/"},"recursive":true}`, `"path":"t"`},
 	{"RemoveEntries", creates, `{"place":{"url":"ROOT/"},"entries":[{"path":"gone"}]}`, `"path":"gone"`},
 	{"SpoolSource", creates, `{"data":"YQ=="}`, `"size":"1"`},

@@ -80,6 +80,16 @@ func TestRemovalsAndComparisonsObeyTheFileRoots(t *testing.T) {
 				t.Errorf("%s was compared: %v", name, response)
 			}
 		}
+		folder := &pb.Endpoint{Url: "file://" + filepath.Dir(name)}
+		if _, err := p.c.CompareNames(p.ctx, &pb.CompareNamesRequest{Folder: folder, Name: "a", Other: "A"}); err == nil {
+			t.Errorf("a probe was written beside %s, want a refusal", name)
+		}
+		top := &pb.ListEntriesRequest{Url: "file://" + tc.folder, Recursive: true, FollowLinks: true}
+		for entry := range p.c.Entries(p.ctx, top) {
+			if entry.GetPath() == tc.path {
+				t.Errorf("a listing that follows links shows %s, want it omitted", name)
+			}
+		}
 	}
 }
 

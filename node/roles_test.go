@@ -74,7 +74,7 @@ var routesOfRows = map[string]string{
 	"create, change": `CreateTransfer CreateTransfers UpdateTransfer StartTransfer RetryTransfer AcknowledgeTransfer DeleteTransfer SpoolSource FindResult
 		START RETRY ACKNOWLEDGE DELETE CreateSync UpdateSync RunSync ApproveSync DeleteSync CreateGroup UpdateGroup DeleteGroup MoveTransfer
 		CreateCompletionGroup AddTransfers EnableCompletionGroup RetryCompletionGroup DeleteCompletionGroup RedeliverTask UpdateTask DeleteTask
-		CreateWarmSet RunWarmSet DeleteWarmSet RemoveEntries PutContent NameSync`,
+		CreateWarmSet RunWarmSet DeleteWarmSet RemoveEntries PutContent NameSync CompareNames`,
 	"read content":      "ReadTransfer LinkContent InspectSource ListEntries ComparePlaces PlanRemoval VerifySync /v1/transfers/x/content",
 	"manage tokens":     "CreateToken ListTokens RevokeToken CreateRemote UpdateRemote DeleteRemote ListBindings",
 	"see links":         "ListLinks",

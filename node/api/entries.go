@@ -109,13 +109,17 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 		return retry.Do(ctx, busy, func() error { return identify(ctx, s.places(ctx), at, send) })
 	}
 	opts := backend.ListOptions{
-		Recursive: req.GetRecursive(),
-		After:     req.GetAfter(),
-		SortFirst: req.GetSortFirst(),
-		AnyIndex:  req.GetAnyIndex(),
+		Recursive:   req.GetRecursive(),
+		After:       req.GetAfter(),
+		SortFirst:   req.GetSortFirst(),
+		AnyIndex:    req.GetAnyIndex(),
+		FollowLinks: req.GetFollowLinks(),
 	}
 	backends := s.places(ctx)
 	opts.Skip = backends.Hidden(at.URL())
+	if opts.FollowLinks { // a link may lead to the node's own files
+		opts.Skip = filetree.HiddenIn(backends, filetree.AsFolder(at).URL(), true)
+	}
 	list := func(opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 		return walk.Place(ctx, backends, at, opts)
 	}
@@ -136,12 +140,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 // identify sends an entry with a hash of the real path of a folder. The path itself may be outside the
 // caller's roots.
 func identify(ctx context.Context, backends *backend.Resolver, at backend.Location, send func(*pb.Entry) error) error {
-	if backends.Rules != nil {
-		if e := backends.Rules(at.URL()); e != nil {
-			return e
-		}
-	}
-	b, err := backends.Resolve(at)
+	b, err := resolveAllowed(backends, at)
 	if err != nil {
 		return err
 	}
@@ -154,6 +153,16 @@ func identify(ctx context.Context, backends *backend.Resolver, at backend.Locati
 		entry.Etag = new(fmt.Sprintf("%x", sha256.Sum256([]byte(path))))
 	}
 	return send(entry)
+}
+
+// resolveAllowed returns the backend of a location, unless the access rules refuse the location.
+func resolveAllowed(backends *backend.Resolver, at backend.Location) (backend.Backend, error) {
+	if backends.Rules != nil {
+		if e := backends.Rules(at.URL()); e != nil {
+			return nil, e
+		}
+	}
+	return backends.Resolve(at)
 }
 
 // locate returns the location of a file or folder in a field of a request.

@@ -3,11 +3,15 @@ package api
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"connectrpc.com/connect"
 
 	"godwit/internal/caller"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/filemove"
+	"godwit/storage/filetree"
+	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
@@ -26,4 +30,31 @@ func (s syncService) NameSync(ctx context.Context, req *connect.Request[pb.NameS
 		return nil, err
 	}
 	return connect.NewResponse(&pb.NameSyncResponse{Name: name}), nil
+}
+
+func (s *service) CompareNames(ctx context.Context, req *connect.Request[pb.CompareNamesRequest]) (*connect.Response[pb.CompareNamesResponse], error) {
+	at, placeErr := s.locate(ctx, req.Msg.GetFolder(), true, "folder")
+	if e := cmp.Or(placeErr, checkFileName(req.Msg.GetName(), "name"), checkFileName(req.Msg.GetOther(), "other")); e != nil {
+		return nil, e
+	}
+	if !syncs.MayFold(at.Scheme()) {
+		return nil, errcode.Invalid(errcode.URLScheme, "folder.url", "the folder must be local, or on an SFTP, FTP or WebDAV server")
+	}
+	at = filetree.AsFolder(at)
+	b, err := resolveAllowed(s.places(ctx), at)
+	if err != nil {
+		return nil, err
+	}
+	same, err := filemove.SameName(ctx, filemove.File{Backend: b, At: at}, req.Msg.GetName(), req.Msg.GetOther())
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&pb.CompareNamesResponse{Same: same}), nil
+}
+
+func checkFileName(name, field string) *errcode.Error {
+	if name == "" || strings.ContainsAny(name, "/\x00") {
+		return errcode.Invalid(errcode.PathInvalid, field, "a name is not empty, and has no slash and no zero byte")
+	}
+	return nil
 }

@@ -95,6 +95,7 @@ var routeRules = map[string]rule{
 	"TransferService/InspectSource":       {read, audit.Read},
 	"PlaceService/ListEntries":            {read, audit.Read},
 	"PlaceService/ComparePlaces":          {read, audit.Read},
+	"PlaceService/CompareNames":           {write, audit.Change},
 	"PlaceService/PlanRemoval":            {read, audit.Read},
 	"PlaceService/RemoveEntries":          {write, audit.Change},
 

@@ -518,6 +518,27 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - GroupService
+  /godwit.v1.PlaceService/CompareNames:
+    post:
+      description: CompareNames reports whether a folder takes two names for one, as it does if it ignores case. It writes and removes a small file, and creates the folder if that is missing.
+      operationId: CompareNames
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CompareNamesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CompareNamesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - PlaceService
   /godwit.v1.PlaceService/ComparePlaces:
     post:
       description: ComparePlaces streams the differences between two files or folders, and changes nothing. The places are equal if the stream ends without an error and without a difference.
@@ -2074,6 +2095,11 @@ paths:
           schema:
             format: int32
             type: integer
+        - description: Lists the targets of local symbolic links in place of the links, as a sync does with links FOLLOW.
+          in: query
+          name: followLinks
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -3037,6 +3063,32 @@ components:
           description: Declared checksums in lower-case hex, which are compared with the content. At most one of these may be declared.
           type: string
       type: object
+    CompareNamesRequest:
+      additionalProperties: false
+      examples:
+        - folder:
+            url: file:///srv/files/out/
+          name: a.txt
+          other: A.txt
+      properties:
+        folder:
+          $ref: '#/components/schemas/Endpoint'
+          description: Required. A local folder, or one on an SFTP, FTP or WebDAV server.
+        name:
+          description: Required. Two names without a slash. No file needs to have them.
+          type: string
+        other:
+          type: string
+      required:
+        - folder
+        - name
+      type: object
+    CompareNamesResponse:
+      properties:
+        same:
+          type: boolean
+      type: object
+      x-go-name: CompareNamesAnswer
     ComparePlacesRequest:
       additionalProperties: false
       examples:
@@ -4346,6 +4398,9 @@ components:
           type: string
         anyIndex:
           description: Reads a web page as the index of a folder even if it has no known title.
+          type: boolean
+        followLinks:
+          description: Lists the targets of local symbolic links in place of the links, as a sync does with links FOLLOW.
           type: boolean
         identify:
           description: Lists nothing, and returns the one entry "./". Its etag is the same for all names that symbolic links give this folder on its server, and is absent if the server does not resolve links.

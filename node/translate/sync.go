@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
@@ -176,4 +179,20 @@ func SyncField(e *errcode.Error) *errcode.Error {
 		return &inner
 	}
 	return WithField(&inner, "sync.template.")
+}
+
+// ToSyncRules returns the rules by which a run of a requested sync selects its files, if it starts now.
+func ToSyncRules(m *pb.Sync) (*syncs.Rules, *errcode.Error) {
+	m = proto.CloneOf(m)
+	m.Notifications = nil // only the node knows its channels
+	spec, e := Names{}.readSync(m)
+	if e == nil {
+		e = spec.NormalizeFilter()
+	}
+	if e != nil {
+		return nil, e
+	}
+	rules := spec.Rules(1, time.Now())
+	rules.Now = time.Now
+	return rules, nil
 }

@@ -153,14 +153,7 @@ func CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
 		}
 		return nil
 	}
-	// The marker has the name of its file, so the server decides whether two spellings are one name.
-	marker := func(f File) File {
-		name := f.name()
-		if excess := len(markerPrefix+dst.Token+name) - maxName; excess > 0 {
-			name = strings.ToValidUTF8(name[excess:], "")
-		}
-		return f.sibling(markerPrefix + dst.Token + name)
-	}
+	marker := func(f File) File { return f.sibling(markerName(dst.Token, f.name())) }
 	found, err := probe(ctx, src, dst, func(written, other File) (File, []File) {
 		return marker(written), []File{marker(other)}
 	})
@@ -168,6 +161,15 @@ func CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
 		return errSameFile()
 	}
 	return err
+}
+
+// markerName returns a name that ends like that of a file, so that the server decides whether two spellings
+// are one name.
+func markerName(token, name string) string {
+	if excess := len(markerPrefix+token+name) - maxName; excess > 0 {
+		name = strings.ToValidUTF8(name[excess:], "")
+	}
+	return markerPrefix + token + name
 }
 
 func errSameFile() error {

@@ -8,9 +8,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// hiddenIn returns a function that reports whether a path below a folder belongs to the node. The
+// HiddenIn returns a function that reports whether a path below a folder belongs to the node. The
 // result may be nil.
-func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(path string) bool {
+func HiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(path string) bool {
 	switch {
 	case followLinks && backends.Rules != nil: // any path may lead there
 		return func(path string) bool { return backends.Rules(place.BelowURL(folder, path)) != nil }

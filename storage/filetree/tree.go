@@ -61,7 +61,7 @@ func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree
 		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", root.Scheme().Name)
 	}
 	t := &Tree{Options: opts, Backend: b, Lister: lister, Root: root, Scheme: root.Scheme(), backends: backends}
-	t.Hidden = hiddenIn(backends, root.URL(), opts.Follow)
+	t.Hidden = HiddenIn(backends, root.URL(), opts.Follow)
 	if files, ok := b.(backend.FileSystem); ok {
 		t.RealPath = strings.TrimSuffix(realPath(t.Name("")), "/")
 		t.WholeLocal = files

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode"
 
-	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
 
 	"godwit/storage/backend"
@@ -49,13 +48,13 @@ func (d *deleter) isWantedAsAlias(ctx context.Context, path string) (bool, error
 
 // spellings reports whether a listing has a file with exactly this path, and with another spelling.
 func (x *side) spellings(ctx context.Context, file string) (exact, other bool, err error) {
-	folded := fold(file)
+	folded := syncs.Fold(file)
 	opts := x.ListOptions()
 	opts.Skip = func(path string) bool {
 		if strings.HasSuffix(path, "/") {
-			return !strings.HasPrefix(folded, fold(path))
+			return !strings.HasPrefix(folded, syncs.Fold(path))
 		}
-		return fold(path) != folded
+		return syncs.Fold(path) != folded
 	}
 	for info, err := range x.Lister.List(ctx, x.Root, opts) {
 		if err != nil {
@@ -93,8 +92,8 @@ func (x *side) checkFolder(ctx context.Context, folder string) error {
 	if !ignored || !x.HasFolder(ctx, parent+name) {
 		return nil
 	}
-	folded := fold(name + "/")
-	opts := backend.ListOptions{Skip: func(entry string) bool { return fold(entry) != folded }}
+	folded := syncs.Fold(name + "/")
+	opts := backend.ListOptions{Skip: func(entry string) bool { return syncs.Fold(entry) != folded }}
 	var collision error
 	for info, err := range x.Lister.List(ctx, x.At(parent), opts) {
 		switch {
@@ -147,6 +146,3 @@ func flipLastLetter(path string) string {
 	}
 	return string(runes)
 }
-
-// fold returns the same string for paths that differ only in case or Unicode normalization.
-func fold(path string) string { return cases.Fold().String(norm.NFD.String(path)) }

@@ -150,6 +150,12 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.Missed
 }
 
+// Writes reports whether a run would write a file of the source to an empty destination.
+func (r *Rules) Writes(path string, source *content.Version) bool {
+	e, _ := r.Decide(path, source, nil, nil)
+	return e.Action != NoAction || e.Outcome == Unstable
+}
+
 // Excludes reports whether the filter certainly excludes a path. The argument source is nil if the source
 // has no such file.
 func (r *Rules) Excludes(path string, source *content.Version) bool {

@@ -3,14 +3,15 @@ package create
 import (
 	"context"
 	"errors"
+	"iter"
 	"os"
-	"slices"
 	"strings"
 
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -230,27 +231,17 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 		return nil
 	}
 	taken := targets{}
+	spellings := sf.newSpellingCheck(s)
 	for _, m := range all.folders {
 		from := m.GetTemplate().GetSource()
-		listing := &pb.ListEntriesRequest{Place: from, Recursive: true, SortFirst: m.GetSortFirst(), AnyIndex: m.GetAnyIndex()}
-		filter := &syncs.Filter{
-			Include: m.GetFilter().GetInclude(),
-			Exclude: m.GetFilter().GetExclude(),
-			Files:   slices.Sorted(slices.Values(m.GetFilter().GetFiles())),
-		}
-		selection := filter.Compile()
-		for entry, err := range s.Entries(ctx, listing) {
-			if client.CodeOf(err) == string(errcode.SourceMissing) || entry.GetError() != nil {
-				continue // the run reports it
-			}
+		for name, err := range sf.writtenPaths(ctx, s, m) {
 			if err != nil {
 				return err
 			}
-			if !selects(&selection, entry) {
-				continue
-			}
-			name := client.EntryPath(entry)
 			if _, err := taken.add(name, origin{urlIn(from.GetUrl(), name), from.GetRemote()}); err != nil {
+				return err
+			}
+			if err := spellings.add(ctx, urlIn(m.GetTemplate().GetDestination().GetUrl(), name), m.GetTemplate()); err != nil {
 				return err
 			}
 		}
@@ -272,7 +263,43 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 		}
 	}
 	all.files = distinct
+	if len(all.folders) > 0 { // the fileCopier compares the files with each other
+		if err := spellings.addFiles(ctx, distinct); err != nil {
+			return err
+		}
+	}
 	return sf.checkChains(ctx, s, distinct)
+}
+
+// writtenPaths yields the paths that a run of a sync would write to an empty destination. It omits what
+// cannot be listed, which the run reports.
+func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m *pb.Sync) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		rules, e := translate.ToSyncRules(m)
+		if e != nil {
+			yield("", e)
+			return
+		}
+		listing := &pb.ListEntriesRequest{
+			Place:       m.GetTemplate().GetSource(),
+			Recursive:   true,
+			SortFirst:   m.GetSortFirst(),
+			AnyIndex:    m.GetAnyIndex(),
+			FollowLinks: m.GetLinks() == pb.Sync_FOLLOW,
+		}
+		for entry, err := range sf.wildcards.candidates(ctx, s, listing) {
+			if err != nil {
+				if client.CodeOf(err) != string(errcode.SourceMissing) {
+					yield("", err)
+				}
+				return
+			}
+			info := translate.ToInfo(entry)
+			if entry.GetError() == nil && rules.Writes(info.Path, new(info.Version())) && !yield(info.Path, nil) {
+				return
+			}
+		}
+	}
 }
 
 // targets has the source of each path in a destination folder.

@@ -86,6 +86,9 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	case c.stdout.chosen:
 		return c.ToStdout(ctx, s, all[0].request.Message())
 	case isList:
+		if err := c.newSpellingCheck(s).addFiles(ctx, all); err != nil {
+			return err
+		}
 		return c.RunAll(ctx, s, requestsOf(all))
 	}
 	t := all[0].request.Message()

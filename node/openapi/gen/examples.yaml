@@ -94,6 +94,7 @@ GetRemote: {name: inbox}
 ListRemotes: {pageSize: 20}
 ListEntries: {url: "inbox:", recursive: true}
 ComparePlaces: {source: {url: "inbox:"}, destination: {url: "file:///srv/files/out/"}}
+CompareNames: {folder: {url: "file:///srv/files/out/"}, name: a.txt, other: A.txt}
 PlanRemoval: {place: {url: "file:///srv/files/out/"}, recursive: true}
 RemoveEntries: {place: {url: "file:///srv/files/out/"}, entries: [{path: old/, dir: true}]}
 DeleteRemote: {name: inbox}

@@ -80,7 +80,7 @@ func (x Difference_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Difference_Kind.Descriptor instead.
 func (Difference_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{7, 0}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{9, 0}
 }
 
 type ListEntriesRequest struct {
@@ -103,7 +103,9 @@ type ListEntriesRequest struct {
 	Identify *bool `protobuf:"varint,7,opt,name=identify,proto3,oneof" json:"identify,omitempty"`
 	// How often in a row to retry while the place is busy; by default the call fails at once. The
 	// listing resumes where it has stopped.
-	Retries       int32 `protobuf:"varint,8,opt,name=retries,proto3" json:"retries,omitempty"`
+	Retries int32 `protobuf:"varint,8,opt,name=retries,proto3" json:"retries,omitempty"`
+	// Lists the targets of local symbolic links in place of the links, as a sync does with links FOLLOW.
+	FollowLinks   bool `protobuf:"varint,9,opt,name=follow_links,json=followLinks,proto3" json:"follow_links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -192,6 +194,13 @@ func (x *ListEntriesRequest) GetRetries() int32 {
 		return x.Retries
 	}
 	return 0
+}
+
+func (x *ListEntriesRequest) GetFollowLinks() bool {
+	if x != nil {
+		return x.FollowLinks
+	}
+	return false
 }
 
 // RetryWait is a delay before a request to a place is repeated.
@@ -507,6 +516,112 @@ func (x *EntryTotals) GetUnknownSizes() int64 {
 	return 0
 }
 
+type CompareNamesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. A local folder, or one on an SFTP, FTP or WebDAV server.
+	Folder *Endpoint `protobuf:"bytes,1,opt,name=folder,proto3" json:"folder,omitempty"`
+	// Required. Two names without a slash. No file needs to have them.
+	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Other         string `protobuf:"bytes,3,opt,name=other,proto3" json:"other,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareNamesRequest) Reset() {
+	*x = CompareNamesRequest{}
+	mi := &file_godwit_v1_place_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareNamesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareNamesRequest) ProtoMessage() {}
+
+func (x *CompareNamesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_place_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareNamesRequest.ProtoReflect.Descriptor instead.
+func (*CompareNamesRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *CompareNamesRequest) GetFolder() *Endpoint {
+	if x != nil {
+		return x.Folder
+	}
+	return nil
+}
+
+func (x *CompareNamesRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CompareNamesRequest) GetOther() string {
+	if x != nil {
+		return x.Other
+	}
+	return ""
+}
+
+type CompareNamesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Same          bool                   `protobuf:"varint,1,opt,name=same,proto3" json:"same,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareNamesResponse) Reset() {
+	*x = CompareNamesResponse{}
+	mi := &file_godwit_v1_place_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareNamesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareNamesResponse) ProtoMessage() {}
+
+func (x *CompareNamesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_place_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareNamesResponse.ProtoReflect.Descriptor instead.
+func (*CompareNamesResponse) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *CompareNamesResponse) GetSame() bool {
+	if x != nil {
+		return x.Same
+	}
+	return false
+}
+
 type ComparePlacesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. A file or a folder.
@@ -534,7 +649,7 @@ type ComparePlacesRequest struct {
 
 func (x *ComparePlacesRequest) Reset() {
 	*x = ComparePlacesRequest{}
-	mi := &file_godwit_v1_place_proto_msgTypes[5]
+	mi := &file_godwit_v1_place_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +661,7 @@ func (x *ComparePlacesRequest) String() string {
 func (*ComparePlacesRequest) ProtoMessage() {}
 
 func (x *ComparePlacesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[5]
+	mi := &file_godwit_v1_place_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +674,7 @@ func (x *ComparePlacesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComparePlacesRequest.ProtoReflect.Descriptor instead.
 func (*ComparePlacesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{5}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ComparePlacesRequest) GetSource() *Endpoint {
@@ -645,7 +760,7 @@ type ComparePlacesResponse struct {
 
 func (x *ComparePlacesResponse) Reset() {
 	*x = ComparePlacesResponse{}
-	mi := &file_godwit_v1_place_proto_msgTypes[6]
+	mi := &file_godwit_v1_place_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -657,7 +772,7 @@ func (x *ComparePlacesResponse) String() string {
 func (*ComparePlacesResponse) ProtoMessage() {}
 
 func (x *ComparePlacesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[6]
+	mi := &file_godwit_v1_place_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -670,7 +785,7 @@ func (x *ComparePlacesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComparePlacesResponse.ProtoReflect.Descriptor instead.
 func (*ComparePlacesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{6}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ComparePlacesResponse) GetDifferences() []*Difference {
@@ -709,7 +824,7 @@ type Difference struct {
 
 func (x *Difference) Reset() {
 	*x = Difference{}
-	mi := &file_godwit_v1_place_proto_msgTypes[7]
+	mi := &file_godwit_v1_place_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +836,7 @@ func (x *Difference) String() string {
 func (*Difference) ProtoMessage() {}
 
 func (x *Difference) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[7]
+	mi := &file_godwit_v1_place_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +849,7 @@ func (x *Difference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Difference.ProtoReflect.Descriptor instead.
 func (*Difference) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{7}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Difference) GetKind() Difference_Kind {
@@ -783,7 +898,7 @@ type ComparisonCounts struct {
 
 func (x *ComparisonCounts) Reset() {
 	*x = ComparisonCounts{}
-	mi := &file_godwit_v1_place_proto_msgTypes[8]
+	mi := &file_godwit_v1_place_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +910,7 @@ func (x *ComparisonCounts) String() string {
 func (*ComparisonCounts) ProtoMessage() {}
 
 func (x *ComparisonCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[8]
+	mi := &file_godwit_v1_place_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +923,7 @@ func (x *ComparisonCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComparisonCounts.ProtoReflect.Descriptor instead.
 func (*ComparisonCounts) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{8}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ComparisonCounts) GetEqual() int64 {
@@ -882,7 +997,7 @@ type PlanRemovalRequest struct {
 
 func (x *PlanRemovalRequest) Reset() {
 	*x = PlanRemovalRequest{}
-	mi := &file_godwit_v1_place_proto_msgTypes[9]
+	mi := &file_godwit_v1_place_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +1009,7 @@ func (x *PlanRemovalRequest) String() string {
 func (*PlanRemovalRequest) ProtoMessage() {}
 
 func (x *PlanRemovalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[9]
+	mi := &file_godwit_v1_place_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +1022,7 @@ func (x *PlanRemovalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRemovalRequest.ProtoReflect.Descriptor instead.
 func (*PlanRemovalRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{9}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PlanRemovalRequest) GetPlace() *Endpoint {
@@ -972,7 +1087,7 @@ type PlanRemovalResponse struct {
 
 func (x *PlanRemovalResponse) Reset() {
 	*x = PlanRemovalResponse{}
-	mi := &file_godwit_v1_place_proto_msgTypes[10]
+	mi := &file_godwit_v1_place_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -984,7 +1099,7 @@ func (x *PlanRemovalResponse) String() string {
 func (*PlanRemovalResponse) ProtoMessage() {}
 
 func (x *PlanRemovalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[10]
+	mi := &file_godwit_v1_place_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -997,7 +1112,7 @@ func (x *PlanRemovalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRemovalResponse.ProtoReflect.Descriptor instead.
 func (*PlanRemovalResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{10}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PlanRemovalResponse) GetEntries() []*Entry {
@@ -1028,7 +1143,7 @@ type RemoveEntriesRequest struct {
 
 func (x *RemoveEntriesRequest) Reset() {
 	*x = RemoveEntriesRequest{}
-	mi := &file_godwit_v1_place_proto_msgTypes[11]
+	mi := &file_godwit_v1_place_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1155,7 @@ func (x *RemoveEntriesRequest) String() string {
 func (*RemoveEntriesRequest) ProtoMessage() {}
 
 func (x *RemoveEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[11]
+	mi := &file_godwit_v1_place_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1168,7 @@ func (x *RemoveEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEntriesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{11}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveEntriesRequest) GetPlace() *Endpoint {
@@ -1087,7 +1202,7 @@ type RemoveEntriesResponse struct {
 
 func (x *RemoveEntriesResponse) Reset() {
 	*x = RemoveEntriesResponse{}
-	mi := &file_godwit_v1_place_proto_msgTypes[12]
+	mi := &file_godwit_v1_place_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1214,7 @@ func (x *RemoveEntriesResponse) String() string {
 func (*RemoveEntriesResponse) ProtoMessage() {}
 
 func (x *RemoveEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_place_proto_msgTypes[12]
+	mi := &file_godwit_v1_place_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1227,7 @@ func (x *RemoveEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEntriesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_place_proto_rawDescGZIP(), []int{12}
+	return file_godwit_v1_place_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveEntriesResponse) GetEntries() []*Entry {
@@ -1126,7 +1241,7 @@ var File_godwit_v1_place_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
-	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\x89\x02\n" +
+	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\xac\x02\n" +
 	"\x12ListEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1c\n" +
@@ -1136,7 +1251,8 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"sort_first\x18\x05 \x01(\bR\tsortFirst\x12\x1b\n" +
 	"\tany_index\x18\x06 \x01(\bR\banyIndex\x12\x1f\n" +
 	"\bidentify\x18\a \x01(\bH\x00R\bidentify\x88\x01\x01\x12\x18\n" +
-	"\aretries\x18\b \x01(\x05R\aretriesB\v\n" +
+	"\aretries\x18\b \x01(\x05R\aretries\x12!\n" +
+	"\ffollow_links\x18\t \x01(\bR\vfollowLinksB\v\n" +
 	"\t_identify\"d\n" +
 	"\tRetryWait\x12&\n" +
 	"\x05cause\x18\x01 \x01(\v2\x10.godwit.v1.ErrorR\x05cause\x12/\n" +
@@ -1169,7 +1285,13 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x18\n" +
 	"\afolders\x18\x02 \x01(\x03R\afolders\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12#\n" +
-	"\runknown_sizes\x18\x04 \x01(\x03R\funknownSizes\"\x81\x03\n" +
+	"\runknown_sizes\x18\x04 \x01(\x03R\funknownSizes\"l\n" +
+	"\x13CompareNamesRequest\x12+\n" +
+	"\x06folder\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x06folder\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05other\x18\x03 \x01(\tR\x05other\"*\n" +
+	"\x14CompareNamesResponse\x12\x12\n" +
+	"\x04same\x18\x01 \x01(\bR\x04same\"\x81\x03\n" +
 	"\x14ComparePlacesRequest\x12+\n" +
 	"\x06source\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x06source\x125\n" +
 	"\vdestination\x18\x02 \x01(\v2\x13.godwit.v1.EndpointR\vdestination\x12-\n" +
@@ -1228,10 +1350,11 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\aentries\x18\x02 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12 \n" +
 	"\vconnections\x18\x03 \x01(\x05R\vconnections\"C\n" +
 	"\x15RemoveEntriesResponse\x12*\n" +
-	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries2\xd8\x02\n" +
+	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries2\xa9\x03\n" +
 	"\fPlaceService\x12N\n" +
 	"\vListEntries\x12\x1d.godwit.v1.ListEntriesRequest\x1a\x1e.godwit.v1.ListEntriesResponse0\x01\x12T\n" +
-	"\rComparePlaces\x12\x1f.godwit.v1.ComparePlacesRequest\x1a .godwit.v1.ComparePlacesResponse0\x01\x12N\n" +
+	"\rComparePlaces\x12\x1f.godwit.v1.ComparePlacesRequest\x1a .godwit.v1.ComparePlacesResponse0\x01\x12O\n" +
+	"\fCompareNames\x12\x1e.godwit.v1.CompareNamesRequest\x1a\x1f.godwit.v1.CompareNamesResponse\x12N\n" +
 	"\vPlanRemoval\x12\x1d.godwit.v1.PlanRemovalRequest\x1a\x1e.godwit.v1.PlanRemovalResponse0\x01\x12R\n" +
 	"\rRemoveEntries\x12\x1f.godwit.v1.RemoveEntriesRequest\x1a .godwit.v1.RemoveEntriesResponseB\"Z godwit/protos/godwit/v1;godwitv1b\x06proto3"
 
@@ -1248,7 +1371,7 @@ func file_godwit_v1_place_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_place_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_v1_place_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_godwit_v1_place_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_godwit_v1_place_proto_goTypes = []any{
 	(Difference_Kind)(0),          // 0: godwit.v1.Difference.Kind
 	(*ListEntriesRequest)(nil),    // 1: godwit.v1.ListEntriesRequest
@@ -1256,60 +1379,65 @@ var file_godwit_v1_place_proto_goTypes = []any{
 	(*ListEntriesResponse)(nil),   // 3: godwit.v1.ListEntriesResponse
 	(*Entry)(nil),                 // 4: godwit.v1.Entry
 	(*EntryTotals)(nil),           // 5: godwit.v1.EntryTotals
-	(*ComparePlacesRequest)(nil),  // 6: godwit.v1.ComparePlacesRequest
-	(*ComparePlacesResponse)(nil), // 7: godwit.v1.ComparePlacesResponse
-	(*Difference)(nil),            // 8: godwit.v1.Difference
-	(*ComparisonCounts)(nil),      // 9: godwit.v1.ComparisonCounts
-	(*PlanRemovalRequest)(nil),    // 10: godwit.v1.PlanRemovalRequest
-	(*PlanRemovalResponse)(nil),   // 11: godwit.v1.PlanRemovalResponse
-	(*RemoveEntriesRequest)(nil),  // 12: godwit.v1.RemoveEntriesRequest
-	(*RemoveEntriesResponse)(nil), // 13: godwit.v1.RemoveEntriesResponse
-	(*Endpoint)(nil),              // 14: godwit.v1.Endpoint
-	(*Error)(nil),                 // 15: godwit.v1.Error
-	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-	(*SyncFilter)(nil),            // 18: godwit.v1.SyncFilter
-	(Sync_Links)(0),               // 19: godwit.v1.Sync.Links
+	(*CompareNamesRequest)(nil),   // 6: godwit.v1.CompareNamesRequest
+	(*CompareNamesResponse)(nil),  // 7: godwit.v1.CompareNamesResponse
+	(*ComparePlacesRequest)(nil),  // 8: godwit.v1.ComparePlacesRequest
+	(*ComparePlacesResponse)(nil), // 9: godwit.v1.ComparePlacesResponse
+	(*Difference)(nil),            // 10: godwit.v1.Difference
+	(*ComparisonCounts)(nil),      // 11: godwit.v1.ComparisonCounts
+	(*PlanRemovalRequest)(nil),    // 12: godwit.v1.PlanRemovalRequest
+	(*PlanRemovalResponse)(nil),   // 13: godwit.v1.PlanRemovalResponse
+	(*RemoveEntriesRequest)(nil),  // 14: godwit.v1.RemoveEntriesRequest
+	(*RemoveEntriesResponse)(nil), // 15: godwit.v1.RemoveEntriesResponse
+	(*Endpoint)(nil),              // 16: godwit.v1.Endpoint
+	(*Error)(nil),                 // 17: godwit.v1.Error
+	(*durationpb.Duration)(nil),   // 18: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
+	(*SyncFilter)(nil),            // 20: godwit.v1.SyncFilter
+	(Sync_Links)(0),               // 21: godwit.v1.Sync.Links
 }
 var file_godwit_v1_place_proto_depIdxs = []int32{
-	14, // 0: godwit.v1.ListEntriesRequest.place:type_name -> godwit.v1.Endpoint
-	15, // 1: godwit.v1.RetryWait.cause:type_name -> godwit.v1.Error
-	16, // 2: godwit.v1.RetryWait.delay:type_name -> google.protobuf.Duration
+	16, // 0: godwit.v1.ListEntriesRequest.place:type_name -> godwit.v1.Endpoint
+	17, // 1: godwit.v1.RetryWait.cause:type_name -> godwit.v1.Error
+	18, // 2: godwit.v1.RetryWait.delay:type_name -> google.protobuf.Duration
 	4,  // 3: godwit.v1.ListEntriesResponse.entries:type_name -> godwit.v1.Entry
 	2,  // 4: godwit.v1.ListEntriesResponse.wait:type_name -> godwit.v1.RetryWait
-	17, // 5: godwit.v1.Entry.mod_time:type_name -> google.protobuf.Timestamp
-	15, // 6: godwit.v1.Entry.error:type_name -> godwit.v1.Error
-	16, // 7: godwit.v1.Entry.precision:type_name -> google.protobuf.Duration
-	14, // 8: godwit.v1.ComparePlacesRequest.source:type_name -> godwit.v1.Endpoint
-	14, // 9: godwit.v1.ComparePlacesRequest.destination:type_name -> godwit.v1.Endpoint
-	18, // 10: godwit.v1.ComparePlacesRequest.filter:type_name -> godwit.v1.SyncFilter
-	19, // 11: godwit.v1.ComparePlacesRequest.links:type_name -> godwit.v1.Sync.Links
-	8,  // 12: godwit.v1.ComparePlacesResponse.differences:type_name -> godwit.v1.Difference
-	9,  // 13: godwit.v1.ComparePlacesResponse.counts:type_name -> godwit.v1.ComparisonCounts
-	2,  // 14: godwit.v1.ComparePlacesResponse.wait:type_name -> godwit.v1.RetryWait
-	0,  // 15: godwit.v1.Difference.kind:type_name -> godwit.v1.Difference.Kind
-	15, // 16: godwit.v1.Difference.error:type_name -> godwit.v1.Error
-	14, // 17: godwit.v1.PlanRemovalRequest.place:type_name -> godwit.v1.Endpoint
-	18, // 18: godwit.v1.PlanRemovalRequest.filter:type_name -> godwit.v1.SyncFilter
-	18, // 19: godwit.v1.PlanRemovalRequest.wildcard:type_name -> godwit.v1.SyncFilter
-	4,  // 20: godwit.v1.PlanRemovalResponse.entries:type_name -> godwit.v1.Entry
-	2,  // 21: godwit.v1.PlanRemovalResponse.wait:type_name -> godwit.v1.RetryWait
-	14, // 22: godwit.v1.RemoveEntriesRequest.place:type_name -> godwit.v1.Endpoint
-	4,  // 23: godwit.v1.RemoveEntriesRequest.entries:type_name -> godwit.v1.Entry
-	4,  // 24: godwit.v1.RemoveEntriesResponse.entries:type_name -> godwit.v1.Entry
-	1,  // 25: godwit.v1.PlaceService.ListEntries:input_type -> godwit.v1.ListEntriesRequest
-	6,  // 26: godwit.v1.PlaceService.ComparePlaces:input_type -> godwit.v1.ComparePlacesRequest
-	10, // 27: godwit.v1.PlaceService.PlanRemoval:input_type -> godwit.v1.PlanRemovalRequest
-	12, // 28: godwit.v1.PlaceService.RemoveEntries:input_type -> godwit.v1.RemoveEntriesRequest
-	3,  // 29: godwit.v1.PlaceService.ListEntries:output_type -> godwit.v1.ListEntriesResponse
-	7,  // 30: godwit.v1.PlaceService.ComparePlaces:output_type -> godwit.v1.ComparePlacesResponse
-	11, // 31: godwit.v1.PlaceService.PlanRemoval:output_type -> godwit.v1.PlanRemovalResponse
-	13, // 32: godwit.v1.PlaceService.RemoveEntries:output_type -> godwit.v1.RemoveEntriesResponse
-	29, // [29:33] is the sub-list for method output_type
-	25, // [25:29] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	19, // 5: godwit.v1.Entry.mod_time:type_name -> google.protobuf.Timestamp
+	17, // 6: godwit.v1.Entry.error:type_name -> godwit.v1.Error
+	18, // 7: godwit.v1.Entry.precision:type_name -> google.protobuf.Duration
+	16, // 8: godwit.v1.CompareNamesRequest.folder:type_name -> godwit.v1.Endpoint
+	16, // 9: godwit.v1.ComparePlacesRequest.source:type_name -> godwit.v1.Endpoint
+	16, // 10: godwit.v1.ComparePlacesRequest.destination:type_name -> godwit.v1.Endpoint
+	20, // 11: godwit.v1.ComparePlacesRequest.filter:type_name -> godwit.v1.SyncFilter
+	21, // 12: godwit.v1.ComparePlacesRequest.links:type_name -> godwit.v1.Sync.Links
+	10, // 13: godwit.v1.ComparePlacesResponse.differences:type_name -> godwit.v1.Difference
+	11, // 14: godwit.v1.ComparePlacesResponse.counts:type_name -> godwit.v1.ComparisonCounts
+	2,  // 15: godwit.v1.ComparePlacesResponse.wait:type_name -> godwit.v1.RetryWait
+	0,  // 16: godwit.v1.Difference.kind:type_name -> godwit.v1.Difference.Kind
+	17, // 17: godwit.v1.Difference.error:type_name -> godwit.v1.Error
+	16, // 18: godwit.v1.PlanRemovalRequest.place:type_name -> godwit.v1.Endpoint
+	20, // 19: godwit.v1.PlanRemovalRequest.filter:type_name -> godwit.v1.SyncFilter
+	20, // 20: godwit.v1.PlanRemovalRequest.wildcard:type_name -> godwit.v1.SyncFilter
+	4,  // 21: godwit.v1.PlanRemovalResponse.entries:type_name -> godwit.v1.Entry
+	2,  // 22: godwit.v1.PlanRemovalResponse.wait:type_name -> godwit.v1.RetryWait
+	16, // 23: godwit.v1.RemoveEntriesRequest.place:type_name -> godwit.v1.Endpoint
+	4,  // 24: godwit.v1.RemoveEntriesRequest.entries:type_name -> godwit.v1.Entry
+	4,  // 25: godwit.v1.RemoveEntriesResponse.entries:type_name -> godwit.v1.Entry
+	1,  // 26: godwit.v1.PlaceService.ListEntries:input_type -> godwit.v1.ListEntriesRequest
+	8,  // 27: godwit.v1.PlaceService.ComparePlaces:input_type -> godwit.v1.ComparePlacesRequest
+	6,  // 28: godwit.v1.PlaceService.CompareNames:input_type -> godwit.v1.CompareNamesRequest
+	12, // 29: godwit.v1.PlaceService.PlanRemoval:input_type -> godwit.v1.PlanRemovalRequest
+	14, // 30: godwit.v1.PlaceService.RemoveEntries:input_type -> godwit.v1.RemoveEntriesRequest
+	3,  // 31: godwit.v1.PlaceService.ListEntries:output_type -> godwit.v1.ListEntriesResponse
+	9,  // 32: godwit.v1.PlaceService.ComparePlaces:output_type -> godwit.v1.ComparePlacesResponse
+	7,  // 33: godwit.v1.PlaceService.CompareNames:output_type -> godwit.v1.CompareNamesResponse
+	13, // 34: godwit.v1.PlaceService.PlanRemoval:output_type -> godwit.v1.PlanRemovalResponse
+	15, // 35: godwit.v1.PlaceService.RemoveEntries:output_type -> godwit.v1.RemoveEntriesResponse
+	31, // [31:36] is the sub-list for method output_type
+	26, // [26:31] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_place_proto_init() }
@@ -1322,16 +1450,16 @@ func file_godwit_v1_place_proto_init() {
 	file_godwit_v1_place_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[2].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[3].OneofWrappers = []any{}
-	file_godwit_v1_place_proto_msgTypes[6].OneofWrappers = []any{}
-	file_godwit_v1_place_proto_msgTypes[7].OneofWrappers = []any{}
-	file_godwit_v1_place_proto_msgTypes[10].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[8].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[9].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_place_proto_rawDesc), len(file_godwit_v1_place_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

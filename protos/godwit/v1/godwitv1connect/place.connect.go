@@ -40,6 +40,9 @@ const (
 	// PlaceServiceComparePlacesProcedure is the fully-qualified name of the PlaceService's
 	// ComparePlaces RPC.
 	PlaceServiceComparePlacesProcedure = "/godwit.v1.PlaceService/ComparePlaces"
+	// PlaceServiceCompareNamesProcedure is the fully-qualified name of the PlaceService's CompareNames
+	// RPC.
+	PlaceServiceCompareNamesProcedure = "/godwit.v1.PlaceService/CompareNames"
 	// PlaceServicePlanRemovalProcedure is the fully-qualified name of the PlaceService's PlanRemoval
 	// RPC.
 	PlaceServicePlanRemovalProcedure = "/godwit.v1.PlaceService/PlanRemoval"
@@ -57,6 +60,9 @@ type PlaceServiceClient interface {
 	// ComparePlaces streams the differences between two files or folders, and changes nothing. The
 	// places are equal if the stream ends without an error and without a difference.
 	ComparePlaces(context.Context, *connect.Request[v1.ComparePlacesRequest]) (*connect.ServerStreamForClient[v1.ComparePlacesResponse], error)
+	// CompareNames reports whether a folder takes two names for one, as it does if it ignores case. It
+	// writes and removes a small file, and creates the folder if that is missing.
+	CompareNames(context.Context, *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error)
 	// PlanRemoval streams the entries to pass to RemoveEntries in order to remove a file or a folder,
 	// and changes nothing. A folder follows its content.
 	PlanRemoval(context.Context, *connect.Request[v1.PlanRemovalRequest]) (*connect.ServerStreamForClient[v1.PlanRemovalResponse], error)
@@ -88,6 +94,12 @@ func NewPlaceServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithSchema(placeServiceMethods.ByName("ComparePlaces")),
 			connect.WithClientOptions(opts...),
 		),
+		compareNames: connect.NewClient[v1.CompareNamesRequest, v1.CompareNamesResponse](
+			httpClient,
+			baseURL+PlaceServiceCompareNamesProcedure,
+			connect.WithSchema(placeServiceMethods.ByName("CompareNames")),
+			connect.WithClientOptions(opts...),
+		),
 		planRemoval: connect.NewClient[v1.PlanRemovalRequest, v1.PlanRemovalResponse](
 			httpClient,
 			baseURL+PlaceServicePlanRemovalProcedure,
@@ -107,6 +119,7 @@ func NewPlaceServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 type placeServiceClient struct {
 	listEntries   *connect.Client[v1.ListEntriesRequest, v1.ListEntriesResponse]
 	comparePlaces *connect.Client[v1.ComparePlacesRequest, v1.ComparePlacesResponse]
+	compareNames  *connect.Client[v1.CompareNamesRequest, v1.CompareNamesResponse]
 	planRemoval   *connect.Client[v1.PlanRemovalRequest, v1.PlanRemovalResponse]
 	removeEntries *connect.Client[v1.RemoveEntriesRequest, v1.RemoveEntriesResponse]
 }
@@ -119,6 +132,11 @@ func (c *placeServiceClient) ListEntries(ctx context.Context, req *connect.Reque
 // ComparePlaces calls godwit.v1.PlaceService.ComparePlaces.
 func (c *placeServiceClient) ComparePlaces(ctx context.Context, req *connect.Request[v1.ComparePlacesRequest]) (*connect.ServerStreamForClient[v1.ComparePlacesResponse], error) {
 	return c.comparePlaces.CallServerStream(ctx, req)
+}
+
+// CompareNames calls godwit.v1.PlaceService.CompareNames.
+func (c *placeServiceClient) CompareNames(ctx context.Context, req *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error) {
+	return c.compareNames.CallUnary(ctx, req)
 }
 
 // PlanRemoval calls godwit.v1.PlaceService.PlanRemoval.
@@ -140,6 +158,9 @@ type PlaceServiceHandler interface {
 	// ComparePlaces streams the differences between two files or folders, and changes nothing. The
 	// places are equal if the stream ends without an error and without a difference.
 	ComparePlaces(context.Context, *connect.Request[v1.ComparePlacesRequest], *connect.ServerStream[v1.ComparePlacesResponse]) error
+	// CompareNames reports whether a folder takes two names for one, as it does if it ignores case. It
+	// writes and removes a small file, and creates the folder if that is missing.
+	CompareNames(context.Context, *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error)
 	// PlanRemoval streams the entries to pass to RemoveEntries in order to remove a file or a folder,
 	// and changes nothing. A folder follows its content.
 	PlanRemoval(context.Context, *connect.Request[v1.PlanRemovalRequest], *connect.ServerStream[v1.PlanRemovalResponse]) error
@@ -167,6 +188,12 @@ func NewPlaceServiceHandler(svc PlaceServiceHandler, opts ...connect.HandlerOpti
 		connect.WithSchema(placeServiceMethods.ByName("ComparePlaces")),
 		connect.WithHandlerOptions(opts...),
 	)
+	placeServiceCompareNamesHandler := connect.NewUnaryHandler(
+		PlaceServiceCompareNamesProcedure,
+		svc.CompareNames,
+		connect.WithSchema(placeServiceMethods.ByName("CompareNames")),
+		connect.WithHandlerOptions(opts...),
+	)
 	placeServicePlanRemovalHandler := connect.NewServerStreamHandler(
 		PlaceServicePlanRemovalProcedure,
 		svc.PlanRemoval,
@@ -185,6 +212,8 @@ func NewPlaceServiceHandler(svc PlaceServiceHandler, opts ...connect.HandlerOpti
 			placeServiceListEntriesHandler.ServeHTTP(w, r)
 		case PlaceServiceComparePlacesProcedure:
 			placeServiceComparePlacesHandler.ServeHTTP(w, r)
+		case PlaceServiceCompareNamesProcedure:
+			placeServiceCompareNamesHandler.ServeHTTP(w, r)
 		case PlaceServicePlanRemovalProcedure:
 			placeServicePlanRemovalHandler.ServeHTTP(w, r)
 		case PlaceServiceRemoveEntriesProcedure:
@@ -204,6 +233,10 @@ func (UnimplementedPlaceServiceHandler) ListEntries(context.Context, *connect.Re
 
 func (UnimplementedPlaceServiceHandler) ComparePlaces(context.Context, *connect.Request[v1.ComparePlacesRequest], *connect.ServerStream[v1.ComparePlacesResponse]) error {
 	return connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.PlaceService.ComparePlaces is not implemented"))
+}
+
+func (UnimplementedPlaceServiceHandler) CompareNames(context.Context, *connect.Request[v1.CompareNamesRequest]) (*connect.Response[v1.CompareNamesResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.PlaceService.CompareNames is not implemented"))
 }
 
 func (UnimplementedPlaceServiceHandler) PlanRemoval(context.Context, *connect.Request[v1.PlanRemovalRequest], *connect.ServerStream[v1.PlanRemovalResponse]) error {
