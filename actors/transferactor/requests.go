@@ -131,6 +131,17 @@ func (t *transferActor) mayTake(spec *request.Spec) bool {
 	if !t.uploads() {
 		return true
 	}
+	// With the login of a second command, an upload that waits would never reach the folder of its own user.
+	// After an error, the second command may correct the name. See TestUploadKeepsItsUser.
+	otherUser := hasOtherUser(t.state.Spec.Source, spec.Source) || hasOtherUser(t.state.Spec.Destination, spec.Destination)
+	if otherUser && t.state.Err == nil {
+		return false
+	}
 	changed := t.state.Spec.WithOptionsOf(spec)
 	return record.SameSpec(spec, &changed)
+}
+
+// hasOtherUser reports whether two ends on a file server have different users, who may see different files.
+func hasOtherUser(a, b place.End) bool {
+	return a.Scheme().ServesFiles() && place.OtherUser(a.UserKey(), b.UserKey())
 }

@@ -26,3 +26,16 @@ func TestDifferentFolderCopiesHaveDifferentNames(t *testing.T) {
 		}
 	}
 }
+
+func TestUploadKeepsItsUser(t *testing.T) {
+	speedtest.Slow(t)
+	w := newCopyWorld(t)
+	t.Chdir(t.TempDir())
+	writeFiles(t, ".", map[string]string{"f": "1"})
+	url, _ := lowerCaseServer(t)
+	w.godwit(t, 0, "put", "f", url, "--no-start", "--user=ann:1")
+	w.godwit(t, 0, "put", "f", url, "--no-start", "--user=ann:2")
+	if out := w.godwit(t, 5, "put", "f", url, "--user=bob:1"); !strings.Contains(out, "unfinished") {
+		t.Errorf("the upload of another user says %q, want that the first one is unfinished", out)
+	}
+}
