@@ -76,6 +76,7 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 	"Upload":                {"inplace", "stream"},
 
 	"CompletionGroup":      {"webhook_on_failure"},
+	"ListSyncsRequest":     {"statuses"},
 	"ListTransfersRequest": {"kinds"},
 }
 

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"iter"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
@@ -48,9 +47,6 @@ func (c *Client) ListSyncs(ctx context.Context, filter *pb.ListSyncsRequest) ite
 	op := operation{name: "list syncs"}
 	first := &pb.ListSyncsRequest{PageSize: pageSize}
 	proto.Merge(first, filter)
-	unwanted := func(s *pb.Sync) bool { // servers of earlier versions ignore the statuses
-		return len(first.GetStatuses()) > 0 && !slices.Contains(first.GetStatuses(), s.GetStatus())
-	}
 	return pages(first.GetPageToken(), func(token string) ([]*pb.Sync, string, error) {
 		req := proto.CloneOf(first)
 		req.PageToken = token
@@ -58,7 +54,7 @@ func (c *Client) ListSyncs(ctx context.Context, filter *pb.ListSyncsRequest) ite
 		if err == nil && req.GetAllNamespaces() && !page.GetAllNamespaces() {
 			err = errOneNamespace(op)
 		}
-		return slices.DeleteFunc(page.GetSyncs(), unwanted), page.GetNextPageToken(), err
+		return page.GetSyncs(), page.GetNextPageToken(), err
 	})
 }
 

@@ -124,3 +124,8 @@ func (s *Transfers) ReadTransfer(_ context.Context, r *connect.Request[pb.ReadTr
 	}
 	return out.Send(&pb.ReadTransferResponse{Data: []byte("0123456789")[r.Msg.GetOffset():]})
 }
+
+// FindResult responds that no result is current, and that no source has changed.
+func (*Transfers) FindResult(context.Context, *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
+	return connect.NewResponse(&pb.FindResultResponse{SourceChanged: new(false)}), nil
+}

@@ -36,9 +36,6 @@ func writeSummary(w io.Writer, s *pb.Summary) {
 		fmt.Fprintf(w, "%-10s %d\n", strings.ToLower(name), s.GetTransfers()[name])
 	}
 	rates := s.GetRates()
-	if len(rates) == 0 { // an older server
-		rates = map[string]int64{"download": s.GetDownloadRate(), "upload": s.GetUploadRate()}
-	}
 	fmt.Fprintf(w, "\ndownloads  %s/s\n", cli.HumanBytes(rates["download"]))
 	fmt.Fprintf(w, "uploads    %s/s\n", cli.HumanBytes(rates["upload"]))
 	fmt.Fprintf(w, "copies     %s/s\n", cli.HumanBytes(rates["copy"]))

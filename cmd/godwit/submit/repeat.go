@@ -2,6 +2,7 @@ package submit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -25,9 +26,23 @@ func (q *acquirer) compareRepeated(ctx context.Context, t, want *pb.Transfer) (*
 	same.Id = t.GetId()
 	found, err := q.session.CompareResult(ctx, &pb.FindResultRequest{Transfer: same})
 	if isFromOlderServer(found, err) {
-		return q.compareForOlderServer(ctx, t, same)
+		return nil, errCannotCompare
 	}
 	return found, err
+}
+
+var errCannotCompare = &cli.Error{
+	Code:    string(errcode.NodeOutdated),
+	Message: "the node runs a version of godwit before 0.5.0, which cannot tell whether an earlier upload or move is still current",
+}
+
+// isFromOlderServer reports whether the outcome of FindResult shows that the server has compared nothing.
+func isFromOlderServer(found *pb.FindResultResponse, err error) bool {
+	refusal, refused := errors.AsType[*client.Error](err)
+	if !refused {
+		return err == nil && found.SourceChanged == nil
+	}
+	return refusal.Code == client.CodeIncompatible || (refusal.Code == string(errcode.Enum) && refusal.Field == "transfer.direction")
 }
 
 // isCurrent reports whether a completed upload or move has left nothing to do.
