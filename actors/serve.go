@@ -47,8 +47,6 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, s.hub.ServePiece)
 	case router.KindLead:
 		return serve(ctx, body, s.sharing.ServeLead)
-	case router.KindTouch:
-		return serve(ctx, body, s.warm.ServeTouch)
 	case router.KindFollow:
 		return serve(ctx, body, func(ctx context.Context, c *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 			return s.hub.Serve(ctx, from, c), nil

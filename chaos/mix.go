@@ -105,9 +105,8 @@ func (o MixOptions) withDefaults() MixOptions {
 	return o
 }
 
-// hasTeams reports whether the load has namespaces and syncs. Earlier releases do not keep all promises
-// for them.
-func (o MixOptions) hasTeams() bool { return o.Scenario.Load == "" && o.OldBinary == "" }
+// hasTeams reports whether the load has namespaces and syncs.
+func (o MixOptions) hasTeams() bool { return o.Scenario.Load == "" }
 
 // mix is a run in which random nemeses inject faults into a cluster under all kinds of load.
 type mix struct {

@@ -3,7 +3,6 @@ package chaos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,14 +13,10 @@ import (
 	"godwit/storage/backend/s3/s3test"
 )
 
-// TestReleasesAndNewerRecords rolls one of two nodes back to a release, before, while and after the
-// cluster has syncs that the release cannot run.
-func TestReleasesAndNewerRecords(t *testing.T) {
+// TestOldReleasesAreRefused rolls one of two nodes back by more than one release.
+func TestOldReleasesAreRefused(t *testing.T) {
 	long(t)
-	for commit, options := range map[string][]string{
-		nodes.ReleaseWithoutSyncs:  nil,
-		nodes.ReleaseWithoutUpdate: {"--update"},
-	} {
+	for _, commit := range nodes.RefusedReleases {
 		t.Run(commit, func(t *testing.T) {
 			t.Parallel()
 			old, err := nodes.BuildCommit(t.Context(), t.TempDir(), commit)
@@ -30,12 +25,12 @@ func TestReleasesAndNewerRecords(t *testing.T) {
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			rollBack(t, old, options)
+			rollBack(t, old)
 		})
 	}
 }
 
-func rollBack(t *testing.T, old string, options []string) {
+func rollBack(t *testing.T, old string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	must := func(err error) {
@@ -73,57 +68,29 @@ func rollBack(t *testing.T, old string, options []string) {
 		}
 		return r.stdout
 	}
-	awaitShards := func() {
-		t.Helper()
-		for {
-			if members, _ := n1.Members(ctx); members["n2"].Shards > 0 {
-				return
-			}
-			must(nodes.Idle(ctx, 10*nodes.Glance))
-		}
-	}
 	source := filepath.Join(c.Files(), "source")
 	must(os.Mkdir(source, 0o700))
-	create := func(name string) []string {
-		return append([]string{"sync", "create", name, source, filepath.Join(c.Files(), name), "--cron", "0 3 1 1 *"}, options...)
-	}
 
 	stop(n2)
 	n2.SetBinary(old)
-	must(n2.Start(ctx))
-	awaitShards()
-	if r := godwit(t, env, create("refused")...); !strings.Contains(r.stderr, "node.outdated") {
-		t.Errorf("a new sync beside the release: %+v", r)
-	}
-
-	stop(n2)
-	var names []string
-	for i := range 6 {
-		names = append(names, fmt.Sprint("nightly", i))
-		succeed(create(names[i])...)
-	}
 	if err := n2.Revive(ctx, false); err == nil || !strings.Contains(err.Error(), "upgrade this node") {
-		t.Fatalf("the release should exit and say why: %v", err)
+		t.Fatalf("the release joined with %v, want it to exit and say why", err)
 	}
 
-	// Nothing stops a release that starts alone, and it takes all shards.
+	// Nothing stops a release that starts alone.
 	stop(n1)
 	must(n2.Start(ctx))
-	must(n1.Start(ctx))
-	if list := succeed("sync", "ls"); strings.Count(list, "\nnightly") != len(names) {
-		t.Errorf("some syncs are missing:\n%s", list)
+	if err := n1.Revive(ctx, false); err == nil || !strings.Contains(err.Error(), "upgrade all nodes to") {
+		t.Fatalf("this version joined the release with %v, want it to exit and say why", err)
 	}
-	if list := succeed("node", "ls"); !strings.Contains(strings.Join(strings.Fields(list), " "), "n2 ALIVE,outdated 0 ") {
-		t.Errorf("the release should have no shards:\n%s", list)
+	if r := godwit(t, env, "transfer", "ls", "--kind", "move", "--server", n2.URL()); !strings.Contains(r.stderr, "node.outdated") {
+		t.Errorf("a command to the release ended with %+v, want node.outdated", r)
 	}
 
+	// After a stop of all nodes, the upgrade may skip releases.
 	stop(n2)
-	for _, name := range names {
-		succeed("sync", "rm", name)
-	}
-	if r := godwit(t, environment(t, keys...), "state", "fsck", "--repair", "--state-store", state); !strings.Contains(r.stdout, "may now join") {
-		t.Fatalf("fsck: %+v", r)
-	}
+	n2.SetBinary(binary(t))
+	must(n1.Start(ctx))
 	must(n2.Start(ctx))
-	awaitShards()
+	succeed("sync", "create", "nightly", source, filepath.Join(c.Files(), "copy"), "--cron", "0 3 1 1 *")
 }

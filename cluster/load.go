@@ -16,7 +16,7 @@ import (
 // A node's load changes several times per second. That is too often to put it in Meta, because
 // every member retransmits each change of Meta many times. Instead, the node sends each new load
 // directly to the members, in one datagram each. The load is also part of every response to a
-// probe, which makes up for lost datagrams. Earlier versions ignore the load in both places.
+// probe, which makes up for lost datagrams.
 
 // loadFanout is how many members get a load at a time. In a cluster of more than eight they take turns.
 const loadFanout = 7

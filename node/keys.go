@@ -131,8 +131,7 @@ func compareKeys(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult
 	case res.GetSameKey():
 		return nil
 	case len(theirs) == 0:
-		return config.Errorf("secrets-key-file",
-			"node %s has another secrets key, and its version knows only one: make its key the first line of the file until all nodes are upgraded", node)
+		return config.Errorf("secrets-key-file", "node %s has another secrets key: give all nodes the same file", node)
 	case !slices.Contains(ours, theirs[0]):
 		return config.Errorf("secrets-key-file",
 			"node %s seals with another secrets key (id %s), which the file lacks (it has %s): give all nodes the same file",

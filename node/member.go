@@ -61,11 +61,9 @@ type member struct {
 	lastHold time.Duration
 	holdEnd  time.Time
 
-	// gossiped is the latest topology of gossip. topology is the same with the formats and impairments
-	// of all members, kept for a system that starts later.
-	gossiped, topology *actors.Topology
-	// formats has the formats of the incarnations that announce none; 0 while they are being asked.
-	formats map[string]uint32
+	// topology is the latest topology of gossip with the impairments of all members, kept for a system that
+	// starts later.
+	topology *actors.Topology
 
 	clusterID string
 	done      chan struct{}
@@ -99,7 +97,6 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 		client:     peers.NewClient(n.cfg.Name, config, n.cfg.Dialer()),
 		remoteAddr: n.cfg.AdvertisedAddr(withPort(n.cfg.RemoteAddr, listener)),
 		done:       make(chan struct{}),
-		formats:    map[string]uint32{},
 	}
 	m.server = peers.Serve(listener, config, incarnation, m.handle, n.cfg.Logger)
 	return m, nil
@@ -196,7 +193,7 @@ func (m *member) meta() cluster.Meta {
 		Held:          m.held || !m.admitted || handsOver,
 		Impairment:    m.self.Impairment,
 		Format:        record.NewestFormat,
-		ClusterFormat: m.node.formats.Known(),
+		ClusterFormat: m.clusterFormat(),
 		ClusterID:     m.clusterID,
 		Shards:        record.Shards,
 		Protocol:      wireVersion,
@@ -371,13 +368,7 @@ func (m *member) onTopology(t cluster.Topology) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.gossiped = &t
-	m.publish()
-}
-
-// publish completes the topology of gossip and gives it to the system. The caller holds m.mu.
-func (m *member) publish() {
-	t := placement.MarkOutdated(m.withFormats(*m.gossiped))
+	t = placement.MarkOutdated(t)
 	m.reportImpairments(&t)
 	m.topology = &t
 	if system := m.system.Load(); system != nil {

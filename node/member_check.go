@@ -54,6 +54,9 @@ func (m *member) checkMembers(ctx context.Context) error {
 		if other.Name == n.cfg.Name || other.State == "DEAD" {
 			continue
 		}
+		if err := checkRelease(other); err != nil {
+			return err
+		}
 		var res clusterpb.HelloResult
 		if err := m.askMember(ctx, actors.Member{Name: other.Name, Incarnation: other.Incarnation, RemoteAddr: other.RemoteAddr}, body, &res); err != nil {
 			n.cfg.Logger.WarnContext(ctx, "a member was not asked whether it has the same key and file roots",

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -36,20 +37,24 @@ func TestNodeRefusesNewerRecords(t *testing.T) {
 	}
 }
 
-func TestHelloOfAnEarlierVersion(t *testing.T) {
-	for _, tt := range []struct {
-		cluster, sender uint32
-		refused         bool
-	}{
-		{0, record.OldestFormat, false},
-		{record.FormatSyncs, record.OldestFormat, true},
-		{record.FormatSyncs, record.FormatSyncs, false},
-		{record.NewestFormat, record.FormatSyncs, true},
-	} {
-		m := &member{node: nodeOfFormat(t, tt.cluster), formats: map[string]uint32{"life": tt.sender}}
-		body, _ := proto.Marshal(&clusterpb.Hello{Roots: []string{"/files"}, Marker: markerPrefix + "life"})
-		if refusal := m.refuseOutdated(t.Context(), "n2", body); (refusal != nil) != tt.refused {
-			t.Errorf("%+v: %v", tt, refusal)
+func TestNodesBeforeTheLastReleaseAreRefused(t *testing.T) {
+	m := &member{node: nodeOfFormat(t, 0)}
+	for format, want := range map[uint32]bool{0: true, record.LastReleaseFormat - 1: true, record.LastReleaseFormat: false} {
+		body, _ := proto.Marshal(&clusterpb.Hello{Roots: []string{"/files"}, Format: format})
+		if refusal := m.refuseOutdated(t.Context(), "n2", body); (refusal != nil) != want {
+			t.Errorf("a starting node of format %d got the refusal %v, want one: %t", format, refusal, want)
+		}
+		if err := checkRelease(actors.Member{Name: "n2", Format: format}); errcode.Has(err, errcode.NodeOutdated) != want {
+			t.Errorf("joining a node of format %d returned %v, want a refusal: %t", format, err, want)
+		}
+	}
+}
+
+func TestOnlyAnAdmittedNodeTakesShardsFromOutdatedNodes(t *testing.T) {
+	for admitted, want := range map[bool]uint32{false: 0, true: record.LastReleaseFormat} {
+		m := &member{node: nodeOfFormat(t, 0), admitted: admitted}
+		if got := m.clusterFormat(); got != want {
+			t.Errorf("admitted: %t: the node asks for format %d, want %d", admitted, got, want)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package node
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"time"
 
 	"godwit/actors"
@@ -12,7 +12,6 @@ import (
 	"godwit/node/auth"
 	"godwit/node/config"
 	"godwit/storage"
-	"godwit/transfer/errcode"
 )
 
 const (
@@ -77,13 +76,10 @@ func (m *member) announceTeams(ctx context.Context) error {
 		}
 		results = append(results, panics.Start(ctx, func() error {
 			_, err := m.Call(ctx, actors.Member{Name: other.Name, Incarnation: other.Incarnation, RemoteAddr: other.RemoteAddr}, kindTeams, nil)
-			switch {
-			case err == nil:
-				return nil
-			case ctx.Err() != nil || errors.Is(err, actors.ErrNotCarriedOut):
-				return errcode.Errorf(errcode.NodeUnreachable, "node %s does not respond, so it is not known whether it supports namespaces", other.Name)
+			if err != nil {
+				return fmt.Errorf("tell node %s: %w", other.Name, err)
 			}
-			return errcode.Errorf(errcode.NodeOutdated, "node %s runs version %s, which does not support namespaces", other.Name, other.Version)
+			return nil
 		}))
 	}
 	var failure error

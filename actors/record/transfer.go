@@ -36,7 +36,7 @@ const (
 	// formatSealedMembers is the format of an open completion group whose record lists its members.
 	// Older versions would look for a separate marker per member instead.
 	formatSealedMembers = 2
-	// OldestFormat is the newest format that every version knows which can join a cluster of this one.
+	// OldestFormat is the newest format that the cluster record does not announce.
 	OldestFormat = formatSealedMembers
 	// formatFileServers is the format of records that readers of format 2 would handle incorrectly.
 	formatFileServers = 3
@@ -59,9 +59,14 @@ const (
 	formatStreams = 10
 	// FormatHistory is the format of syncs with done files or a chosen length of their history, and of bound runs of some paths.
 	FormatHistory = formatStreams
+	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
+	LastReleaseFormat = formatStreams
 	// NewestFormat is the newest format that this version knows.
 	NewestFormat = formatStreams
 )
+
+// LastRelease is the oldest release whose nodes can form a cluster with this version.
+const LastRelease = "0.5.0"
 
 // formatOf returns the format in which a body is written.
 func formatOf(body proto.Message) uint32 {

@@ -12,11 +12,9 @@ import (
 type Config struct {
 	*batchactor.Config
 	// Place returns the node that has an id, "" for none, and the number of nodes that accept work.
-	Place func(id string) (node string, nodes int)
-	// HasOlderNodes reports whether a node of an earlier release is a member of the cluster.
-	HasOlderNodes func() bool
-	Meter         Meter
-	Endings       *Endings
+	Place   func(id string) (node string, nodes int)
+	Meter   Meter
+	Endings *Endings
 	// ClusterID identifies the state store.
 	ClusterID string
 	// Checkpoints is nil if the state store cannot fail over.

@@ -49,8 +49,5 @@ func (w *worker) newVariants(ctx context.Context) (*syncs.Variants, error) {
 		return nil, err
 	}
 	_, nodes := w.cfg.Place("")
-	if nodes > 1 && w.cfg.HasOlderNodes() { // they know only the first variant
-		nodes = 1
-	}
 	return syncs.NewVariants(w.name, nodes, existing, record.ShardOf), nil
 }

@@ -128,8 +128,6 @@ func (l *logic) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
 		return warm.RunNow{}, nil
 	case message.OpDelete:
 		return warm.Delete{}, nil
-	case message.OpResume:
-		return warm.Overwritten{}, nil
 	case message.OpCreate, message.OpChange:
 		var call recordpb.WarmSetChange
 		if e := entity.Decode(r, &call); e != nil {
@@ -153,14 +151,9 @@ func (l *logic) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
 func (l *logic) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case stopFailed:
-		l.reload(ctx, backend.AsError(msg.err))
+		l.Refuse(ctx, backend.AsError(msg.err))
+		l.Reload(ctx)
 	case warm.Event:
 		l.report(ctx, msg)
 	}
-}
-
-// reload refuses the requests that wait, and resumes from the record.
-func (l *logic) reload(ctx actor.Context, refusal *errcode.Error) {
-	l.Refuse(ctx, refusal)
-	l.Reload(ctx)
 }

@@ -11,7 +11,6 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
-	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -57,7 +56,7 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 	case warm.Respond:
 		body := l.body
 		l.Answer(request.Sender, func() proto.Message { return body })
-	case warm.Then, warm.Reload:
+	case warm.Then:
 		l.Queue(e)
 	case warm.FindDownloads:
 		l.queueStep(func(c context.Context) any { return w.find(c, e) })
@@ -148,8 +147,6 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 		l.Go(ctx, e.do)
 	case warm.Then:
 		l.report(ctx, e.Event)
-	case warm.Reload:
-		l.reload(ctx, record.NotHere(l.At.ID))
 	}
 }
 

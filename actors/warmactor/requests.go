@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -144,10 +143,4 @@ func (s *Requests) Delete(ctx context.Context, name string) error {
 		return nil
 	}
 	return err
-}
-
-// ServeTouch handles a notification that a node of an earlier release has changed a warm set.
-func (s *Requests) ServeTouch(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Empty, error) {
-	name := strings.TrimPrefix(c.GetId(), record.WarmPrefix)
-	return &clusterpb.Empty{}, entity.Ask(ctx, s.Router, addressOf(name), message.OpResume, &clusterpb.Empty{}, nil)
 }

@@ -13,11 +13,9 @@ import (
 // LastRelease is the commit of the release that nodes are upgraded from.
 const LastRelease = "443f0d7"
 
-// The commits of earlier releases, named for what they lack.
-const (
-	ReleaseWithoutUpdate = "5f5b9b2"
-	ReleaseWithoutSyncs  = "d3c924c"
-)
+// RefusedReleases are commits of releases that are too old for a cluster with this version. The first
+// announces no record format.
+var RefusedReleases = []string{"d3c924c", "b47905e"}
 
 // ErrNoHistory means that a commit is not available, as in a shallow clone or a source archive.
 var ErrNoHistory = errors.New("the git history is incomplete; run git fetch --unshallow in a clone")

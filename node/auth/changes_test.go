@@ -95,14 +95,13 @@ func TestTwoNodesCannotGiveAwayTheSameRoot(t *testing.T) {
 	})
 }
 
-func TestANamespaceNeedsAllNodes(t *testing.T) {
+func TestANamespaceIsCreatedWhileANodeIsSilent(t *testing.T) {
 	r := open(t, storagetest.NewMemory())
-	r.cfg.Announce = func(context.Context) error { return errcode.Errorf(errcode.NodeOutdated, "old") }
+	r.cfg.Announce = func(context.Context) error { return errcode.Errorf(errcode.NodeUnreachable, "no response") }
 	_, err := r.CreateNamespace(t.Context(), &pb.Namespace{Name: "ml"})
-	if _, exists := r.Lookup("ml"); exists || codeOf(err) != errcode.NodeOutdated {
-		t.Errorf("exists: %v, %v", exists, err)
+	if _, exists := r.Lookup("ml"); !exists || err != nil {
+		t.Errorf("CreateNamespace returned %v, and the namespace exists: %t; want no error and true", err, exists)
 	}
-	newToken(t, r, "default", "ci") // other changes do not need them
 }
 
 func TestDeleteNamespace(t *testing.T) {

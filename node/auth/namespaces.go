@@ -55,8 +55,7 @@ func findNamespace(m *recordpb.Teams, name string) (*recordpb.Namespace, error) 
 	return nil, NamespaceNotFound(name)
 }
 
-// CreateNamespace creates a namespace and its roots. It is idempotent by name. All nodes must
-// support namespaces, because older nodes would show the records of a namespace to every caller.
+// CreateNamespace creates a namespace and its roots. It is idempotent by name.
 func (r *Registry) CreateNamespace(ctx context.Context, wanted *pb.Namespace) (*pb.Namespace, error) {
 	if e := namespace.CheckName(wanted.GetName()); e != nil {
 		return nil, e
@@ -66,9 +65,6 @@ func (r *Registry) CreateNamespace(ctx context.Context, wanted *pb.Namespace) (*
 		set(n, wanted)
 	}
 	if err := r.normalize(n); err != nil {
-		return nil, err
-	}
-	if err := r.cfg.Announce(ctx); err != nil {
 		return nil, err
 	}
 	err := r.change(ctx, func(m *recordpb.Teams) error {

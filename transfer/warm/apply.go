@@ -57,7 +57,7 @@ func Apply(s Set, ev Event, c Context) (Set, []Effect, *errcode.Error) {
 	m := &machine{Set: s, Context: c}
 	var err *errcode.Error
 	switch ev := ev.(type) {
-	case Configure, RunNow, Delete, Overwritten:
+	case Configure, RunNow, Delete:
 		err = m.onRequest(ev)
 	case Recovered:
 		m.onRecovered(ev)
@@ -133,9 +133,6 @@ func (m *machine) onRequest(ev Event) *errcode.Error {
 	switch ev := ev.(type) {
 	case Configure:
 		return m.onConfigure(ev)
-	case Overwritten:
-		m.do(Respond{})
-		m.do(Reload{})
 	case RunNow:
 		if !m.Exists() {
 			return NotFound(m.Name)

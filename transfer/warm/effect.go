@@ -19,8 +19,6 @@ type (
 	Persist struct{ State *State }
 	// Remove removes the record.
 	Remove struct{}
-	// Reload drops all work, and loads the record again.
-	Reload struct{}
 	// Respond responds to the request with the state of the last Persist before this effect.
 	Respond struct{}
 	// Then applies an event.
@@ -109,7 +107,6 @@ type Group struct {
 
 func (Persist) effect()         {}
 func (Remove) effect()          {}
-func (Reload) effect()          {}
 func (Respond) effect()         {}
 func (Release) effect()         {}
 func (Then) effect()            {}

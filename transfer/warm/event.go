@@ -34,8 +34,6 @@ type (
 	RunNow struct{}
 	// Delete cancels the downloads and removes the set.
 	Delete struct{}
-	// Overwritten reports that a node of an earlier release has written the record.
-	Overwritten struct{}
 )
 
 // Reports. Check is the number of the BeginCheck that a report belongs to.
@@ -98,7 +96,6 @@ type (
 func (Configure) event()        {}
 func (RunNow) event()           {}
 func (Delete) event()           {}
-func (Overwritten) event()      {}
 func (Recovered) event()        {}
 func (Found) event()            {}
 func (Tick) event()             {}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync/atomic"
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/sharding/router"
@@ -21,7 +20,6 @@ import (
 // It covers the namespace of ctx, which may be [namespace.All], on all nodes.
 func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
 	ns := caller.Namespace(ctx)
-	var outdated atomic.Pointer[errcode.Error]
 	here := func(ctx context.Context) (found[string], error) {
 		return l.entitiesHere(ctx, ns, kind, after, limit)
 	}
@@ -29,19 +27,15 @@ func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, l
 		call := &clusterpb.EntityListCall{Namespace: ns, Kind: string(kind), After: after, Limit: int32(limit)}
 		var res clusterpb.EntityListResult
 		err := l.cfg.Cluster.Call(ctx, to, router.KindEntities, call, &res)
-		if err == nil && ns == namespace.All && !res.GetAllNamespaces() {
-			outdated.Store(errcode.Errorf(errcode.NodeOutdated, "node %s cannot list all namespaces; list one at a time", to.Name))
-		}
 		return found[string]{res.GetIds(), res.GetShards()}, err
 	}
 	err = l.withRetry(ctx, func(ctx context.Context) (e *errcode.Error) {
 		ids, e = findAll(ctx, l, "list", here, there)
-		return cmp.Or(outdated.Load(), e)
+		return e
 	})
 	if err != nil {
 		return nil, false, err
 	}
-	ids = slices.DeleteFunc(ids, func(id string) bool { return !namespace.Selects(ns, namespace.Of(id)) }) // older nodes do not know namespaces
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	more = len(ids) > limit

@@ -136,9 +136,6 @@ func (l *Lister) get(ctx context.Context, id string) *message.Result {
 }
 
 func listCall(q index.Query) *clusterpb.ListCall {
-	if len(q.Destinations) > 0 {
-		q.Destination = q.Destinations[0] // older nodes do not know Destinations, and would list all transfers
-	}
 	return &clusterpb.ListCall{
 		Statuses:        q.Statuses,
 		Labels:          q.Labels,

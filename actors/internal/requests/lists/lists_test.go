@@ -19,13 +19,11 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/shardactor"
 	"godwit/cluster/placement"
-	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -67,9 +65,6 @@ func (c *cluster) Ask(_ context.Context, request any) (any, error) {
 	if _, members := request.(*shardactor.Members); members {
 		return &shardactor.FoundMembers{Members: []message.Member{{ID: "here"}}, Shards: c.here}, nil
 	}
-	if _, entities := request.(*shardactor.ListEntities); entities {
-		return &shardactor.ListedEntities{Shards: c.here}, nil
-	}
 	return &shardactor.Listed{Shards: c.here}, nil
 }
 
@@ -81,8 +76,6 @@ func (c *cluster) Call(_ context.Context, _ placement.Member, kind string, req, 
 		proto.Merge(res, &clusterpb.CensusResult{Members: []*clusterpb.Member{{Id: "first"}}, Shards: c.atFirst, Next: "first"})
 	case kind == router.KindMembers:
 		proto.Merge(res, &clusterpb.CensusResult{Members: []*clusterpb.Member{{Id: "there"}}, Shards: c.there})
-	case kind == router.KindEntities:
-		proto.Merge(res, &clusterpb.EntityListResult{Shards: c.there})
 	default:
 		proto.Merge(res, &clusterpb.ListResult{Shards: c.there})
 	}
@@ -107,18 +100,6 @@ func TestMembersAreAllOrNone(t *testing.T) {
 	c.silent = true
 	if members, err = c.lists(actorstest.Records()).Members(t.Context(), of); err == nil || members != nil {
 		t.Errorf("only %v, and no error", members)
-	}
-}
-
-// The other node responds as those of earlier versions do, for which "*" is an empty namespace.
-func TestOlderNodeHidesNothingFromAListOfAllNamespaces(t *testing.T) {
-	l := newCluster(100).lists(actorstest.Records())
-	_, _, err := l.Entities(caller.WithNamespace(t.Context(), namespace.All), record.KindSync, "", 10)
-	if !errcode.Has(err, errcode.NodeOutdated) {
-		t.Errorf("the list of syncs ends with %v", err)
-	}
-	if p, _ := l.listAt(t.Context(), placement.Member{}, index.Query{Namespace: namespace.All}); p.shards != nil {
-		t.Error("the shards of the older node count as listed")
 	}
 }
 

@@ -72,10 +72,6 @@ func sum(results []*clusterpb.StatusResult) Summary {
 		for kind, rate := range r.GetRates() {
 			out.Rates[kind] += rate
 		}
-		if len(r.GetRates()) == 0 { // an older node
-			out.Rates[string(request.KindDownload)] += r.GetReceived()
-			out.Rates[string(request.KindUpload)] += r.GetSent()
-		}
 		for status, n := range r.GetTransfers() {
 			out.Transfers[status] += int(n)
 		}

@@ -101,17 +101,9 @@ func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query)
 	if err := record.DecodeError(res.GetError()); err != nil {
 		return part{}, err
 	}
-	ignoredNamespaces := q.Namespace == namespace.All && !res.GetAllNamespaces()
-	ignoredKinds := len(q.Kinds) > 0 && !res.GetByKind()
-	if ignoredNamespaces || ignoredKinds {
-		return part{}, nil // the transfers of an older node are listed from their records
-	}
 	out := part{more: res.GetMore(), shards: res.GetShards()}
 	for _, t := range res.GetTransfers() {
-		snap := record.DecodeSnapshot(t, l.cfg.Records.Sealer)
-		if q.Includes(namespace.Of(snap.State.Spec.ID)) { // older nodes do not know namespaces
-			out.snapshots = append(out.snapshots, snap)
-		}
+		out.snapshots = append(out.snapshots, record.DecodeSnapshot(t, l.cfg.Records.Sealer))
 	}
 	return out, nil
 }

@@ -248,7 +248,7 @@ func (b *balancer) decide(self string, own placement.Load, loads map[string]plac
 }
 
 // peerLoads returns the loads of the nodes that may receive work. It returns nil while any of them
-// reports no load, because a node of an earlier version would take the shards back.
+// has reported no load yet.
 func (s *slots) peerLoads() map[string]placement.Load {
 	reported := s.cfg.Balancing.Gossip.Loads()
 	loads := map[string]placement.Load{}

@@ -37,7 +37,7 @@ type demand struct {
 	// jobs is the number of running and waiting jobs. connections is how many connections these
 	// jobs have open, or may open before the coordinator responds.
 	jobs, connections int
-	// stated has the limits in the settings of the node. An earlier version sends none.
+	// stated has the limits in the settings of the node.
 	stated hostlimit.Limits
 	// rate is how many requests the node may be sending per second, and wantedRate how many it could use.
 	rate, wantedRate float64

@@ -35,8 +35,8 @@ type gatedCluster struct {
 	slots   map[string]*actor.PID
 	gates   []*hostgate.Gates
 	rules   atomic.Pointer[hostlimit.Rules]
-	// isolated is the name of a node whose messages are lost. outdated removes from the leases what earlier
-	// versions do not know.
+	// isolated is the name of a node whose messages are lost. outdated removes from the leases the stated
+	// limits.
 	isolated atomic.Value
 	outdated atomic.Bool
 	// own has the limits of the work.
@@ -262,7 +262,7 @@ func TestRefusalsSlowTheSameLoginOnOtherNodes(t *testing.T) {
 	})
 }
 
-func TestStatedLimitsHoldWithACoordinatorOfAnEarlierVersion(t *testing.T) {
+func TestStatedLimitsHoldWithACoordinatorThatLacksThem(t *testing.T) {
 	limits := hostlimit.Limits{Connections: 3, RequestRate: 6}
 	inGatedCluster(t, limits, func(c *gatedCluster) {
 		c.outdated.Store(true)

@@ -93,7 +93,7 @@ func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lea
 
 // leaseConnections returns how many connections a node may open, and the value for lease.surplus.
 func (l *hostLimit) leaseConnections(node string, d demand, terms terms, now time.Time) (connections int, surplus []string) {
-	if isPerNode(d.host, d.stated) && d.host != localDisks { // only an earlier version asks for local disks
+	if isPerNode(d.host, d.stated) {
 		return hostlimit.BucketConnections, nil
 	}
 	limit := terms.limit

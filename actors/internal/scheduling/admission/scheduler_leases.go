@@ -41,8 +41,8 @@ func (s *scheduler) allowance(host string, now time.Time) allowance {
 
 func isStated(limits hostlimit.Limits) bool { return limits != hostlimit.Limits{} }
 
-// leasedPart returns what a valid lease allows. A coordinator of an earlier version has not divided the stated
-// limits, and neither has one that responded before they were lowered. Equal parts apply then.
+// leasedPart returns what a valid lease allows. A coordinator that responded before the stated limits were
+// lowered has not divided them. Equal parts apply then.
 func (s *scheduler) leasedPart(host string, l hostLease, stated hostlimit.Limits) allowance {
 	part := s.equalPart(host, stated)
 	strictest := l.stated.Lower(stated)

@@ -40,7 +40,6 @@ const (
 	KindTurn     = "turn"
 	KindPiece    = "piece"
 	KindShare    = "share"
-	KindTouch    = "touch"
 	KindLead     = "lead"
 	KindList     = "list"
 	KindEntities = "entities"
@@ -49,9 +48,7 @@ const (
 	KindRelay    = "relay"
 	KindRevoked  = "revoked"
 	KindLostPage = "lost-page"
-	// KindCreateWithAccount is like KindCreate, for a transfer with an account, a rate schedule or
-	// IgnoreSize. Earlier versions reject this kind. With KindCreate they would silently drop these
-	// options, and use their own server and credentials instead of the account.
+	// KindCreateWithAccount means the same as KindCreate. Only nodes of 0.5.0 send it.
 	KindCreateWithAccount = "create-with-account"
 )
 

@@ -1,8 +1,6 @@
 package router
 
 import (
-	"slices"
-
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
@@ -96,12 +94,6 @@ func (rt *Router) Serving() int {
 		}
 	}
 	return max(n, 1)
-}
-
-// HasOlderNodes reports whether a member, even a dead one, does not know the newest record format.
-func (rt *Router) HasOlderNodes() bool {
-	t := rt.Topology()
-	return t != nil && slices.ContainsFunc(t.Members, func(m placement.Member) bool { return m.Format < record.NewestFormat })
 }
 
 // Serves reports whether an incarnation is a reachable member of the cluster.

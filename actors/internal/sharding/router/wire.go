@@ -25,12 +25,8 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 	switch msg := msg.(type) {
 	case *message.Create:
 		call := &clusterpb.CreateCall{Replace: msg.Replace}
-		kind := KindCreate
-		if spec := &msg.State.Spec; spec.HasAccount() || spec.RateSchedule != "" || spec.TotalRate != "" || spec.IgnoreSize {
-			kind = KindCreateWithAccount
-		}
 		if call.Transfer, err = record.EncodeNew(&msg.State, rt.cfg.Records.Sealer); err == nil {
-			err = rt.Call(ctx, to, kind, call, &res)
+			err = rt.Call(ctx, to, KindCreate, call, &res)
 		}
 	case *message.Command:
 		var call *clusterpb.CommandCall

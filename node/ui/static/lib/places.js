@@ -30,7 +30,7 @@ export function parent(folder) {
 // mayHaveSecret reports a password or a query, which must stay out of the browser's history.
 export const mayHaveSecret = (place) => /^\w+:\/\/[^/]*:[^/]*@/.test(place) || (isEncoded(place) && place.includes('?'));
 
-const roots = () => caller.roots?.map(asFolder) ?? []; // nodes of earlier versions report none
+const roots = () => caller.roots?.map(asFolder) ?? []; // a caller who may not list files has none
 
 export const listRemotes = (signal) => listAll('RemoteService/ListRemotes', 'remotes', signal);
 
