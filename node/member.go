@@ -178,9 +178,6 @@ func (m *member) meta() cluster.Meta {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	cfg := &m.node.cfg
-	// Earlier versions know no impairments, but request the shards of a held node. They must not do
-	// that to a node without the store, or an outage of the store would move shards.
-	handsOver := m.self.Impairment == placement.Shortage || m.self.Impairment == placement.CutOff
 	return cluster.Meta{
 		Incarnation:   m.self.Incarnation,
 		Epoch:         m.self.Epoch,
@@ -190,7 +187,7 @@ func (m *member) meta() cluster.Meta {
 		RemoteAddr:    m.remoteAddr,
 		Draining:      m.self.Role.Draining || m.leaving,
 		Cordoned:      m.self.Role.Cordoned,
-		Held:          m.held || !m.admitted || handsOver,
+		Held:          m.held || !m.admitted,
 		Impairment:    m.self.Impairment,
 		Format:        record.NewestFormat,
 		ClusterFormat: m.clusterFormat(),

@@ -192,7 +192,6 @@ func TestSyncContinuesOnAnotherNode(t *testing.T) {
 	})
 }
 
-// Nodes of earlier versions refuse requests to batches.
 func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 	t.Parallel()
 	inCluster(t, 1, 0, func(c *testCluster) {

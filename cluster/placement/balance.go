@@ -47,7 +47,7 @@ type side struct {
 	refill int64
 }
 
-// measures are in the order of precedence. Gossip identifies them by position; earlier versions have two more.
+// measures are in the order of precedence. Gossip identifies them by position.
 var measures = [measureCount]measure{
 	// Jobs wait for a slot while another node has a free one.
 	{

@@ -9,7 +9,7 @@ import (
 )
 
 // fillShown sets the fields that follow from other fields. Commands call the functions below instead
-// of reading these fields, which requests and the responses of older servers lack.
+// of reading these fields, which requests lack.
 func fillShown(m *pb.Transfer) {
 	m.Kind = new(Kind(m))
 	if file := DestinationFile(m); file != m.GetDestination().GetUrl() {

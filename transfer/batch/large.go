@@ -24,7 +24,7 @@ type largeFile struct {
 func (m *machine) onLargeFound(ev LargeFound) {
 	m.replace(ev.Index, ev.Entry)
 	id := syncs.TransferVariant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
-	// A node of an earlier release records the first variant, whatever the plan says.
+	// A record of an earlier release has the first variant, whatever the plan says.
 	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncs.SameFile(recorded, id) }); i >= 0 {
 		m.large[ev.Index] = &largeFile{transfer: m.Transfers[i], begun: true}
 		return

@@ -31,7 +31,7 @@ func listedPatterns(lines []string) (patterns []string) {
 	return patterns
 }
 
-// checkPatterns refuses invalid patterns, which a node of an earlier version would accept. A copy warns of
+// checkPatterns refuses invalid patterns. A copy warns of
 // mistaken patterns, and a command that removes files refuses them.
 func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {

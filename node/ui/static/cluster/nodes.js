@@ -44,7 +44,7 @@ const columns = (page) => [
 
 const impairment = (n) => n.impairment && h('small', { class: 'bad' }, impairments[n.impairment] ?? n.impairment);
 
-// Nodes of earlier versions report no load.
+// A node may not have reported its load yet.
 function load(n) {
   if (!n.load || n.state === 'DEAD') return null;
   const { slots, freeSlots, waiting } = n.load;
