@@ -246,7 +246,7 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 	}
 	return &recordpb.Error{
 		Code:         string(e.Code),
-		Op:           e.Op,
+		Op:           e.Operation(),
 		Subject:      chars.EscapeInvalid(e.Subject),
 		Field:        e.Field,
 		Message:      chars.EscapeInvalid(e.Message),
@@ -449,7 +449,7 @@ func DecodeError(e *recordpb.Error) *errcode.Error {
 	if e == nil {
 		return nil
 	}
-	return &errcode.Error{
+	return errcode.FromStored(errcode.Error{
 		Code:       errcode.Code(e.Code),
 		Op:         e.Op,
 		Subject:    e.Subject,
@@ -457,5 +457,5 @@ func DecodeError(e *recordpb.Error) *errcode.Error {
 		Message:    e.Message,
 		Status:     int(e.Status),
 		RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond,
-	}
+	})
 }

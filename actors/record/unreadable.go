@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -19,7 +18,7 @@ import (
 var (
 	ErrUnknownKey  = errors.New("its secrets key is missing")
 	ErrLaterFormat = errors.New("a later version has written it")
-	ErrUnserved    = errors.New("the state store serves other records, but not this one")
+	ErrUnserved    = errors.New(errcode.UnservedText)
 )
 
 // Reason is why a record cannot be read. The values are labels of metrics.
@@ -70,9 +69,6 @@ var kindWords = map[Kind]struct{ noun, command string }{
 // Noun returns the name of a kind for users, or "" for an unknown kind.
 func (k Kind) Noun() string { return kindWords[k].noun }
 
-// readOp begins the operation of an [Unreadable] error, by which other nodes recognize it.
-const readOp = "read the record of "
-
 // Unreadable is the error for a record that cannot be read for a [Reason].
 func Unreadable(at Address, cause error) *errcode.Error {
 	ns, name := namespace.Split(at.ID)
@@ -87,12 +83,14 @@ func Unreadable(at Address, cause error) *errcode.Error {
 	case at.Kind == KindBatch:
 		remove = "let 'godwit state fsck --repair' remove it"
 	}
+	reason := errcode.RecordUnreadable
 	switch ReasonOf(cause) {
 	case UnknownKey:
 		remove = "add that key to the secrets key file, or " + remove
 	case LaterFormat:
 		remove = "upgrade godwit, or " + remove
 	case Unserved:
+		reason = errcode.RecordUnserved
 		remove = "make that object readable in the state store, or " + remove
 	}
 	why := cause.Error()
@@ -101,7 +99,8 @@ func Unreadable(at Address, cause error) *errcode.Error {
 	}
 	return &errcode.Error{
 		Code:    errcode.Quarantined,
-		Op:      readOp + at.Kind.Noun(),
+		Reason:  reason,
+		Noun:    at.Kind.Noun(),
 		Subject: at.ID,
 		Err:     cause,
 		Message: at.Kind.Noun() + " " + name + " was set aside because its record is unreadable (" + why + "); " + remove,
@@ -110,13 +109,12 @@ func Unreadable(at Address, cause error) *errcode.Error {
 
 // IsUnreadable reports whether e is an [Unreadable] error, from this node or another one.
 func IsUnreadable(e *errcode.Error) bool {
-	return e != nil && e.Code == errcode.Quarantined && strings.HasPrefix(e.Op, readOp)
+	return e != nil && e.Code == errcode.Quarantined && e.Reason.ConcernsRecord()
 }
 
-// IsUnserved reports whether e is an [Unreadable] error with the reason [Unserved]. An error from another
-// node has its cause only in the message.
+// IsUnserved reports whether e is an [Unreadable] error with the reason [Unserved].
 func IsUnserved(e *errcode.Error) bool {
-	return IsUnreadable(e) && strings.Contains(e.Message, ErrUnserved.Error())
+	return IsUnreadable(e) && e.Reason == errcode.RecordUnserved
 }
 
 // AsOutage makes the error for an unserved record transient, and returns other errors unchanged. Users get
@@ -135,7 +133,7 @@ func AsOutage(err error) error {
 // that a request has needed.
 func (a Address) Unreadable(err error) bool {
 	e, _ := errors.AsType[*errcode.Error](err)
-	return IsUnreadable(e) && e.Op == readOp+a.Kind.Noun() && e.Subject == a.ID
+	return IsUnreadable(e) && e.Noun == a.Kind.Noun() && e.Subject == a.ID
 }
 
 // Discard deletes a record without decoding it.

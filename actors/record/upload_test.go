@@ -76,10 +76,14 @@ func fullState(d request.Direction) transfer.State {
 	s.Persisted = time.Time{}
 	s.PersistedBytes = 0
 	s.Gen.Found = false
+	// A reason is stored in place of the operation, so an error has only one of them.
 	s.Err.Err = nil
-	s.Err.Op = "op"
+	s.Err.Op = ""
+	s.Err.Reason = errcode.RecordUnreadable
 	for i := range s.History {
 		s.History[i].Err.Err = nil
+		s.History[i].Err.Reason = ""
+		s.History[i].Err.Noun = ""
 	}
 	if d == request.Download {
 		s.Spec.Outgoing = request.Outgoing{}

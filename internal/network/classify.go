@@ -22,7 +22,7 @@ func OpenError(err error, u *url.URL) *errcode.Error {
 	if !errors.As(err, &e) {
 		e = failure{err: err, host: u.Host}.classify()
 	}
-	e.Op = "open"
+	e.Attribute("open")
 	if e.Subject == "" {
 		e.Subject = u.Host
 	}

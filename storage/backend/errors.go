@@ -55,7 +55,7 @@ func StoreError(err error) *errcode.Error {
 			e.Code = errcode.PathDenied
 			e.Message = "a symbolic link in " + se.Name + " leads outside the allowed folders; use the real path"
 		case errors.Is(err, ErrPathTaken):
-			e.Op = opPathTaken
+			e.Reason = errcode.PathTaken
 		case errors.Is(err, ErrNotFile):
 			e.Code = errcode.PathInvalid
 			e.Message = se.Name + " is not a regular file, but a folder, a symbolic link, a pipe or a device"
@@ -78,12 +78,9 @@ func Convert(err *error) {
 	}
 }
 
-// opPathTaken is the operation of an error whose cause is [ErrPathTaken]. Unlike the cause,
-// it is stored with a failed transfer.
-const opPathTaken = "take path"
-
-// IsPathTaken reports whether an error comes from [ErrPathTaken].
-func IsPathTaken(e *errcode.Error) bool { return e.Op == opPathTaken }
+// IsPathTaken reports whether an error comes from [ErrPathTaken]. Unlike the cause, the reason is stored
+// with a failed transfer.
+func IsPathTaken(e *errcode.Error) bool { return e.Reason == errcode.PathTaken }
 
 // storeMessage describes an error of a store without the internal name of the operation, and a system
 // error without the system call and its temporary file.

@@ -12,7 +12,7 @@ func atEnd(destination bool, err error) *errcode.Error {
 	if destination {
 		e.Message = "destination: " + e.Message
 	} else {
-		e.Message = "source: " + e.Message
+		e.Message = errcode.AboutSource(e.Message)
 	}
 	return &e
 }

@@ -3,7 +3,6 @@ package filemove
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -40,12 +39,11 @@ func withArchiveAdvice(err error) error {
 		return err
 	}
 	e := *backend.AsError(err)
-	cause, _, _ := strings.Cut(e.Message, "; ")
 	if e.Code == errcode.UploadRename {
 		e.Message = "the server refuses to rename files, which archiving needs; allow renames, or move without --archive-dir"
 		return &e
 	}
-	e.Message = cause + "; check that this user may write to both folders, or change --archive-dir"
+	e.Message = errcode.WithoutAdvice(e.Message) + "; check that this user may write to both folders, or change --archive-dir"
 	return &e
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"strings"
 	"time"
 
 	"godwit/storage"
@@ -173,10 +172,7 @@ func (f File) explainUnread(ctx context.Context, err error) error {
 }
 
 // causeOf returns the message of an error without its advice.
-func causeOf(err error) string {
-	cause, _, _ := strings.Cut(backend.AsError(err).Message, "; ")
-	return cause
-}
+func causeOf(err error) string { return errcode.WithoutAdvice(backend.AsError(err).Message) }
 
 // discardDamaged removes the version of the copy that was written with the wrong content, unless that is all
 // that is left of the file.

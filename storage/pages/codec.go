@@ -214,7 +214,7 @@ func errorProto(e *errcode.Error) *recordpb.PageError {
 	}
 	return &recordpb.PageError{
 		Code:            []byte(e.Code),
-		Op:              []byte(e.Op),
+		Op:              []byte(e.Operation()),
 		Subject:         shorten(e.Subject),
 		Field:           []byte(e.Field),
 		Message:         shorten(e.Message),
@@ -227,7 +227,7 @@ func errorOf(p *recordpb.PageError) *errcode.Error {
 	if p == nil {
 		return nil
 	}
-	return &errcode.Error{
+	return errcode.FromStored(errcode.Error{
 		Code:       errcode.Code(p.GetCode()),
 		Op:         string(p.GetOp()),
 		Subject:    string(p.GetSubject()),
@@ -235,7 +235,7 @@ func errorOf(p *recordpb.PageError) *errcode.Error {
 		Message:    string(p.GetMessage()),
 		Status:     int(p.GetStatus()),
 		RetryAfter: time.Duration(p.GetRetryAfterNanos()),
-	}
+	})
 }
 
 func shorten(text string) []byte {

@@ -133,7 +133,7 @@ var changeCodes = []errcode.Code{errcode.SizeExceeded, errcode.SizeShort, errcod
 // its file. The entry gets the outcome that a small file would have.
 func (s *Syncer) FinishFailed(ctx context.Context, e *syncs.Entry, cause *errcode.Error) error {
 	// The status 404 may also come from the server that an upload writes to.
-	aboutSource := s.spec.Template.Direction == request.Download || cause.Op == errcode.OpReadSource
+	aboutSource := s.spec.Template.Direction == request.Download || cause.Reason == errcode.AtSource
 	switch {
 	case cause.Code == errcode.DestExists:
 		return s.FinishExisting(ctx, e)

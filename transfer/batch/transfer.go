@@ -85,7 +85,7 @@ func Outage(s *transfer.State) *errcode.Error {
 func MayBeInternal(err *errcode.Error) bool {
 	switch err.Code {
 	case errcode.StoreUnavailable, errcode.ShuttingDown, errcode.NotOwner, errcode.NodeUnreachable, errcode.Overloaded:
-		return err.Field == "" && err.Op != errcode.OpReadSource
+		return err.Field == "" && err.Reason != errcode.AtSource
 	}
 	return false
 }

@@ -1,9 +1,6 @@
 package errcode
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // Info describes a code.
 type Info struct {
@@ -44,9 +41,6 @@ func (c Code) AdviceFor(message string) string {
 	}
 	return ""
 }
-
-// HasAdvice reports whether a message says what to do: "what happened; what to do".
-func HasAdvice(message string) bool { return strings.Contains(message, "; ") }
 
 // Class returns what an error means for the transfer.
 func (c Code) Class() Class { return c.Info().Class }

@@ -9,10 +9,13 @@ import (
 // Error is a failure that users see. It has a stable code, and [Code.Class] alone decides whether
 // that code is retried.
 type Error struct {
-	Code Code
+	Code   Code
+	Reason Reason
 	// Op is the operation, and Subject is its object, such as a host, a path or a field's value.
-	// Neither ever holds a secret.
+	// Neither ever holds a secret. Op is only for logs, so no decision depends on it.
 	Op, Subject string
+	// Noun says what Subject is, such as "transfer", if the reason concerns a record.
+	Noun string
 	// Field is the request field concerned, for validation errors.
 	Field string
 	// Message says what happened. Advice for this case may follow after a semicolon.
@@ -27,8 +30,8 @@ type Error struct {
 
 func (e *Error) Error() string {
 	s := string(e.Code)
-	if e.Op != "" {
-		s += ": " + e.Op
+	if op := e.Operation(); op != "" {
+		s += ": " + op
 	}
 	if e.Subject != "" {
 		s += " " + e.Subject
@@ -45,6 +48,12 @@ func (e *Error) Text() string {
 		return e.Error()
 	}
 	return e.Message + " [" + string(e.Code) + "]"
+}
+
+// Attribute makes e an error of the operation op. The reason that e had in another operation no longer applies.
+func (e *Error) Attribute(op string) {
+	e.Op = op
+	e.Reason = ""
 }
 
 // Unwrap returns the cause.

@@ -15,9 +15,6 @@ func Retry(class Class, failures, retries int) bool {
 
 func (c Class) temporary() bool { return c == Transient || c == Restart }
 
-// OpReadSource is the operation of an error that an upload has met at its source.
-const OpReadSource = "read source"
-
 // IsMissing reports whether a place has responded that it has no such file. That does not prove that
 // the file is gone: servers respond in the same way for a file that they refuse, and all files are
 // missing once a disk is unmounted.

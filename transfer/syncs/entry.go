@@ -161,7 +161,7 @@ func (e *Entry) hasOutcome() bool { return e.Action == NoAction || e.IsRemoving(
 // Blocked reports whether the entry has failed because another name of the destination is in its
 // way, such as a folder in place of the file or a name that differs only in case.
 func (e *Entry) Blocked() bool {
-	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Op == opBlocked
+	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.InTheWay
 }
 
 // differed returns the value of Differed for the next run.
@@ -169,19 +169,16 @@ func (e *Entry) differed() bool {
 	return e.Differed || (e.Synced == nil && e.foundOtherFile())
 }
 
-// opBlocked is the operation of the errors that [InTheWay] returns.
-const opBlocked = "make room"
-
 // InTheWay returns the error for a file that cannot be written while another name exists at the
 // destination.
 func InTheWay(code errcode.Code, message string) *errcode.Error {
-	return &errcode.Error{Code: code, Op: opBlocked, Message: message}
+	return &errcode.Error{Code: code, Reason: errcode.InTheWay, Message: message}
 }
 
 // IsInTheWay reports whether an error comes from [InTheWay].
 func IsInTheWay(err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
-	return ok && e.Op == opBlocked
+	return ok && e.Reason == errcode.InTheWay
 }
 
 // Clone returns a copy that shares no versions with the entry.

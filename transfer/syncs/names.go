@@ -15,8 +15,6 @@ const (
 	maxName = 255
 	// maxMarker is the largest size in bytes of an object that only marks a folder.
 	maxMarker = 1024
-	// opMisnamed is the operation of the errors for names that a place cannot have.
-	opMisnamed = "name"
 )
 
 // CheckPath refuses a relative path that could leave its folder, or that no folder can have.
@@ -61,7 +59,7 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 		err = errcode.Errorf(errcode.PathInvalid, "the path contains a name of more than %d bytes", maxName)
 	}
 	if err != nil {
-		err.Op = opMisnamed
+		err.Reason = errcode.Misnamed
 	}
 	return err
 }
@@ -83,5 +81,5 @@ func notInXML(r rune) bool {
 // Misnamed reports whether the entry has failed because one of the two places cannot have its name, and no
 // deletion can lose its content. Every run fails it again, so it does not hold back the deletions.
 func (e *Entry) Misnamed() bool {
-	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Op == opMisnamed
+	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.Misnamed
 }

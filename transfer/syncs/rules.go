@@ -272,7 +272,9 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	}
 	if err := r.CheckPath(e.Path); err != nil {
 		if s.Size != 0 && !r.Backups {
-			err.Op = "" // if the file was renamed, a deletion would remove the only copy of its content
+			// A misnamed file does not hold back the deletions, but this one must. It may have been renamed
+			// at the source, and deleting its old name would then remove the only copy of its content.
+			err.Reason = ""
 		}
 		e.Fail(err)
 		return

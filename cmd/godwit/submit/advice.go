@@ -46,7 +46,7 @@ func subjectOf(t *pb.Transfer, e *pb.Error) string {
 	switch {
 	case strings.Contains(e.GetField(), "destination"), area == "dest", area == "upload":
 		return destination
-	case strings.Contains(e.GetField(), "source"), area == "source", area == "size", strings.HasPrefix(e.GetMessage(), "source: "):
+	case strings.Contains(e.GetField(), "source"), area == "source", area == "size", errcode.IsAboutSource(e.GetMessage()):
 		return source
 	case area == "store" && beginsWithObject(e.GetMessage(), destination):
 		return destination
@@ -161,7 +161,7 @@ func flagPrefix(t *pb.Transfer, message string) string {
 	switch {
 	case !place.SchemeOf(t.GetSource().GetUrl()).HasHost(), !place.SchemeOf(t.GetDestination().GetUrl()).HasHost():
 		return "--"
-	case strings.HasPrefix(message, "source: "):
+	case errcode.IsAboutSource(message):
 		return "--source-"
 	}
 	return "--dest-"
@@ -170,7 +170,7 @@ func flagPrefix(t *pb.Transfer, message string) string {
 // adviceForStatus returns what to do about the HTTP status with which a transfer has failed, or "".
 func adviceForStatus(t *pb.Transfer) string {
 	status := t.GetError().GetWebErrorStatus()
-	sends := place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && !strings.HasPrefix(t.GetError().GetMessage(), "source: ")
+	sends := place.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && !errcode.IsAboutSource(t.GetError().GetMessage())
 	switch {
 	case status == "UNAUTHORIZED":
 		return fmt.Sprintf("The server requires a valid login: pass %suser USER:PASSWORD, or a token with %[1]sheader.", flagPrefix(t, t.GetError().GetMessage()))

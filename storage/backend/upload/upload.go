@@ -162,7 +162,7 @@ func ContentError(err error) *errcode.Error {
 	}
 	return &errcode.Error{
 		Code:    errcode.StoreUnavailable,
-		Op:      errcode.OpReadSource,
+		Reason:  errcode.AtSource,
 		Message: "the content cannot be read",
 		Err:     err,
 	}
@@ -186,7 +186,7 @@ func Crashed(err error) *Failure {
 // SendError marks e as an error that occurred while sending. If e has no subject, SendError sets
 // the subject to the host of u. The argument u may be nil.
 func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
-	e.Op = "send"
+	e.Attribute("send")
 	if u != nil && e.Subject == "" {
 		e.Subject = u.Host
 	}

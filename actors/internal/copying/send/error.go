@@ -14,7 +14,7 @@ func asError(err error) *errcode.Error {
 	}
 	return &errcode.Error{
 		Code:    errcode.StoreUnavailable,
-		Op:      errcode.OpReadSource,
+		Reason:  errcode.AtSource,
 		Message: "the source cannot be read",
 		Err:     err,
 	}

@@ -41,7 +41,7 @@ func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCl
 	if p.Store == nil {
 		return nil, &errcode.Error{
 			Code:    errcode.StoreInvalid,
-			Op:      errcode.OpReadSource,
+			Reason:  errcode.AtSource,
 			Message: "this node has no store for " + p.What,
 		}
 	}
@@ -95,7 +95,7 @@ func (p *Pinned) changed() *errcode.Error {
 }
 
 func (p *Pinned) markLost(why string) *errcode.Error {
-	e := &errcode.Error{Code: errcode.SourceChanged, Op: errcode.OpReadSource, Message: p.What + " " + why}
+	e := &errcode.Error{Code: errcode.SourceChanged, Reason: errcode.AtSource, Message: p.What + " " + why}
 	p.lost.Store(e)
 	return e
 }

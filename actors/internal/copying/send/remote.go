@@ -37,8 +37,8 @@ type Remote struct {
 // destination.
 func SourceError(err error) *errcode.Error {
 	e := *backend.AsError(err)
-	e.Op = errcode.OpReadSource
-	e.Message = "source: " + e.Message
+	e.Reason = errcode.AtSource
+	e.Message = errcode.AboutSource(e.Message)
 	return &e
 }
 

@@ -17,6 +17,7 @@ func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
 	}
 	e := &errcode.Error{
 		Code:    err.Code,
+		Reason:  err.Reason,
 		Op:      err.Op,
 		Subject: err.Subject,
 		Message: "the state store is unavailable, so the nodes have suspended their work",

@@ -1,0 +1,28 @@
+package errcode
+
+// Reason tells apart errors of one code that godwit itself handles differently. Most errors have none. A reason
+// takes the place of the operation in logs and records; see [Error.Operation].
+type Reason string
+
+// The reasons. Records of every release have these values.
+const (
+	// AtSource is the reason of an error that an upload has met at its source.
+	AtSource Reason = "read source"
+	// PathTaken means that a store has a folder where a file should be, or the reverse.
+	PathTaken Reason = "take path"
+	// InTheWay means that a sync cannot write a file while another name exists at the destination.
+	InTheWay Reason = "make room"
+	// Misnamed means that one place of a sync cannot have the name of a file.
+	Misnamed Reason = "name"
+)
+
+// The reasons for which a record was set aside. [Error.Noun] says what the record describes.
+const (
+	// RecordUnserved means that the state store serves other records, but not this one.
+	RecordUnserved Reason = "record unserved"
+	// RecordUnreadable covers all other causes, such as damage or a missing key.
+	RecordUnreadable Reason = "record unreadable"
+)
+
+// ConcernsRecord reports whether a record was set aside for this reason.
+func (r Reason) ConcernsRecord() bool { return r == RecordUnserved || r == RecordUnreadable }
