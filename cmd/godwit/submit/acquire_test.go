@@ -111,17 +111,22 @@ func TestAcquire(t *testing.T) {
 }
 
 func TestQueuedDownloadKeepsItsSource(t *testing.T) {
+	const other = "https://a.test/2/f"
+	byUser := []pb.Transfer_PauseReason{pb.Transfer_APPLICATION}
 	for name, c := range map[string]struct {
+		last     *pb.Transfer
 		source   string
-		failure  *pb.Error
 		wantCode string
 	}{
-		"another file":     {source: "https://a.test/2/f", wantCode: "dest.busy"},
-		"a renewed URL":    {source: "https://a.test/1/f?signature=2"},
-		"a corrected host": {source: "https://b.test/1/f", failure: &pb.Error{Code: "net.connect"}},
+		"queued":                {&pb.Transfer{Status: pb.Transfer_QUEUED}, other, "dest.busy"},
+		"queued, renewed URL":   {&pb.Transfer{Status: pb.Transfer_QUEUED}, "https://a.test/1/f?signature=2", ""},
+		"queued after an error": {&pb.Transfer{Status: pb.Transfer_QUEUED, Error: &pb.Error{Code: "net.connect"}}, other, ""},
+		"scheduled":             {&pb.Transfer{Status: pb.Transfer_PAUSED, WaitReason: "starts later"}, other, "dest.busy"},
+		"scheduled and paused":  {&pb.Transfer{Status: pb.Transfer_PAUSED, WaitReason: "starts later", PauseReasons: byUser}, other, ""},
 	} {
-		queued := &pb.Transfer{Id: "u", Status: pb.Transfer_QUEUED, Error: c.failure, Source: &pb.Endpoint{Url: "https://a.test/1/f?signature=1"}}
-		_, handler := godwitv1connect.NewTransferServiceHandler(&apitest.Transfers{ByID: map[string]*pb.Transfer{"u": queued}})
+		c.last.Id = "u"
+		c.last.Source = &pb.Endpoint{Url: "https://a.test/1/f?signature=1"}
+		_, handler := godwitv1connect.NewTransferServiceHandler(&apitest.Transfers{ByID: map[string]*pb.Transfer{"u": c.last}})
 		server := httptest.NewServer(handler)
 		cl, err := client.New(client.Config{Servers: []string{server.URL}})
 		if err != nil {
@@ -131,7 +136,7 @@ func TestQueuedDownloadKeepsItsSource(t *testing.T) {
 		_, err = q.acquire(t.Context(), &pb.Transfer{Id: "t", Source: &pb.Endpoint{Url: c.source}})
 		server.Close()
 		if codeOf(err) != c.wantCode {
-			t.Errorf("a download of %s to the same destination got %v, want code %q", name, err, c.wantCode)
+			t.Errorf("%s: a download of %s to the same destination got %v, want code %q", name, c.source, err, c.wantCode)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -119,9 +120,12 @@ func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (ac
 
 // continueLast resumes an unfinished download to the same destination.
 func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
-	shown := cli.ShownPlace(last.GetDestination().GetUrl())
 	if awaitsOtherSource(last, want) {
-		return acquired{}, errBusy(last, "waits to write another source to "+shown, nil)
+		return acquired{}, &cli.Error{
+			Code:    string(errcode.DestBusy),
+			Advice:  "Choose another destination, or cancel that transfer: godwit transfer cancel " + cli.Quote(last.GetId()),
+			Message: fmt.Sprintf("transfer %s waits to write another source to %s", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
+		}
 	}
 	if want.GetContinueFrom() == nil {
 		want.ContinueFrom = last.GetContinueFrom()
@@ -137,7 +141,12 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	t, err := q.whileBusy(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
 	if client.CodeOf(err) == string(errcode.State) {
 		q.settle(ctx, last)
-		return acquired{}, errBusy(last, "writes to "+shown+" now, with other options", err)
+		return acquired{}, &cli.Error{
+			Code:    string(errcode.DestBusy),
+			Err:     err,
+			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", cli.Quote(last.GetId())),
+			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), cli.ShownPlace(last.GetDestination().GetUrl())),
+		}
 	}
 	if err != nil {
 		return acquired{}, err
@@ -147,22 +156,14 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	return found, err
 }
 
-// awaitsOtherSource reports whether a download of another file only waits for its turn. If it took the source of
-// want, its own command would report success for a file that has never arrived. See TestQueuedDownloadKeepsItsSource.
+// awaitsOtherSource reports whether a download of another file only waits for its turn or its time. If it took
+// the source of want, its own command would report success for a file that has never arrived.
+// See TestQueuedDownloadKeepsItsSource.
 func awaitsOtherSource(last, want *pb.Transfer) bool {
-	waits := last.GetStatus() == pb.Transfer_QUEUED && last.GetError() == nil && !session.Unattended(last)
+	waits := last.GetStatus() == pb.Transfer_QUEUED || last.GetWaitReason() != ""
+	stopped := last.GetError() != nil || session.Unattended(last) || slices.Contains(last.GetPauseReasons(), pb.Transfer_APPLICATION)
 	sameURL := place.RedactURL(last.GetSource().GetUrl()) == place.RedactURL(want.GetSource().GetUrl())
-	return waits && !sameURL && numberInSeries(last.GetId(), want.GetId()) == 0
-}
-
-// errBusy returns the error for a destination that belongs to the download t.
-func errBusy(t *pb.Transfer, does string, cause error) error {
-	return &cli.Error{
-		Code:    string(errcode.DestBusy),
-		Err:     cause,
-		Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", cli.Quote(t.GetId())),
-		Message: "transfer " + t.GetId() + " " + does,
-	}
+	return waits && !stopped && !sameURL && numberInSeries(last.GetId(), want.GetId()) == 0
 }
 
 // settle lets a running download come to rest if it is about to end, or if no command has asked it to run. A download
