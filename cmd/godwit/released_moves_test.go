@@ -56,13 +56,22 @@ func (r *released) finishMove() {
 	}
 }
 
-// writeInbox returns when an inbox has removed some of its sources, and has renamed another for its removal.
-func (r *released) writeInbox(server string) {
-	r.writeFiles(partnerFolder+"/inbox", movedNames...)
+// createInbox returns when an inbox has found its source empty.
+func (r *released) createInbox(server string) {
+	if err := os.MkdirAll(r.path(partnerFolder+"/inbox"), 0o755); err != nil {
+		r.Fatal(err)
+	}
 	r.writeFile("hook.secret", releasedSecret)
 	r.must("remote", "create", "partner", partnerURL("inbox/"), "--server", server)
 	r.must("sync", "create", "inbox", "partner:", here+"files/in", "--remove-source", "--every", "1h",
 		"--webhook", "http://"+releasedAddr+"/arrivals", "--webhook-secret-file", "hook.secret", "--server", server)
+	r.must("sync", "watch", "inbox", "--server", server)
+}
+
+// fillInbox returns when the inbox has removed some of its sources, and has renamed another for its removal.
+func (r *released) fillInbox(server string) {
+	r.writeFiles(partnerFolder+"/inbox", movedNames...)
+	r.must("sync", "run", "inbox", "--detach", "--server", server)
 	<-r.server.partner.stalled
 	r.awaitFiles(false, partnerFolder+"/inbox/a", partnerFolder+"/inbox/folder/b")
 }

@@ -67,6 +67,9 @@ func TestReleasedState(t *testing.T) {
 			defer stop(syscall.SIGTERM)
 			r.finishInbox(address)
 		}
+		if r.has("format10") {
+			r.finishFormat10()
+		}
 		r.server.mu.Lock()
 		defer r.server.mu.Unlock()
 		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -191,8 +194,10 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeTeams()
 	r.stopMove(syscall.SIGINT)
 	r.writeStores()
+	r.writeFormat10()
 	address, stop := r.startNode("--data-dir", "inbox")
-	r.writeInbox(address)
+	r.createInbox(address)
+	r.fillInbox(address)
 	stop(syscall.SIGKILL)
 	r.pack("testdata/released/new.tar.gz")
 }

@@ -68,6 +68,8 @@ type releasedServer struct {
 
 	releasedStores
 	partner releasedPartner
+	// events has the types of the deliveries to /events.
+	events chan webhook.EventType
 
 	mu     sync.Mutex // guards what follows
 	served map[string]int
@@ -94,6 +96,7 @@ func startReleasedServer(t *testing.T, state string, half bool) *releasedServer 
 		t.Fatal(err)
 	}
 	f := &releasedServer{half: half, served: map[string]int{}, again: map[string]int{}, uploads: map[string][]byte{}}
+	f.events = make(chan webhook.EventType, 100)
 	if !half {
 		f.uploads["one"] = releasedFile("source")[:releasedFileSize/2] // as the state says
 	}
@@ -106,6 +109,7 @@ func startReleasedServer(t *testing.T, state string, half bool) *releasedServer 
 	mux.HandleFunc("PATCH /tus/{id}", f.tusAppend)
 	mux.HandleFunc("PUT /form", f.form)
 	mux.HandleFunc("POST /hook", f.hook)
+	mux.HandleFunc("POST /events", f.event)
 	mux.Handle("/dav/", &webdav.Handler{Prefix: "/dav", FileSystem: webdav.Dir(filepath.Join(state, davFolder)), LockSystem: webdav.NewMemLS()})
 	f.releasedStores = serveReleasedStores(mux, filepath.Join(state, googleKeyFile))
 	f.partner = serveReleasedPartner(mux, filepath.Join(state, partnerFolder), half)
