@@ -95,7 +95,10 @@ func fill(t *testing.T, v reflect.Value, n *int64) {
 		fill(t, v.Elem(), n)
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if v.Type().Field(i).Name != "Seen" { // the time of an observation is not stored
+			switch v.Type().Field(i).Name {
+			case "Seen": // the time of an observation is not stored
+			case "Reason", "Noun": // they are stored in place of the operation of an error
+			default:
 				fill(t, v.Field(i), n)
 			}
 		}
@@ -120,7 +123,11 @@ func fill(t *testing.T, v reflect.Value, n *int64) {
 
 func TestNoFieldIsLost(t *testing.T) {
 	var n int64
-	entries := []syncs.Entry{{Path: "a"}, {}, {Path: "z", Source: &content.Version{ModTime: time.Unix(0, 0).UTC()}}}
+	entries := []syncs.Entry{
+		{Path: "a", Err: &errcode.Error{Code: errcode.PathInvalid, Reason: errcode.Misnamed}},
+		{},
+		{Path: "z", Source: &content.Version{ModTime: time.Unix(0, 0).UTC()}},
+	}
 	fill(t, reflect.ValueOf(&entries[1]).Elem(), &n)
 	s, _ := inMemory()
 	if got := must(s.Get(t.Context(), must(s.Put(t.Context(), 1, entries)))); !reflect.DeepEqual(got, entries) {
