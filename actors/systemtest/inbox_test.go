@@ -246,6 +246,29 @@ func TestOutboxSendsACollectedFileOnce(t *testing.T) {
 	})
 }
 
+func TestOutboxSendsOnceWhatIsCollectedAtOnce(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a", "b")
+		in.spec.Outbox = true
+		var collected []string
+		in.afterCall = func() {
+			for name, f := range in.to.nodes {
+				if f != nil && !isProbe(name) {
+					collected = append(collected, name)
+					in.to.unlink(name)
+				}
+			}
+		}
+		in.start()
+		in.want(in.request(), syncs.StatusSucceeded, "", "a b")
+		in.change(func() {
+			if len(collected) != 2 {
+				in.Errorf("the recipient has collected %q; want each of two files once", collected)
+			}
+		})
+	})
+}
+
 func TestCanceledRunNamesOnlyCopiesThatExist(t *testing.T) {
 	inInbox(t, func(in *inbox) {
 		in.put("a", "b", "large")

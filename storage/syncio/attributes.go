@@ -46,14 +46,15 @@ func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Ve
 	}
 	// Some file systems have no modes, and only the owner of a file may change its mode or time.
 	if mode != v.Mode {
-		if err := x.Local.Chmod(ctx, x.At(e.Path), fs.FileMode(mode)); err != nil && a.rules.Perms {
+		err := x.Local.Chmod(ctx, x.At(e.Path), fs.FileMode(mode))
+		if err != nil && a.rules.Perms && !filetree.IsMissing(err) {
 			return v, err
 		}
 	}
 	if setTime {
 		_ = x.Local.Chtimes(ctx, x.At(e.Path), modified)
 	}
-	return x.written(ctx, e.Path)
+	return a.written(ctx, e.Path, v.Size)
 }
 
 // keepTimeOnServer is keep for a file on a server. If the server cannot set the time, the
@@ -88,7 +89,7 @@ func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *syncs.Entry, 
 	case etag != "":
 		return x.Version(backend.Info{Size: v.Size, ETag: etag}), nil
 	}
-	now, err := x.written(ctx, e.Path)
+	now, err := a.written(ctx, e.Path, v.Size)
 	if err != nil || now.Size != v.Size {
 		return v, err
 	}

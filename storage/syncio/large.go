@@ -109,7 +109,7 @@ func (c *copier) copied(ctx context.Context, e *syncs.Entry, stored backend.Info
 	if stored.ETag != "" && c.rules.DestinationScheme.HasBuckets() {
 		return c.destination.Version(stored), nil
 	}
-	return c.destination.written(ctx, e.Path)
+	return c.written(ctx, e.Path, stored.Size)
 }
 
 // FinishExisting is like [Syncer.Finish], for a new file whose name already existed. The entry

@@ -36,6 +36,8 @@ func (r *sourceRemover) proveArrival(ctx context.Context, e *syncs.Entry, pendin
 		pending.Destination = nil
 	case err == nil, filetree.IsRefused(err):
 		return nil
+	case r.rules.Outbox: // the next attempt would not find a copy that is collected meanwhile, and send it again
+		return nil
 	}
 	*e = pending
 	e.Unrecorded = true

@@ -100,7 +100,7 @@ func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Di
 	doubtful := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
 	switch {
 	case info.ETag == "":
-		written, err := x.written(ctx, e.Path)
+		written, err := c.written(ctx, e.Path, read.Version.Size)
 		if err != nil {
 			return err
 		}
@@ -152,14 +152,17 @@ func (x *side) isTruncated(written content.Version, sent int64) bool {
 	return x.Scheme.ServesFiles() && !x.inPlace && hasSize && written.Size < sent
 }
 
-// written returns the version of a file that was just written.
-func (x *side) written(ctx context.Context, path string) (content.Version, error) {
-	v, err := x.Stat(ctx, path)
+// written returns the version of a file of this size, whose write the destination has just confirmed. The recipient of
+// an outbox may have collected the file already, and an error would make the next attempt deliver it again.
+func (p *pair) written(ctx context.Context, path string, size int64) (content.Version, error) {
+	v, err := p.destination.Stat(ctx, path)
 	switch {
+	case v != nil:
+		return *v, nil
+	case p.rules.Outbox:
+		return content.Version{Size: size}, nil
 	case err != nil:
 		return content.Version{}, err
-	case v == nil:
-		return content.Version{}, upload.Vanished()
 	}
-	return *v, nil
+	return content.Version{}, upload.Vanished()
 }

@@ -36,7 +36,8 @@ const (
 )
 
 // removalTerms says whether a source may be removed, and what the run has to find out first. With --outbox, no
-// state needs the copy to be there; a copy that is there is still proven.
+// state needs the copy to be there: a write that the destination has confirmed is enough. A copy that is there is
+// still proven.
 var removalTerms = [...]struct{ allowed, needsProof, needsCopy bool }{
 	sourceWaiting:   {},
 	sourceCopied:    {allowed: true, needsProof: true, needsCopy: true},
