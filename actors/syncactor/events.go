@@ -80,6 +80,9 @@ func (w *worker) findEventEnd(ctx context.Context, c *syncs.FindEventEnd) (syncs
 // checkEvents finds the first task that has not ended, or that has failed to deliver files. A task that
 // cannot be reached has not ended, and a task that cannot be read is never delivered.
 func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.EventsChecked {
+	if c.TryAgain != "" {
+		_ = groups.TryTaskAgain(ctx, w.cfg.Cluster, c.TryAgain) // the task still follows its plan
+	}
 	for _, series := range c.Events {
 		for part := series.Part; ; part++ {
 			id := syncs.EventID(series.First, part)
@@ -90,8 +93,11 @@ func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.Ev
 			if err != nil && record.IsUnreadable(backend.AsError(err)) {
 				continue
 			}
-			if !state.Phase.Ended() {
+			if state.Phase == task.PhasePending {
 				return syncs.EventsChecked{Open: id, NextAttempt: state.NotBefore}
+			}
+			if !state.Phase.Ended() {
+				return syncs.EventsChecked{Open: id}
 			}
 			canceled := state.Err != nil && state.Err.Code == errcode.TaskCanceled
 			if state.Phase == task.PhaseDeadLetter && !canceled && series.NamesFiles {

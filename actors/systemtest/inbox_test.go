@@ -315,6 +315,48 @@ func TestCommandDoesNotWaitLongForAnOpenEvent(t *testing.T) {
 	})
 }
 
+func TestInboxResumesWithTheFirstRunAfterAnOutage(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		onDemand bool
+		outage   time.Duration
+	}{
+		{"service", false, 40 * time.Minute},
+		{"command", true, 40 * time.Minute},
+		{"service after the last attempt", false, 90 * time.Hour},
+		{"command after the last attempt", true, 90 * time.Hour},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inInbox(t, func(in *inbox) {
+				in.put("a")
+				in.status = http.StatusServiceUnavailable
+				in.onDemand = c.onDemand
+				in.start()
+				in.request()
+				in.after(c.outage)
+				in.put("b")
+				in.request()
+				in.change(func() { in.status = http.StatusOK })
+				in.want(in.request(), syncs.StatusSucceeded, "", "a b")
+			})
+		})
+	}
+}
+
+func TestWaitingRunResumesAMinuteAfterAnOutage(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.put("a")
+		in.status = http.StatusServiceUnavailable
+		in.start()
+		in.request()
+		in.put("b")
+		in.request()
+		in.want(in.after(40*time.Minute), syncs.StatusRunning, "b", "")
+		in.change(func() { in.status = http.StatusOK })
+		in.want(in.after(80*time.Second), syncs.StatusSucceeded, "", "a b")
+	})
+}
+
 func TestEventOfAFailedRunDoesNotOvertakeAnOpenEvent(t *testing.T) {
 	inInbox(t, func(in *inbox) {
 		in.put("a")
@@ -323,10 +365,10 @@ func TestEventOfAFailedRunDoesNotOvertakeAnOpenEvent(t *testing.T) {
 		in.onDemand = true
 		in.start()
 		in.request()
-		in.change(func() { in.status = http.StatusOK })
 		if failed := in.request(); failed.Status != syncs.StatusFailed || failed.TaskID != "" {
 			in.Errorf("the run is %s and has the event %q", failed.Status, failed.TaskID)
 		}
+		in.change(func() { in.status = http.StatusOK })
 		in.want(in.after(10*time.Minute), syncs.StatusFailed, "", "a")
 		in.change(func() {
 			if len(in.taken) != 1 {

@@ -109,6 +109,8 @@ func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *act
 		l.Answer(to, l.show)
 	case message.OpRedeliver:
 		return l.answerAfter(to, task.Redeliver{})
+	case message.OpTryAgain:
+		return l.answerAfter(to, task.TryAgain{})
 	case message.OpCancel:
 		return l.answerAfter(to, task.Cancel{})
 	case message.OpChange:

@@ -51,8 +51,8 @@ type activity struct {
 	dispatcher *dispatcher
 	// next is the step that begins at due.
 	next Step
-	// awaitedSince is when the activity began to wait for an event; zero while it does not wait.
-	awaitedSince time.Time
+	// awaited is zero while the activity waits for no event.
+	awaited eventWait
 	// eventEnd is the path after which the dispatcher stops for an early event; "" for none.
 	eventEnd string
 	// status and reason are the outcome of the run while its folders are finished.

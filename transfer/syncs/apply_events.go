@@ -19,6 +19,8 @@ const (
 	maxEventPoll = 5 * time.Second
 	// maxCommandWait is how long the node of a command waits for the next attempt of an event.
 	maxCommandWait = time.Minute
+	// eventRetry is how long a waiting run lets a failed event rest before it asks for another attempt.
+	eventRetry = time.Minute
 	// maxOpenEvents bounds [State.OpenEvents]. Only runs that end while they wait make the list grow.
 	maxOpenEvents = 100
 )
@@ -41,6 +43,16 @@ type EarlyEvents struct {
 	After string
 	// Through is the last path of the next event while that event is being created, and otherwise "".
 	Through string
+}
+
+// eventWait is the wait of a run for its open events.
+type eventWait struct {
+	since time.Time
+	// tried is the event of which the run has last seen or requested an attempt, at the time triedAt.
+	tried   string
+	triedAt time.Time
+	// tryAgain is [CheckEvents.TryAgain] for the next look.
+	tryAgain string
 }
 
 // AssumeEventsOpen counts the events of all known runs as open. It is for a record that does not list them.
@@ -82,7 +94,7 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 	if r.Open == "" {
 		m.OpenEvents = nil
 		run.Reason = ""
-		a.awaitedSince = time.Time{}
+		a.awaited = eventWait{}
 		m.startStep(run.Step)
 		return
 	}
@@ -92,19 +104,31 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 		giveUp = "rm"
 	}
 	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or give it up with 'godwit task %[2]s %[1]s'", id, giveUp)
-	if r.Failed || (m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait) {
+	// The receiver may be back hours before the next attempt is due, so no run gives up without one.
+	wait := &a.awaited
+	untried := r.Open != wait.tried
+	if !untried && (r.Failed || (m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait)) {
 		m.fail(errcode.Errorf(errcode.NotRemoved, "no more files are moved until the previous event is delivered; %s", advice))
 		return
 	}
 	run.Reason = "waiting until the previous event is delivered: task " + id
-	if !r.NextAttempt.IsZero() {
+	resting := r.Failed || !r.NextAttempt.IsZero()
+	if resting {
 		run.Reason = "waiting for the previous event, whose delivery has failed; " + advice
 	}
-	if a.awaitedSince.IsZero() {
-		a.awaitedSince = m.Now
+	wait.tryAgain = ""
+	if resting && (untried || m.Now.Sub(wait.triedAt) >= eventRetry) {
+		wait.tryAgain = r.Open
+	}
+	if !resting || wait.tryAgain != "" {
+		wait.tried = r.Open
+		wait.triedAt = m.Now
+	}
+	if wait.since.IsZero() {
+		wait.since = m.Now
 	}
 	a.next = run.Step
-	a.due = m.Now.Add(min(minEventPoll+m.Now.Sub(a.awaitedSince)/8, maxEventPoll))
+	a.due = m.Now.Add(min(minEventPoll+m.Now.Sub(wait.since)/8, maxEventPoll))
 }
 
 // mayNeedSeveralEvents reports whether the step may have to stop after some pages for an early event.

@@ -218,6 +218,9 @@ func (m *machine) preview(spec *Spec, sealed []byte, change *SourceChange, scope
 func (m *machine) requestRun() {
 	m.queue(m.Spec.DryRun, Scope{Requested: true})
 	m.resume()
+	if m.activity != nil {
+		m.activity.awaited.tried = "" // the new run queues behind one that may be waiting for its receiver
+	}
 }
 
 func (m *machine) queue(dry bool, scope Scope) {

@@ -110,7 +110,7 @@ func (m *machine) startStep(step Step) {
 	m.activity.began = m.Now
 	switch {
 	case m.mustAwaitEvents():
-		m.call(CheckEvents{m.OpenEvents})
+		m.call(CheckEvents{m.OpenEvents, m.activity.awaited.tryAgain})
 	case m.activity.pinned:
 		m.call(CheckMounts{m.pass(), m.activity.index})
 	default:

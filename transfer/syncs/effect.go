@@ -126,8 +126,12 @@ type (
 		// Done has the results of the run, which show the folders that a move has emptied.
 		Done Table
 	}
-	// CheckEvents finds an event that is still open. Answered by EventsChecked.
-	CheckEvents struct{ Events []EventSeries }
+	// CheckEvents finds an event that is still open. It first asks for an extra attempt at the event TryAgain, unless
+	// that is "". Answered by EventsChecked.
+	CheckEvents struct {
+		Events   []EventSeries
+		TryAgain string
+	}
 	// FindEventEnd applies [EventEnd] to the pages of a run after a path. Answered by EventEndFound.
 	FindEventEnd struct {
 		Run   int64

@@ -38,6 +38,8 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 		m.onInterrupted(ev)
 	case Redeliver:
 		m.onRedeliver()
+	case TryAgain:
+		m.onTryAgain()
 	case Update:
 		refused = m.onUpdate(ev.Spec)
 	case Cancel:
@@ -92,9 +94,14 @@ func (m *machine) onDue() {
 	}
 }
 
+// begin starts the next attempt of the plan.
 func (m *machine) begin() {
-	m.Phase = PhaseRunning
 	m.NotBefore = time.Time{}
+	m.attempt()
+}
+
+func (m *machine) attempt() {
+	m.Phase = PhaseRunning
 	m.Attempts++
 	m.Planned++
 	if m.Spec.Kind.recordsStart() {
@@ -130,19 +137,33 @@ func (m *machine) addSubmitted(ids []string) {
 // failed ends the current attempt and schedules the next one, if any.
 func (m *machine) failed(a Attempt) {
 	m.recordOutcome(a)
+	if m.isExtra() {
+		m.Planned--
+	}
 	if m.Planned >= m.Spec.Kind.maxAttempts() || isPermanent(m.Spec.Kind, a.Err) {
 		m.end(PhaseDeadLetter, a.Err)
 		return
 	}
 	m.Phase = PhasePending
 	m.Err = a.Err
-	m.NotBefore = m.c.Now.Add(backoff(m.Planned, a.Err.RetryAfter, m.c.Random))
+	m.NotBefore = m.c.Now.Add(m.delayAfter(a.Err))
 	if m.expired(m.NotBefore) {
 		m.end(PhaseDeadLetter, a.Err)
 		return
 	}
 	m.persist()
 	m.do(Wait{Until: m.NotBefore})
+}
+
+// isExtra reports whether the current attempt is no part of the plan, whose next time it has kept.
+func (m *machine) isExtra() bool { return !m.NotBefore.IsZero() }
+
+// delayAfter returns the wait after the current attempt has failed.
+func (m *machine) delayAfter(err *errcode.Error) time.Duration {
+	if m.isExtra() {
+		return max(m.NotBefore.Sub(m.c.Now), min(err.RetryAfter, maxRetryAfter))
+	}
+	return backoff(m.Planned, err.RetryAfter, m.c.Random)
 }
 
 // onInterrupted handles an attempt that was stopped by its node. The receiver is not at fault, so
@@ -176,6 +197,30 @@ func (m *machine) onRedeliver() {
 		m.Spec.Expires = time.Time{} // the user wants it delivered in any case
 		m.restartPlan()
 	}
+}
+
+// onTryAgain starts an extra attempt. If that counted, a few runs of an inbox would use up the plan in minutes.
+func (m *machine) onTryAgain() {
+	switch {
+	case !m.mayTryAgain():
+	case m.Phase == PhasePending:
+		m.attempt()
+	case m.Phase == PhaseDeadLetter: // the last attempt of the plan is repeated
+		m.Planned = m.Spec.Kind.maxAttempts() - 1
+		m.Finished = time.Time{}
+		m.begin()
+	}
+}
+
+// mayTryAgain reports whether the last attempt has failed in a way that allows an extra one.
+func (m *machine) mayTryAgain() bool {
+	if m.Err == nil || len(m.History) == 0 || m.Err.Code == errcode.TaskCanceled || isPermanent(m.Spec.Kind, m.Err) {
+		return false
+	}
+	last := m.History[len(m.History)-1]
+	mayCrashNode := m.Spec.Kind == Exec && !last.HasExit
+	askedToWait := m.Err.RetryAfter > 0 && m.c.Now.Sub(last.End) < min(m.Err.RetryAfter, maxRetryAfter)
+	return !mayCrashNode && !askedToWait
 }
 
 // restartPlan starts a new plan, that is, a new series of attempts.

@@ -38,8 +38,11 @@ func (w *simulation) apply(ev Event) {
 	}
 	w.state = state
 	_, redelivers := ev.(Redeliver)
-	if _, updates := ev.(Update); updates {
+	switch ev.(type) {
+	case Update:
 		redelivers = true
+	case TryAgain:
+		redelivers = before.Phase == PhaseDeadLetter
 	}
 	if before.Phase.Ended() && !redelivers && (state.Phase != before.Phase || len(state.History) != len(before.History)) {
 		w.t.Fatalf("%s was left by %T", before.Phase, ev)
@@ -113,6 +116,9 @@ func (w *simulation) attempt() Attempt {
 	a := Attempt{Start: w.now, End: w.now, Node: "n", Output: strings.Repeat(rapid.SampledFrom([]string{"x", "é\x00", "\xff"}).Draw(w.t, "output"), 3000)}
 	switch rapid.IntRange(0, 5).Draw(w.t, "outcome") {
 	case 0:
+	case 2:
+		a.Err = &errcode.Error{Code: errcode.ExecFailed}
+		a.HasExit = true
 	case 1:
 		a.Err = &errcode.Error{Code: rapid.SampledFrom([]errcode.Code{errcode.WebhookGone, errcode.PathDenied}).Draw(w.t, "code")}
 	default:
@@ -122,7 +128,7 @@ func (w *simulation) attempt() Attempt {
 }
 
 func (w *simulation) step() {
-	switch rapid.IntRange(0, 11).Draw(w.t, "what") {
+	switch rapid.IntRange(0, 12).Draw(w.t, "what") {
 	case 0: // the node dies
 		w.state = copyState(w.record)
 		w.interrupted = false
@@ -154,6 +160,10 @@ func (w *simulation) step() {
 			w.plans++
 			w.apply(Cancel{})
 		}
+	case 12:
+		attempts := w.state.Attempts
+		w.apply(TryAgain{})
+		w.inPlan -= w.state.Attempts - attempts // an extra attempt is no part of the plan
 	case 3:
 		w.apply(Delivered{Number: w.state.Attempts - 1, Attempt: w.attempt()})
 	case 4:

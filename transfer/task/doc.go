@@ -14,7 +14,7 @@
 //	   ▲                                   │           │
 //	   └──────── Redeliver, Update ────────┴───────────┘
 //
-// Cancel leads from PENDING and RUNNING to DEAD_LETTER.
+// Cancel leads from PENDING and RUNNING to DEAD_LETTER, and TryAgain from PENDING and DEAD_LETTER to RUNNING.
 //
 // A plan is ten attempts in 75.5 hours, or five for a command. Almost all errors are retried, even
 // those that are permanent for a transfer, because certificates, names and receivers tend to be
@@ -28,7 +28,7 @@
 //     crashes its node. Other attempts are recorded only with their outcome, so after a crash a
 //     request may be repeated, under the same id. A task therefore writes its record at most four
 //     times, plus once for each attempt.
-//   - SUCCEEDED and DEAD_LETTER are final, except for Redeliver and Update. The transfer or group
-//     that triggered the task gets a report when the task ends, and when an ended task is loaded.
+//   - SUCCEEDED and DEAD_LETTER are final, except for Redeliver, TryAgain and Update. The transfer or
+//     group that triggered the task gets a report when the task ends, and when an ended task is loaded.
 //   - No error of this package holds a URL's query, a secret or a body.
 package task

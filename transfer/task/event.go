@@ -26,6 +26,9 @@ type (
 	}
 	// Redeliver delivers an ended task again, or a pending task immediately.
 	Redeliver struct{}
+	// TryAgain makes an extra attempt at a task that has failed, because other work waits for it. The plan stays
+	// as it is.
+	TryAgain struct{}
 	// Update changes how the webhook is called. Fields that are set replace those of the task.
 	Update struct{ Spec Spec }
 	// Cancel abandons the task.
@@ -37,6 +40,7 @@ func (Due) event()         {}
 func (Delivered) event()   {}
 func (Interrupted) event() {}
 func (Redeliver) event()   {}
+func (TryAgain) event()    {}
 func (Update) event()      {}
 func (Cancel) event()      {}
 

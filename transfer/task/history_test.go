@@ -133,6 +133,7 @@ func (h *history) event(name string, args []string) {
 		h.apply(ev)
 	case "fail":
 		a.Err = &errcode.Error{Code: errcode.Code(args[0])}
+		a.HasExit = slices.Contains(args, "exited")
 		if d := h.named(args, "retry-after"); d != "" {
 			a.Err.RetryAfter = h.duration(d)
 		}
@@ -145,6 +146,8 @@ func (h *history) event(name string, args []string) {
 		h.apply(Interrupted{Number: number, Attempt: a})
 	case "redeliver":
 		h.apply(Redeliver{})
+	case "try-again":
+		h.apply(TryAgain{})
 	case "update":
 		h.apply(Update{Spec{URL: args[0]}})
 	case "cancel":

@@ -98,7 +98,7 @@ type State struct {
 	Attempts, Planned int
 	// History has the last attempts, oldest first.
 	History []Attempt
-	// NotBefore is when a pending task is tried again.
+	// NotBefore is when a pending task is tried again. A running task has it only during a [TryAgain].
 	NotBefore                  time.Time
 	Created, Updated, Finished time.Time
 	// Err is the error of the last attempt, or why the task was abandoned.

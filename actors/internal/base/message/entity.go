@@ -42,6 +42,7 @@ const (
 	OpRetrySource = "retry-source"
 	OpChange      = "change"
 	OpRedeliver   = "redeliver"
+	OpTryAgain    = "try-again"
 	OpCancel      = "cancel"
 	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a run of
 	// a sync. OpApprove starts the deletions that a run has held back.

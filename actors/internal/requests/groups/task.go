@@ -32,6 +32,12 @@ func ReadTask(ctx context.Context, through entity.Requester, id string) (task.St
 	return DecodeTask(&res).State, nil
 }
 
+// TryTaskAgain asks for an extra attempt; see [task.TryAgain].
+func TryTaskAgain(ctx context.Context, through entity.Requester, id string) error {
+	at := record.Address{Kind: record.KindTask, ID: id}
+	return entity.Ask(ctx, through, at, message.OpTryAgain, &clusterpb.Empty{}, nil)
+}
+
 // RedeliverTask delivers a task again under the same id.
 func (s *Requests) RedeliverTask(ctx context.Context, id string) (Task, error) {
 	return s.askTask(ctx, id, message.OpRedeliver)
