@@ -168,6 +168,9 @@ func (c *moveCase) noteLook(answered bool) {
 			lost.missed = answered && (lost.missed || (name == c.looked && c.destination[name] == ""))
 		}
 	}
+	if text := c.source[c.looked]; text != "" {
+		c.seen[c.looked] = append(c.seen[c.looked], text)
+	}
 	c.looked = ""
 }
 

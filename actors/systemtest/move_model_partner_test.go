@@ -30,6 +30,7 @@ func (c *moveCase) partnerActs() {
 		c.tell("the partner renames %s to %s", name, other)
 		c.from.rename(name, other)
 		old.names++
+		c.allowForLookalike(name, all[name])
 		for _, a := range c.arrivals {
 			if a.text == all[name] && a.name == arrivalDir+strings.TrimPrefix(other, inboxDir) {
 				a.resent++
@@ -77,16 +78,21 @@ func (c *moveCase) writeSlowly(name, text string, more int, kept time.Time) {
 	c.versions[text].partial = true
 	time.AfterFunc(c.spec.StableFor*time.Duration(pick(c, 10, 50, 95))/100, func() {
 		defer c.takeTurn()()
-		if now := namesOf(c.from.files(), inboxDir, text); len(now) > 0 && !c.ended {
+		switch now := namesOf(c.from.files(), inboxDir, text); {
+		case c.ended:
+		case len(now) > 0:
 			c.writeSlowly(now[0], text+".", more-1, kept)
+		case !c.versions[text].partial: // a rename has taken it
+			c.writers--
 		}
 	})
 }
 
-// consume takes the announced files from the destination.
+// consume takes the announced files from the destination, or all files of an outbox.
 func (c *moveCase) consume() {
-	for _, a := range c.arrivals {
-		if a.event != "" && c.destination[a.name] == a.text {
+	for _, a := range slices.Backward(c.arrivals) {
+		if (a.event != "" || c.spec.Outbox) && c.destination[a.name] == a.text {
+			a.collected = a.event == ""
 			c.tell("the consumer takes %s from %s", a.text, a.name)
 			c.to.unlink(a.name)
 			c.versions[a.text].consumed = true

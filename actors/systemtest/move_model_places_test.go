@@ -344,5 +344,17 @@ func (c folderClient) Rename(ctx context.Context, from, to backend.Location) err
 }
 
 func (c folderClient) MoveTo(ctx context.Context, at backend.Location, other backend.FileSystem, to backend.Location) error {
-	return c.takeAway(ctx, at, true, func() error { return c.FileSystem.MoveTo(ctx, at, other.(folderClient).FileSystem, to) })
+	target := other.(folderClient)
+	return c.takeAway(ctx, at, true, func() error {
+		defer target.folder.changed()
+		return c.FileSystem.MoveTo(ctx, at, target.FileSystem, to)
+	})
+}
+
+func (c folderClient) Replace(ctx context.Context, at backend.Location, other backend.Backend, to backend.Location) error {
+	target := other.(folderClient)
+	return c.takeAway(ctx, at, true, func() error {
+		defer target.folder.changed()
+		return c.FileSystem.(backend.Mover).Replace(ctx, at, target.FileSystem, to)
+	})
 }

@@ -41,6 +41,10 @@ type fileArrival struct {
 	resent int
 	// wiped means that another program has removed the copy, or brought it back. It needs no event.
 	wiped bool
+	// doubtful means that the node may not know of it, and collected that it was taken before any event.
+	doubtful, collected bool
+	// raced means that a rename has taken it in place of the version that the node had just looked at.
+	raced bool
 }
 
 // isProbe reports whether a file is the marker with which the node tells two folders apart.
@@ -70,7 +74,7 @@ func (c *moveCase) checkStep() {
 		switch {
 		case !isCopy:
 		case text != destination[name]:
-			c.checkArrival(name, text)
+			c.checkArrival(name, text, c.noteRename(source, name, text))
 		case name == c.written && c.versions[text] != nil && c.versions[text].announced && c.versions[text].names == 1:
 			c.violate("%s was written again after its event", text)
 		}
@@ -119,13 +123,15 @@ func (c *moveCase) tellChanges(before, after files) {
 	}
 }
 
-func (c *moveCase) checkArrival(name, text string) {
+func (c *moveCase) checkArrival(name, text string, raced bool) {
 	v := c.versions[text]
 	switch {
 	case v == nil:
 		c.violate("the partner has never written %q", text)
 		return
 	case v.damaged:
+	case v.partial && raced:
+		v.partial = false // its writer goes on at the destination
 	case v.partial:
 		c.violate("%s was copied while it was being written", text)
 	case v.copies >= v.names+v.spare:
@@ -135,7 +141,7 @@ func (c *moveCase) checkArrival(name, text string) {
 	}
 	v.copies++
 	delete(v.lostCopies, name)
-	c.arrivals = append(c.arrivals, &fileArrival{name: name, text: text, wiped: v.damaged})
+	c.arrivals = append(c.arrivals, &fileArrival{name: name, text: text, wiped: v.damaged, raced: raced})
 }
 
 type announcedFile struct {
@@ -145,7 +151,8 @@ type announcedFile struct {
 
 func (f announcedFile) describes(a *fileArrival) bool {
 	sum := fmt.Sprintf("%016x", crc64nvme.Checksum([]byte(a.text)))
-	return a.name == arrivalDir+f.Path && len(a.text) == f.Size && (f.CRC64NVME == "" || f.CRC64NVME == sum)
+	sameContent := len(a.text) == f.Size && (f.CRC64NVME == "" || f.CRC64NVME == sum)
+	return a.name == arrivalDir+f.Path && (sameContent || a.raced)
 }
 
 // checkEvent is called for each delivery. The consumer ignores an id that it knows.
@@ -219,7 +226,8 @@ func (c *moveCase) checkEnd() {
 	for _, a := range c.arrivals {
 		// The partner may replace a file before its event. The event then names only the later version.
 		replaced := c.versions[a.text].destroyed && c.destination[a.name] != a.text
-		if a.event == "" && !replaced && !a.wiped && c.spec.Task != nil {
+		untraceable := a.wiped || (a.doubtful && (a.collected || a.raced))
+		if a.event == "" && !replaced && !untraceable && c.spec.Task != nil {
 			c.violate("%s has arrived, and was never announced", a.text)
 		}
 	}

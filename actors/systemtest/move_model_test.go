@@ -25,21 +25,32 @@ import (
 
 // TestMoveModel empties an inbox while a partner fills it and a consumer takes the copies. Between any two
 // steps of the node they may act, a user may pause or cancel, the destination may lose its files or get
-// false copies, and the node may die.
+// false copies, and the node may die. The consumer of an outbox does not wait for events.
 func TestMoveModel(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	var arrivals, events, deaths atomic.Int64
+	var arrivals, renamed, collected, events, deaths atomic.Int64
 	cases := playCases(t, func(r *randomCase) {
 		c := newMoveCase(r)
-		c.allowAccidents()
+		c.chooseKind()
+		if !c.spec.Outbox { // an outbox takes a destroyed copy for collected
+			c.allowAccidents()
+		}
 		c.play()
+		renamed.Add(int64(c.renamed))
+		for _, a := range c.arrivals {
+			if a.collected {
+				collected.Add(1)
+			}
+		}
 		arrivals.Add(int64(len(c.arrivals)))
 		events.Add(int64(len(c.events)))
 		deaths.Add(int64(c.lives - 1))
 	})
-	t.Logf("%d cases with %d arrivals, %d events and %d deaths", cases, arrivals.Load(), events.Load(), deaths.Load())
-	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*deaths.Load() < int64(cases)) {
+	t.Logf("%d cases with %d arrivals (%d renamed, %d collected without an event), %d events and %d deaths",
+		cases, arrivals.Load(), renamed.Load(), collected.Load(), events.Load(), deaths.Load())
+	lacksKind := min(renamed.Load(), collected.Load()) < int64(cases/10)
+	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*deaths.Load() < int64(cases) || lacksKind) {
 		t.Error("too little has happened to test anything")
 	}
 }
@@ -110,6 +121,10 @@ type moveCase struct {
 	versions map[string]*fileVersion
 	arrivals []*fileArrival
 	events   map[string][]announcedFile
+	// renamed counts the arrivals by a rename.
+	renamed int
+	// seen has the contents that each source had at the node's looks.
+	seen map[string][]string
 	// writers counts the files that are being written slowly, and request is what the user is about to do.
 	writers   int
 	request   chan string
@@ -124,6 +139,7 @@ func newMoveCase(r *randomCase) *moveCase {
 		names:      partnerNames[:pick(r, 1, 1, 2, 4)],
 		turn:       make(chan struct{}, 1),
 		request:    make(chan string, 1),
+		seen:       map[string][]string{},
 		versions:   map[string]*fileVersion{},
 		events:     map[string][]announcedFile{},
 	}
@@ -412,11 +428,13 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 		c.noteLook(false)
 		return lost
 	}
+	earlier := len(c.arrivals)
 	err := do()
 	c.checkStep()
 	c.noteLook(!fails)
 	if fails {
 		c.tell("a reply is lost")
+		c.doubt(c.arrivals[earlier:])
 		return lost
 	}
 	return err
@@ -433,6 +451,7 @@ func (c *moveCase) revive() {
 		}
 		c.yield(c.sys.Abandon)
 		c.tell("the node has died, and starts again")
+		c.doubt(c.arrivals)
 	}
 	c.life = &life{lands: c.chance(2), died: make(chan struct{}), around: c.step}
 	c.life.steps.Store(never)
