@@ -64,3 +64,20 @@ func TestPauseUnattended(t *testing.T) {
 		}
 	}
 }
+
+// TestHoldEndsAWait: a transfer that waited when its command was killed waits for a command again, and keeps
+// its start time.
+func TestHoldEndsAWait(t *testing.T) {
+	c := Context{Now: time.Unix(1e9, 0)}
+	s := State{Phase: PhaseQueued}
+	s.Spec.Start = c.Now.Add(time.Hour)
+	for _, ev := range []Event{MustWait{Pause: PauseCostedNetwork, Reason: "the link is metered"}, Recovered{Hold: true}, MayRun{}} {
+		s, _, _ = Apply(s, ev, c)
+	}
+	if s.Phase != PhasePaused || !s.held() {
+		t.Errorf("the transfer is %s for %v after its link has changed, want it to stay interrupted", s.Phase, s.Pauses)
+	}
+	if s, _, _ = Apply(s, Resume{}, c); s.Phase != PhaseQueued || s.Spec.Start.IsZero() {
+		t.Errorf("the resumed transfer is %s with the start time %v, want it queued with its start time", s.Phase, s.Spec.Start)
+	}
+}

@@ -19,6 +19,11 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.interrupted() {
 		return
 	}
+	if ev.Hold && m.Waits() {
+		// Otherwise a transfer whose command was killed would be shown as scheduled, and would run in the
+		// node of any later command when its link changes; see TestHoldEndsAWait.
+		m.hold()
+	}
 	switch waits := m.Phase == PhaseQueued; {
 	case ev.Hold && (waits || m.Phase == PhaseRunning || m.Phase == PhaseVerifying):
 		m.addPause(PauseSystemPolicy)

@@ -91,7 +91,7 @@ func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.
 }
 
 // recorded returns a transfer as recorded. It returns nil if the shard may have a newer state,
-// because the transfer is running or this node did not write the record.
+// because the transfer is running, its command was killed, or this node did not write the record.
 func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot {
 	if e.Runs() || e.Fault != nil {
 		return nil
@@ -101,7 +101,7 @@ func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot 
 		return nil
 	}
 	snap := rec.Snapshot()
-	if snap.State.Phase != e.Phase() || (!e.Terminal() && snap.Node != l.cfg.Node) {
+	if snap.State.Phase != e.Phase() || snap.State.Waits() != e.Waits || (!e.Terminal() && snap.Node != l.cfg.Node) {
 		return nil
 	}
 	return snap

@@ -235,6 +235,7 @@ func (e *Entry) Pause() {
 		e.Turn = false
 	}
 	e.delay = newDelay(e.NotBefore(), time.Time{})
+	e.Waits = false
 	e.AwaitsClient = false
 }
 
