@@ -59,6 +59,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.Skipped = s.Skipped
 	b.Delivered = s.Delivered
 	b.Renames = s.Renames
+	b.WorkLeft = s.Phase.Terminal() && !s.Dormant()
 	b.InPlace = s.Spec.Outgoing.InPlace
 	b.Garbage = nil
 	if s.Spec.Direction != request.Upload {

@@ -817,7 +817,10 @@ type Transfer struct {
 	// The copy of a move is durable, so that its source may be removed.
 	Delivered bool `protobuf:"varint,110,opt,name=delivered,proto3" json:"delivered,omitempty"`
 	// The move has no copy, and renames its source. A node that ignores this finds no copy, and keeps the source.
-	Renames       bool `protobuf:"varint,120,opt,name=renames,proto3" json:"renames,omitempty"`
+	Renames bool `protobuf:"varint,120,opt,name=renames,proto3" json:"renames,omitempty"`
+	// The transfer has ended, and has something left to remove or to announce. This is only a hint for
+	// a node that reads ended records on demand, because sessions and webhooks are encrypted.
+	WorkLeft      bool `protobuf:"varint,160,opt,name=work_left,json=workLeft,proto3" json:"work_left,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1212,6 +1215,13 @@ func (x *Transfer) GetDelivered() bool {
 func (x *Transfer) GetRenames() bool {
 	if x != nil {
 		return x.Renames
+	}
+	return false
+}
+
+func (x *Transfer) GetWorkLeft() bool {
+	if x != nil {
+		return x.WorkLeft
 	}
 	return false
 }
@@ -5672,7 +5682,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
 	"\x04next\x18\x04 \x03(\rR\x04next\x12\x12\n" +
-	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xd3\x0f\n" +
+	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xf1\x0f\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -5735,7 +5745,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05spool\x18F \x01(\tR\x05spool\x129\n" +
 	"\tsuspicion\x18= \x01(\v2\x1b.godwit.record.v1.SuspicionR\tsuspicion\x12\x1c\n" +
 	"\tdelivered\x18n \x01(\bR\tdelivered\x12\x18\n" +
-	"\arenames\x18x \x01(\bR\arenamesB\b\n" +
+	"\arenames\x18x \x01(\bR\arenames\x12\x1c\n" +
+	"\twork_left\x18\xa0\x01 \x01(\bR\bworkLeftB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"T\n" +
 	"\tSuspicion\x12\x16\n" +
