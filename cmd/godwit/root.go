@@ -23,8 +23,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		Example: `  godwit get https://example.com/big.iso
   godwit put big.iso s3://bucket/images/
   godwit sync s3://bucket/2026/ /srv/data/
-  godwit serve --file-root /srv/files
-  godwit transfer ls --server http://127.0.0.1:7480`,
+  godwit serve --file-root /srv/files`,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
@@ -90,6 +89,7 @@ var topCommands = []struct {
 	{"check", create.NewCheck},
 	{"ls", create.NewLs},
 	{"rm", create.NewRm},
+	{"status", manage.NewStatus},
 	{"transfer", manage.NewTransfer},
 	{"group", manage.NewGroup},
 	{"completion", manage.NewCompletion},

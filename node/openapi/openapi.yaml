@@ -5531,6 +5531,62 @@ components:
       required:
         - id
       type: object
+    StatusReport:
+      description: StatusReport is a short list of transfers and syncs.
+      properties:
+        rows:
+          description: Ordered by section.
+          items:
+            $ref: '#/components/schemas/StatusRow'
+          type: array
+        summary:
+          $ref: '#/components/schemas/Summary'
+          description: The counts of all transfers, including those that syncs have created for their files.
+        truncatedSections:
+          description: The sections for which there are more transfers or syncs than rows.
+          items:
+            description: 'NEEDS_ATTENTION: Has failed, is overdue, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
+            enum:
+              - SECTION_UNSPECIFIED
+              - NEEDS_ATTENTION
+              - RUNNING
+              - SCHEDULED
+              - ENDED
+            type: string
+          type: array
+      type: object
+    StatusRow:
+      description: StatusRow describes one transfer or sync.
+      properties:
+        description:
+          description: The state in a sentence, for display.
+          type: string
+        destination:
+          description: The file or folder that is written, for display.
+          type: string
+        id:
+          description: The id of the transfer, or the name of the sync.
+          type: string
+        kind:
+          description: '"transfer" or "sync". A copy or move of a folder is a sync.'
+          type: string
+        nextStep:
+          description: A command line for a POSIX shell. Set in the section NEEDS_ATTENTION.
+          type: string
+        section:
+          description: 'NEEDS_ATTENTION: Has failed, is overdue, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
+          enum:
+            - SECTION_UNSPECIFIED
+            - NEEDS_ATTENTION
+            - RUNNING
+            - SCHEDULED
+            - ENDED
+          type: string
+        time:
+          description: When scheduled work starts, if that is known. Otherwise when the work ended, or else began.
+          format: date-time
+          type: string
+      type: object
     SubmitTemplate:
       description: SubmitTemplate creates one transfer for each completed member.
       properties:

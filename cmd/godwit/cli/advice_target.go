@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/spf13/cobra"
 )
 
 // targetFlags say where a command finds its state.
@@ -31,11 +33,25 @@ func (a *App) WithTarget(text string) string {
 	})
 }
 
-func (a *App) missingTargetFlags(words []string) (flags []string) {
+// CommandLine returns the command line of a subcommand, such as "transfer", "retry", ID, with the flags with
+// which it reaches the same server or data folder as this command.
+func (a *App) CommandLine(words ...string) string {
+	if a.Command != nil {
+		words = slices.Concat(words, a.givenTargetFlags(a.Command, words))
+	}
+	return "godwit " + QuoteAll(words)
+}
+
+func (a *App) missingTargetFlags(words []string) []string {
 	advised, _, err := a.Command.Root().Find(words[:2])
 	if err != nil || advised.Name() != words[1] || slices.Contains(words, "--help") {
 		return nil
 	}
+	return a.givenTargetFlags(advised, words)
+}
+
+// givenTargetFlags returns the target flags of this command line that a command accepts and that words lack.
+func (a *App) givenTargetFlags(advised *cobra.Command, words []string) (flags []string) {
 	args := a.flagArguments() // parsing may have failed
 	for i, arg := range args {
 		typed, value, joined := strings.Cut(arg, "=")

@@ -11,7 +11,7 @@ import (
 // commandGroups are the groups of the top-level commands.
 var commandGroups = helpGroups{
 	{"Move files", "get put cp mv sync check ls rm"},
-	{"Manage transfers", "transfer remote group completion task warm"},
+	{"Manage transfers", "status transfer remote group completion task warm"},
 	{"Run a service", "serve health node link doctor state certs demo"},
 	{"Share a service among teams", "namespace token binding whoami"},
 	{"Other commands", ""},

@@ -16,6 +16,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
+const incompleteSummary = "Some transfers are not counted: their node does not respond, or they are being handed over."
+
 func newTransferSummary(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "summary",
@@ -48,6 +50,6 @@ func writeSummary(w io.Writer, s *pb.Summary) {
 		fmt.Fprintf(w, "  %-20s %d\n", cli.Printable(code), codes[code])
 	}
 	if s.GetIncomplete() {
-		fmt.Fprintln(w, "\nSome transfers are not counted: their node does not respond, or they are being handed over.")
+		fmt.Fprintln(w, "\n"+incompleteSummary)
 	}
 }

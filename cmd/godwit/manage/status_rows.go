@@ -1,0 +1,222 @@
+package manage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// The values of [pb.StatusRow.Kind], which are also the commands for each kind.
+const (
+	kindTransfer = "transfer"
+	kindSync     = "sync"
+)
+
+// maxExamined is how many transfers the status reads of one list, including those that belong to syncs.
+const maxExamined = 1000
+
+// statusLists returns the lists of transfers that the status reads, the most urgent first. It takes one
+// page of each, so its cost does not depend on the number of transfers.
+func statusLists() []*pb.ListTransfersRequest {
+	type statuses = []pb.Transfer_Status
+	return []*pb.ListTransfersRequest{
+		{PageSize: 10, NeedsAttention: true, NewestFirst: true},
+		{PageSize: 200, Statuses: statuses{pb.Transfer_PAUSED, pb.Transfer_IDLE}, NewestFirst: true},
+		{PageSize: 10, Statuses: statuses{pb.Transfer_RUNNING}},
+		{PageSize: 10, Statuses: statuses{pb.Transfer_QUEUED}},
+		{PageSize: 10, Statuses: statuses{pb.Transfer_COMPLETED, pb.Transfer_CANCELED}, OrderBy: "finish_time desc"},
+	}
+}
+
+// statusRows returns a row for each sync, and for more transfers of each section than are shown.
+func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.StatusRow, error) {
+	var rows []*pb.StatusRow
+	now := time.Now()
+	seen := map[string]bool{} // a transfer can be in two lists
+	for _, filter := range statusLists() {
+		transfers, err := firstOwnTransfers(ctx, s, filter)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range transfers {
+			if !seen[t.GetId()] {
+				seen[t.GetId()] = true
+				rows = append(rows, transferStatus(a, t, now))
+			}
+		}
+	}
+	syncs, err := syncsWithFailures(ctx, s)
+	for _, m := range syncs {
+		rows = append(rows, syncStatus(a, m, now))
+	}
+	return rows, err
+}
+
+// firstOwnTransfers returns one page of a list, without the transfers that copy the files of syncs.
+func firstOwnTransfers(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest) (own []*pb.Transfer, _ error) {
+	for t, err := range firstTransfers(maxExamined, s.List(ctx, filter)) {
+		if err != nil {
+			return nil, err
+		}
+		if t.GetSync() == "" {
+			own = append(own, t)
+		}
+		if len(own) == int(filter.GetPageSize()) {
+			break
+		}
+	}
+	return own, nil
+}
+
+// syncsWithFailures returns all syncs, those with the latest run first. A list lacks the failed files, so
+// they are requested for as many syncs as can be shown.
+func syncsWithFailures(ctx context.Context, s *session.Session) ([]*pb.Sync, error) {
+	syncs, err := session.Collect(s.Syncs(ctx))
+	slices.SortStableFunc(syncs, func(x, y *pb.Sync) int { return y.GetRunTime().AsTime().Compare(x.GetRunTime().AsTime()) })
+	left := statusSections[pb.StatusRow_NEEDS_ATTENTION].rows
+	for i, m := range syncs {
+		if m.GetStatus() != pb.Sync_INCOMPLETE || left == 0 {
+			continue
+		}
+		left--
+		if whole, err := s.Sync(ctx, m.GetName()); err == nil { // it may have been removed meanwhile
+			syncs[i] = whole
+		}
+	}
+	return syncs, err
+}
+
+// transferStatus returns the row of a transfer.
+func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
+	row := &pb.StatusRow{
+		Kind:        kindTransfer,
+		Id:          t.GetId(),
+		Destination: progress.Destination(t),
+		Description: progress.StatusLine(t, now),
+		Time:        cmp.Or(t.GetFinishTime(), t.GetCreateTime()),
+	}
+	if client.Terminal(t.GetStatus()) {
+		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row, now), progress.Reason(t))
+	} else if progress.Position(t) > 0 {
+		row.Description = cli.JoinParts(row.GetDescription(), strings.TrimSpace(progress.Percent(t)+" "+progress.Amount(t)))
+	}
+	switch verb := transferStep(t); {
+	case verb != "":
+		row.Section = pb.StatusRow_NEEDS_ATTENTION
+		row.NextStep = a.CommandLine(kindTransfer, verb, t.GetId())
+	case client.Terminal(t.GetStatus()):
+		row.Section = pb.StatusRow_ENDED
+	case t.GetStatus() == pb.Transfer_PAUSED, t.GetStatus() == pb.Transfer_IDLE:
+		row.Section = pb.StatusRow_SCHEDULED
+		row.Time = t.GetRetryTime()
+	default:
+		row.Section = pb.StatusRow_RUNNING
+	}
+	return row
+}
+
+// transferStep returns the subcommand that a transfer needs, or "" if it needs no attention.
+func transferStep(t *pb.Transfer) string {
+	reasons := t.GetPauseReasons()
+	failed := t.GetStatus() == pb.Transfer_FAILED
+	switch {
+	case isSetAside(t.GetError()):
+		return "explain"
+	case failed && t.GetError().GetCode() == string(errcode.MaybeDuplicate):
+		return "explain" // a retry could make the server execute the request twice
+	case failed:
+		return "retry"
+	case t.GetStatus() == pb.Transfer_IDLE && !t.GetUpload().GetStream():
+		return "start"
+	case session.Unattended(t), slices.Contains(reasons, pb.Transfer_APPLICATION), slices.Contains(reasons, pb.Transfer_RECOVERABLE_ERROR):
+		return "resume"
+	}
+	return ""
+}
+
+// syncStatus returns the row of a sync.
+func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
+	_, destination := progress.SyncEnds(m)
+	row := &pb.StatusRow{
+		Kind:        kindSync,
+		Id:          m.GetName(),
+		Destination: destination,
+		Time:        cmp.Or(m.GetFinishTime(), m.GetRunTime(), m.GetCreateTime()),
+	}
+	row.Description = cli.JoinParts(syncActivity(a, m, row, now), m.GetReason(), progress.ErrorText(m.GetError()))
+	if m.GetOverdue() {
+		row.Description = "overdue, " + row.GetDescription()
+	}
+	switch verb := syncStep(m); {
+	case verb != "":
+		row.Section = pb.StatusRow_NEEDS_ATTENTION
+		row.NextStep = a.CommandLine(kindSync, verb, m.GetName())
+	case client.SyncActive(m):
+		row.Section = pb.StatusRow_RUNNING
+	case m.GetNextRunTime() != nil:
+		row.Section = pb.StatusRow_SCHEDULED
+		row.Time = m.GetNextRunTime()
+		row.Description += "; next run in " + cli.ShortDuration(max(row.GetTime().AsTime().Sub(now), 0))
+	default:
+		row.Section = pb.StatusRow_ENDED
+	}
+	return row
+}
+
+// syncActivity describes the current or last run of a sync.
+func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) string {
+	status := progress.SyncStatus(m)
+	switch {
+	case m.GetStatus() == pb.Sync_IDLE:
+		return status + ", has not run yet"
+	case m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil:
+		return status + " (interrupted), " + progress.SyncAmount(m.GetProgress())
+	case client.SyncActive(m):
+		return status + ", " + progress.SyncAmount(m.GetProgress())
+	case m.GetStatus() == pb.Sync_NEEDS_APPROVAL:
+		return "deletions wait for approval (to list them: " + a.CommandLine(kindSync, "report", m.GetName(), "--only", "deleted") + ")"
+	}
+	text := endedText(status, row, now)
+	if changes := runChanges(&pb.SyncRun{Counts: m.GetCounts()}); changes != "-" {
+		text += ", " + changes
+	}
+	if failures := m.GetFailures(); len(failures) > 0 {
+		text += fmt.Sprintf(" (%s: %s)", cli.ShownPath(failures[0].GetPath()), progress.ErrorText(failures[0].GetError()))
+	}
+	return text
+}
+
+// syncStep returns the subcommand that a sync needs, or "" if it needs no attention.
+func syncStep(m *pb.Sync) string {
+	switch status := m.GetStatus(); {
+	case isSetAside(m.GetError()):
+		return "explain"
+	case status == pb.Sync_PAUSED, m.GetPaused() && syncSchedule(m) != "":
+		return "resume"
+	case status == pb.Sync_NEEDS_APPROVAL:
+		return "approve"
+	case status == pb.Sync_FAILED, status == pb.Sync_INCOMPLETE, status == pb.Sync_IDLE && m.GetNextRunTime() == nil:
+		return "run"
+	case m.GetOverdue():
+		return "explain"
+	}
+	return ""
+}
+
+// endedText returns a text like "completed 3m12s ago".
+func endedText(status string, row *pb.StatusRow, now time.Time) string {
+	if row.GetTime() == nil {
+		return status
+	}
+	return status + " " + cli.Age(row.GetTime(), now) + " ago"
+}
