@@ -33,7 +33,12 @@ To change the source, a key, a certificate or a proxy, use 'godwit sync create -
 		if err := cmp.Or(c.checkSchedule(), c.syncs.checkEmptyValues()); err != nil {
 			return err
 		}
-		return c.Target.With(ctx, a, func(s *session.Session) error { return c.setSync(ctx, s, args[0]) })
+		return c.Target.With(ctx, a, func(s *session.Session) error {
+			if err := s.ResolveSyncs(ctx, args); err != nil {
+				return err
+			}
+			return c.setSync(ctx, s, args[0])
+		})
 	})
 	return cmd
 }

@@ -60,6 +60,9 @@ func newCompletionAdd(a *cli.App) *cobra.Command {
 		Example: `  godwit completion add release 01J… 01H…`,
 		Args:    cli.Arguments(2, -1),
 	}, func(ctx context.Context, s *session.Session, args []string) error {
+		if err := s.ResolveTransfers(ctx, args[1:]); err != nil {
+			return err
+		}
 		changed, err := s.AddTransfers(ctx, args[0], args[1:]...)
 		if err != nil {
 			return err

@@ -31,6 +31,12 @@ the earlier ones, and the running transfer returns to the queue.`,
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				ids := []string{move.GetId(), move.GetOther()}
+				if err := s.ResolveTransfers(cmd.Context(), ids); err != nil {
+					return err
+				}
+				move.Id = ids[0]
+				move.Other = ids[1]
 				changed, err := s.MoveTransfer(cmd.Context(), move)
 				if err != nil {
 					return err

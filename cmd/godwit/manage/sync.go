@@ -22,28 +22,28 @@ import (
 func SyncCommands(a *cli.App) []*cobra.Command {
 	return []*cobra.Command{
 		newSyncLs(a), newSyncExplain(a), newSyncHistory(a), newSyncReport(a), newSyncVerify(a),
-		session.NewVerb(a, session.Verb[*pb.Sync]{
+		newSyncVerb(a, session.Verb[*pb.Sync]{
 			Use:     "show NAME",
 			Short:   "Show the settings of a sync and its current or last run",
 			Example: "  godwit sync show nightly",
 			Do:      (*session.Session).Sync,
 			Print:   func(a *cli.App, m *pb.Sync) error { return a.Print(m, func(w io.Writer) { syncDetails(w, m) }) },
 		}),
-		session.NewVerb(a, session.Verb[*pb.Sync]{
+		newSyncVerb(a, session.Verb[*pb.Sync]{
 			Use:     "pause NAME",
 			Short:   "Pause the run and the schedule of a sync",
 			Example: "  godwit sync pause nightly",
 			Do:      (*session.Session).PauseSync,
 			Print:   progress.PrintSync,
 		}),
-		session.NewVerb(a, session.Verb[*pb.Sync]{
+		newSyncVerb(a, session.Verb[*pb.Sync]{
 			Use:     "cancel NAME",
 			Short:   "Cancel the current run; copied files stay",
 			Example: "  godwit sync cancel nightly",
 			Do:      cancelSync,
 			Print:   progress.PrintSync,
 		}),
-		session.NewVerb(a, session.Removal("rm NAME", "Remove a sync with its index and history; the files stay", "  godwit sync rm nightly",
+		newSyncVerb(a, session.Removal("rm NAME", "Remove a sync with its index and history; the files stay", "  godwit sync rm nightly",
 			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
 			Use:     "watch NAME",
@@ -61,6 +61,12 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 			Example: "  godwit sync report nightly --only deleted\n  godwit sync approve nightly",
 		}, true, (*session.Session).ApproveSync),
 	}
+}
+
+// newSyncVerb makes a command whose argument is the name of a sync.
+func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
+	v.Resolve = (*session.Session).ResolveSyncs
+	return session.NewVerb(a, v)
 }
 
 // requestedSync returns a sync with the run that was requested last.
@@ -119,7 +125,7 @@ func newSyncLs(a *cli.App) *cobra.Command {
 }
 
 func newSyncExplain(a *cli.App) *cobra.Command {
-	return session.NewVerb(a, session.Verb[*pb.ExplainSyncResponse]{
+	return newSyncVerb(a, session.Verb[*pb.ExplainSyncResponse]{
 		Use:     "explain NAME",
 		Short:   "Explain what a sync is doing or waiting for",
 		Example: "  godwit sync explain nightly",

@@ -14,7 +14,7 @@ import (
 )
 
 func newSyncHistory(a *cli.App) *cobra.Command {
-	return session.NewVerb(a, session.Verb[*pb.Sync]{
+	return newSyncVerb(a, session.Verb[*pb.Sync]{
 		Use:     "history NAME",
 		Short:   "List the runs of a sync, newest first",
 		Example: "  godwit sync history nightly\n  godwit sync report nightly --run 12 --only deleted",

@@ -23,7 +23,12 @@ func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *
 	cli.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json prints one object per line", cli.Table, cli.JSON, cli.YAML, cli.CSV)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return t.With(cmd.Context(), a, func(s *session.Session) error { return work(cmd.Context(), s, args[0]) })
+		return t.With(cmd.Context(), a, func(s *session.Session) error {
+			if err := s.ResolveSyncs(cmd.Context(), args); err != nil {
+				return err
+			}
+			return work(cmd.Context(), s, args[0])
+		})
 	}
 	return cmd
 }

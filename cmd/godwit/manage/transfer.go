@@ -22,17 +22,19 @@ func NewTransfer(a *cli.App) *cobra.Command {
   godwit transfer explain ID`,
 		newTransferLs(a), newTransferSummary(a), newTransferWatch(a), newTransferSet(a), newTransferCat(a), newTransferOpen(a),
 		session.NewVerb(a, session.Verb[*pb.Transfer]{
-			Use:   "show ID",
-			Short: "Show the details of a transfer",
-			Do:    (*session.Session).Get,
+			Use:     "show ID",
+			Short:   "Show the details of a transfer",
+			Resolve: (*session.Session).ResolveTransfers,
+			Do:      (*session.Session).Get,
 			Print: func(a *cli.App, t *pb.Transfer) error {
 				return a.Print(t, func(w io.Writer) { transferDetails(w, t, time.Now()) })
 			},
 		}),
 		session.NewVerb(a, session.Verb[*pb.ExplainTransferResponse]{
-			Use:   "explain ID",
-			Short: "Explain why a transfer is waiting or slow",
-			Print: printReasons,
+			Use:     "explain ID",
+			Short:   "Explain why a transfer is waiting or slow",
+			Resolve: (*session.Session).ResolveTransfers,
+			Print:   printReasons,
 			Do: func(s *session.Session, ctx context.Context, id string) (*pb.ExplainTransferResponse, error) {
 				found, reasons, err := s.Explain(ctx, id)
 				return &pb.ExplainTransferResponse{Transfer: found, Reasons: reasons}, err
@@ -108,6 +110,9 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 				return err
 			}
 			return w.target.With(cmd.Context(), a, func(s *session.Session) error {
+				if err := s.ResolveTransfersFor(cmd.Context(), v.action, ids); err != nil {
+					return err
+				}
 				switch here := v.runs != "" && s.Hosting(); {
 				case bulkRequest != nil && !(here && !selection.dryRun):
 					return changeInBulk(cmd.Context(), a, s, bulkRequest)

@@ -28,7 +28,7 @@ func (c *selectionFlags) add(cmd *cobra.Command) {
 }
 
 // request returns the request for the transfers that the filters select, or nil if the transfers
-// are named.
+// are named. The request of a dry run shares ids with the caller, who may still resolve them.
 func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []string) (*pb.BulkTransfersRequest, error) {
 	filter, err := c.filters.request()
 	if err != nil {

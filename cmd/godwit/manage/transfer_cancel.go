@@ -26,6 +26,9 @@ that was already sent.`,
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				if err := s.ResolveTransfersFor(cmd.Context(), pb.BulkTransfersRequest_CANCEL, ids); err != nil {
+					return err
+				}
 				if bulkRequest != nil {
 					bulkRequest.Reason = reason
 					return changeInBulk(cmd.Context(), a, s, bulkRequest)

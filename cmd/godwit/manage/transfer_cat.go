@@ -18,6 +18,9 @@ the first 64 KiB of the server's last response.`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				if err := s.ResolveTransfers(cmd.Context(), args); err != nil {
+					return err
+				}
 				return s.Cat(cmd.Context(), a.Stdout, args[0], int64(offset))
 			})
 		},

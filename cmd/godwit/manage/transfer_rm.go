@@ -26,6 +26,9 @@ Downloaded and uploaded files stay. An unfinished transfer is canceled first.`,
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				if err := s.ResolveTransfersFor(cmd.Context(), pb.BulkTransfersRequest_DELETE, ids); err != nil {
+					return err
+				}
 				if bulkRequest != nil {
 					return changeInBulk(cmd.Context(), a, s, bulkRequest)
 				}

@@ -51,6 +51,9 @@ has no completion group or that group has ended.`,
 				return err
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				if err := s.ResolveTransfers(cmd.Context(), ids); err != nil {
+					return err
+				}
 				return eachTransfer(a, ids, func(id string) (*pb.Transfer, error) {
 					change.Id = id
 					return s.Update(cmd.Context(), change)

@@ -69,7 +69,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 // ids returns the named ids, or else the ids of all transfers in progress.
 func (w *watchCommand) ids(ctx context.Context, s *session.Session, named []string) ([]string, error) {
 	if len(named) > 0 {
-		return named, nil
+		return named, s.ResolveTransfers(ctx, named)
 	}
 	running, err := s.Current(ctx)
 	if err != nil {

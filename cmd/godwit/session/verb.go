@@ -18,6 +18,8 @@ type Verb[T any] struct {
 	Use, Short, Example string
 	Do                  func(*Session, context.Context, string) (T, error)
 	Print               func(*cli.App, T) error
+	// Resolve, if not nil, replaces an abbreviated argument; see [Session.ResolveTransfers].
+	Resolve func(*Session, context.Context, []string) error
 }
 
 // NewVerb makes the command.
@@ -36,6 +38,11 @@ func (v Verb[T]) command() *cobra.Command {
 
 func (v Verb[T]) run(a *cli.App) func(context.Context, *Session, []string) error {
 	return func(ctx context.Context, s *Session, args []string) error {
+		if v.Resolve != nil {
+			if err := v.Resolve(s, ctx, args); err != nil {
+				return err
+			}
+		}
 		found, err := v.Do(s, ctx, args[0])
 		if err != nil {
 			return err

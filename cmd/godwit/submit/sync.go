@@ -114,6 +114,9 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := r.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
 			return r.Target.With(ctx, a, func(s *session.Session) error {
+				if err := s.ResolveSyncs(ctx, args); err != nil {
+					return err
+				}
 				m, err := start(s, ctx, args[0])
 				switch {
 				case errors.Is(err, ErrNoPaths), errors.Is(err, ErrNoFailures):
