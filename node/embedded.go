@@ -188,7 +188,7 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 	}
 }
 
-// openRecords opens the state store. The node of a command also collects the ended downloads in n.ended
+// openRecords opens the state store. The node of a command also collects the ended transfers in n.ended
 // while it reads the store.
 func (n *Node) openRecords() (storage.RecordStore, error) {
 	if n.role.ofCommand() && n.state.Dir != "" {

@@ -51,7 +51,7 @@ func (r *registry) awaitUnread(ctx actor.Context) bool {
 	case *AwaitRecords:
 		shards = r.unreadFor(&msg.Query)
 	case *Status:
-		shards = r.unreadFor(&index.Query{})
+		shards = r.shardsBeingRead() // their transfers may be in the index already, or not yet
 	}
 	if r.stopping || !r.readUnread(ctx, shards) {
 		return false
@@ -60,7 +60,7 @@ func (r *registry) awaitUnread(ctx actor.Context) bool {
 	return true
 }
 
-// unreadFor returns the shards with unread records that may match a query.
+// unreadFor returns the shards with unread records that may belong to the page of a query.
 func (r *registry) unreadFor(q *index.Query) (shards []int) {
 	destinations := q.Destinations
 	if q.Destination != "" {
@@ -70,8 +70,27 @@ func (r *registry) unreadFor(q *index.Query) (shards []int) {
 		r.unreadEnded.EachTo(destinations, func(key string) { shards = append(shards, record.ShardOfKey(key)) })
 		return shards
 	}
+	if shards = r.shardsBeingRead(); len(shards) > 0 {
+		return shards // the page is not known until they are read
+	}
+	var keys []string
+	for _, run := range r.shards {
+		keys = append(keys, run.unread...)
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	_, end := r.list(q)
+	for _, key := range r.unreadEnded.Needed(keys, q, end) {
+		shards = append(shards, record.ShardOfKey(key))
+	}
+	return shards
+}
+
+// shardsBeingRead returns the shards whose unread records are being read.
+func (r *registry) shardsBeingRead() (shards []int) {
 	for n, run := range r.shards {
-		if run.unread != nil || run.readsRest {
+		if run.readsRest {
 			shards = append(shards, n)
 		}
 	}

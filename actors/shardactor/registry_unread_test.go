@@ -1,6 +1,7 @@
 package shardactor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync/atomic"
@@ -34,9 +35,10 @@ func (r *reads) Get(ctx context.Context, key string) (storage.Record, error) {
 func TestUnread(t *testing.T) {
 	const ended = 50
 	same := "file:///results/same"
+	kinds := []request.Spec{{}, {Direction: request.Upload}, {Group: "g"}, {CompletionGroup: "g"}}
 	list := func(q index.Query) func(w *testFixture) []string {
 		return func(w *testFixture) (ids []string) {
-			q.Limit = 100
+			q.Limit = cmp.Or(q.Limit, 100)
 			q.Order = index.ByID
 			for _, e := range w.ask(&List{Query: q}).(*Listed).Entries {
 				ids = append(ids, e.ID)
@@ -53,7 +55,11 @@ func TestUnread(t *testing.T) {
 		"nothing":       {func(*testFixture) []string { return nil }, nil, 1},
 		"a destination": {list(index.Query{Destination: same}), []string{"done"}, 3},
 		"destinations":  {list(index.Query{Destinations: []string{same, "file:///none"}}), []string{"done"}, 3},
-		"live ones":     {list(index.Query{Statuses: []string{"QUEUED"}}), []string{"live"}, ended + 2},
+		"live ones":     {list(index.Query{Statuses: []string{"QUEUED"}}), []string{"live"}, 1},
+		"attention":     {list(index.Query{NeedsAttention: true}), nil, 1},
+		"a search":      {list(index.Query{Search: "same"}), []string{"done"}, ended + 2},
+		"a page":        {list(index.Query{Limit: 3}), []string{"done", "live", "t0s"}, 7},
+		"a later page":  {list(index.Query{Limit: 2, Descending: true, After: index.Cursor{ID: "t9ns"}}), []string{"t8ns", "t7ns"}, 6},
 		"one": {func(w *testFixture) []string {
 			return []string{string(w.ask(&message.Get{ID: "done"}).(*message.Result).Snapshot.State.Phase)}
 		}, []string{"COMPLETED"}, 4},
@@ -66,12 +72,14 @@ func TestUnread(t *testing.T) {
 				t.Errorf("%d are completed", n)
 			}
 			return nil
-		}, nil, ended + 2},
+		}, nil, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inRegistryWith(t, &index.Ended{}, func(w *testFixture) {
 				for i := range ended {
-					w.store(request.Spec{ID: "t" + time.Duration(i).String()}, transfer.PhaseCompleted)
+					spec := kinds[i%len(kinds)]
+					spec.ID = "t" + time.Duration(i).String()
+					w.store(spec, transfer.PhaseCompleted)
 				}
 				w.store(request.Spec{ID: "done", Destination: place.EndAt(same)}, transfer.PhaseCompleted)
 				w.store(request.Spec{ID: "live"}, transfer.PhaseRunning)

@@ -15,6 +15,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer"
 	"godwit/transfer/request"
 )
 
@@ -41,7 +42,8 @@ func (l *Lister) Summary(ctx context.Context) (Summary, error) {
 	if topology == nil {
 		return Summary{}, record.NotHere("")
 	}
-	if err := l.awaitRecords(ctx, index.Query{}); err != nil {
+	// The counts need no record of an ended transfer, but must wait for those that are being read.
+	if err := l.awaitRecords(ctx, index.Query{Statuses: []string{transfer.PhaseRunning.Status()}, Limit: 1}); err != nil {
 		return Summary{}, err
 	}
 	results := make([]*clusterpb.StatusResult, len(topology.Members))

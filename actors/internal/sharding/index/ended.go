@@ -1,156 +1,136 @@
 package index
 
 import (
+	"slices"
+	"strings"
 	"time"
+	"unique"
 
 	"github.com/cespare/xxhash/v2"
-	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/actors/record"
-	"godwit/transfer"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
-// Ended is the set of downloads that had ended when a store was opened, have no work left, and
-// belong to no group. A node that runs for one command need not read their records. Ended keeps
-// only a few fields of each, at a twentieth of the cost of reading the records.
+// Ended is the set of transfers that had ended when a store was opened, and have no work left. A node
+// that runs for one command need not read their records. Ended keeps only a few fields of each, at a
+// twentieth of the cost of reading the records.
 //
 // The zero value is ready to use. Update must be called for each record, in the order of the
 // writes.
-type Ended struct{ downloads map[string]endedDownload }
+type Ended struct{ transfers map[string]endedTransfer }
 
-type endedDownload struct {
-	finished time.Time
-	// destination is the hash of the destination.
+type endedTransfer struct {
+	// created and finished are times in nanoseconds since 1970.
+	created, finished int64
+	// destination is the result of [destinationHash], and 0 for an upload.
 	destination uint64
+	traits      unique.Handle[endedTraits]
 }
 
-// Fields of messages of package record, see record.proto.
-const (
-	envelopeFormat, envelopeBody = 1, 7
-
-	transferPhase, transferMaybeBegun, transferGarbage, transferFinished = 3, 7, 21, 27
-	transferSpec, transferPurging                                        = 28, 36
-
-	specDirection, specDestination, specGroup, specCompletionGroup, specNotifications = 1, 2, 17, 18, 22
-)
+// endedTraits has the values that many ended transfers share. They have the meaning of those in [common].
+type endedTraits struct {
+	status, attention      string
+	direction              request.Direction
+	group, completionGroup string
+	acknowledged           bool
+}
 
 // Update applies the record that was written under key. envelope is nil for a deletion.
 func (e *Ended) Update(key string, envelope []byte) {
-	if d, ok := endedIn(envelope); ok && record.AddressOf(key).Kind == record.KindTransfer {
-		if e.downloads == nil {
-			e.downloads = map[string]endedDownload{}
+	if t, ok := endedIn(envelope); ok && record.AddressOf(key).Kind == record.KindTransfer {
+		if e.transfers == nil {
+			e.transfers = map[string]endedTransfer{}
 		}
-		e.downloads[key] = d
+		e.transfers[key] = t
 		return
 	}
-	delete(e.downloads, key)
+	delete(e.transfers, key)
 }
 
-// endedIn reads the fields that are needed. Records with unknown content count as not ended.
-func endedIn(envelope []byte) (d endedDownload, ended bool) {
-	var body []byte
-	format := uint64(0)
-	if !eachField(envelope, func(field protowire.Number, number uint64, value []byte) bool {
-		switch field {
-		case envelopeFormat:
-			format = number
-		case envelopeBody:
-			body = value
-		}
-		return true
-	}) || format != record.Format {
-		return d, false
-	}
-	readable := eachField(body, func(field protowire.Number, _ uint64, value []byte) bool {
-		switch field {
-		case transferPhase:
-			ended = transfer.Phase(value).Terminal()
-			return ended
-		case transferFinished:
-			d.finished = timeIn(value)
-		case transferSpec:
-			return d.readSpec(value)
-		case transferMaybeBegun, transferGarbage, transferPurging:
-			return false
-		}
-		return true
-	})
-	return d, readable && ended && d.destination != 0 && !d.finished.IsZero()
-}
+// Len returns the number of transfers.
+func (e *Ended) Len() int { return len(e.transfers) }
 
-func (d *endedDownload) readSpec(spec []byte) bool {
-	return eachField(spec, func(field protowire.Number, _ uint64, value []byte) bool {
-		switch field {
-		case specDirection:
-			return request.Direction(value) == request.Download
-		case specDestination:
-			d.destination = xxhash.Sum64String(string(value))
-		case specGroup, specCompletionGroup, specNotifications:
-			return false
-		}
-		return true
-	})
-}
-
-func timeIn(timestamp []byte) time.Time {
-	var t timestamppb.Timestamp
-	if proto.Unmarshal(timestamp, &t) != nil {
-		return time.Time{}
-	}
-	return t.AsTime()
-}
-
-// Len returns the number of downloads.
-func (e *Ended) Len() int { return len(e.downloads) }
-
-// Has reports whether key belongs to a download in the set.
+// Has reports whether key belongs to a transfer in the set.
 func (e *Ended) Has(key string) bool {
-	_, ok := e.downloads[key]
+	_, ok := e.transfers[key]
 	return ok
 }
 
-// EachTo visits the keys of the downloads to the given destinations.
+// Finished returns when a transfer ended, or zero if it is not in the set.
+func (e *Ended) Finished(key string) time.Time { return timeOf(e.transfers[key].finished) }
+
+// EachTo visits the keys of the downloads that may have one of the given destinations.
 func (e *Ended) EachTo(destinations []string, visit func(key string)) {
 	wanted := map[uint64]bool{}
 	for _, d := range destinations {
-		wanted[xxhash.Sum64String(d)] = true
+		url, _, _ := strings.Cut(d, "\n")
+		wanted[destinationHash(place.Literal(url))] = true
 	}
-	for key, d := range e.downloads {
-		if wanted[d.destination] {
+	for key, t := range e.transfers {
+		if t.destination != 0 && wanted[t.destination] {
 			visit(key)
 		}
 	}
 }
 
-// Finished returns when a download ended, or zero if it is not in the set.
-func (e *Ended) Finished(key string) time.Time { return e.downloads[key].finished }
+// destinationHash hashes the first line of a literal URL. In a [DestinationKey], the second line names the server.
+func destinationHash(literal string) uint64 {
+	line, _, _ := strings.Cut(literal, "\n")
+	return xxhash.Sum64String(line)
+}
 
-// eachField visits the fields of an encoded message until visit returns false. It reports whether
-// all fields were visited.
-func eachField(message []byte, visit func(field protowire.Number, number uint64, value []byte) bool) bool {
-	for len(message) > 0 {
-		field, kind, n := protowire.ConsumeTag(message)
-		if n < 0 {
-			return false
+// Needed returns those of some keys whose records must be read before a page of a list is complete. If
+// the records that were read already fill that page, end is where it ends, and otherwise nil. The caller
+// reads the records and asks again, until none is needed. Needed overwrites keys.
+func (e *Ended) Needed(keys []string, q *Query, end *Cursor) []string {
+	keys = slices.DeleteFunc(keys, func(key string) bool { return !e.mayMatch(key, q) })
+	if len(q.Labels) > 0 || len(q.Kinds) > 0 || q.Search != "" || q.Order == BySize {
+		return keys // only the records can tell
+	}
+	var page []Cursor
+	for _, key := range keys {
+		t := e.transfers[key]
+		at := Cursor{Key: keyOf(q.Order, t.created, t.finished, 0), ID: record.IDOfKey(key)}
+		if (q.After == Cursor{} || q.Compare(at, q.After) > 0) && (end == nil || q.Compare(at, *end) < 0) {
+			page = append(page, at)
 		}
-		message = message[n:]
-		var number uint64
-		var value []byte
-		switch kind {
-		case protowire.BytesType:
-			value, n = protowire.ConsumeBytes(message)
-		case protowire.VarintType:
-			number, n = protowire.ConsumeVarint(message)
-		default:
-			n = protowire.ConsumeFieldValue(field, kind, message)
-		}
-		if n < 0 || !visit(field, number, value) {
-			return false
-		}
-		message = message[n:]
+	}
+	slices.SortFunc(page, q.Compare)
+	keys = keys[:0]
+	for _, at := range page[:min(len(page), q.Limit+1)] { // one more shows that there is a next page
+		keys = append(keys, record.TransferKey(at.ID))
+	}
+	return keys
+}
+
+// mayMatch is [Entry.Matches] for the conditions that need no record.
+func (e *Ended) mayMatch(key string, q *Query) bool {
+	t := e.transfers[key].traits.Value()
+	switch {
+	case !Kind{t.status, t.direction, namespace.Of(record.IDOfKey(key))}.matches(q),
+		q.Group != "" && q.Group != t.group,
+		q.CompletionGroup != "" && q.CompletionGroup != t.completionGroup,
+		q.Unacknowledged && t.acknowledged,
+		q.NeedsAttention && t.attention == "",
+		q.AttentionCode != "" && q.AttentionCode != t.attention:
+		return false
 	}
 	return true
+}
+
+// Count adds the transfers with some keys to the results of [Index.Counts].
+func (e *Ended) Count(keys []string, ns string, transfers, attention map[string]int32) {
+	for _, key := range keys {
+		if ns != "" && ns != namespace.Of(record.IDOfKey(key)) {
+			continue
+		}
+		t := e.transfers[key].traits.Value()
+		transfers[t.status]++
+		if t.attention != "" {
+			attention[t.attention]++
+		}
+	}
 }

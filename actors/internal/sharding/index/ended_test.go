@@ -27,9 +27,24 @@ func TestEnded(t *testing.T) {
 			s.Phase = transfer.PhaseQueued
 			s.Finished = time.Time{}
 		}, false},
-		"an upload":           {func(s *transfer.State) { s.Spec.Direction = request.Upload }, false},
-		"in a group":          {func(s *transfer.State) { s.Spec.Group = "g" }, false},
-		"in a completion":     {func(s *transfer.State) { s.Spec.CompletionGroup = "g" }, false},
+		"an upload": {func(s *transfer.State) { s.Spec.Direction = request.Upload }, true},
+		"an upload with a session to discard": {func(s *transfer.State) {
+			s.Spec.Direction = request.Upload
+			s.Garbage = []transfer.UploadRef{{Name: "n", ID: "i"}}
+		}, false},
+		"in a group":       {func(s *transfer.State) { s.Spec.Group = "g" }, true},
+		"in a completion":  {func(s *transfer.State) { s.Spec.CompletionGroup = "g" }, true},
+		"a move":           {func(s *transfer.State) { s.Spec.RemoveSource = true }, true},
+		"with an odd name": {func(s *transfer.State) { s.Spec.Destination = place.EndAt("file:///results/100%25%0A%FF") }, true},
+		"at another S3 server": {func(s *transfer.State) {
+			s.Spec.Destination = place.EndAt("s3://bucket/a")
+			s.Spec.Destination.Account.S3.Endpoint = "http://127.0.0.1:1"
+		}, true},
+		"with a webhook": {func(s *transfer.State) { s.Spec.Webhook = &request.Receiver{} }, false},
+		"announced": {func(s *transfer.State) {
+			s.Spec.Notifications = []request.Notification{{Channel: "c"}}
+			s.Announced = true
+		}, true},
 		"with notifications":  {func(s *transfer.State) { s.Spec.Notifications = []request.Notification{{Channel: "c"}} }, false},
 		"with kept parts":     {func(s *transfer.State) { s.Garbage = []transfer.UploadRef{{Name: "n", ID: "i"}} }, false},
 		"with unknown parts":  {func(s *transfer.State) { s.MaybeBegun = true }, false},
@@ -53,8 +68,9 @@ func TestEnded(t *testing.T) {
 			c.change(&state)
 			see()
 			var to []string
-			ended.EachTo([]string{"file:///other", destination}, func(key string) { to = append(to, key) })
-			if ended.Has(key) != c.want || len(to) == 1 != c.want || ended.Finished(key).Equal(finished) != c.want {
+			ended.EachTo([]string{"file:///other", state.Spec.Destination.Qualified()}, func(key string) { to = append(to, key) })
+			found := c.want && state.Spec.Direction == request.Download
+			if ended.Has(key) != c.want || len(to) == 1 != found || ended.Finished(key).Equal(finished) != c.want {
 				t.Errorf("ended is %v, to its destination %v, at %v", ended.Has(key), to, ended.Finished(key))
 			}
 			ended.Update(key, nil)
@@ -63,4 +79,23 @@ func TestEnded(t *testing.T) {
 			}
 		})
 	}
+}
+
+// FuzzEndedIn: a damaged record must not stop a command before package record can report it.
+func FuzzEndedIn(f *testing.F) {
+	state := transfer.State{
+		Phase: transfer.PhaseFailed, Finished: time.Unix(1_700_000_000, 0),
+		Spec: request.Spec{ID: "a", Direction: request.Download, Destination: place.EndAt("file:///results/a"), Group: "g"},
+	}
+	raw, _, err := record.NewTransfer("a").Encode(&state, &recordpb.Owner{Node: "n1"}, 1, actorstest.Sealer{})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(raw)
+	f.Add(raw[:len(raw)/2])
+	f.Fuzz(func(t *testing.T, envelope []byte) {
+		if got, ended := endedIn(envelope); ended && !transfer.Phase(got.traits.Value().status).Terminal() {
+			t.Errorf("a record with the status %q counts as ended", got.traits.Value().status)
+		}
+	})
 }
