@@ -42,18 +42,22 @@ func (a *App) Print(v any, table func(io.Writer)) error {
 
 // PrintJSON writes a JSON document, or the same as YAML.
 func (a *App) PrintJSON(doc []byte) error {
-	var text []byte
-	var err error
-	if a.Format == YAML {
-		text, err = asYAML(doc)
-	} else {
-		text, err = indentJSON(doc)
-	}
+	text, err := a.format(doc)
 	if err != nil {
 		return err
 	}
 	_, err = a.Stdout.Write(text)
 	return err
+}
+
+// Encode returns what [App.Print] writes for a message as JSON or YAML.
+func (a *App) Encode(m proto.Message) ([]byte, error) { return a.format(encode(m)) }
+
+func (a *App) format(doc []byte) ([]byte, error) {
+	if a.Format == YAML {
+		return asYAML(doc)
+	}
+	return indentJSON(doc)
 }
 
 // NewTable returns a table, with colours if w supports them.

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -12,6 +13,8 @@ type TextTable struct {
 	rows [][]string
 	// titled reports that the first row has the titles of the columns.
 	titled bool
+	// flushed has the widths of the columns at the last call of Flush, and is nil before the first.
+	flushed []int
 	// Column is the column whose words are coloured with Colors.
 	Column int
 	Colors Palette
@@ -49,6 +52,14 @@ func (t *TextTable) AddTitles(titles ...string) {
 // each row. A pipe always gets one complete line for each row.
 func (t *TextTable) Print(w io.Writer) { t.print(w, TerminalWidth(w)) }
 
+// Flush prints the rows of a list that were added since the last call, and forgets them. Only the first call
+// prints the titles.
+func (t *TextTable) Flush(w io.Writer) {
+	t.Print(w)
+	t.flushed = t.widths()
+	t.rows = slices.Delete(t.rows, 1, len(t.rows))
+}
+
 func (t *TextTable) print(w io.Writer, width int) {
 	widths := t.widths()
 	columns := len(widths)
@@ -56,6 +67,9 @@ func (t *TextTable) print(w io.Writer, width int) {
 		columns = fittingColumns(widths, width)
 	}
 	for r, row := range t.rows {
+		if r == 0 && t.flushed != nil {
+			continue
+		}
 		var line strings.Builder
 		for i, cell := range row[:min(columns, len(row))] {
 			text := cell
@@ -89,7 +103,7 @@ func fittingColumns(widths []int, width int) int {
 }
 
 func (t *TextTable) widths() []int {
-	var widths []int
+	widths := slices.Clone(t.flushed)
 	for _, row := range t.rows {
 		for i, cell := range row {
 			if i == len(widths) {

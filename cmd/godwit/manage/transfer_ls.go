@@ -21,6 +21,8 @@ func newTransferLs(a *cli.App) *cobra.Command {
 		Use:     "ls",
 		Aliases: []string{"list"},
 		Short:   "List transfers, oldest first",
+		Long: `List transfers, oldest first. On a terminal, the table has the unfinished transfers and the latest
+hundred of the others, unless you pass --limit, --sort or --reverse.`,
 		Example: `  godwit transfer ls --status running,queued
   godwit transfer ls --newest-first --limit 20
   godwit transfer ls --search images.example.com/2026
@@ -36,11 +38,10 @@ func newTransferLs(a *cli.App) *cobra.Command {
 				a.Warn("--direction counts all that goes to a bucket as a download; to select by the column DIRECTION, use --kind " + f.filters.direction)
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
-				found, err := session.Collect(firstTransfers(f.limit, transfersOfKind(f.kind, s.List(cmd.Context(), filter))))
-				if err != nil {
-					return err
+				if a.Format == cli.Table && cli.IsTerminal(a.Stdout) && !a.Given("limit") && filter.GetOrderBy() == "" {
+					return f.printRecent(cmd.Context(), a, s, filter)
 				}
-				return a.Print(&pb.ListTransfersResponse{Transfers: found}, func(w io.Writer) { transferTable(a, w, found, f.all, time.Now()) })
+				return printTransferList(a, firstTransfers(f.limit, transfersOfKind(f.kind, s.List(cmd.Context(), filter))), f.all)
 			})
 		},
 	}
@@ -126,9 +127,13 @@ func (f *transferLsFlags) filter() (*pb.ListTransfersRequest, error) {
 	return filter, nil
 }
 
-func transferTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, all allNamespaces, now time.Time) {
+func newTransferTable(a *cli.App, w io.Writer, all allNamespaces) *cli.TextTable {
 	tb := all.newTable(a, w, transferColors)
 	tb.AddTitles(all.row("NAMESPACE", "ID", "STATUS", "PROGRESS", "SIZE", "NODE", "AGE", "DIRECTION", "SOURCE", "DESTINATION")...)
+	return tb
+}
+
+func addTransferRows(tb *cli.TextTable, transfers []*pb.Transfer, all allNamespaces, now time.Time) {
 	for _, t := range transfers {
 		size := "-"
 		if n := progress.Total(t); n >= 0 {
@@ -141,7 +146,6 @@ func transferTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, all allNam
 		tb.Add(all.row(t.GetNamespace(), t.GetId(), progress.StatusText(t), done, size, cli.OrDash(t.GetOwner().GetNode()),
 			cli.Age(t.GetCreateTime(), now), progress.Direction(t), progress.Source(t), progress.Destination(t))...)
 	}
-	tb.Print(w)
 }
 
 // transferColors shows failed transfers in red, paused ones in yellow, and running and completed ones

@@ -34,7 +34,12 @@ func TestTablesAreHarmlessAndAligned(t *testing.T) {
 	other.Source = other.GetDestination()
 	other.Direction = pb.Transfer_UPLOAD
 	other.Destination = &pb.Endpoint{Url: "https://far/y"}
-	transferTable(a, &b, []*pb.Transfer{sampleTransfer(), other}, false, time.Unix(1100, 0))
+	printTable := func(all allNamespaces, transfers ...*pb.Transfer) {
+		table := newTransferTable(a, &b, all)
+		addTransferRows(table, transfers, all, time.Unix(1100, 0))
+		table.Print(&b)
+	}
+	printTable(false, sampleTransfer(), other)
 	want := `ID           STATUS                        PROGRESS  SIZE     NODE  AGE    DIRECTION  SOURCE                       DESTINATION
 t1           running                       50%       2.0 KiB  n1    1m40s  download   https://h/x                  /srv/evil\x1b[31m\u202e.iso
 a-longer-id  paused (by user, no network)  5 B       -        n1    1m40s  upload     /srv/evil\x1b[31m\u202e.iso  https://far/y
@@ -44,7 +49,7 @@ a-longer-id  paused (by user, no network)  5 B       -        n1    1m40s  uploa
 	}
 	b.Reset()
 	other.Namespace = new("ml")
-	transferTable(a, &b, []*pb.Transfer{other}, true, time.Unix(1100, 0))
+	printTable(true, other)
 	if !strings.HasPrefix(b.String(), "NAMESPACE  ID ") || !strings.Contains(b.String(), "\nml         a-longer-id ") {
 		t.Errorf("got\n%s", b.String())
 	}
