@@ -28,6 +28,7 @@ import (
 	"godwit/node/audit"
 	"godwit/node/auth"
 	"godwit/node/config"
+	"godwit/node/metered"
 	"godwit/node/secret"
 	"godwit/node/shortage"
 	"godwit/node/statestore"
@@ -79,6 +80,7 @@ type Node struct {
 	scopes      *scopes
 	taskActions taskActions
 	links       *actors.Links
+	metered     *metered.Watcher
 	hostRules   atomic.Pointer[hostlimit.Rules]
 	// callers are the commands that share the node; nil for a service.
 	callers   *attach.Registry
@@ -170,6 +172,10 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		return nil, err
 	}
 	n.shortages = shortage.New(cfg, n.links.Recheck)
+	n.metered = metered.New(n.links.Recheck)
+	if r.foreground { // a service has links in its configuration instead
+		n.links.Metered = n.metered.Metered
+	}
 	n.traces = telemetry.OpenTraces(cfg.Name, cfg.Version, cfg.Logger)
 	for _, open := range []func() error{n.openSecrets, n.openTeams, n.openStores, n.openSource, n.openCallers, n.openTaskActions, n.openAudit, n.openAPI} {
 		if err := open(); err != nil {
@@ -335,6 +341,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Add(func() error { return n.watchdog(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.reloadOn(aux, hangup) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.shortages.Watch(aux) }, func(error) { cancelAux() })
+	g.Add(func() error { return n.metered.Watch(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.checkRemotes(aux) }, func(error) { cancelAux() })
 	if !n.role.foreground {
 		g.Add(func() error { return n.restoreRevocations(aux) }, func(error) { cancelAux() })

@@ -83,12 +83,16 @@ func runScripts(t *testing.T, dir string, size int64, variables map[string]strin
 	})
 }
 
-// scriptCondition defines the condition [full], which is to scripts what [speedtest.Full] is to tests.
+// scriptCondition defines the condition [full], which is to scripts what [speedtest.Full] is to tests,
+// and the condition [dbusmock].
 func scriptCondition(name string) (bool, error) {
-	if name != "full" {
-		return false, fmt.Errorf("unknown condition %q", name)
+	switch name {
+	case "full":
+		return speedtest.Current() >= speedtest.TierAll, nil
+	case "dbusmock":
+		return exec.Command("/usr/bin/python3", "-c", "import dbusmock").Run() == nil, nil
 	}
-	return speedtest.Current() >= speedtest.TierAll, nil
+	return false, fmt.Errorf("unknown condition %q", name)
 }
 
 func setUp(env *testscript.Env, size int64) error {
@@ -105,6 +109,8 @@ func setUp(env *testscript.Env, size int64) error {
 	}
 	env.Defer(func() { _ = os.RemoveAll(temporary) })
 	env.Setenv("TMPDIR", temporary)
+	// No script may ask the NetworkManager of this machine.
+	env.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path="+filepath.Join(temporary, "bus"))
 	nodes := newScriptNodes()
 	api, stop := scriptAPI(nodes)
 	env.Defer(stop)

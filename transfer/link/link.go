@@ -103,6 +103,20 @@ func (l *Link) Decide(q Query) Decision {
 	return Decision{}
 }
 
+// AvoidsMetered reports whether a transfer must wait while the connection of its machine is metered.
+func AvoidsMetered(spec *request.Spec) bool {
+	local := spec.Source.Scheme().IsLocal() && spec.Destination.Scheme().IsLocal()
+	return spec.Cost == request.CostUnrestrictedOnly && !local
+}
+
+// OnMeteredConnection returns the decision for a transfer that waits because of [AvoidsMetered].
+func OnMeteredConnection() Decision {
+	return Decision{
+		Pause:   transfer.PauseCostedNetwork,
+		Message: "NetworkManager reports a metered connection, which the cost policy unrestricted-only does not allow",
+	}
+}
+
 // pace delays transfers while the budget is used faster than its period passes.
 func (l *Link) pace(now, start, end time.Time, used float64) Decision {
 	period := end.Sub(start)

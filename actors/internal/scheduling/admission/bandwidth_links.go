@@ -20,7 +20,10 @@ type LinksConfig struct {
 // Links holds the network links of a node, initially without limits. It is safe for concurrent use.
 type Links struct {
 	// Now returns the wall clock time. Tests may replace it before the links are used.
-	Now     func() time.Time
+	Now func() time.Time
+	// Metered reports whether the system calls its network connection metered. It may be set before the
+	// links are used, and is called only for transfers that depend on the result.
+	Metered func() bool
 	current atomic.Pointer[linkSet]
 	notify  atomic.Pointer[func()]
 	sharing atomic.Pointer[LinkSharing]
@@ -116,6 +119,9 @@ func (l *Links) Decide(host string, spec *request.Spec) link.Decision {
 				return answer
 			}
 		}
+	}
+	if l.Metered != nil && link.AvoidsMetered(spec) && l.Metered() {
+		return link.OnMeteredConnection()
 	}
 	return l.decideTotal(spec)
 }

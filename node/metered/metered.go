@@ -1,0 +1,110 @@
+// Package metered asks NetworkManager whether the connection of this machine is metered.
+//
+// This package is not a supported API, and may change in any release.
+package metered
+
+import (
+	"context"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// NetworkManager is asked every pollInterval, and gets askTimeout to respond.
+const (
+	pollInterval = 10 * time.Second
+	askTimeout   = 3 * time.Second
+)
+
+// Watcher tracks whether the connection is metered, but only while some work depends on that. It is safe for
+// concurrent use.
+type Watcher struct {
+	ask     func(context.Context) bool
+	changed func()
+	// answer is nil while NetworkManager is not being polled.
+	answer atomic.Pointer[bool]
+	// wanted means that Metered was called since the last poll.
+	wanted atomic.Bool
+	// asking has a value while a caller of Metered asks, and started wakes Watch.
+	asking, started chan struct{}
+}
+
+// New returns a Watcher. It calls changed when waiting work must call [Watcher.Metered] again.
+func New(changed func()) *Watcher {
+	return &Watcher{ask: askNetworkManager, changed: changed, asking: make(chan struct{}, 1), started: make(chan struct{}, 1)}
+}
+
+// Metered reports whether the connection is metered. It is false without NetworkManager or busctl.
+//
+// The first call waits for NetworkManager, usually for a few milliseconds. With a guess instead, a transfer
+// would either begin on a metered connection or pause on every free one. Later calls return the result of
+// the last poll.
+func (w *Watcher) Metered() bool {
+	w.wanted.Store(true)
+	if answer := w.answer.Load(); answer != nil {
+		return *answer
+	}
+	w.asking <- struct{}{}
+	defer func() { <-w.asking }()
+	if answer := w.answer.Load(); answer != nil { // another caller has asked meanwhile
+		return *answer
+	}
+	metered := w.ask(context.Background())
+	w.answer.Store(&metered)
+	select {
+	case w.started <- struct{}{}:
+	default:
+	}
+	return metered
+}
+
+// Watch polls NetworkManager whenever work depends on it, until ctx ends.
+func (w *Watcher) Watch(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-w.started:
+			w.poll(ctx)
+		}
+	}
+}
+
+// poll returns when Metered has not been called for a whole interval. Running work calls it regularly, and
+// waiting work does so in response to changed.
+func (w *Watcher) poll(ctx context.Context) {
+	defer w.answer.Store(nil)
+	ticker := time.NewTicker(pollInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		if !w.wanted.Swap(false) {
+			return
+		}
+		metered := w.ask(ctx)
+		if ctx.Err() != nil { // busctl was killed, and the connection may still be metered
+			return
+		}
+		if wasMetered := w.answer.Swap(&metered); *wasMetered {
+			w.changed()
+		}
+	}
+}
+
+// askNetworkManager reads the property Metered, which is 1 for "yes" and 3 for "guessed yes", as on the hotspot
+// of a phone.
+func askNetworkManager(ctx context.Context) bool {
+	const name = "org.freedesktop.NetworkManager"
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "busctl", "--system", "get-property", name, "/org/freedesktop/NetworkManager", name, "Metered")
+	cmd.WaitDelay = time.Second
+	out, _ := cmd.Output() // it is empty after an error
+	value := strings.TrimSpace(string(out))
+	return value == "u 1" || value == "u 3"
+}
