@@ -34,7 +34,7 @@ func (s *Syncer) Delete(ctx context.Context, entries []syncs.Entry, hooks Hooks)
 	deletes := func(e *syncs.Entry) bool { return e.Action == syncs.Delete }
 	d := &deleter{page: &page{pair: s.pair, guard: hooks.Guard}, shown: s.Shown, backups: backupMaker{pair: s.pair, backup: s.backup}}
 	err := s.execute(ctx, entries, hooks, deletes, func(_ int, e *syncs.Entry, at *attempt) action {
-		return func(ctx context.Context) error { return d.delete(ctx, e, at.item, at.maybeWritten) }
+		return func(ctx context.Context) error { return d.delete(ctx, e, at.item) }
 	})
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (x *side) removeEmptyOnce(ctx context.Context, folder string) error {
 	return nil
 }
 
-func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Item, maybeWritten bool) error {
+func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Item) error {
 	ctx = item.Share(ctx, e)
 	// A version with narrower patterns may have planned the deletion.
 	if !d.rules.DeleteExcluded && !d.rules.Filter.SelectsPath(e.Path) {
@@ -155,9 +155,15 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 		return nil
 	case now == nil, e.Destination.Kind == content.Link && x.Local == nil: // a server describes the target of a link
 		now = e.Destination
-	case !d.unchanged(e, now, maybeWritten):
-		e.Succeed(syncs.Skipped, nil)
-		return nil
+	default:
+		same, err := d.unchanged(ctx, e, now)
+		if err != nil {
+			return err
+		}
+		if !same {
+			e.SpareChanged()
+			return nil
+		}
 	}
 	switch wanted, err := d.isWantedAsAlias(ctx, e.Path); {
 	case err != nil:
@@ -186,7 +192,7 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 	}
 	switch err := x.Remove(ctx, e.Path, now); {
 	case storage.KindOf(err) == storage.ErrMismatch:
-		e.Succeed(syncs.Skipped, nil)
+		e.SpareChanged()
 	case err != nil:
 		return err
 	default:
@@ -227,15 +233,22 @@ func (d *deleter) isExcluded(ctx context.Context, path string) bool {
 
 // unchanged reports whether the destination is still the file that was listed. If the sync deletes
 // only its own files, the destination must also be the file that the sync wrote.
-func (d *deleter) unchanged(e *syncs.Entry, now *content.Version, maybeWritten bool) bool {
+//
+// A snapshot of hard links, chmod -R and the backup of an earlier attempt change only the status time. So does a
+// writer that restores the modification time, and only the content tells the two apart; see TestDeleteAfterStatusChange.
+func (d *deleter) unchanged(ctx context.Context, e *syncs.Entry, now *content.Version) (bool, error) {
 	listed := *e.Destination
-	if !filetree.Exact(&listed) && d.rules.Delete == syncs.DeleteOwn && e.Synced != nil {
+	own := d.rules.Delete == syncs.DeleteOwn && e.Synced != nil
+	if !filetree.Exact(&listed) && own {
 		listed = e.Synced.Destination
 	}
-	if maybeWritten && d.rules.Backups {
-		listed.Changed = now.Changed // an earlier attempt may have linked the file to its backup
+	listed.Changed = now.Changed
+	same := filetree.Matches(&listed, now)
+	if !same || !own || !e.Synced.HasCRC64 || e.Synced.Destination.Changed.Equal(now.Changed) {
+		return same, nil
 	}
-	return filetree.Matches(&listed, now)
+	crc, err := d.VerifyContent(ctx, e.Path)
+	return crc == e.Synced.CRC64, err
 }
 
 // openFolders gives the owner full access to the existing folders above a path, if they have

@@ -72,7 +72,7 @@ func TestDeleteKeepsTheFileThatOvertookAWrite(t *testing.T) {
 		return s3test.Fault{}
 	})
 	p.finish(entries, syncio.Hooks{}, "f="+string(errcode.SourceMissing))
-	p.run()
+	p.run("f=skipped")
 	p.to.expect(map[string]string{"f": "theirs", "stays": "x"})
 }
 

@@ -53,6 +53,9 @@ func (r *Rules) LaterBackupPath(path string, seconds int) string {
 	return path + strings.Replace(r.BackupSuffix, timeVariable, started.UTC().Format(backupTime), 1)
 }
 
+// KeepsAllBackups reports whether no backup may replace another, even one of the same second.
+func (r *Rules) KeepsAllBackups() bool { return strings.Contains(r.BackupSuffix, timeVariable) }
+
 // isBackup reports whether a path of the destination has the name of a backup from any run.
 func (r *Rules) isBackup(path string) bool {
 	if !r.BackupsInPlace {

@@ -109,7 +109,7 @@ type Entry struct {
 	// result that the action has if it succeeds. Run is 0 if the outcome applies to every run.
 	Outcome Outcome
 	Run     int64
-	// Err is the cause of the outcome Failed, and of Skipped for an archived object.
+	// Err is the cause of the outcome Failed, and of Skipped for an archived object or a file that is not deleted.
 	Err *errcode.Error
 
 	// Removed means that the source was removed or archived.
@@ -288,6 +288,8 @@ type Counts struct {
 	Misnamed int64
 	// These count the skipped files by cause. The other skipped files are kept at the destination.
 	SkippedLinks, SkippedSpecial, SkippedArchived int64
+	// Spared counts the skipped files that the source lacks, and that the sync does not delete.
+	Spared int64
 	// Removed counts the sources that were removed or archived.
 	Removed int64
 	// Stripped counts those among them that have lost attributes; see [Entry.Stripped].
@@ -320,8 +322,10 @@ func (c *Counts) Count(e *Entry, run int64) {
 	if e.IsInSync() && e.Synced != nil && e.Synced.Verified != 0 {
 		c.Verified++
 	}
-	if e.Action == NoAction && e.OutcomeIn(run) == Skipped && e.Source != nil {
+	if e.Action == NoAction && e.OutcomeIn(run) == Skipped && (e.Source != nil || e.Err != nil) {
 		switch {
+		case e.Source == nil:
+			c.Spared++
 		case e.Err != nil:
 			c.SkippedArchived++
 		case e.Source.Kind == content.Link:
@@ -368,6 +372,7 @@ func (c *Counts) Add(o Counts) {
 	c.SkippedLinks += o.SkippedLinks
 	c.SkippedSpecial += o.SkippedSpecial
 	c.SkippedArchived += o.SkippedArchived
+	c.Spared += o.Spared
 	c.Verified += o.Verified
 	c.Blocked += o.Blocked
 	c.Arrived += o.Arrived
@@ -393,6 +398,7 @@ func (c *Counts) Subtract(o Counts) {
 	c.SkippedLinks -= o.SkippedLinks
 	c.SkippedSpecial -= o.SkippedSpecial
 	c.SkippedArchived -= o.SkippedArchived
+	c.Spared -= o.Spared
 	c.Verified -= o.Verified
 	c.Blocked -= o.Blocked
 	c.Arrived -= o.Arrived

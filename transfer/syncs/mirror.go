@@ -1,6 +1,8 @@
 package syncs
 
 import (
+	"time"
+
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/evidence"
@@ -119,16 +121,32 @@ func (r *Rules) decideKnown(e *Entry) {
 
 func (mirror) decideAbsent(r *Rules, e *Entry) {
 	d := e.Destination
-	if d == nil || (e.Synced != nil && d.Conclusive() && !r.isOwn(e)) {
+	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
+	changed := d != nil && e.Synced != nil && d.Conclusive() && !r.isOwn(e)
+	if d == nil || changed {
 		e.Synced = nil // the file is gone, or somebody else has written it
 	}
-	deletable := r.Delete == DeleteAll || (r.Delete == DeleteOwn && e.Synced != nil)
-	if d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil {
+	switch {
+	case d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil:
 		e.ignore()
-		return
+	case changed && r.Delete == DeleteOwn:
+		e.SpareChanged()
+	default:
+		e.Action = Delete
+		e.Outcome = Deleted
 	}
-	e.Action = Delete
-	e.Outcome = Deleted
+}
+
+// SpareChanged keeps a file that the source lacks, because somebody else has changed its copy.
+func (e *Entry) SpareChanged() {
+	e.Synced = nil
+	e.spare(errcode.Errorf(errcode.DestChanged, "the file has changed at the destination, so it is not deleted"))
+}
+
+// spare keeps a file that the user expects to be deleted. The run warns of it.
+func (e *Entry) spare(reason *errcode.Error) {
+	e.Skip()
+	e.Err = reason
 }
 
 // isOwn reports whether the destination is the file that the index has. Two S3 servers may give different
@@ -138,7 +156,18 @@ func (r *Rules) isOwn(e *Entry) bool {
 	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
 		return false
 	}
-	return e.Synced.Destination.Same(e.Destination)
+	if r.DestinationMoved {
+		return e.Synced.Destination.Same(e.Destination)
+	}
+	return sameExceptStatus(&e.Synced.Destination, e.Destination) // the deletion compares the content
+}
+
+// sameExceptStatus is like [content.Version.Same], but ignores the status change time. A new hard link, chmod
+// and chown change that time too, so it is only a reason to look at the content.
+func sameExceptStatus(was, now *content.Version) bool {
+	v := *was
+	v.Changed = time.Time{}
+	return v.Same(now)
 }
 
 // protects reports whether a file that only the destination has is a backup, is outside the limits

@@ -38,7 +38,7 @@ type Cursor struct {
 	// such as "a" if After is "a.txt". They are kept because a later path such as "a/b" would use
 	// one of them as a folder.
 	Files []string
-	// Links lists the source links that could not be followed, in the same way.
+	// Links lists the source links that are skipped or could not be followed, in the same way.
 	Links []string
 	// Listed counts the selected files up to After, Paths all paths.
 	Listed Listed
@@ -252,7 +252,8 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 		return
 	}
 	selected := p.rules.Filter.SelectsPath(path)
-	if p.rules.DeleteExcluded && p.rules.Excludes(path, nil) { // it counts as a file that the source lacks
+	unwanted := p.rules.DeleteExcluded && p.rules.Excludes(path, nil)
+	if unwanted { // it counts as a file that the source lacks
 		source = nil
 		selected = destination != nil
 	}
@@ -261,7 +262,9 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	}
 	deletable := p.rules.Delete != "" && last != nil && last.Synced != nil
 	p.passUnread(path, selected && (source != nil || deletable))
-	if p.hiddenByLink(path, source, selected && destination != nil) {
+	// A link hides selected files even if its own name is not selected, as with --include '*.jpg'.
+	belowLink := p.hiddenByLink(path, from.version, selected && !unwanted && destination != nil) && !unwanted
+	if belowLink && p.rules.Links == LinksFollow {
 		from.known = false
 	}
 	if selected {
@@ -282,7 +285,10 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 		e.Action = NoAction
 		keep = e.Synced != nil
 	}
-	if selected && source == nil && destination != nil && e.Action != Delete {
+	if e.Action == Delete && belowLink {
+		e.spare(errcode.Errorf(errcode.ListFailed, "a folder above the file is a symbolic link in the source, so the file is not deleted"))
+	}
+	if selected && source == nil && destination != nil && e.Action != Delete && e.Outcome != Skipped {
 		p.at.Findings.Extra++
 	}
 	if source != nil && p.rules.Folders && e.Outcome != Ignored && e.Outcome != Skipped && e.Outcome != Failed {
@@ -339,18 +345,19 @@ func (p *planner) count(path string, source, destination *content.Version, last 
 	}
 }
 
-// hiddenByLink reports whether a path is below a link of the source that could not be followed, so
-// that nobody knows whether the source has the path. If the destination has a copy, the link is a folder error.
+// hiddenByLink reports whether a path is below a link of the source that is skipped or could not be followed, so
+// that nobody knows whether the source has the path. If the destination has a copy, a link that should be followed
+// is a folder error.
 func (p *planner) hiddenByLink(path string, source *content.Version, hasCopy bool) bool {
 	var link string
 	p.at.Links, link = folderAmong(p.at.Links, path)
 	if link == "" {
-		if source != nil && p.rules.breaks(source) {
+		if source != nil && source.Kind == content.Link && (p.rules.skips(source) || !p.rules.Filter.SelectsPath(path)) {
 			p.at.Links = append(p.at.Links, path)
 		}
 		return false
 	}
-	if hasCopy && link != p.brokenLink {
+	if hasCopy && p.rules.Links == LinksFollow && link != p.brokenLink {
 		p.brokenLink = link
 		p.page.FolderErrors = append(p.page.FolderErrors, FolderError{Folder: link + "/", Err: errBrokenLink()})
 	}

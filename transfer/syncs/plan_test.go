@@ -158,7 +158,7 @@ func TestOutcomes(t *testing.T) {
 	delete(w.source, "a/b")
 	delete(w.source, "touched")
 	w.destination["touched"] = file{"theirs", epoch}
-	step("a:unchanged a.txt:unchanged same:deleted wrong:unchanged")
+	step("a:unchanged a.txt:unchanged same:deleted touched:skipped wrong:unchanged")
 	if got := slices.Sorted(maps.Keys(w.destination)); !slices.Equal(got, []string{"a", "a.txt", "foreign", "touched", "wrong"}) {
 		t.Errorf("the destination has %v", got)
 	}

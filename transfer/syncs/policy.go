@@ -1,8 +1,6 @@
 package syncs
 
 import (
-	"strings"
-
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -57,8 +55,3 @@ func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
 // CopiesListedVersion reports whether a file that has changed since the listing is left for later. Other
 // syncs copy whatever version they find.
 func (r *Rules) CopiesListedVersion() bool { return r.RemoveSource || r.StableFor > 0 }
-
-// KeepsAllBackups reports whether no backup may replace another, because it may be the only copy.
-func (r *Rules) KeepsAllBackups() bool {
-	return r.RemoveSource && strings.Contains(r.BackupSuffix, timeVariable)
-}

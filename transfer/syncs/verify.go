@@ -52,7 +52,7 @@ func (e *Entry) audit(found *content.Version, read bool) {
 	case !mayBeEqual(was, found):
 		e.Fail(errcode.Errorf(errcode.DestChanged, "the size, the type or the link target has changed"))
 	case was.Same(found) && (!read || found.Kind != content.Regular):
-	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive()):
+	case e.Synced.HasCRC64 && (read || !was.Conclusive() || !found.Conclusive() || sameExceptStatus(was, found)):
 		e.Action = Verify
 	case !was.Same(found) && was.Conclusive() && found.Conclusive():
 		e.Fail(errcode.Errorf(errcode.DestChanged, "the time or the ETag has changed"))

@@ -29,7 +29,7 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 	if err != nil {
 		return nil, err
 	}
-	keepsAll := b.moves && strings.Contains(want.GetBackupSuffix(), "{time}") // only a move never replaces a backup
+	keepsAll := b.moves && strings.Contains(want.GetBackupSuffix(), "{time}") // a move then replaces files by default
 	if !want.GetUpdate() && !keepsAll {
 		want.IfExists = cmp.Or(want.GetIfExists(), pb.ExistsPolicy_FAIL)
 	}

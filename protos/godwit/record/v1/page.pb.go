@@ -691,6 +691,8 @@ type Counts struct {
 	SkippedLinks    int64 `protobuf:"varint,10,opt,name=skipped_links,json=skippedLinks,proto3" json:"skipped_links,omitempty"`
 	SkippedSpecial  int64 `protobuf:"varint,11,opt,name=skipped_special,json=skippedSpecial,proto3" json:"skipped_special,omitempty"`
 	SkippedArchived int64 `protobuf:"varint,12,opt,name=skipped_archived,json=skippedArchived,proto3" json:"skipped_archived,omitempty"`
+	// The skipped files that the source lacks, and that the sync does not delete.
+	Spared int64 `protobuf:"varint,38,opt,name=spared,proto3" json:"spared,omitempty"`
 	// The files of a move.
 	Arrived        int64 `protobuf:"varint,13,opt,name=arrived,proto3" json:"arrived,omitempty"`
 	Removable      int64 `protobuf:"varint,14,opt,name=removable,proto3" json:"removable,omitempty"`
@@ -818,6 +820,13 @@ func (x *Counts) GetSkippedSpecial() int64 {
 func (x *Counts) GetSkippedArchived() int64 {
 	if x != nil {
 		return x.SkippedArchived
+	}
+	return 0
+}
+
+func (x *Counts) GetSpared() int64 {
+	if x != nil {
+		return x.Spared
 	}
 	return 0
 }
@@ -964,7 +973,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x83\x06\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x9b\x06\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -980,7 +989,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\rskipped_links\x18\n" +
 	" \x01(\x03R\fskippedLinks\x12'\n" +
 	"\x0fskipped_special\x18\v \x01(\x03R\x0eskippedSpecial\x12)\n" +
-	"\x10skipped_archived\x18\f \x01(\x03R\x0fskippedArchived\x12\x18\n" +
+	"\x10skipped_archived\x18\f \x01(\x03R\x0fskippedArchived\x12\x16\n" +
+	"\x06spared\x18& \x01(\x03R\x06spared\x12\x18\n" +
 	"\aarrived\x18\r \x01(\x03R\aarrived\x12\x1c\n" +
 	"\tremovable\x18\x0e \x01(\x03R\tremovable\x12\x1a\n" +
 	"\bremoving\x18\x0f \x01(\x03R\bremoving\x12\x18\n" +
