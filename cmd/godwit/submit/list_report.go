@@ -52,7 +52,11 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 			printIDs(w, all)
 		case !r.Quiet.Quiet:
 			sum := results.summary()
-			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
+			fmt.Fprintf(w, "%s  %s", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
+			if sum.Kept > 0 {
+				fmt.Fprint(w, r.notAsked(results.first.Message()))
+			}
+			fmt.Fprintln(w)
 		}
 	})
 	if err != nil || len(failed) == 0 {

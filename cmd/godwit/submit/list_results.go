@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -13,12 +14,15 @@ type results struct {
 	// outcomes has nil in place of each one that is in counted.
 	outcomes []*outcome
 	counted  progress.ListSummary
+	// first is the first request, or nil. All requests have the options of one command.
+	first *Request
 }
 
 func newResults(all []*Request) *results {
 	r := &results{outcomes: make([]*outcome, len(all)), counted: progress.ListSummary{Verb: "downloaded"}}
 	for i, want := range all {
 		r.outcomes[i] = &outcome{want: want, index: i}
+		r.first = cmp.Or(r.first, want)
 	}
 	return r
 }

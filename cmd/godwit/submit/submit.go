@@ -12,12 +12,14 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/place"
 )
 
 // Runner has the flags and the logic of all commands that create transfers and wait for them.
@@ -102,7 +104,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	r.describeWebhook(want, found)
 	if found.done {
 		r.acknowledgeMoves(ctx, s, found.transfer)
-		return r.alreadyDone(found)
+		return r.alreadyDone(found, want)
 	}
 	if r.detach || r.NoStart {
 		return r.printID(found.transfer)
@@ -132,9 +134,20 @@ func (r *Runner) note(line string) {
 	}
 }
 
-func (r *Runner) alreadyDone(found acquired) error {
+// notAsked returns the end of the line about a file that an earlier command has downloaded. It is "" unless
+// the source may have changed unnoticed.
+func (r *Runner) notAsked(want *pb.Transfer) string {
+	fromServer := want.GetDirection() != pb.Transfer_UPLOAD && place.SchemeOf(want.GetSource().GetUrl()).HasHost()
+	asks := r.AsksServers || r.OnlyNewer || want.GetIfExists() == pb.ExistsPolicy_OVERWRITE
+	if !fromServer || asks || proto.Size(want.GetChecksums()) > 0 {
+		return ""
+	}
+	return "; the server was not asked for changes (use --if-newer)"
+}
+
+func (r *Runner) alreadyDone(found acquired, want *pb.Transfer) error {
 	t := found.transfer
-	why := "already complete"
+	why := "already complete" + r.notAsked(want)
 	if found.unchanged {
 		why = "unchanged on the server"
 	}
@@ -196,7 +209,11 @@ func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 	r.printWarnings(progress.Name(t), t)
 	return r.App.Print(t, func(w io.Writer) {
 		if !r.Quiet.Quiet || r.Verbose {
-			fmt.Fprintln(w, progress.Summary(first, t, elapsed))
+			line := progress.Summary(first, t, elapsed)
+			if t.GetSkipped() && !keptWhatExisted(t) { // the node has recognized the file of an expired download
+				line += r.notAsked(t)
+			}
+			fmt.Fprintln(w, line)
 			r.printAnswerHint(w, t)
 		}
 	})
