@@ -35,6 +35,14 @@ func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.S
 	}
 }
 
+type dotFilesKey struct{}
+
+// WatchDotFiles returns a context in which [Client.Entries] calls hidden if the server of the folder is known
+// to omit the names that begin with a dot, as nginx does.
+func WatchDotFiles(ctx context.Context, hidden func()) context.Context {
+	return context.WithValue(ctx, dotFilesKey{}, hidden)
+}
+
 // entryStream is a listing that may take several calls.
 type entryStream struct {
 	req   *pb.ListEntriesRequest
@@ -58,8 +66,12 @@ func (l *entryStream) receive(ctx context.Context) error {
 		_ = stream.Close() // the outcome is known
 	}()
 	for known := l.last; stream.Receive(); {
-		reportWait(ctx, stream.Msg().Message)
-		for _, entry := range stream.Msg().Message.(*pb.ListEntriesResponse).GetEntries() {
+		response := stream.Msg().Message.(*pb.ListEntriesResponse)
+		reportWait(ctx, response)
+		if hidden, ok := ctx.Value(dotFilesKey{}).(func()); ok && response.GetHidesDotFiles() {
+			hidden()
+		}
+		for _, entry := range response.GetEntries() {
 			path := EntryPath(entry)
 			if path <= known {
 				continue

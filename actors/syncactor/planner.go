@@ -4,7 +4,9 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"sync/atomic"
 
+	"godwit/storage/backend"
 	"godwit/storage/pages"
 	"godwit/storage/syncio"
 	"godwit/transfer/syncs"
@@ -27,7 +29,14 @@ type yieldPage = func(*syncs.Page, error) bool
 // all yields the pages of a run that lists the source.
 func (p *planner) all(ctx context.Context) iter.Seq2[*syncs.Page, error] {
 	return func(yield yieldPage) {
-		p.merge(ctx, p.lister.ListSource(ctx, p.input.From.After), p.index, yield)
+		var hides atomic.Bool
+		watched := backend.WatchDotFiles(ctx, func() { hides.Store(p.rules.Filter.WantsDotFiles()) })
+		p.merge(ctx, p.lister.ListSource(watched, p.input.From.After), p.index, func(page *syncs.Page, err error) bool {
+			if err == nil && hides.Load() {
+				page.Next.Findings.SourceMayHide = true
+			}
+			return yield(page, err)
+		})
 	}
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"io"
 	"time"
 
@@ -47,6 +48,11 @@ func (s sharedStream[Response]) send(response *Response) error {
 	}
 	defer func() { s.idle <- stream }()
 	return stream.Send(response)
+}
+
+// watchDotFiles returns a context in which listings send the notice if their server hides dot files.
+func (s sharedStream[Response]) watchDotFiles(ctx context.Context, notice *Response) context.Context {
+	return backend.WatchDotFiles(ctx, func() { _ = s.send(notice) }) // the next response reports a broken stream
 }
 
 // close waits for a write in progress, and makes later ones fail.

@@ -3146,6 +3146,9 @@ components:
           items:
             $ref: '#/components/schemas/Difference'
           type: array
+        hidesDotFiles:
+          description: A server omits the names that begin with a dot from its listings, as nginx does. Such a response has no other field.
+          type: boolean
         wait:
           $ref: '#/components/schemas/RetryWait'
           description: Announces a retry. Such a response has no other field.
@@ -4428,6 +4431,9 @@ components:
           items:
             $ref: '#/components/schemas/Entry'
           type: array
+        hidesDotFiles:
+          description: A server omits the names that begin with a dot from its listings, as nginx does. Such a response has no other field.
+          type: boolean
         wait:
           $ref: '#/components/schemas/RetryWait'
           description: Announces a retry. Such a response has no other field.
@@ -5133,6 +5139,9 @@ components:
           items:
             $ref: '#/components/schemas/Entry'
           type: array
+        hidesDotFiles:
+          description: A server omits the names that begin with a dot from its listings, as nginx does. Such a response has no other field.
+          type: boolean
         wait:
           $ref: '#/components/schemas/RetryWait'
           description: Announces a retry. Such a response has no other field.

@@ -181,7 +181,9 @@ func (m *machine) onResult(result Result) {
 		m.onFoldersRenamed(r)
 	case FoldersFinished:
 		m.run().Cursor.Findings.DroppedFolders = r.Dropped
-		m.run().Cursor.Findings.SourceMayHide = r.SourceMayHide
+		if r.SourceMayHide {
+			m.run().Cursor.Findings.SourceMayHide = true
+		}
 		m.onFoldersFinished(r.FolderErrors)
 	case EventsChecked:
 		m.onEventsChecked(r)

@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -103,6 +104,13 @@ func (s *Selection) SelectsPath(path string) bool {
 // SelectsDotFiles reports whether the patterns select a file in a folder whatever follows the dot with which its
 // name begins. Some servers do not list such files. The folder ends in a slash, or is "" for the root.
 func (s *Selection) SelectsDotFiles(folder string) bool { return s.SelectsPath(folder + ".-") }
+
+// WantsDotFiles reports whether the user may expect files whose names begin with a dot. That is not the case if
+// they are excluded, or if each include pattern asks for an extension, as *.csv does.
+func (s *Selection) WantsDotFiles() bool {
+	mayMeanThem := func(text string) bool { return strings.Contains("/"+text, "/.") || path.Ext(text) == "" }
+	return !s.exclude.matches(".-") && (len(s.Include) == 0 || slices.ContainsFunc(s.Include, mayMeanThem))
+}
 
 // lists reports whether Files has exactly this path.
 func (f *Filter) lists(path string) bool {

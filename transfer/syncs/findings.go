@@ -20,7 +20,7 @@ type Findings struct {
 	FirstUnused     string
 	// DroppedFolders counts the empty folders that a move into a bucket has removed from its source.
 	DroppedFolders int64
-	// SourceMayHide means that a move has left the folders of its source, because their server may hide files.
+	// SourceMayHide means that the server of the source does not list dot files, which the filter may select.
 	SourceMayHide bool
 	// UnreadFolders counts the folders of the destination that cannot be listed and hold no file of the
 	// sync, and FirstUnread is the path of the first.
@@ -30,6 +30,10 @@ type Findings struct {
 	Excluded      int64
 	FirstExcluded string
 }
+
+// HiddenDotFiles is the warning about a server that omits files from its listings.
+const HiddenDotFiles = "the server does not list names that begin with a dot, so any such files are left out; " +
+	"name each by its URL, or exclude '.*'"
 
 // Warnings returns a sentence for each thing that an ended run has left undone or found suspicious,
 // although it is not a failure.
@@ -77,7 +81,7 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		add("the destination lacks %d of the source's folders, which were empty, because a bucket has no folders", found.DroppedFolders)
 	}
 	if found.SourceMayHide {
-		add("the server does not list names that begin with a dot, so any such files were not moved, and the folders of the source stay")
+		add("%s", HiddenDotFiles)
 	}
 	if found.Excluded > 0 {
 		add("the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)

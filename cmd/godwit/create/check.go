@@ -87,6 +87,12 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 				if err != nil {
 					return err
 				}
+				if response.GetHidesDotFiles() {
+					if !c.oneWay || from.Scheme().OverHTTP() { // the dot files of SRC are looked up at DST
+						c.warnOfDotFiles(req.GetFilter())
+					}
+					continue
+				}
 				counts = response.GetCounts()
 				if c.oneWay && counts.GetExtra() > 0 {
 					return errNoOneWay

@@ -91,7 +91,8 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
 	// link gets a warning.
 	toEnd := !listing.GetRecursive() && scheme.ReadsUnchecked()
-	for entry, err := range m.candidates(ctx, s, listing) {
+	hides := false
+	for entry, err := range m.candidates(client.WatchDotFiles(ctx, func() { hides = true }), s, listing) {
 		name := client.EntryPath(entry)
 		named := name == w.Name || strings.HasPrefix(name, literal+"/")
 		if err != nil || (named && !m.glob) {
@@ -107,6 +108,9 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 		if matched && !toEnd && name > w.Name+"/" {
 			break
 		}
+	}
+	if !matched && hides { // otherwise the copy of the matches warns
+		m.warnOfDotFiles(&pb.SyncFilter{Include: filter.Include})
 	}
 	if !matched && w.HasStar && !m.glob {
 		m.warn("no file matches %s", cli.Printable(w.Name))

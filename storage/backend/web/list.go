@@ -68,7 +68,11 @@ func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string,
 			return "", errcode.Errorf(errcode.ListFailed, "the server redirects to %s, which is not the index of this folder", page.Shown.ActualURL)
 		}
 		at := autoindex.Source{URL: page.URL, Folder: page.Folder, Number: page.Number, AnyTitle: anyTitle}
-		return autoindex.Parse(page.Body, at, add)
+		next, err := autoindex.Parse(page.Body, at, add)
+		if err == nil && page.FromNginx() {
+			backend.ReportDotFiles(ctx)
+		}
+		return next, err
 	})
 	if err != nil {
 		return ListError(err)

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"net/url"
+	"slices"
+	"strings"
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // maxPages bounds the pages of one folder's listing.
@@ -21,6 +24,14 @@ type ListResponse struct {
 	// URL is the URL of this page, and Folder is that of the first page. Both are the URLs after
 	// redirects, without their queries.
 	URL, Folder *url.URL
+}
+
+// FromNginx reports whether the response has come from or through nginx, or one of its forks.
+func (r *ListResponse) FromNginx() bool {
+	return slices.ContainsFunc(r.Shown.Headers, func(h place.Header) bool {
+		product, _, _ := strings.Cut(h.Value, "/")
+		return h.Name == "Server" && slices.Contains([]string{"nginx", "openresty", "Tengine", "Angie"}, product)
+	})
 }
 
 // ReadPages sends a request for a folder's listing, and repeats it for each further page on the same

@@ -42,6 +42,10 @@ type resource struct {
 	} `xml:"DAV: propstat"`
 }
 
+// ignoresETag reports whether the server has neither sent the requested entity tag nor reported it as missing.
+// That tells the WebDAV module of nginx from a server for which nginx is only a proxy.
+func (r *resource) ignoresETag() bool { return len(r.Propstats) == 1 && r.Propstats[0].Prop.ETag == "" }
+
 // visitor is called for a resource of a multistatus. It reports whether the resource is an entry, which
 // a folder is not in its own listing.
 type visitor func(*resource) (isEntry bool, err error)

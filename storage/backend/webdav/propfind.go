@@ -53,6 +53,9 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 		}
 		described := false
 		err := parseMultistatus(page.Body, func(r *resource) (bool, error) {
+			if !described && depth == "1" && page.FromNginx() && r.ignoresETag() {
+				backend.ReportDotFiles(ctx)
+			}
 			described = true
 			return each(page.Folder.Path, r)
 		})

@@ -1,14 +1,35 @@
 package create
 
 import (
+	"context"
 	"strings"
 
 	"godwit/client"
+	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
+
+// warnOfDotFiles says that a server hides files, unless one of the filters does not ask for them.
+func (inv *invocation) warnOfDotFiles(filters ...*pb.SyncFilter) {
+	for _, m := range filters {
+		if selection := (syncs.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}).Compile(); !selection.WantsDotFiles() {
+			return
+		}
+	}
+	inv.warn("%s", syncs.HiddenDotFiles)
+}
+
+// watchDotFiles returns a context whose listings call warnOfDotFiles. The wildcard may be nil.
+func (inv *invocation) watchDotFiles(ctx context.Context, w *address.Wildcard) context.Context {
+	matches := &pb.SyncFilter{}
+	if w != nil {
+		matches.Include = w.Filter(true).Include
+	}
+	return client.WatchDotFiles(ctx, func() { inv.warnOfDotFiles(matches) })
+}
 
 // excusesFolder reports whether a failed entry is a folder that stays only because its server hides files, which
 // the filter does not ask for. It warns of the first such folder of a target.
