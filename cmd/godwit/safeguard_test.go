@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
@@ -226,4 +227,19 @@ func TestListWhosePathsAllMiss(t *testing.T) {
 
 func TestTimeInTheNameOfAFolder(t *testing.T) {
 	playSituations(t, refused("a/x=1", "only in --backup-suffix", "sync a b --archive-dir done/{time}", "sync a b --backup-dir old/{time}"))
+}
+
+func TestNextReleaseWithTheSameDate(t *testing.T) {
+	speedtest.Slow(t)
+	npm := time.Unix(499162500, 0)
+	onFileServers(t, []string{"sftp", "ftp", "webdav"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
+		writeFiles(t, p.Folder, map[string]string{"live/version": ""})
+		for _, version := range []string{"1.2.3", "1.2.4"} {
+			writeDated(t, filepath.Join(p.Folder, "live/version"), version, npm)
+			out := godwit(0, "sync", p.URL+"live", "copy")
+			if got := filesIn(t, "copy")["version"]; got != version {
+				t.Errorf("the sync of release %s leaves %q\n%s", version, got, out)
+			}
+		}
+	})
 }

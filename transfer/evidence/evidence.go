@@ -161,12 +161,21 @@ type Step struct {
 	Test content.Checksum
 }
 
-// isPlaceholder reports whether a time stands for "no time" in some time zone: 1970-01-01 in reproducible
-// builds and container images, or 1980-01-01 in ZIP archives and on FAT.
-func isPlaceholder(t time.Time) bool {
-	return slices.ContainsFunc([]int{1970, 1980}, func(year int) bool {
-		return t.Sub(time.Date(year, time.January, 1, 0, 0, 0, 0, time.UTC)).Abs() < 24*time.Hour
-	})
+// cargoTime is the Unix time of the files in a Rust crate.
+const cargoTime = 1153704088
+
+// IsPackageDate reports whether a time is a constant that a packer gives to the files of every release: 1970 in
+// container images, 1980 in ZIP archives, 1985 in npm, or that of Rust crates.
+func IsPackageDate(t time.Time) bool {
+	return !t.IsZero() && (t.Year() < 1990 || t.Unix() == cargoTime)
+}
+
+// isPlaceholder reports whether a time may be such a constant. Other packers choose a midnight in some time zone, such
+// as 2010-01-01 in Bazel or 2020-02-02 in Python wheels. A real time that looks like one only costs a read.
+func isPlaceholder(t, now time.Time) bool {
+	const zoneStep = 15 * time.Minute
+	round := t.Truncate(zoneStep).Equal(t) && t.Before(now.AddDate(-1, 0, 0))
+	return round || IsPackageDate(t)
 }
 
 // TimeShowsCopy reports whether one file seems to have got its modification time from the other. A time
@@ -175,5 +184,5 @@ func isPlaceholder(t time.Time) bool {
 func TimeShowsCopy(a, b *content.Version, now time.Time) bool {
 	timeOnly := content.Version{ModTime: a.ModTime, Seen: now}
 	neverSet := a.Changed.Equal(a.ModTime) && b.Changed.Equal(b.ModTime)
-	return a.SameTime(b) && !isPlaceholder(a.ModTime) && timeOnly.Stable(place.Scheme{}) && !neverSet
+	return a.SameTime(b) && !isPlaceholder(a.ModTime, now) && timeOnly.Stable(place.Scheme{}) && !neverSet
 }

@@ -127,6 +127,7 @@ func TestTimesCountOnlyOnRequest(t *testing.T) {
 }
 
 func TestTimeShowsCopy(t *testing.T) {
+	now := now.AddDate(25, 0, 0)
 	for name, c := range map[string]struct {
 		modified time.Time
 		// set means that one file got its time after it was written.
@@ -139,6 +140,10 @@ func TestTimeShowsCopy(t *testing.T) {
 		"1970 in the Nix store":    {time.Unix(1, 0), true, false},
 		"1970 in another timezone": {time.Unix(-3600, 0), true, false},
 		"1980 in a ZIP archive":    {time.Date(1980, 1, 1, 8, 0, 0, 0, time.UTC), true, false},
+		"npm":                      {time.Unix(499162500, 0), true, false},
+		"Cargo":                    {time.Unix(1153704088, 0), true, false},
+		"Bazel, in India":          {time.Date(2009, 12, 31, 18, 30, 0, 0, time.UTC), true, false},
+		"Python wheel":             {time.Date(2020, 2, 2, 0, 0, 0, 0, time.UTC), true, false},
 	} {
 		a := content.Version{ModTime: c.modified, Changed: c.modified, Precision: time.Nanosecond}
 		b := a

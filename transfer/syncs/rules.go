@@ -6,6 +6,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/evidence"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -217,7 +218,9 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 		return synced
 	}
 	source.Seen = r.seen(&source)
-	synced.Recent = !source.ModTime.IsZero() && !source.Stable(r.SourceScheme)
+	// On a server, the next release of a package may have the same size and date, and so the same entity tag.
+	packaged := evidence.IsPackageDate(source.ModTime) && !r.SourceScheme.IsLocal() && !r.SourceScheme.IsStore() && !r.SourceScheme.Hashes
+	synced.Recent = packaged || (!source.ModTime.IsZero() && !source.Stable(r.SourceScheme))
 	// Every destination has just been written, and reading it back is costly. So a store is trusted,
 	// and so is a server whose ETags are as precise as the times of a local folder.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
