@@ -229,6 +229,25 @@ func TestTimeInTheNameOfAFolder(t *testing.T) {
 	playSituations(t, refused("a/x=1", "only in --backup-suffix", "sync a b --archive-dir done/{time}", "sync a b --backup-dir old/{time}"))
 }
 
+func TestEmptyValueWhereFilesAreRemoved(t *testing.T) {
+	const before = "a/x=1"
+	playSituations(t, slices.Concat(
+		refused(before, "--server is empty", "rm -r --yes a --server=", "mv a/x y --server=", "sync a b --delete-excluded --server=",
+			"sync create n a b --remove-source; sync run n --server="),
+		refused(before, "--webhook is empty", "sync a b --remove-source --webhook=", "mv a/x y --webhook="),
+		refused(before, "--max-delete is empty", "sync a b --delete --max-delete=", "sync create n a b --delete; sync set n --max-delete="),
+		[]situation{{name: "a copy", before: before, commands: "sync create n a b --webhook= --server=; sync run n --server=", after: "a/x=1 b/x=1"}},
+	))
+}
+
+func TestTimeInADestination(t *testing.T) {
+	playSituations(t, slices.Concat(
+		refused("a/x=1", "only in --backup-suffix", "sync a days/{time}/", "sync create n a s3://one/{time}", "cp a/x x.{time}", "mv -r a {time}",
+			"put a/x s3://one/{time}/", "get s3://one/x {time}/", "get s3://one/x -P {time}"),
+		[]situation{{name: "in the name of a source", before: "a/{time}=1", commands: "sync a b", after: "a/{time}=1 b/{time}=1"}},
+	))
+}
+
 func TestNextReleaseWithTheSameDate(t *testing.T) {
 	speedtest.Slow(t)
 	npm := time.Unix(499162500, 0)

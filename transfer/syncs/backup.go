@@ -40,7 +40,17 @@ func checkFolderVariables(s *Spec) *errcode.Error {
 	case strings.Contains(place.Of(s.BackupDir).Path(), timeVariable):
 		return errcode.Invalid(errcode.Field, "backup_dir", "%s; move it to that option", cause)
 	}
-	return nil
+	return CheckNoTime(s.Template.Destination.Path())
+}
+
+// CheckNoTime refuses {time} in a destination, where it would become part of a name, so that each run would
+// replace the files of the last.
+func CheckNoTime(destination string) *errcode.Error {
+	if !strings.Contains(destination, timeVariable) {
+		return nil
+	}
+	return errcode.Invalid(errcode.DestInvalid, "template.destination", "{time} is replaced only in --backup-suffix, not in a destination; "+
+		"let the shell insert a date, as in $(date +%%F), or keep earlier versions with --backup-suffix '.{time}'")
 }
 
 // BackupPath returns the path that the backup of a file gets in this run, in the backup folder or else

@@ -62,7 +62,7 @@ func assemble(inv *invocation) *command {
 // handler returns the function for [cobra.Command.RunE], which applies the flags and then calls run.
 func (c *command) handler(run func(context.Context, []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		if err := cmp.Or(c.checkStandardInput(), c.safeguard.checkNotExpanded(args)); err != nil {
+		if err := cmp.Or(c.checkStandardInput(), c.safeguard.checkNotExpanded(args), c.safeguard.checkNotEmpty(c.destroys())); err != nil {
 			return err
 		}
 		c.CustomID = c.transfer.GetId() != ""

@@ -72,6 +72,9 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 	if args[last] == "" {
 		return cli.Usagef("DST is empty; write . for the current folder")
 	}
+	if err := checkNoTime(args[last]); err != nil {
+		return err
+	}
 	to, err := c.locator.locate(sasurl.ContainerAsFolder(args[last]))
 	if err != nil {
 		return err

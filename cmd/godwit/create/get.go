@@ -100,7 +100,7 @@ func (c *getCommand) run(ctx context.Context, args []string) error {
 // checkPlaces checks the places of the command line that may be local paths. The check comes before
 // DEST is joined to a folder, because a remote in DEST takes precedence over that folder.
 func (c *getCommand) checkPlaces(args []string) error {
-	places := []string{c.out, c.folder, c.input}
+	places := []string{c.input, c.out, c.folder}
 	if len(args) > 1 || (len(args) == 1 && c.input != "") {
 		places = append(places, args[len(args)-1])
 	}
@@ -109,7 +109,7 @@ func (c *getCommand) checkPlaces(args []string) error {
 			return err
 		}
 	}
-	return nil
+	return checkNoTime(slices.DeleteFunc(places[1:], place.Where(place.Scheme.HasHost))...)
 }
 
 // getFiles downloads the files of the command line or the list.

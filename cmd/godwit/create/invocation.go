@@ -165,4 +165,6 @@ func (inv *invocation) removesSource() bool {
 }
 
 // destroys reports whether the command removes files at either end.
-func (inv *invocation) destroys() bool { return inv.removes || inv.removesSource() || inv.delete != "" }
+func (inv *invocation) destroys() bool {
+	return inv.removes || inv.removesSource() || inv.delete != "" || inv.sync.GetDeleteExcluded()
+}

@@ -79,6 +79,9 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNoTime(url); err != nil {
+		return nil, err
+	}
 	to, err := c.locator.resolve(sasurl.ContainerAsFolder(url))
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/disk"
 	"godwit/transfer/place"
@@ -31,6 +32,30 @@ func (g *safeguard) checkNotRoot(folder *pb.Endpoint) error {
 	isRoot := at.Scheme().IsLocal() && (at.Path() == "/" || (g.local() && disk.IsRoot(at.Path())))
 	if e := (syncs.Destruction{Root: isRoot}).Check(); e != nil {
 		return e
+	}
+	return nil
+}
+
+// checkNotEmpty refuses the flags that an unset variable would turn off, if the work removes files.
+func (g *safeguard) checkNotEmpty(destroys bool) error {
+	switch {
+	case !destroys:
+	case g.flagSet.Changed("server") && g.local():
+		return submit.ErrEmptyServer
+	case g.flagSet.Changed("webhook") && g.webhook == "":
+		return cli.Usagef("--webhook is empty, so files would be removed without an event")
+	case g.flagSet.Changed("max-delete") && g.sync.GetMaxDelete() == "":
+		return cli.Usagef("--max-delete is empty; give a number of files, a percentage, or off")
+	}
+	return nil
+}
+
+// checkNoTime applies [syncs.CheckNoTime] to destinations as they were typed. The name of a source may have {time}.
+func checkNoTime(destinations ...string) error {
+	for _, text := range destinations {
+		if e := syncs.CheckNoTime(text); e != nil {
+			return cli.Usagef("%s", e.Message)
+		}
 	}
 	return nil
 }

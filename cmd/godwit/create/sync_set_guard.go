@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -26,7 +27,7 @@ func (c *syncCommand) checkDestruction(old, values *pb.Sync, fields []string) er
 	case deletes && moves && !slices.Contains(fields, "delete"):
 		return cli.Usagef("the next run would delete the files that were moved; add --unset delete")
 	case deletes, moves, values.GetDeleteExcluded():
-		return c.checkExclusions(old, after(excludeField).GetFilter().GetExclude())
+		return cmp.Or(c.safeguard.checkNotEmpty(true), c.checkExclusions(old, after(excludeField).GetFilter().GetExclude()))
 	}
 	return nil
 }

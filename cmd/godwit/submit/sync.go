@@ -104,6 +104,9 @@ var (
 	ErrNoFailures = errors.New("no file failed in the last run, so no run was started")
 )
 
+// ErrEmptyServer refuses --server with an empty value, as from an unset variable, for work that removes files.
+var ErrEmptyServer = cli.Usagef("--server is empty, so files would be removed by this machine; give the URL of the service, or omit --server")
+
 // SyncCommand sets up cmd to call start and then follow the run of the sync. works reports whether
 // start makes the run proceed, so that the command must keep it going if there is no server.
 func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
@@ -116,6 +119,11 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 			return r.Target.With(ctx, a, func(s *session.Session) error {
 				if err := s.ResolveSyncs(ctx, args); err != nil {
 					return err
+				}
+				if works && cmd.Flags().Changed("server") && len(r.Target.Servers) == 0 {
+					if m, _ := s.Sync(ctx, args[0]); m.GetRemoveSource() || m.GetDelete() != 0 { // start reports a missing sync
+						return ErrEmptyServer
+					}
 				}
 				m, err := start(s, ctx, args[0])
 				switch {
