@@ -103,11 +103,12 @@ func TestMoveFromALinkToAFolder(t *testing.T) {
 	const before = "a/x=1 link->a"
 	const moved = "a/ b/x=1 link->a"
 	playSituations(t, slices.Concat(
-		refused(before, "symbolic link", "mv -r link b", "mv -r link/ b --include x", "sync link b --remove-source",
-			"sync create n link b --archive-dir done"),
+		refused(before, "symbolic link", "mv -r link b", "mv -r link/ b"),
 		[]situation{
 			{name: "mv with a dot", before: before, commands: "mv -r link/. b", after: moved},
 			{name: "mv with a wildcard", before: before, commands: "mv -r link/* b", after: moved},
+			{name: "mv with a filter", before: before, commands: "mv -r link/ b --include x", after: moved},
+			{name: "sync", before: before, commands: "sync link b --remove-source", after: moved},
 			{name: "sync with a dot", before: before, commands: "sync link/. b --remove-source", after: moved},
 		},
 	))
@@ -141,8 +142,7 @@ func TestMoveFromALinkOnAServer(t *testing.T) {
 		godwit(2, "mv", "-r", p.URL+"link", "b")
 		godwit(2, "mv", "-r", p.URL+"link//", p.URL+"b")
 		godwit(0, "sync", p.URL+"link", "c")
-		godwit(2, "sync", p.URL+"link", "c", "--remove-source")
-		godwit(2, "sync", p.URL+"link", "c", "--remove-source")
+		godwit(2, "mv", "-r", p.URL+"link", "b")
 		if p.Get("a/x") == nil {
 			t.Fatal("the target was emptied")
 		}
@@ -245,6 +245,14 @@ func TestTimeInADestination(t *testing.T) {
 		refused("a/x=1", "only in --backup-suffix", "sync a days/{time}/", "sync create n a s3://one/{time}", "cp a/x x.{time}", "mv -r a {time}",
 			"put a/x s3://one/{time}/", "get s3://one/x {time}/", "get s3://one/x -P {time}"),
 		[]situation{{name: "in the name of a source", before: "a/{time}=1", commands: "sync a b", after: "a/{time}=1 b/{time}=1"}},
+	))
+}
+
+func TestNeedlessBackslash(t *testing.T) {
+	const before = "a/x=1 a/.git/y=2 a/z.tmp=3"
+	playSituations(t, slices.Concat(
+		refused(before, "backslash", `sync a b --delete --exclude \.git$`, `sync a b --delete --exclude .*\.tmp`, `sync a b --delete --exclude a\.git`),
+		[]situation{{name: "before a dot", before: before, commands: `sync a b --delete --exclude \.git --exclude *\.tmp`, after: before + " b/x=1"}},
 	))
 }
 

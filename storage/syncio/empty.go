@@ -64,7 +64,7 @@ func (f *Folders) createFolder(ctx context.Context, folder string, links map[str
 		}
 	}
 	if x.HiddenPart(folder) != "" {
-		return errcode.Errorf(errcode.PathDenied, "this folder of the destination belongs to godwit; exclude it")
+		return errReserved()
 	}
 	inTheWay := errcode.Errorf(errcode.NameCollision, "the folder cannot be created, because a file or a link is in its way; remove that")
 	inTheWay.Message += f.policy.suggestDelete(", or use 'godwit sync --delete' (--delete=all if that sync did not write it)")

@@ -203,9 +203,11 @@ func (l *Lister) guardWrites(yield func(syncs.File) bool) func(syncs.File) bool 
 			return true
 		}
 		reported = own
-		return yield(syncs.File{
-			Path: own,
-			Err:  errcode.Errorf(errcode.PathDenied, "this path of the destination has the state or the keys of godwit, or belongs to another namespace; exclude the path"),
-		})
+		return yield(syncs.File{Path: own, Err: errReserved()})
 	}
+}
+
+func errReserved() *errcode.Error {
+	return errcode.Errorf(errcode.PathDenied, "this path of the destination has the source, the backups, the state or the keys of godwit, "+
+		"or belongs to another namespace; exclude the path")
 }

@@ -33,8 +33,7 @@ func (s *Syncer) openArchive(backends *backend.Resolver) (err error) {
 	if folder == "" {
 		return s.checkLocalFolders(s.archive)
 	}
-	hidden := s.source.Hidden
-	s.source.Hidden = func(path string) bool { return strings.HasPrefix(path, folder) || (hidden != nil && hidden(path)) }
+	s.source.hide(func(path string) bool { return strings.HasPrefix(path, folder) })
 	return checkApart(s.destination, s.archive)
 }
 

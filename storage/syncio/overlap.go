@@ -133,6 +133,29 @@ func errOverlap(a, b string) error {
 	return errcode.Errorf(errcode.DestInvalid, "two folders of the sync overlap through a symbolic link or a mount: they are %s and %s", a, b)
 }
 
+// separateFolders hides each folder that is inside another from that one, and refuses any other overlap of local
+// folders. No file is listed or written in a hidden folder.
+func (s *Syncer) separateFolders() error {
+	if folder := s.spec.NestedDestination(); folder != "" {
+		s.source.hide(func(path string) bool { return strings.HasPrefix(path, folder) })
+	}
+	for _, folder := range []string{s.spec.NestedSource(), s.spec.NestedBackups()} {
+		if folder != "" {
+			s.destination.hide(func(path string) bool { return syncs.MayEnter(path, folder) })
+		}
+	}
+	if s.destination.hasSubfolder(s.backup, s.spec.NestedBackups()) {
+		return cmp.Or(s.checkLocalFolders(nil), checkApart(s.source, s.backup))
+	}
+	return s.checkLocalFolders(s.backup)
+}
+
+// hide adds to the paths that the side treats like the node's own files.
+func (x *side) hide(hides func(path string) bool) {
+	hidden := x.Hidden
+	x.Hidden = func(path string) bool { return hides(path) || (hidden != nil && hidden(path)) }
+}
+
 // checkLocalFolders calls checkApart for the source, the destination and another end, which may be nil.
 func (p *pair) checkLocalFolders(other *side) error {
 	if p.destination.hasSubfolder(p.source, p.spec.NestedSource()) {

@@ -95,7 +95,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 			return nil, err
 		}
 	}
-	if err := s.checkLocalFolders(s.backup); err != nil {
+	if err := s.separateFolders(); err != nil {
 		return s, err
 	}
 	if rules.BackupsInPlace {

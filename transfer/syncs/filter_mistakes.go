@@ -3,6 +3,7 @@ package syncs
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -41,6 +42,13 @@ func (p Patterns) Mistakes() (mistakes []string) {
 	return mistakes
 }
 
+var (
+	// needlessEscape matches the backslash in \.git and *\.tmp, which separates no folders.
+	needlessEscape = regexp.MustCompile(`(^|[/*])\\\.`)
+	// regexpSigns matches what shows that a pattern is meant as a regular expression.
+	regexpSigns = regexp.MustCompile(`[$^+|(]|\.\*`)
+)
+
 // mistake returns the end of a sentence about a pattern that is mistaken in any folder, or "".
 func (s *Selection) mistake(text string, exclude bool) string {
 	parser := patternParser{exclude: exclude}
@@ -50,6 +58,9 @@ func (s *Selection) mistake(text string, exclude bool) string {
 	}
 	text = withoutSign(text, exclude)
 	escapes := strings.ReplaceAll(text, `\\`, "")
+	if !regexpSigns.MatchString(text) {
+		escapes = needlessEscape.ReplaceAllString(escapes, "")
+	}
 	switch {
 	case hasInvalidName(alternatives[0].example(0)):
 		return "has an empty name, . or .. in it, so it matches no file that can be copied; write a path that is relative to SRC"
@@ -83,16 +94,19 @@ func (p Patterns) repeatedFolder(text string, exclude bool) string {
 				"omit that folder, or write %.80q for a subfolder of that name", anyDepth)
 		case rest == "":
 		case p.meansOwnContent(p.Source, prefix, rest), !p.has(prefix) && alternative == rooted(alternative):
-			return repetition("SRC", rest, anyDepth)
+			return repetition("SRC", rest, anyDepth, exclude)
 		}
 		if prefix, rest := p.Destination.cutOwnName(relative); rest != "" && p.meansOwnContent(p.Destination, prefix, rest) {
-			return repetition("DST", rest, anyDepth)
+			return repetition("DST", rest, anyDepth, exclude)
 		}
 	}
 	return ""
 }
 
-func repetition(folder, rest, anyDepth string) string {
+func repetition(folder, rest, anyDepth string, exclude bool) string {
+	if exclude && strings.Trim(rest, "*") == "" { // without the folder, the pattern would exclude everything
+		return fmt.Sprintf("begins with %[1]s, but patterns are relative to %[1]s; omit it, or write %.80[2]q for a subfolder of that name", folder, anyDepth)
+	}
 	return fmt.Sprintf("begins with %[1]s, but patterns are relative to %[1]s; write %.80[2]q, or %.80[3]q for a subfolder of that name",
 		folder, "/"+rest, anyDepth)
 }

@@ -28,7 +28,7 @@ func (s *Spec) RenamesFolders() bool {
 	}
 	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
 	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0 || s.DoneFile != ""
-	return s.mayRename() && movesAll && !examinesFiles
+	return s.mayRename() && movesAll && !examinesFiles && !s.Nested() // a folder may hold the other end
 }
 
 // renamesLink reports whether the source of an entry is a symbolic link that moves with its folder.

@@ -2,8 +2,6 @@ package syncs
 
 import (
 	"path"
-	"slices"
-	"strings"
 
 	"godwit/transfer/errcode"
 )
@@ -42,10 +40,8 @@ func (d Destruction) Check() *errcode.Error {
 // Destroys reports whether a sync removes files from its source, or deletes files at its destination.
 func (s *Spec) Destroys() bool { return s.RemoveSource || s.Delete != "" }
 
-// MovesFolderItself reports whether a move names a folder, as opposed to its content. SRC/. and SRC/* name
-// the content. The argument url is the source, with its final dot if it had one.
+// MovesFolderItself reports whether a move takes its source folder, as opposed to files in it. SRC/. and a
+// filter name the files. The argument url is the source, with its final dot if it had one.
 func (s *Spec) MovesFolderItself(url string) bool {
-	isRelative := func(pattern string) bool { return pattern != "**" && !strings.HasPrefix(pattern, "/") }
-	fromWildcard := s.RemoveSourceDirs && len(s.Filter.Include) > 0 && !slices.ContainsFunc(s.Filter.Include, isRelative)
-	return s.RemoveSource && !fromWildcard && path.Base(url) != "."
+	return s.RemoveSourceDirs && !s.Filter.Restricts() && path.Base(url) != "."
 }

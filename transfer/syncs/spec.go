@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/text/unicode/norm"
-
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -329,7 +327,7 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 	}
 	if t.OnOneServer() && destination.Contains(source) && s.NestedSource() == "" {
 		return errcode.Invalid(errcode.DestInvalid, "destination",
-			"source and destination overlap; choose a destination that does not contain the source, or name the files with 'SRC/**' in cp or mv without -r%s",
+			"source and destination overlap; choose another destination, or for a folder above the source omit --delete and --links follow%s",
 			request.TwoUsersNote(t))
 	}
 	example := below(*t, exampleFile)
@@ -346,80 +344,6 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 }
 
 func writable(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != place.ReadOnly }
-
-// SharesDestination reports whether the destination of one normalized spec contains that of the other.
-func (s *Spec) SharesDestination(o *Spec) bool {
-	a := s.Template.LocatedDestination()
-	b := o.Template.LocatedDestination()
-	if moved, sameRemote := onServerOf(a, b); sameRemote && namespace.Of(s.Name) == namespace.Of(o.Name) {
-		return overlap(moved, b.Place)
-	}
-	sameStore := a.Account.S3.Endpoint == b.Account.S3.Endpoint || s.destinationEndpoint() == o.destinationEndpoint()
-	return sameStore && overlap(a.Place, b.Place)
-}
-
-// destinationEndpoint returns the server of the destination, even if that is the default server.
-func (s *Spec) destinationEndpoint() string {
-	to := s.Template.Destination
-	return cmp.Or(to.Account.S3.Endpoint, to.Scheme().ServerIn(s.Template.Site))
-}
-
-// NestedDestination returns the path of the destination within the source if the filter excludes it and the
-// sync deletes nothing, and otherwise "".
-func (s *Spec) NestedDestination() string {
-	from := s.Template.Source
-	to := s.Template.Destination
-	if s.Delete != "" || !s.Template.OnOneServer() || !from.Contains(to.Place) {
-		return ""
-	}
-	folder := strings.TrimPrefix(to.Path(), from.Path())
-	if selection := s.Filter.Compile(); folder == "" || !selection.SkipsFolder(folder) {
-		return ""
-	}
-	return folder
-}
-
-// NestedSource returns the path of the source within the destination if the sync cannot write there, and
-// otherwise "". Such a sync copies only listed paths that lead elsewhere, and changes no other path.
-func (s *Spec) NestedSource() string {
-	from := s.Template.Source
-	to := s.Template.Destination
-	onlyListed := len(s.Filter.Files) > 0 && s.Delete == "" && s.BackupSuffix == "" && s.Links != LinksFollow
-	if !onlyListed || !s.Template.OnOneServer() || !to.Contains(from.Place) {
-		return ""
-	}
-	folder := strings.TrimPrefix(from.Path(), to.Path())
-	top := firstName(folder)
-	mayEnter := func(path string) bool { return strings.EqualFold(firstName(path), top) }
-	if top == "" || slices.ContainsFunc(s.Filter.Files, mayEnter) {
-		return ""
-	}
-	return folder
-}
-
-// firstName returns the first name of a path, without the differences other than case that some file
-// systems ignore.
-func firstName(path string) string {
-	name, _, _ := strings.Cut(path, "/")
-	return norm.NFC.String(strings.TrimRight(name, ". "))
-}
-
-// Nested reports whether one folder is inside the other, and the filter keeps their files apart.
-func (s *Spec) Nested() bool { return s.NestedDestination() != "" || s.NestedSource() != "" }
-
-// checkOverlap refuses a sync that would read its own copies or change its source.
-func checkOverlap(s *Spec) *errcode.Error {
-	t := &s.Template
-	if !t.OnOneServer() || !overlap(t.Source.Place, t.Destination.Place) || s.Nested() {
-		return nil
-	}
-	return errcode.Invalid(errcode.DestInvalid, "template.destination",
-		"source and destination overlap; choose a destination outside the source, or skip it with --exclude and do not use --delete%s",
-		request.TwoUsersNote(t))
-}
-
-// overlap reports whether one folder contains the other.
-func overlap(a, b place.Place) bool { return a.Contains(b) || b.Contains(a) }
 
 // mayDeleteSource reports whether a sync could delete its own source, because it deletes under a
 // prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
@@ -499,8 +423,8 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 	switch {
 	case backup.Scheme() != destination.Scheme() || backup.Host() != destination.Host():
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")
-	case overlap(backup, destination), overlap(backup, source):
-		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or the destination; choose a folder beside them")
+	case backup.Contains(destination), overlap(backup, source):
+		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or contains the destination; choose a folder beside them")
 	}
 	s.BackupDir = backup.URL()
 	return nil

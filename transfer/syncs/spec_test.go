@@ -48,7 +48,10 @@ func TestSpecRefusals(t *testing.T) {
 		want   errcode.Code
 	}{
 		"destination in source": {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("file:///a/b") }, errcode.DestInvalid},
-		"source in destination": {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("file:///") }, errcode.DestInvalid},
+		"deletions above the source": {func(s *syncs.Spec) {
+			s.Template.Destination.Place = place.Of("file:///")
+			s.Delete = syncs.DeleteOwn
+		}, errcode.DestInvalid},
 		"source at another name of the server": {func(s *syncs.Spec) {
 			s.Template.Source.Place = place.Of("s3://data/q/in/")
 			s.Template.Destination.Place = place.Of("s3://data/q/")
@@ -56,7 +59,7 @@ func TestSpecRefusals(t *testing.T) {
 			s.Template.Source.Account.S3.Endpoint = "http://127.0.0.1:1"
 		}, errcode.DestInvalid},
 		"web destination":       {func(s *syncs.Spec) { s.Template.Destination.Place = place.Of("https://example.com/") }, errcode.DestInvalid},
-		"backup in destination": {func(s *syncs.Spec) { s.BackupDir = "file:///ab/old" }, errcode.DestInvalid},
+		"backup as destination": {func(s *syncs.Spec) { s.BackupDir = "file:///ab" }, errcode.DestInvalid},
 		"backup elsewhere":      {func(s *syncs.Spec) { s.BackupDir = "s3://data/old" }, errcode.DestInvalid},
 		"mirrors":               {func(s *syncs.Spec) { s.Template.Mirrors = []place.Place{place.Of("https://example.com/")} }, errcode.Field},
 		"perms in a bucket": {func(s *syncs.Spec) {
@@ -115,27 +118,23 @@ func TestMoveRefusesSettingsThatLoseFiles(t *testing.T) {
 	}
 }
 
-func TestSelectionIntoAFolderAbove(t *testing.T) {
+func TestSyncIntoAFolderAbove(t *testing.T) {
 	up := between("file:///a/caf%C3%A9/b", "file:///a")
-	up.Filter.Files = []string{"b", "cafés/"}
 	if got := normalized(t, up).NestedSource(); got != "café/b/" {
 		t.Errorf("the source is at %q", got)
 	}
-	selecting := func(paths ...string) func(*syncs.Spec) {
-		return func(s *syncs.Spec) { s.Filter.Files = paths }
+	for path, want := range map[string]bool{
+		"café/b/c": true, "CAFÉ/B/c": true, "cafe\u0301/b/c": true, "café./b /": true,
+		"b": false, "café/b": false, "café/c/b/": false, "cafés/b/c": false,
+	} {
+		if got := syncs.MayEnter(path, "café/b/"); got != want {
+			t.Errorf("%q may enter the source: %t, want %t", path, got, want)
+		}
 	}
 	for name, change := range map[string]func(*syncs.Spec){
-		"everything":      selecting(),
-		"file in the way": selecting("b", "café"),
-		"folder above":    selecting("café/"),
-		"inside":          selecting("café/b/c"),
-		"case":            selecting("CAFÉ/"),
-		"decomposed":      selecting("cafe\u0301/"),
-		"final dot":       selecting("café./"),
-		"deletions":       func(s *syncs.Spec) { s.Delete = syncs.DeleteAll },
-		"backups":         func(s *syncs.Spec) { s.BackupSuffix = "é" },
-		"links":           func(s *syncs.Spec) { s.Links = syncs.LinksFollow },
-		"same folder":     func(s *syncs.Spec) { s.Template.Source = s.Template.Destination },
+		"deletions":   func(s *syncs.Spec) { s.Delete = syncs.DeleteAll },
+		"links":       func(s *syncs.Spec) { s.Links = syncs.LinksFollow },
+		"same folder": func(s *syncs.Spec) { s.Template.Source = s.Template.Destination },
 	} {
 		s := up
 		change(&s)

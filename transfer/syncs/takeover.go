@@ -47,7 +47,7 @@ func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Take
 	case spec.DryRun:
 		return Takeover{}, nil
 	case !succeeds:
-		return Takeover{}, errRival(other.Spec.Name, "; omit --delete, remove that sync with 'godwit sync rm %[1]s', "+
+		return Takeover{}, errRival(other.Spec.Name, "; omit --delete, exclude the inner folder from the outer sync, remove that sync with 'godwit sync rm %[1]s', "+
 			"or give it the new source with 'godwit sync create %[1]s SRC DST --delete --replace'")
 	case !busy && (abandoned || !other.Paused):
 		return Takeover{Change: other.Handover(spec)}, nil

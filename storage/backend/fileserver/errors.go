@@ -13,7 +13,7 @@ func Exists() error {
 }
 
 func errFolder() error {
-	return errcode.Errorf(errcode.Status, "there is a folder of that name; end the URL with a slash to put the file into it")
+	return errcode.Errorf(errcode.Status, "there is a folder of that name; give the file another name, or let the URL end in FOLDER/ to put the file into that folder")
 }
 
 func errNotReopened() error { return StartOver("the server does not open the partial file again") }
