@@ -19,7 +19,6 @@ import (
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
-	"godwit/internal/panics"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -295,20 +294,7 @@ func (r *removal) confirm(ctx context.Context) error {
 	if !cli.IsTerminal(r.App.Stdin) {
 		return cli.Usagef("nothing was removed; add --yes to remove %s", what)
 	}
-	fmt.Fprintf(r.App.Stderr, "Remove %s? [y/N] ", what)
-	answered := panics.Start(ctx, func() error {
-		line, _ := bufio.NewReader(r.App.Stdin).ReadString('\n') // no answer means no
-		if answer := strings.ToLower(strings.TrimSpace(line)); answer == "y" || answer == "yes" {
-			return nil
-		}
-		return cli.WithoutCode(&cli.Error{Code: client.CodeCanceled, Message: "nothing was removed"})
-	})
-	select {
-	case err := <-answered:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return r.App.Confirm(ctx, "Remove "+what+"?", "nothing was removed")
 }
 
 // remove removes the next entries of the plan, which are those of the target.
