@@ -256,6 +256,25 @@ func TestNeedlessBackslash(t *testing.T) {
 	))
 }
 
+func TestAdoptedCopyGetsTheTimeOfItsSource(t *testing.T) {
+	speedtest.Slow(t)
+	onFileServers(t, []string{"sftp", "ftp"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
+		modified := time.Unix(1e9, 0)
+		writeDated(t, "x", "1", modified)
+		for _, command := range [][]string{{"sync"}, {"cp", "-r"}} {
+			writeFiles(t, p.Folder, map[string]string{command[0] + "/x": "1"})
+			out := godwit(0, append(command, ".", p.URL+command[0])...)
+			info, err := os.Stat(filepath.Join(p.Folder, command[0], "x"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if !info.ModTime().Equal(modified) || !strings.Contains(out, "1 adopted") {
+				t.Errorf("%s: the copy has the time %v, want %v and the outcome adopted\n%s", command[0], info.ModTime(), modified, out)
+			}
+		}
+	})
+}
+
 func TestNextReleaseWithTheSameDate(t *testing.T) {
 	speedtest.Slow(t)
 	npm := time.Unix(499162500, 0)

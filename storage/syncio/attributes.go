@@ -62,7 +62,10 @@ func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Ve
 func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.TimeSetter)
-	if !ok || !a.rules.MayReplace() || !isNewTime(e, modified) {
+	// In a bucket, a new time costs a copy and may make a new version, so an adopted object keeps its time.
+	adopts := e.Synced == nil && x.Scheme.ServesFiles() && !modified.IsZero() && !v.SameTime(&content.Version{ModTime: modified})
+	updates := a.rules.MayReplace() && isNewTime(e, modified)
+	if !ok || !(adopts || updates) {
 		return v, nil
 	}
 	if v.ETag == "" {
