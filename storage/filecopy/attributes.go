@@ -62,7 +62,7 @@ func Inherit(ctx context.Context, from Source, to *Target) error {
 	}
 	to.Metadata = original.Metadata
 	to.Inherited = original.Inherited(distance)
-	to.HasAll = distance <= content.WithinServer && original.Hidden == 0
+	to.HasAll = original.KeepsAll(distance)
 	to.inherits = true
 	return nil
 }
@@ -75,7 +75,8 @@ func (to *Target) Explain(err error) error {
 		return err
 	}
 	explained := *e
-	explained.Message += "; a move gives the copy the tags and the encryption key of its source, unless you pass --no-metadata"
+	explained.Message += "; a move keeps the tags, and within a bucket the encryption key, " +
+		"unless you set others with --s3-header or pass --no-metadata"
 	return &explained
 }
 
@@ -91,17 +92,21 @@ func CheckAttributes(ctx context.Context, from Source, to Target, etag string) (
 	}
 	user := textproto.MIMEHeader(to.Header)
 	distance := Distance(from.At, to.At)
+	var copied *content.Object
 	if distance <= content.WithinKind {
-		copied, err := describe(ctx, to.Backend, to.At)
-		if copied == nil || (etag != "" && copied.ETag != etag) {
+		if copied, err = describe(ctx, to.Backend, to.At); err != nil {
 			return nil, err
 		}
-		if lost := original.MissingIn(copied, user); len(lost) > 0 {
-			return nil, errcode.Errorf(errcode.NotRemoved, "the object was kept, because the copy at the destination lacks %s; "+
-				"remove that copy and repeat the command, or pass --no-metadata to keep only the content", strings.Join(lost, " and "))
-		}
 	}
-	if lost := original.LeftBehind(distance, user); len(lost) > 0 {
+	if copied == nil {
+		copied = &content.Object{}
+	} else if etag != "" && copied.ETag != etag {
+		return nil, nil
+	} else if lost := original.MissingIn(copied, user); len(lost) > 0 {
+		return nil, errcode.Errorf(errcode.NotRemoved, "the object was kept, because the copy at the destination lacks %s; "+
+			"remove that copy and repeat the command, or pass --no-metadata to keep only the content", strings.Join(lost, " and "))
+	}
+	if lost := original.LeftBehind(distance, copied, user); len(lost) > 0 {
 		return errcode.Errorf(errcode.AttributesLost, "the object was moved without %s", strings.Join(lost, " and ")), nil
 	}
 	return nil, nil

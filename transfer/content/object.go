@@ -16,11 +16,15 @@ type Object struct {
 	// BlobType is "page blob" or "append blob" for such a blob of Azure, and otherwise "".
 	BlobType string
 	Hidden   Hidden
+	// NoTags means that the server of the object is known to keep no tags.
+	NoTags bool
 }
 
 // Attributes are what a move gives an object besides its [Metadata]. A copy does not get them.
 type Attributes struct {
 	Tags map[string]string
+	// TagsOptional lets a server that has no tags store the object without them.
+	TagsOptional bool
 	// CustomTime is that of Google Cloud Storage, and Redirect is the website redirect of S3.
 	CustomTime, Redirect string
 	// Class is the storage class or the access tier. Key is the KMS key or the encryption scope, and Encryption
@@ -58,16 +62,26 @@ const (
 var bucketClasses = []string{"", "STANDARD", "REGIONAL", "MULTI_REGIONAL", "EXPRESS_ONEZONE", "OUTPOSTS", "SNOW"}
 
 // Inherited returns the attributes that a move within one kind of store gives to the new object.
+//
+// An object reports the default key of its bucket like one that was chosen for it. In another bucket that key may
+// not work, as in another region, or would lock out the owner of the bucket, so the default there applies.
 func (o *Object) Inherited(d Distance) Attributes {
 	a := o.Attributes
 	if d > WithinServer || (d == WithinServer && slices.Contains(bucketClasses, a.Class)) {
 		a.Class = ""
 	}
-	if d > WithinServer {
+	if d > WithinBucket {
 		a.Key = ""
 		a.Encryption = ""
 	}
+	a.TagsOptional = d > WithinServer
 	return a
+}
+
+// KeepsAll reports whether a new object with the inherited attributes certainly has all that the object has.
+func (o *Object) KeepsAll(d Distance) bool {
+	encrypted := o.Key != "" || o.Encryption != ""
+	return o.Hidden == 0 && (d == WithinBucket || (d == WithinServer && !encrypted))
 }
 
 // Unwritable names what the object has and godwit cannot give to a new object in the same kind of store.
@@ -98,7 +112,7 @@ func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 	}
 	var n names
 	n.add(o.BlobType != other.BlobType && o.BlobType != "", "its type ("+o.BlobType+")")
-	n.add(otherTags && other.Hidden != UnknownTags && user.Values("X-Amz-Tagging") == nil, "its tags")
+	n.add(otherTags && other.Hidden != UnknownTags && !other.NoTags && user.Values("X-Amz-Tagging") == nil, "its tags")
 	n.add(otherMetadata, "its metadata")
 	n.add(o.CustomTime != "" && o.CustomTime != other.CustomTime, "its custom time")
 	for _, h := range [][3]string{
@@ -115,14 +129,17 @@ func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 	return n
 }
 
-// LeftBehind names what a move over a distance cannot take along, although the source is removed.
-func (o *Object) LeftBehind(d Distance, user textproto.MIMEHeader) []string {
+// LeftBehind names what a move over a distance cannot take along, although the source is removed. The copy
+// is the zero value if nothing is known about it.
+func (o *Object) LeftBehind(d Distance, copied *Object, user textproto.MIMEHeader) []string {
 	metadata := slices.Collect(maps.Keys(o.userMetadata()))
 	hasCapitals := slices.ContainsFunc(metadata, func(name string) bool { return name != strings.ToLower(name) })
 	toOtherServer := d == WithinKind || d == ToOtherKind
 	hasOwnClass := !slices.Contains(bucketClasses, o.Class) && o.Class != "Hot"
+	losesKey := d > WithinBucket && d < ToFile && o.Key != "" && copied.Key == ""
+	losesEncryption := d == WithinServer && o.Encryption != "" && copied.Encryption == ""
 	var n names
-	n.add(d >= ToOtherKind && (len(o.Tags) > 0 || o.Hidden == HiddenTags), "its tags")
+	n.add((d >= ToOtherKind || copied.NoTags) && (len(o.Tags) > 0 || o.Hidden == HiddenTags), "its tags")
 	n.add(d < ToFile && o.Hidden == UnknownTags, "any tags, which these credentials may not read")
 	n.add(d == ToFile && len(metadata) > 0, "its metadata")
 	n.add(d == ToOtherKind && hasCapitals, "the capitals in the names of its metadata")
@@ -134,7 +151,7 @@ func (o *Object) LeftBehind(d Distance, user textproto.MIMEHeader) []string {
 	n.add(d == ToOtherKind && o.Metadata.Expires != "", "its Expires")
 	n.add(d == ToOtherKind && o.Redirect != "", "its website redirect")
 	n.add(toOtherServer && hasOwnClass && user.Get("X-Amz-Storage-Class") == "", "its storage class")
-	n.add(toOtherServer && o.Key != "" && user.Get("X-Amz-Server-Side-Encryption") == "", "its encryption key")
+	n.add((losesKey || losesEncryption) && user.Get("X-Amz-Server-Side-Encryption") == "", "its encryption key")
 	return n
 }
 

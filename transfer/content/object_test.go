@@ -16,7 +16,7 @@ func TestMetadataThatHeadersCannotCarryIsNamed(t *testing.T) {
 		{map[string]string{"k": "a b", "l": ""}, ""},
 	} {
 		o := Object{Metadata: Metadata{User: c.metadata}}
-		got := strings.Join(o.LeftBehind(ToOtherKind, nil), ", ")
+		got := strings.Join(o.LeftBehind(ToOtherKind, &Object{}, nil), ", ")
 		if !strings.Contains(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("%q: left behind %q, want %q", c.metadata, got, c.want)
 		}
