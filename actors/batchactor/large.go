@@ -17,7 +17,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/batch"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -88,16 +87,6 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	if invalid != nil {
 		c.Entry.Fail(invalid)
 		return nil
-	}
-	switch replace, err := syncer.MustReplace(ctx, &c.Entry); {
-	case err != nil && (ctx.Err() != nil || filetree.StopsRun(backend.AsError(err))):
-		return err
-	case err != nil:
-		c.Entry.Fail(backend.AsError(err))
-		return nil
-	case replace:
-		spec.IfExists = request.IfExistsOverwrite
-		spec.ReplaceETag = request.NoObject
 	}
 	spec.RateLimit = c.spec.Template.RateLimit
 	spec.RateSchedule = c.spec.Template.RateSchedule

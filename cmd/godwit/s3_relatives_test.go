@@ -44,11 +44,9 @@ func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(from, "large"), content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out := w.exits(t, 7, "sync", from, "s3://bucket/a/", "--if-exists", "skip"); !strings.Contains(out, "--if-exists overwrite") {
-		t.Errorf("no advice: %s", out)
-	}
+	w.exits(t, 0, "sync", from, "s3://bucket/a/", "--if-exists", "skip")
 	w.exits(t, 0, "sync", from, "s3://bucket/b/")
-	if objects := w.s3.Objects(); len(objects) != 1 || !bytes.Equal(objects["bucket/b/large"], content) {
+	if objects := w.s3.Objects(); !bytes.Equal(objects["bucket/a/large"], content) || !bytes.Equal(objects["bucket/b/large"], content) {
 		t.Errorf("the bucket has %d objects, or other content", len(objects))
 	}
 }

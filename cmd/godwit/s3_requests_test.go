@@ -39,8 +39,7 @@ func TestRequestsForLargeFileOfSync(t *testing.T) {
 		}
 		return s3test.Fault{}
 	})
-	// A node asks once whether the server accepts conditions, by completing an upload that does not exist.
-	first := map[string]int{"CompleteMultipartUpload": 1, "HeadObject": 2, "PutObject": 1}
+	first := map[string]int{"HeadObject": 2, "PutObject": 1}
 	for _, want := range []map[string]int{first, {}} {
 		w.exits(t, 0, "sync", from, "s3://bucket/a/")
 		mu.Lock()

@@ -121,14 +121,14 @@ type CompleteOptions struct {
 	// if an object with that name exists and is not ours.
 	Replace bool
 	// ReplaceETag, if not "", is the only version that may be replaced. A write returns ErrMismatch if
-	// the name has another version or none. A local folder ignores it. An S3 server without conditional
-	// writes is asked just before, unless TrustServer is set; there it may also be request.NoObject.
+	// the name has another version or none. A local folder ignores it. For S3 it may also be request.NoObject.
 	ReplaceETag string
-	// TrustServer skips the store's own check for an existing object, and relies on the server
-	// alone not to replace one. It is meant for probes of the server, and for names that a listing
-	// has shown to be free. Put to a local folder then returns ErrExists for any file or link with
-	// the name, even for the result of an earlier call.
+	// TrustServer is for a name that a listing has shown to be free. A store need not look it up again if its
+	// server has been seen to obey the condition of this kind of write. Put to a local folder then returns
+	// ErrExists for any file or link with the name, even for the result of an earlier call.
 	TrustServer bool
+	// OnlyCondition relies on the server alone not to replace an object. It is meant for tests of the server.
+	OnlyCondition bool
 	// Check verifies the parts again before they are published, if the store does not do so
 	// automatically. A changed part causes ErrPartLost. Check is for callers that did not just
 	// write the parts.
@@ -217,8 +217,8 @@ type PartWriter interface {
 	Abort(ctx context.Context, up Upload) error
 }
 
-// ConditionChecker is a [PartWriter] whose server may be unable to write on the condition that a name
-// is free.
+// ConditionChecker is a [PartWriter] that may be unable to protect an existing file, because its server
+// has no conditional writes and the credentials may not look up the name.
 type ConditionChecker interface {
 	// CheckConditions returns ErrUnsupported if a file can be published only with Replace. It changes
 	// nothing.

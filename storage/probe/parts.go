@@ -119,8 +119,11 @@ func (p *objectProbe) keepExisting(ctx context.Context) finding {
 	if err != nil {
 		return unknown(err)
 	}
-	b.opts.TrustServer = true
+	b.opts.OnlyCondition = true
 	_, err = p.store.Complete(ctx, b.up, b.parts, b.opts)
+	if errors.Is(err, storage.ErrUnsupported) {
+		return failed("the store does not support conditional writes")
+	}
 	if f, ok := expectRefused(err, storage.ErrExists); !ok {
 		return f
 	}

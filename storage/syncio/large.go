@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
 	"godwit/storage/filetree"
@@ -34,22 +33,6 @@ func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
 		return err
 	}
 	return c.destination.Local.MakeFolder(ctx, c.destination.At(e.Path))
-}
-
-// MustReplace reports whether the transfer of a new large file needs the permission to replace one,
-// because the server has no conditional writes. It gets that only while the name is free, and only
-// in a sync that may overwrite files, or in a move, which has no other way.
-func (s *Syncer) MustReplace(ctx context.Context, e *syncs.Entry) (bool, error) {
-	x := s.destination
-	server, ok := x.Backend.(backend.ConditionChecker)
-	if !ok || e.Destination != nil || !s.policy.mayWriteUnconditionally(s.rules) {
-		return false, nil
-	}
-	if !s.learned.unconditional.Load() && !errors.Is(server.CheckConditions(ctx, x.At(e.Path)), storage.ErrUnsupported) {
-		return false, nil
-	}
-	there, err := x.Stat(ctx, e.Path)
-	return there == nil, err
 }
 
 // Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a

@@ -85,8 +85,6 @@ func (mirror) correctMode(ctx context.Context, a *attributeKeeper, e *syncs.Entr
 
 func (mirror) explainUnreadable(err error) error { return err }
 
-func (mirror) mayWriteUnconditionally(rules *syncs.Rules) bool { return rules.MayReplace() }
-
 // endDoubtful records the listed version, so that the next run copies the file again if it has changed since.
 func (mirror) endDoubtful(_ context.Context, v *verifier, e *syncs.Entry, _ filetree.Digest, info backend.Info) error {
 	v.succeedUnread(e, v.attempt.listed, info)

@@ -119,9 +119,6 @@ func (move) correctMode(_ context.Context, _ *attributeKeeper, _ *syncs.Entry, s
 	return synced, nil
 }
 
-// mayWriteUnconditionally allows it even if no file may be replaced, because a move has no other way.
-func (move) mayWriteUnconditionally(*syncs.Rules) bool { return true }
-
 func (move) endDoubtful(ctx context.Context, v *verifier, e *syncs.Entry, read filetree.Digest, _ backend.Info) error {
 	return v.existing(ctx, e, read)
 }

@@ -65,8 +65,6 @@ type filePolicy interface {
 	correctMode(ctx context.Context, a *attributeKeeper, e *syncs.Entry, synced *syncs.Synced) (*syncs.Synced, error)
 	// explainUnreadable says what an error of reading the destination means.
 	explainUnreadable(err error) error
-	// mayWriteUnconditionally reports whether a free name may be written to on a server that has no conditions.
-	mayWriteUnconditionally(rules *syncs.Rules) bool
 	// endDoubtful ends the entry after a write whose object may be that of an earlier attempt, with other content.
 	endDoubtful(ctx context.Context, v *verifier, e *syncs.Entry, read filetree.Digest, info backend.Info) error
 	// adoptFile is called before the entry ends with an equal file that this attempt has not written.

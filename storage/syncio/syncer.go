@@ -41,9 +41,8 @@ type Syncer struct {
 
 // learned is what a run has found out about its servers.
 type learned struct {
-	// noServerCopy is set once the server has refused a server-side copy, and unconditional once it has
-	// refused a conditional write.
-	noServerCopy, unconditional atomic.Bool
+	// noServerCopy is set once the server has refused a server-side copy.
+	noServerCopy atomic.Bool
 	// hasCopied is set once a file has been copied, which shows that both ends have accepted their logins.
 	hasCopied atomic.Bool
 	// keepsSlashes is set once the destination has listed a key with an empty name.

@@ -29,7 +29,6 @@ func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File,
 		return err
 	}
 	x := c.destination
-	exists := &storage.Error{Op: "put", Name: x.Name(e.Path), Kind: storage.ErrExists}
 	to := c.target(e, c.attempt.maybeWritten)
 	to.Metadata = metadata
 	if err := c.inherit(ctx, e, &to); err != nil {
@@ -39,7 +38,7 @@ func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File,
 		// Without extended attributes the backend would take an equal file for the result of an earlier
 		// attempt, even if it has another spelling and is about to be deleted.
 		if there, _ := x.Stat(ctx, e.Path); there != nil {
-			return exists
+			return &storage.Error{Op: "put", Name: x.Name(e.Path), Kind: storage.ErrExists}
 		}
 	}
 	var resent int64
@@ -49,16 +48,6 @@ func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File,
 	// A truncated copy is written again at once or not at all.
 	repairing := false
 	for {
-		if !to.Replace && c.learned.unconditional.Load() {
-			there, err := x.Stat(ctx, e.Path)
-			if err != nil {
-				return err
-			}
-			if there != nil {
-				return exists
-			}
-			to.Replace = true
-		}
 		to.Alternate = c.alternate
 		c.alternate = !c.alternate
 		info, err := filecopy.Publish(ctx, file, to)
@@ -66,9 +55,6 @@ func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File,
 		switch {
 		case err != nil && repairing:
 			return errTruncated
-		case errors.Is(err, storage.ErrUnsupported) && !to.Replace && x.Local == nil:
-			c.learned.unconditional.Store(true)
-			continue
 		case storage.KindOf(err) == storage.ErrMismatch:
 			return c.overtaken(ctx, e)
 		case err != nil:

@@ -262,7 +262,7 @@ func (s *Spec) ContinuesDestination() bool {
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
 
-// NoObject is the ReplaceETag for a name that must be free, on a server without conditional writes.
+// NoObject is the ReplaceETag for a name that must be free. Only transfers that earlier releases have created have it.
 const NoObject = "-"
 
 // KeepsAttributes reports whether the result has to get all that the source object has besides its content,

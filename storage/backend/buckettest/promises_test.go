@@ -37,7 +37,7 @@ func (f *folder) checkConditions(t *testing.T) {
 
 	late := []byte("late")
 	opts := optionsFor(late)
-	opts.TrustServer = true
+	opts.OnlyCondition = true
 	if _, err := f.store.Put(t.Context(), f.at(name), late, opts); !errors.Is(err, storage.ErrExists) {
 		t.Errorf("a name that is taken: got %v, want %v", err, storage.ErrExists)
 	}

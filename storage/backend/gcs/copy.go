@@ -80,7 +80,7 @@ func (c *client) rewrite(ctx context.Context, from backend.CopySource, w write) 
 		r.query.Set("destinationKmsKeyName", key)
 	}
 	r.setJSON(newObject(w.name, w.opts))
-	if !w.opts.Replace && !w.opts.TrustServer { // emulators ignore the condition
+	if !w.opts.Replace { // emulators ignore the condition
 		if _, err := c.stat(ctx, w.name); err == nil {
 			return c.confirm(ctx, w, r.fail(storage.ErrExists, nil))
 		}

@@ -42,6 +42,7 @@ func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 		o.Encryption = header.Get(headerEncryption)
 	}
 	o.Tags, err = s.tags(ctx, at.Name())
+	o.NoTags = s.noTags.Load() || errors.Is(err, storage.ErrUnsupported)
 	switch {
 	case errors.Is(err, storage.ErrUnavailable):
 		return content.Object{}, backend.StoreError(err)
@@ -66,16 +67,23 @@ func (s *Backend) tags(ctx context.Context, name string) (tags map[string]string
 		XMLName xml.Name                      `xml:"Tagging"`
 		Tags    []struct{ Key, Value string } `xml:"TagSet>Tag"`
 	}
+	isObject := false
 	err = s.retryRead(ctx, "read tags", name, func(ctx context.Context, t *exchange) error {
 		t.query = "tagging="
 		t.answer = new(bytes.Buffer)
 		_, err := s.core.GetObjectTagging(ctx, bucket, key, minio.GetObjectTaggingOptions{})
-		isObject := t.received.Get("Last-Modified") != "" && t.received.Get("ETag") != ""
-		if xml.Unmarshal(t.answer.Bytes(), &set) == nil || isObject {
+		if xml.Unmarshal(t.answer.Bytes(), &set) == nil {
+			return nil
+		}
+		isObject = t.received.Get("Last-Modified") != "" && t.received.Get("ETag") != ""
+		if isObject {
 			return nil
 		}
 		return err
 	})
+	if isObject {
+		return nil, &storage.Error{Op: "read tags", Name: name, Kind: storage.ErrUnsupported}
+	}
 	tags = map[string]string{}
 	for _, tag := range set.Tags {
 		tags[tag.Key] = tag.Value
@@ -83,8 +91,32 @@ func (s *Backend) tags(ctx context.Context, name string) (tags map[string]string
 	return tags, err
 }
 
+// sendInherited calls send, which creates an object or its upload, with the headers of [Backend.withInherited]. If
+// the server has no tags, as Cloudflare R2, send is called again without the optional ones.
+func (s *Backend) sendInherited(user http.Header, a content.Attributes, send func(http.Header) error) error {
+	header := s.withInherited(user, a)
+	err := send(header)
+	if len(a.Tags) > 0 && a.TagsOptional && refusesHeader(err) {
+		a.Tags = nil
+		header = s.withInherited(user, a)
+		if err = send(header); err == nil {
+			s.noTags.Store(true)
+		}
+	}
+	return withHeaderHint(err, header)
+}
+
+// refusesHeader reports whether an error may mean that the server does not know a header of the request.
+func refusesHeader(err error) bool {
+	answer, ok := errors.AsType[*ResponseError](err)
+	return errors.Is(err, storage.ErrUnsupported) || (ok && answer.Code == "InvalidArgument")
+}
+
 // withInherited returns the user's headers together with those for the inherited attributes that they do not set.
-func withInherited(user http.Header, a content.Attributes) http.Header {
+func (s *Backend) withInherited(user http.Header, a content.Attributes) http.Header {
+	if a.TagsOptional && s.noTags.Load() {
+		a.Tags = nil
+	}
 	tags := url.Values{}
 	for key, value := range a.Tags {
 		tags.Set(key, value)

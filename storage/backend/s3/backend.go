@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -65,8 +66,14 @@ type server struct {
 	badCopies atomic.Bool
 	// conditional is set when the server has shown that it accepts conditional writes.
 	conditional atomic.Bool
-	// noIfMatch has the operations for which the server has refused If-Match.
-	noIfMatch sync.Map
+	// noIfMatch and noIfNoneMatch have the operations for which the server has refused that condition.
+	noIfMatch, noIfNoneMatch sync.Map
+	// obeysPut is set when the server has been seen to obey If-None-Match in PutObject. Until then, listedPuts
+	// counts the writes that would have relied on that.
+	obeysPut   atomic.Bool
+	listedPuts atomic.Int64
+	// noTags is set when the server has refused to store tags.
+	noTags atomic.Bool
 	// hasFewParts is set when the server is known to accept no more than fewParts parts.
 	hasFewParts atomic.Bool
 	// relays has an element for each call of Duplicate that sends content.
@@ -162,6 +169,9 @@ func (s *Backend) stat(ctx context.Context, name string) (backend.Info, error) {
 			return err
 		})
 	})
+	if errors.Is(err, backend.ErrNotPermitted) { // the checksum of an object with a KMS key needs kms:Decrypt
+		info, _, err = s.head(ctx, name)
+	}
 	return info, err
 }
 

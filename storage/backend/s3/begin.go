@@ -47,7 +47,6 @@ func (s *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	if err != nil {
 		return backend.Upload{}, err
 	}
-	opts.Header = withInherited(opts.Header, opts.Inherited)
 	name := at.Name()
 	bucket, key, err := s.split(op, name)
 	switch {
@@ -66,17 +65,22 @@ func (s *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 			return backend.Upload{}, err
 		}
 	}
+	var id string
 	checked := !s.noChecksums.Load() && !opts.NoCRC64
-	id, err := s.initiate(ctx, name, bucket, key, opts, checked)
-	if checked && refusesChecksum(err) {
-		id, err = s.initiate(ctx, name, bucket, key, opts, false)
-		if err == nil {
-			s.noChecksums.Store(true)
-			checked = false
+	err = s.sendInherited(opts.Header, opts.Inherited, func(header http.Header) (err error) {
+		opts.Header = header
+		id, err = s.initiate(ctx, name, bucket, key, opts, checked)
+		if checked && refusesChecksum(err) {
+			id, err = s.initiate(ctx, name, bucket, key, opts, false)
+			if err == nil {
+				s.noChecksums.Store(true)
+				checked = false
+			}
 		}
-	}
+		return err
+	})
 	if err != nil {
-		return backend.Upload{}, withHeaderHint(err, opts.Header)
+		return backend.Upload{}, err
 	}
 	if !checked {
 		id = noChecksumPrefix + id
@@ -98,9 +102,9 @@ func (s *Backend) CheckConditions(ctx context.Context, at backend.Location) (err
 	return s.checkConditions(ctx, at.Name(), bucket, key)
 }
 
-// checkConditions checks, before any content is sent, whether the server refuses the condition
-// under which the object will be published. To do so it tries to complete an upload that does not
-// exist. A server that ignores the condition passes; see checkReplaceable.
+// checkConditions returns, before any content is sent, the error with which [Backend.create] would refuse to
+// publish an object. To see whether the server refuses the condition, it tries to complete an upload that does
+// not exist.
 func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string) error {
 	if s.conditional.Load() {
 		return nil
@@ -114,23 +118,16 @@ func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string)
 	if _, err := s.core.CompleteMultipartUpload(ctx, bucket, key, "none", parts, put); err != nil {
 		switch err := t.fail("begin", name, kindRead, err); storage.KindOf(err) {
 		case storage.ErrUnsupported:
-			return withConditionHint(err)
+			if err := s.checkFree(ctx, "begin", name); errors.Is(err, storage.ErrUnsupported) {
+				return err
+			}
+			return nil
 		case storage.ErrUnavailable:
 			return nil // the next request will report it
 		}
 	}
 	s.conditional.Store(true)
 	return nil
-}
-
-// withConditionHint adds advice to the error of a server that has no conditional writes.
-func withConditionHint(err error) error {
-	var e *storage.Error
-	if errors.As(err, &e) && e.Kind == storage.ErrUnsupported {
-		e.Err = fmt.Errorf("the server does not support conditional writes, so it could replace an existing object: "+
-			"allow that with --if-exists overwrite (ifExists OVERWRITE); %w", e.Err)
-	}
-	return err
 }
 
 // withHeaderHint adds the user's headers to an error that they may have caused.

@@ -16,7 +16,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
-	"godwit/transfer/request"
 )
 
 // The timeout for Complete is completeTimeout plus the time to copy the object at assemblyRate,
@@ -38,7 +37,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if err != nil {
 		return backend.Info{}, err
 	}
-	opts.Header = withInherited(opts.Header, opts.Inherited)
+	opts.Header = s.withInherited(opts.Header, opts.Inherited)
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
 		return backend.Info{}, err
@@ -79,9 +78,6 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if err == nil && len(parts) == 0 {
 		err = s.Abort(ctx, up) // the upload was not needed
 	}
-	if err != nil && !opts.Replace {
-		err = withConditionHint(err)
-	}
 	if err != nil {
 		return backend.Info{}, err
 	}
@@ -106,30 +102,6 @@ func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err err
 		}
 	}
 	return false
-}
-
-// checkReplaceable fails with ErrExists if an object exists and must not be replaced, and with ErrMismatch if
-// the name lacks the version to replace. It is called just before publishing, because some servers accept
-// conditions and ignore them. Without the permission to read the object, only the server's condition protects it.
-func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
-	if opts.TrustServer || (opts.Replace && opts.ReplaceETag == "") {
-		return nil
-	}
-	there, err := s.stat(ctx, name)
-	switch {
-	case errors.Is(err, backend.ErrNotPermitted):
-		return nil
-	case errors.Is(err, storage.ErrNotFound):
-		there.ETag = request.NoObject
-	case err != nil:
-		return err
-	case !opts.Replace:
-		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
-	}
-	if opts.Replace && there.ETag != opts.ReplaceETag {
-		return &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
-	}
-	return nil
 }
 
 // assemble sends one CompleteMultipartUpload with exactly the given ETags.

@@ -36,7 +36,7 @@ func (s *Backend) CopyFile(ctx context.Context, from backend.CopySource, to back
 	if err != nil {
 		return backend.Info{}, err
 	}
-	opts.Header = withInherited(opts.Header, opts.Inherited)
+	opts.Header = s.withInherited(opts.Header, opts.Inherited)
 	name := to.Name()
 	if !objstore.IsToken(opts.Token) {
 		return backend.Info{}, objstore.Invalid(op, name, "token may hold only [A-Za-z0-9._-]")
@@ -95,6 +95,11 @@ func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name 
 	kind := setCondition(&put, opts)
 	for header, values := range put.Header() {
 		headers[header] = values[0]
+	}
+	for _, condition := range []string{"If-None-Match", "If-Match"} { // Cloudflare R2 has its own names for them
+		if value := headers[condition]; value != "" {
+			headers["Cf-Copy-Destination-"+condition] = value
+		}
 	}
 	if opts.Header.Get(headerTags) != "" {
 		headers["X-Amz-Tagging-Directive"] = "REPLACE"

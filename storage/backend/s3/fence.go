@@ -15,6 +15,10 @@ import (
 // errOtherVersion is the cause for a write that has found another version than the one to replace.
 var errOtherVersion = errors.New("the object was replaced or deleted by another writer")
 
+// errUnprotected is the cause for a write that neither a condition nor a lookup can keep from replacing an object.
+var errUnprotected = errors.New("the server does not support conditional writes, and these credentials may not look up the name, " +
+	"so an existing object could be replaced; allow that with --if-exists overwrite (ifExists OVERWRITE)")
+
 // setCondition makes a write conditional on what it may replace, and returns the kind of the write.
 func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) requestKind {
 	switch {
@@ -27,12 +31,37 @@ func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) req
 	return kindCreate
 }
 
+// checkReplaceable fails with ErrExists if an object exists and must not be replaced, and with ErrMismatch if
+// the name lacks the version to replace. It is called just before publishing, because some servers accept
+// conditions and ignore them. Without the permission to read the object, only the server's condition protects it.
+func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
+	_, createLooks := s.noIfNoneMatch.Load(op)
+	if opts.OnlyCondition || (opts.Replace && opts.ReplaceETag == "") || (!opts.Replace && createLooks) {
+		return nil
+	}
+	there, _, err := s.head(ctx, name)
+	switch {
+	case errors.Is(err, backend.ErrNotPermitted):
+		return nil
+	case errors.Is(err, storage.ErrNotFound):
+		there.ETag = request.NoObject
+	case err != nil:
+		return err
+	case !opts.Replace:
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
+	}
+	if opts.Replace && there.ETag != opts.ReplaceETag {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
+	}
+	return nil
+}
+
 // replaceVersion calls write, which sends one request of the operation op. If the server cannot
 // make that request conditional on opts.ReplaceETag, write is called again without the condition,
 // provided that the object still has that version or cannot be read.
 func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) (string, error)) (etag string, err error) {
 	if !opts.Replace {
-		err = s.createPastMarker(ctx, name, opts, func(opts backend.CompleteOptions) (err error) {
+		err = s.create(ctx, op, name, opts, func(opts backend.CompleteOptions) (err error) {
 			etag, err = write(opts)
 			return err
 		})
@@ -71,6 +100,55 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	return etag, err
 }
 
+// create calls write, which sends one request of the operation op that creates an object. If the server refuses
+// the condition of that request, as Backblaze B2 does, write is called without it, provided that the name is free.
+func (s *Backend) create(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) error) error {
+	if _, known := s.noIfNoneMatch.Load(op); !known || opts.OnlyCondition {
+		err := s.createPastMarker(ctx, name, opts, write)
+		if !errors.Is(err, storage.ErrUnsupported) || opts.OnlyCondition {
+			return err
+		}
+	}
+	if err := s.checkFree(ctx, op, name); err != nil {
+		return err
+	}
+	opts.Replace = true
+	opts.ReplaceETag = ""
+	err := write(opts)
+	if err == nil {
+		s.noIfNoneMatch.Store(op, true)
+	}
+	return err
+}
+
+// checkFree fails with ErrExists if an object has the name, and with ErrUnsupported if the credentials may neither
+// look it up nor list it.
+func (s *Backend) checkFree(ctx context.Context, op, name string) error {
+	_, _, err := s.head(ctx, name)
+	taken := err == nil
+	if errors.Is(err, backend.ErrNotPermitted) {
+		taken, err = s.isListed(ctx, name)
+	}
+	switch {
+	case taken:
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
+	case errors.Is(err, storage.ErrNotFound):
+		return nil
+	case errors.Is(err, storage.ErrDenied):
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrUnsupported, Err: errUnprotected}
+	}
+	return err
+}
+
+// isListed reports whether a listing has an object.
+func (s *Backend) isListed(ctx context.Context, name string) (bool, error) {
+	bucket, key, _ := strings.Cut(name, "/")
+	for first, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key, Delimiter: "/"}) {
+		return err == nil && first.Name == key, err
+	}
+	return false, nil
+}
+
 // createPastMarker calls write, which sends one request that creates an object. In a bucket with
 // versions, versitygw takes the delete marker of a key for an object. So if the server refuses twice
 // to create an object that is neither found nor listed, write is called without the condition.
@@ -86,12 +164,8 @@ func (s *Backend) createPastMarker(
 			return err
 		}
 	}
-	bucket, key, _ := strings.Cut(name, "/")
-	for first, listErr := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key, Delimiter: "/"}) {
-		if listErr != nil || first.Name == key {
-			return err
-		}
-		break
+	if listed, listErr := s.isListed(ctx, name); listed || listErr != nil {
+		return err
 	}
 	opts.Replace = true
 	opts.ReplaceETag = ""

@@ -54,11 +54,10 @@ func TestStoreWithoutConditionsOrChecksums(t *testing.T) {
 	f := s3test.NewFake(t)
 	f.SetFaults(backblazeFaults)
 	store := openObjects(t, s3.Config{Endpoint: f.Endpoint})
-	_, err := store.Begin(t.Context(), storagetest.At("bucket/k"), backend.BeginOptions{Token: "t"})
-	wantKind(t, err, storage.ErrUnsupported)
-	if !strings.Contains(err.Error(), "--if-exists overwrite") || f.Calls("CreateMultipartUpload") != 0 {
-		t.Errorf("%d uploads begun, then %v", f.Calls("CreateMultipartUpload"), err)
-	}
+	publish(t, store, "bucket/k")
+	up, parts, opts := putParts(t, store, "bucket/k", "late", "late")
+	_, err := store.Complete(t.Context(), up, parts, opts)
+	wantKind(t, err, storage.ErrExists)
 	for _, content := range []string{"hello", ""} {
 		up, parts, opts := putParts(t, store, "bucket/k", "t"+content, content)
 		if content == "" {

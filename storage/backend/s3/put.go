@@ -2,10 +2,13 @@ package s3
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/md5"
 	"encoding/base64"
 	"errors"
+	"maps"
+	"net/http"
 	"time"
 
 	"github.com/minio/crc64nvme"
@@ -25,7 +28,6 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	if err != nil {
 		return backend.Info{}, err
 	}
-	opts.Header = withInherited(opts.Header, opts.Inherited)
 	name := at.Name()
 	bucket, key, err := s.split(op, name)
 	switch {
@@ -38,12 +40,45 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	case int64(len(content)) != opts.Size || crc64nvme.Checksum(content) != opts.CRC64:
 		return backend.Info{}, &storage.Error{Op: op, Name: name, Kind: storage.ErrCorrupt}
 	}
-	if !opts.Replace {
-		if err := s.checkConditions(ctx, name, bucket, key); err != nil {
-			return backend.Info{}, err
-		}
-	}
+	listed := opts.TrustServer && !opts.Replace
+	opts.OnlyCondition = opts.OnlyCondition || (listed && s.obeysPut.Load())
 	var info backend.Info
+	err = s.sendInherited(opts.Header, opts.Inherited, func(header http.Header) (err error) {
+		opts.Header = header
+		info, err = s.put(ctx, bucket, key, content, opts)
+		return err
+	})
+	if err == nil && listed && !opts.OnlyCondition && len(content) > 0 && s.listedPuts.Add(1)%putTestInterval == firstPutTest {
+		info.ETag = cmp.Or(s.testPutCondition(ctx, bucket, key, content, opts), info.ETag)
+	}
+	return info, err
+}
+
+// A test of the server's condition saves a lookup for each later object, which pays off only for many objects. It
+// is repeated now and then, because it may have failed for another reason.
+const (
+	firstPutTest    = 16
+	putTestInterval = 1000
+)
+
+// testPutCondition finds out whether the server obeys If-None-Match in PutObject, by sending an object again that has
+// just been created. The request has a wrong MD5, so that a server that ignores the condition stores no second
+// version. The result is the new ETag if the server ignores the MD5 too, and otherwise "".
+func (s *Backend) testPutCondition(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) string {
+	header := http.Header{"Content-Md5": {base64.StdEncoding.EncodeToString(make([]byte, md5.Size))}}
+	maps.Copy(header, opts.Header)
+	opts.Header = header
+	etag, err := withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
+		return s.sendObject(ctx, bucket, key, content, put, opts, false)
+	})
+	s.obeysPut.Store(errors.Is(err, storage.ErrExists))
+	return etag
+}
+
+// put publishes an object with retries.
+func (s *Backend) put(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) (info backend.Info, err error) {
+	const op = "put"
+	name := bucket + "/" + key
 	unknown := false // whether an attempt may have succeeded
 	err = objstore.Retry(ctx, func() error {
 		var etag string
@@ -75,10 +110,7 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	if unknown && errors.Is(err, storage.ErrUnavailable) {
 		err = &storage.Error{Op: op, Name: name, Kind: storage.ErrUnknown, Err: err}
 	}
-	if err != nil && !opts.Replace {
-		err = withConditionHint(err)
-	}
-	return info, withHeaderHint(err, opts.Header)
+	return info, err
 }
 
 // putObject sends an object in one request, with a checksum that the server knows.

@@ -3,6 +3,7 @@ package s3test
 import (
 	"encoding/base64"
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"net/http"
@@ -44,6 +45,9 @@ func (f *Fake) store(req *request) (*object, *failure) {
 	o.crc = req.crc
 	o.etag = req.etag
 	if want := req.Header.Get(headerCRC); want != "" && want != encodeCRC(o.crc) {
+		return nil, &failure{http.StatusBadRequest, "BadDigest"}
+	}
+	if want, _ := base64.StdEncoding.DecodeString(req.Header.Get("Content-Md5")); len(want) > 0 && hex.EncodeToString(want) != o.etag {
 		return nil, &failure{http.StatusBadRequest, "BadDigest"}
 	}
 	return o, nil
