@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"net/http"
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -98,16 +100,46 @@ func statFile(ctx context.Context, backends *backend.Resolver, at backend.Locati
 	} else if file, err = b.Stat(ctx, at); err == nil && file.Size < 0 && file.ModTime.IsZero() {
 		return file, failure // the server has confirmed nothing
 	}
+	if errors.Is(err, backend.ErrNotPermitted) && errors.Is(failure, backend.ErrNoKeys) {
+		file, err = findInParent(ctx, b.(backend.Lister), at, name)
+	}
 	switch {
 	case errors.Is(err, storage.ErrNotFolder):
 		return file, errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
 	case err != nil && (code == errcode.NotFolder || !concernsFolder(err)):
+		return file, err
+	case errcode.IsMissing(failure) && isDenied(err): // the listing has shown only that there is no such folder
 		return file, err
 	case err != nil, file.Dir:
 		return file, failure
 	}
 	file.Path = name
 	return file, nil
+}
+
+// findInParent describes an object for credentials that may list it, but not look it up.
+func findInParent(ctx context.Context, lister backend.Lister, at backend.Location, name string) (backend.Info, error) {
+	parent, _ := place.ParentURL(at.URL())
+	at.Place = place.Of(parent)
+	_, lastRune := utf8.DecodeLastRuneInString(name)
+	for entry, err := range lister.List(ctx, at, backend.ListOptions{After: name[:len(name)-lastRune]}) {
+		if entry.Path == name || entry.Path == "" {
+			return entry, err
+		}
+		if entry.Path > name {
+			break
+		}
+	}
+	return backend.Info{}, backend.MissingSource(nil)
+}
+
+// isDenied reports whether an error, which may be nil, is a refusal of access.
+func isDenied(err error) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if ok && e.Code == errcode.Status && !errors.Is(err, backend.ErrFolder) { // SFTP and FTP have no HTTP status
+		return e.Status == 0 || e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden
+	}
+	return ok && e.Code.Info().WebStatus == "FORBIDDEN"
 }
 
 // refusalsOfFiles are the error codes that may result from trying to list a file as a folder.
