@@ -96,6 +96,9 @@ func (l *locator) locate(arg string) (operand, error) {
 // removed. The name of the argument is for errors.
 func (l *locator) locateFolder(arg, name string) (operand, error) {
 	op, err := l.resolveChecked(l.expandHost(arg))
+	if err == nil && op.Scheme().HasBuckets() && strings.HasSuffix(arg, "/.") { // a bucket would take the dot for a name
+		return l.locateFolder(strings.TrimSuffix(arg, "."), name)
+	}
 	if err != nil || op.remote != "" {
 		return op, err
 	}
