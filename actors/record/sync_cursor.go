@@ -23,6 +23,7 @@ func encodeCursor(at *syncs.Cursor) *recordpb.SyncCursor {
 		FirstUnreadFolder:   []byte(at.Findings.FirstUnread),
 		ExcludedFiles:       at.Findings.Excluded,
 		FirstExcludedFile:   []byte(at.Findings.FirstExcluded),
+		LeftProbe:           []byte(at.Findings.LeftProbe),
 	}
 }
 
@@ -44,6 +45,7 @@ func decodeCursor(b *recordpb.SyncCursor) syncs.Cursor {
 			FirstUnread:     string(b.GetFirstUnreadFolder()),
 			Excluded:        b.GetExcludedFiles(),
 			FirstExcluded:   string(b.GetFirstExcludedFile()),
+			LeftProbe:       string(b.GetLeftProbe()),
 		},
 	}
 }

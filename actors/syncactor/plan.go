@@ -114,6 +114,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 				return backend.AsError(err)
 			}
 		} else if !progress.Apart && page.MustBeApart(c.Apart) {
+			syncer.Overlap().Probe.SharesNames = page.MustBeApart(true)
 			if err := syncer.Overlap().CheckApart(ctx, w.cfg.Guard); err != nil {
 				return backend.AsError(err)
 			}
@@ -132,6 +133,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 			return failure
 		}
 		progress.Cursor = page.Next
+		progress.Cursor.Findings.LeftProbe = cmp.Or(syncer.Overlap().Probe.Left, page.Next.Findings.LeftProbe)
 		progress.FolderErrors = page.FolderErrors
 		report(progress)
 		pageBegan = time.Now()

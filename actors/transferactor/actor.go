@@ -17,6 +17,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/filemove"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -68,6 +69,8 @@ type transferActor struct {
 	copying bool
 	// held has small content that is not published yet; it may be nil.
 	held *heldFile
+	// probe has told the ends of a move apart, or is nil. Only the work of the move uses it.
+	probe *filemove.Probe
 	// leaving means that the transfer is being released to its next owner.
 	leaving bool
 	// syncing means that the slot was released early, and the transfer is counted in

@@ -28,9 +28,11 @@ func (t *transferActor) prepareMove(ctx actor.Context) {
 	adopts := spec.IfExists == request.IfExistsFail
 	sums := spec.Checksums()
 	renames := t.state.TriesRename()
+	probe := new(filemove.Probe)
+	t.probe = probe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil {
-			err = filemove.CheckDistinct(c, src, target)
+			err = probe.CheckDistinct(c, src, target)
 		}
 		var proof *filemove.Proof
 		if err == nil && adopts {
@@ -77,6 +79,7 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 	}
 	mayBeMixed := copied.Fresh && t.state.MayMixVersions()
 	checkAttributes := t.attributeCheck()
+	probe := t.probe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil && copied.Fresh {
 			err = filemove.Prove(c, copied)
@@ -94,10 +97,10 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 			err = cmp.Or(filemove.DiscardMixed(c, copied), err)
 		}
 		if err == nil {
-			return transfer.SourceRemoved{Warning: warning}
+			return transfer.SourceRemoved{Warning: probe.Warn(warning)}
 		}
 		return transfer.SourceRemoved{
-			Err:      backend.AsError(err),
+			Err:      probe.Warn(backend.AsError(err)),
 			Outdated: errcode.Has(err, errcode.SourceChanged) || errors.Is(err, filemove.ErrCopyLost) || errors.Is(err, filemove.ErrDamaged),
 		}
 	})

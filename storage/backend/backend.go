@@ -164,6 +164,8 @@ type ListOptions struct {
 	Skip func(path string) bool
 	// Temporary, if not nil, gets the paths of godwit's temporary files, which are omitted. It is called like Skip.
 	Temporary func(path string)
+	// Probes includes those temporary files with which godwit tests a folder.
+	Probes bool
 	// Concurrency, if not 0, lowers the number of folders or ranges that a recursive listing reads at a time.
 	Concurrency int
 	// SplitPoints, if not nil, tells where a large bucket can be divided into ranges. It affects only the speed.

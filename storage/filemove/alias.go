@@ -2,13 +2,10 @@ package filemove
 
 import (
 	"context"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
-	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
@@ -16,28 +13,20 @@ import (
 	"godwit/transfer/place"
 )
 
-// A marker is a small file that is written under one name and looked for under another. Listings omit it.
-const (
-	markerPrefix = ".godwit-probe-"
-	markerText   = "godwit checks whether two locations are the same. This file can be deleted.\n"
-	// markerTimeout bounds the removal of a marker.
-	markerTimeout = 5 * time.Second
-)
-
 // CheckApart fails with dest.invalid if two folders are the same under different names, or if one contains
 // the other. It writes and removes a marker, whose name has the token of dst.
 //
 // It may miss a nested folder that a server presents under an unrelated path. No file is its own copy then.
-func CheckApart(ctx context.Context, src File, dst filecopy.Target) error {
-	return checkApart(ctx, src, dst, markerPrefix)
+func (p *Probe) CheckApart(ctx context.Context, src File, dst filecopy.Target) error {
+	return p.checkApart(ctx, src, dst, markerPrefix)
 }
 
-// CheckArchive is like [CheckApart] for an archive folder. Archiving only renames files, so it also works on
+// CheckArchive is like [Probe.CheckApart] for an archive folder. Archiving only renames files, so it also works on
 // a server that refuses names with a leading dot.
-func CheckArchive(ctx context.Context, src File, archive filecopy.Target) error {
-	err := CheckApart(ctx, src, archive)
+func (p *Probe) CheckArchive(ctx context.Context, src File, archive filecopy.Target) error {
+	err := p.CheckApart(ctx, src, archive)
 	if errcode.Has(err, errcode.NotRemoved) {
-		err = checkApart(ctx, src, archive, strings.TrimPrefix(markerPrefix, "."))
+		err = p.checkApart(ctx, src, archive, strings.TrimPrefix(markerPrefix, "."))
 	}
 	if !errcode.Has(err, errcode.NotRemoved) {
 		return err
@@ -47,8 +36,8 @@ func CheckArchive(ctx context.Context, src File, archive filecopy.Target) error 
 }
 
 // checkApart uses dstPrefix for a marker at dst. A marker at the source is always hidden from listings.
-func checkApart(ctx context.Context, src File, dst filecopy.Target, dstPrefix string) error {
-	found, err := probe(ctx, src, dst, func(written, other File) (File, []File) {
+func (p *Probe) checkApart(ctx context.Context, src File, dst filecopy.Target, dstPrefix string) error {
+	found, err := p.run(ctx, src, dst, func(written, other File) (File, []File) {
 		name := dstPrefix + dst.Token
 		if written.At.URL() == src.At.URL() {
 			name = markerPrefix + dst.Token
@@ -76,11 +65,11 @@ func checkApart(ctx context.Context, src File, dst filecopy.Target, dstPrefix st
 	return err
 }
 
-// CheckSubfolder is like [CheckApart] for folders of which one is meant to be inside the other. It fails only
+// CheckSubfolder is like [Probe.CheckApart] for folders of which one is meant to be inside the other. It fails only
 // if the two are the same folder.
-func CheckSubfolder(ctx context.Context, src File, dst filecopy.Target) error {
+func (p *Probe) CheckSubfolder(ctx context.Context, src File, dst filecopy.Target) error {
 	name := markerPrefix + dst.Token
-	found, err := probe(ctx, src, dst, func(written, other File) (File, []File) {
+	found, err := p.run(ctx, src, dst, func(written, other File) (File, []File) {
 		return written.below(name), []File{other.below(name)}
 	})
 	if found {
@@ -132,8 +121,8 @@ func elements(folder File) []string {
 }
 
 // CheckDistinct fails with dest.invalid if two files are the same under different names. It needs a marker,
-// as [CheckApart] does, only if both exist with the same size and one is not local.
-func CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
+// as [Probe.CheckApart] does, only if both exist with the same size and one is not local.
+func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
 	to, err := fileOf(dst).stat(ctx, content.Regular)
 	if isTemporary(err) || errcode.Has(err, errcode.Login) || (err == nil && to == nil) {
 		return err
@@ -153,8 +142,9 @@ func CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
 		}
 		return nil
 	}
+	p.SharesNames = to != nil
 	marker := func(f File) File { return f.sibling(markerName(dst.Token, f.name())) }
-	found, err := probe(ctx, src, dst, func(written, other File) (File, []File) {
+	found, err := p.run(ctx, src, dst, func(written, other File) (File, []File) {
 		return marker(written), []File{marker(other)}
 	})
 	if found {
@@ -174,59 +164,4 @@ func markerName(token, name string) string {
 
 func errSameFile() error {
 	return errcode.Errorf(errcode.DestInvalid, "source and destination are the same file; nothing was removed")
-}
-
-// probe reports whether a marker that is written at the destination appears at the source. If the
-// destination refuses the marker, the two change roles. The function plan returns the marker for one end,
-// and where it would appear at the other: first if the ends are the same, then if they are nested.
-func probe(ctx context.Context, src File, dst filecopy.Target, plan func(written, other File) (File, []File)) (bool, error) {
-	marker, views := plan(fileOf(dst), src)
-	options := backend.CompleteOptions{Token: dst.Token, Replace: true, Header: dst.Header}
-	err := writeMarker(ctx, marker, options)
-	if err != nil && !isTemporary(err) {
-		marker, views = plan(src, fileOf(dst))
-		options.Header = nil
-		if writeMarker(ctx, marker, options) == nil {
-			err = nil
-		}
-	}
-	if err != nil {
-		return false, refusal("cannot write the file that shows whether "+fileOf(dst).shown()+" is the source itself", err)
-	}
-	defer removeMarker(ctx, marker)
-
-	for i, view := range views {
-		found, err := isMarker(ctx, view)
-		if found {
-			return true, nil
-		}
-		if i == 0 && isTemporary(err) { // the other paths are guesses, on which a server may always fail
-			return false, err
-		}
-	}
-	return false, nil
-}
-
-func writeMarker(ctx context.Context, f File, options backend.CompleteOptions) error {
-	to := filecopy.Target{Backend: f.Backend, At: f.At, CompleteOptions: options, InPlace: f.At.Scheme().InPlace}
-	_, err := filecopy.Publish(ctx, filecopy.FileOf([]byte(markerText)), to)
-	return err
-}
-
-// removeMarker also works when ctx has ended, because nothing else removes a marker.
-func removeMarker(ctx context.Context, f File) {
-	ctx, cancel := hostgate.ForCleanup(ctx, markerTimeout)
-	defer cancel()
-	_ = remove(ctx, f, &content.Version{}) // a marker that stays costs no data
-}
-
-// isMarker reads the file, because some servers claim to have every name.
-func isMarker(ctx context.Context, f File) (bool, error) {
-	resp, err := f.Backend.Open(ctx, f.At.Request())
-	if err != nil {
-		return false, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, int64(len(markerText))+1))
-	return string(text) == markerText, err
 }

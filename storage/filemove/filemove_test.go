@@ -140,7 +140,7 @@ func TestFoldersThatOverlapThroughLinks(t *testing.T) {
 	must(t, os.Symlink("a/b", dir+"/link"))
 	for _, pair := range [][2]string{{"a/b/", "link/"}, {"a/", "link/"}, {"link/", "a/"}, {"a/", "link/new/"}} {
 		root := local(t, dir+"/")
-		expectCode(t, CheckApart(t.Context(), root.below(pair[0]), target(root.below(pair[1]))), errcode.DestInvalid)
+		expectCode(t, new(Probe).CheckApart(t.Context(), root.below(pair[0]), target(root.below(pair[1]))), errcode.DestInvalid)
 	}
 }
 

@@ -34,7 +34,7 @@ func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	}
 	if existed && src.At.Scheme().HasBuckets() {
 		marker := src.leavingMarker()
-		defer removeMarker(ctx, marker)
+		defer func() { _ = removeMarker(ctx, marker) }() // it stays only with its source, whose error is reported
 		// A user who may only read and delete has to do without it.
 		if err := writeMarker(ctx, marker, backend.CompleteOptions{Token: "leaving", Replace: true}); isTemporary(err) {
 			return err
@@ -89,7 +89,7 @@ func Resume(ctx context.Context, src Copied) error {
 		return keep
 	}
 	if src.At.Scheme().HasBuckets() {
-		removeMarker(ctx, src.leavingMarker())
+		_ = removeMarker(ctx, src.leavingMarker()) // it costs no data
 	}
 	src.Copy = File{}
 	return src.take(ctx, func(context.Context, File, *content.Version) error { return keep })

@@ -228,7 +228,7 @@ type Proof struct {
 
 // FindCopy compares an existing destination with a source, which must also have the given checksums. It
 // returns nil if it finds no destination, and fails with dest.exists if that is not a copy. The caller must
-// have used [CheckDistinct].
+// have used [Probe.CheckDistinct].
 func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Proof, error) {
 	to, err := dst.stat(ctx, content.Regular)
 	if isTemporary(err) {

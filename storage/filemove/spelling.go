@@ -16,7 +16,7 @@ func SameName(ctx context.Context, folder File, name, other string) (bool, error
 	if err := writeMarker(ctx, marker, backend.CompleteOptions{Token: token, Replace: true}); err != nil {
 		return false, err
 	}
-	defer removeMarker(ctx, marker)
+	defer func() { _ = removeMarker(ctx, marker) }() // a marker that stays costs no data
 
 	found, err := isMarker(ctx, folder.below(markerName(token, other)))
 	if filetree.IsMissing(err) {

@@ -41,6 +41,7 @@ func (p *planner) list(ctx context.Context, itself bool) error {
 	tree := p.tree
 	opts := tree.ListOptions()
 	opts.Folders = p.folders
+	opts.Probes = p.folders // one that a move has left would keep its folder
 	opts.Skip = func(name string) bool {
 		if tree.Hidden != nil && tree.Hidden(name) {
 			return true

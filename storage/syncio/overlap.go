@@ -17,6 +17,8 @@ import (
 // concurrent use.
 type OverlapCheck struct {
 	*pair
+	// Probe writes the markers.
+	Probe filemove.Probe
 	// backup and archive may be nil.
 	backup, archive *side
 	// resolved is set once the real paths on a server have shown no overlap, and probed once a marker has.
@@ -46,12 +48,12 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 		if x == o.destination {
 			other.Header = placement(o.header)
 		}
-		check := filemove.CheckApart
+		check := o.Probe.CheckApart
 		if x == o.archive {
-			check = filemove.CheckArchive
+			check = o.Probe.CheckArchive
 		}
 		if x == o.destination && o.spec.Nested() {
-			check = filemove.CheckSubfolder
+			check = o.Probe.CheckSubfolder
 		}
 		if err := check(ctx, o.source.movable(""), other); err != nil {
 			return err
@@ -119,9 +121,9 @@ func (o *OverlapCheck) checkServerLink(ctx context.Context, from string, x *side
 	case x == o.destination && from != to && (inSource == o.spec.NestedDestination() || inOther == o.spec.NestedSource()):
 		return nil
 	case isInner:
-		err = filemove.CheckSubfolder(ctx, o.source.movable(inSource), o.targetIn(x, ""))
+		err = o.Probe.CheckSubfolder(ctx, o.source.movable(inSource), o.targetIn(x, ""))
 	case isOuter:
-		err = filemove.CheckSubfolder(ctx, o.source.movable(""), o.targetIn(x, inOther))
+		err = o.Probe.CheckSubfolder(ctx, o.source.movable(""), o.targetIn(x, inOther))
 	}
 	if errcode.Has(err, errcode.DestInvalid) || errcode.Has(err, errcode.NotRemoved) {
 		return errOverlap(from, to)

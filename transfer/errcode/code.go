@@ -160,6 +160,7 @@ const (
 	NotRemoved     Code = "source.not_removed"
 	AttributesLost Code = "source.attributes_lost"
 	NotRenamed     Code = "source.not_renamed"
+	ProbeLeft      Code = "source.probe_left"
 	OtherCopy      Code = "source.other_copy"
 	WebPage        Code = "source.web_page"
 	WrongSize      Code = "source.wrong_size"
@@ -217,3 +218,8 @@ const (
 
 // LostInCopy explains the warning [NotRenamed].
 const LostInCopy = "a copy does not keep owners, hard links, extended attributes or all permission bits"
+
+// LeftProbe explains the warning [ProbeLeft] for the file at a location.
+func LeftProbe(location string) string {
+	return "the file " + location + ", which has tested whether source and destination are the same, could not be removed"
+}

@@ -153,6 +153,7 @@ var codeTable = [...]Info{
 	{NotRemoved, Permanent, "FORBIDDEN", exitFailed, 502, "Check that this user may delete the source, then repeat the command. An intact copy is not made again."},
 	{AttributesLost, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning. To keep the attributes of other objects, copy them instead, or move them within their store."},
 	{NotRenamed, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning: the move has copied the file. Check the owner and the permissions of the copy."},
+	{ProbeLeft, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning: a small file that has tested the ends of a move remains. Remove it as a user who may delete there."},
 	{OtherCopy, Transient, "PRECONDITION_FAILED", exitFailed, 502, "Pass --checksum, which lets godwit resume even if the servers behind the URL report different ETags."},
 	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser to see what the page requires, then renew the link, the login or the cookies."},
 	{WrongSize, Restart, "UNKNOWN", exitFailed, 502, "Retry, and pass --checksum to verify the file."},

@@ -3,6 +3,7 @@ package syncs
 import (
 	"fmt"
 
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 )
@@ -29,6 +30,8 @@ type Findings struct {
 	// Excluded counts the named paths of a partial run that are not selected, and FirstExcluded is the first.
 	Excluded      int64
 	FirstExcluded string
+	// LeftProbe is the location of a file that has tested the folders and could not be removed, or "".
+	LeftProbe string
 }
 
 // HiddenDotFiles is the warning about a server that omits files from its listings.
@@ -74,7 +77,7 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 			"'godwit check SRC DST --one-way' lists what has not arrived", files(run.Counts.Unpaired), parseDonePattern(spec.DoneFile).withExample())
 	}
 	if run.Counts.Stripped > 0 {
-		add("the move has left behind attributes of %s, such as tags, metadata or the storage class, "+
+		add("the move has left behind attributes of %s, such as tags, metadata, the storage class or the encryption key, "+
 			"because the destination cannot have them or the credentials may not read them", files(run.Counts.Stripped))
 	}
 	if found.DroppedFolders > 0 {
@@ -85,6 +88,9 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 	}
 	if found.Excluded > 0 {
 		add("the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)
+	}
+	if found.LeftProbe != "" {
+		add("%s; it can be deleted", errcode.LeftProbe(found.LeftProbe))
 	}
 	if found.UnreadFolders > 0 {
 		add("%d of the folders that only the destination has could not be listed, such as %.200q; "+

@@ -95,14 +95,16 @@ func (p Place) testMove(t *testing.T) {
 	}
 	t.Run("Aliases", func(t *testing.T) {
 		ctx := t.Context()
+		var probe filemove.Probe
 		p.Files.Put(t, "alias/a/f", []byte("one"), longAgo)
 		p.Files.Put(t, "alias/b/f", []byte("one"), longAgo)
 		for _, other := range []string{"alias/a/", "alias/a/below/", "alias/"} {
-			expectErrorCode(t, filemove.CheckApart(ctx, p.file("alias/a/"), p.target(other)), errcode.DestInvalid)
+			expectErrorCode(t, probe.CheckApart(ctx, p.file("alias/a/"), p.target(other)), errcode.DestInvalid)
 		}
-		expectErrorCode(t, filemove.CheckDistinct(ctx, p.file("alias/a/f"), p.target("alias/a/f")), errcode.DestInvalid)
-		must(t, filemove.CheckApart(ctx, p.file("alias/a/"), p.target("alias/b/")))
-		must(t, filemove.CheckDistinct(ctx, p.file("alias/a/f"), p.target("alias/b/f")))
+		expectErrorCode(t, probe.CheckDistinct(ctx, p.file("alias/a/f"), p.target("alias/a/f")), errcode.DestInvalid)
+		must(t, probe.CheckApart(ctx, p.file("alias/a/"), p.target("alias/b/")))
+		must(t, probe.CheckDistinct(ctx, p.file("alias/a/f"), p.target("alias/b/f")))
+		p.expectNoFile(t, "alias/a/.godwit-probe-move")
 		p.expectNoFile(t, "alias/b/.godwit-probe-move")
 	})
 }

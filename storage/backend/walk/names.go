@@ -35,9 +35,13 @@ func folderWithContent() error {
 		"rename or remove it with the console or the tools of the store")
 }
 
+// probePrefix begins the names of the files with which godwit tests a folder.
+const probePrefix = ".godwit-probe-"
+
 // hidden reports whether an entry is omitted from a listing. It passes temporary files to opts.
 func hidden(entry backend.Info, opts backend.ListOptions) bool {
-	if entry.Dir || !Temporary(path.Base(entry.Path)) {
+	name := path.Base(entry.Path)
+	if entry.Dir || !Temporary(name) || (opts.Probes && strings.HasPrefix(name, probePrefix)) {
 		return opts.Skip != nil && opts.Skip(entry.Path)
 	}
 	if opts.Temporary != nil {
@@ -56,5 +60,5 @@ func Temporary(name string) bool {
 	case ".godwit-part", ".godwit-journal", ".godwit-old":
 		return true
 	}
-	return strings.HasPrefix(name, ".godwit-probe-") || strings.HasPrefix(name, ".godwit-hello-")
+	return strings.HasPrefix(name, probePrefix) || strings.HasPrefix(name, ".godwit-hello-")
 }

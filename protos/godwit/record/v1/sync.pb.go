@@ -1251,6 +1251,7 @@ type SyncCursor struct {
 	FirstExcludedFile   []byte                 `protobuf:"bytes,15,opt,name=first_excluded_file,json=firstExcludedFile,proto3" json:"first_excluded_file,omitempty"`
 	DroppedFolders      int64                  `protobuf:"varint,37,opt,name=dropped_folders,json=droppedFolders,proto3" json:"dropped_folders,omitempty"`
 	SourceMayHide       bool                   `protobuf:"varint,38,opt,name=source_may_hide,json=sourceMayHide,proto3" json:"source_may_hide,omitempty"`
+	LeftProbe           []byte                 `protobuf:"bytes,45,opt,name=left_probe,json=leftProbe,proto3" json:"left_probe,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -1395,6 +1396,13 @@ func (x *SyncCursor) GetSourceMayHide() bool {
 		return x.SourceMayHide
 	}
 	return false
+}
+
+func (x *SyncCursor) GetLeftProbe() []byte {
+	if x != nil {
+		return x.LeftProbe
+	}
+	return nil
 }
 
 type SyncGap struct {
@@ -2148,7 +2156,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rearly_through\x18/ \x01(\fR\fearlyThrough\x12'\n" +
 	"\x0frenamed_folders\x182 \x01(\x03R\x0erenamedFolders\x12\x1a\n" +
 	"\brenaming\x183 \x03(\fR\brenaming\x127\n" +
-	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\"\xd8\x04\n" +
+	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\"\xf7\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2168,7 +2176,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0eexcluded_files\x18\x0e \x01(\x03R\rexcludedFiles\x12.\n" +
 	"\x13first_excluded_file\x18\x0f \x01(\fR\x11firstExcludedFile\x12'\n" +
 	"\x0fdropped_folders\x18% \x01(\x03R\x0edroppedFolders\x12&\n" +
-	"\x0fsource_may_hide\x18& \x01(\bR\rsourceMayHide\"w\n" +
+	"\x0fsource_may_hide\x18& \x01(\bR\rsourceMayHide\x12\x1d\n" +
+	"\n" +
+	"left_probe\x18- \x01(\fR\tleftProbe\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
