@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"godwit/storage/backend"
+	"godwit/storage/disk"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -160,6 +161,20 @@ func markerName(token, name string) string {
 		name = strings.ToValidUTF8(name[excess:], "")
 	}
 	return markerPrefix + token + name
+}
+
+// CheckAdoptable fails with dest.exists if a file that a move has found at its destination may be the source
+// itself, although no marker has shown that. The cache of a FUSE mount can hold a marker back, and go on
+// showing a file whose source has been removed.
+func CheckAdoptable(src, found File) error {
+	if !found.At.Scheme().IsLocal() || !disk.IsFUSEView(found.At.Path()) {
+		return nil
+	}
+	if src.At.Scheme().IsLocal() && onOneDevice(src, found) { // both ends have the same cache
+		return nil
+	}
+	return errcode.Errorf(errcode.DestExists, "%s was already on a FUSE mount, whose cache may show the source itself, "+
+		"so the source was kept; if the mount shows another place, pass --if-exists overwrite to copy the file again", found.shown())
 }
 
 func errSameFile() error {

@@ -253,6 +253,9 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	if entry != nil && entry.Kind == content.Link { // it may lead to the source
 		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symbolic link", dst.shown())
 	}
+	if err := CheckAdoptable(src, dst); err != nil && from.Size == to.Size {
+		return nil, err
+	}
 	p.Source.Size = from.Size
 	src.precious = len(sums) == 0 && from.NewerThan(to) // no copy is older than its source
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"godwit/storage/filecopy"
+	"godwit/storage/filemove"
 	"godwit/storage/filetree"
 	"godwit/transfer/content"
 	"godwit/transfer/evidence"
@@ -46,12 +47,24 @@ func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
 		e.Outcome = syncs.New
 	case e.Destination.Kind != content.Regular:
 		m.rules.Differs(e)
-	case m.rules.Compare == syncs.CompareChecksum, m.spec.Checksums[e.Path].Algorithm != "":
-		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Bytes))
 	default:
-		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Proof))
+		return m.adopt(ctx, e)
 	}
 	return nil
+}
+
+// adopt ends the entry if the file at its destination is a copy, and otherwise chooses its next action.
+func (m *mover) adopt(ctx context.Context, e *syncs.Entry) error {
+	switch err := filemove.CheckAdoptable(m.source.movable(e.Path), m.destination.movable(e.Path)); {
+	case err != nil && m.rules.MayReplace():
+		m.rules.Differs(e)
+		return nil
+	case err != nil:
+		return err
+	case m.rules.Compare == syncs.CompareChecksum, m.spec.Checksums[e.Path].Algorithm != "":
+		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Bytes))
+	}
+	return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Proof))
 }
 
 // copyMayLookListed reports whether a copy could get the size and the time of the file that the plan has
