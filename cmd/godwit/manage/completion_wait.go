@@ -50,6 +50,9 @@ and 10 if --timeout expired first.`,
 func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id string) error {
 	last, err := s.WaitCompletionGroup(ctx, id, c.progress(ctx, s))
 	if err != nil {
+		if cli.StoppedWaiting(err) && c.quiet.NoProgress && !c.quiet.Quiet { // otherwise the progress has said it
+			adviseEnabling(c.a, last)
+		}
 		c.printNextSteps(s, id, err)
 		return err
 	}
