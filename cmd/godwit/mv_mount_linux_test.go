@@ -14,7 +14,8 @@ import (
 // mountWithCache presents a folder under another name until the test ends, and returns that name.
 func mountWithCache(t *testing.T, folder string) string {
 	t.Helper()
-	own, mount := t.TempDir(), t.TempDir()
+	own := t.TempDir()
+	mount := t.TempDir()
 	cmd := exec.Command(speedtest.Program(t, "rclone"), "mount", folder, mount, "--vfs-cache-mode=writes", "--vfs-write-back=0",
 		"--config", filepath.Join(own, "rclone.conf"), "--cache-dir", own)
 	if err := cmd.Start(); err != nil {
@@ -49,7 +50,8 @@ func deviceOfFolder(folder string) any {
 }
 
 func TestFileOnAMountIsNoCopy(t *testing.T) {
-	source, other := t.TempDir(), t.TempDir()
+	source := t.TempDir()
+	other := t.TempDir()
 	file := filepath.Join(source, "in", "file")
 	if err := os.Mkdir(filepath.Dir(file), 0o700); err != nil {
 		t.Fatal(err)

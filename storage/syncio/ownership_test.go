@@ -65,8 +65,8 @@ func TestDeleteKeepsTheFileThatOvertookAWrite(t *testing.T) {
 	entries := p.plan()
 	p.to.put("f", "theirs")
 	var removed atomic.Bool
-	p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
-		if isWrite(c) && !removed.Swap(true) {
+	p.fake.SetFaults(func(s3test.Call) s3test.Fault {
+		if !removed.Swap(true) { // the write begins with a lookup of its name
 			p.from.remove("f")
 		}
 		return s3test.Fault{}

@@ -257,8 +257,13 @@ func TestAdoptsByMD5AndServerCopies(t *testing.T) {
 func TestOneRequestForEachFile(t *testing.T) {
 	for _, ends := range [][2]string{{"s3", "file"}, {"file", "s3"}} {
 		p := newPair(t, ends[0], ends[1])
-		p.from.put("first", "x")
-		p.run("first=new")
+		var first []string // enough files to see that the server obeys conditions
+		for letter := 'a'; letter <= 't'; letter++ {
+			name := "first-" + string(letter)
+			p.from.put(name, "x")
+			first = append(first, name+"=new")
+		}
+		p.run(first...)
 		p.from.put("a", "x")
 		p.from.put("b", "x")
 		entries := p.plan()

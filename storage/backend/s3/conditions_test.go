@@ -100,7 +100,9 @@ func TestOtherServersProtectListedName(t *testing.T) {
 func TestServerThatObeysSavesTheLookups(t *testing.T) {
 	f := s3test.NewFake(t)
 	putListedFiles(t, openObjects(t, s3.Config{Endpoint: f.Endpoint}))
-	if lookups, puts := f.Calls("HeadObject"), f.Calls("PutObject"); lookups != 16 || puts != listedFiles+1 {
+	lookups := f.Calls("HeadObject")
+	puts := f.Calls("PutObject")
+	if lookups != 16 || puts != listedFiles+1 {
 		t.Errorf("%d files took %d lookups and %d uploads, want 16 lookups and one more upload than files", listedFiles, lookups, puts)
 	}
 }
