@@ -23,7 +23,8 @@ func newRoot(a *cli.App) *cobra.Command {
 		Example: `  godwit get https://example.com/big.iso
   godwit put big.iso s3://bucket/images/
   godwit sync s3://bucket/2026/ /srv/data/
-  godwit serve --file-root /srv/files`,
+  godwit serve --file-root /srv/files
+  godwit transfer ls --server http://127.0.0.1:7480`,
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},

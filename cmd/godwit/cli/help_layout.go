@@ -12,8 +12,7 @@ import (
 var commandGroups = helpGroups{
 	{"Move files", "get put cp mv sync check ls rm"},
 	{"Manage transfers", "status transfer remote group completion task warm"},
-	{"Run a service", "serve health node link doctor state certs demo"},
-	{"Share a service among teams", "namespace token binding whoami"},
+	{"Run a service", "serve health node link doctor state certs demo namespace token binding whoami"},
 	{"Other commands", ""},
 }
 
