@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -35,6 +36,9 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 		Umask:   file.Umask(),
 		Hub:     hf.ForUser(),
 		Cookies: cfg.Cookies,
+
+		Keeper:      cfg.Keeper,
+		HandsOverTo: cfg.HandsOverTo,
 	}
 	for _, path := range cfg.SSH.KnownHosts {
 		s.SSH.KnownHosts = append(s.SSH.KnownHosts, attach.Absolute(path))
@@ -49,13 +53,31 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 	return s, attach.Secrets{Credentials: aws.Find, Token: own.findToken, Login: cfg.Login}
 }
 
+// Settings returns an encoding of all that this process would tell the node about itself. It includes secrets.
+func (cfg *EmbedConfig) Settings() ([]byte, error) {
+	settings, _ := cfg.ownSettings()
+	return json.Marshal(settings)
+}
+
 // openCallers prepares a foreground node to work for the commands that share it. Each command
 // brings its own credentials; the node's own stores and clients have none.
 func (n *Node) openCallers() error {
 	if n.role.foreground {
 		n.callers = attach.NewRegistry(n.openCaller, n.backends)
+		n.callers.HostedByKeeper = n.role.keeper
+		n.callers.Abandoned = n.interrupt
 	}
 	return nil
+}
+
+// interrupt stops work that no command works on. A node that is stopping does that anyway.
+func (n *Node) interrupt(ids []string) {
+	if n.readiness.check() != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(n.living, haltTimeout)
+	defer cancel()
+	attach.Interrupt(ctx, attach.Work{Get: n.engine.Get, Command: n.engine.Command, InterruptSync: n.engine.syncs.Interrupt}, ids)
 }
 
 // openCaller is the [attach.Opener] of a foreground node.

@@ -15,6 +15,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/node/api"
 	"godwit/node/attach"
 	"godwit/node/config"
@@ -29,9 +30,17 @@ const (
 	socketFile = "node.sock"
 )
 
-// attachPause is how long Attach waits before it checks again while another process is about to
-// serve or to exit.
-const attachPause = 50 * time.Millisecond
+// BackgroundFolder is the folder of package background in a data dir. It holds shell commands, so no transfer
+// may write there.
+const BackgroundFolder = "background"
+
+// While another process is about to serve or to exit, Attach checks again after pauses that grow from
+// firstAttachPause to lastAttachPause. After silentAttach it says what it waits for.
+const (
+	firstAttachPause = 2 * time.Millisecond
+	lastAttachPause  = 50 * time.Millisecond
+	silentAttach     = 3 * time.Second
+)
 
 // embeddedName is the node name of all processes that share a data dir, so that each process
 // resumes the work of its predecessor.
@@ -61,6 +70,14 @@ type EmbedConfig struct {
 	// fails with [ErrInUse] if it cannot. Its node resumes unfinished work and follows schedules as a
 	// service does, and leaves crash reports and the service manager to the program.
 	Library bool
+	// Keeper is the name of this process if it follows background work. HandsOverTo is the name of the
+	// keeper that takes the work of this process, and runs it with the keeper's own settings.
+	Keeper, HandsOverTo string
+	// LeaveToKeeper, if not nil, is called before each attempt to attach. While it returns true, this process
+	// does not run the node. Otherwise the background work would be stopped and restarted when this process ends.
+	LeaveToKeeper func(context.Context) (bool, error)
+	// Waiting, if not nil, is called once with a sentence for the user if the node does not respond.
+	Waiting func(why string)
 }
 
 // ErrInUse reports that a library cannot have a data dir to itself.
@@ -74,8 +91,9 @@ type Attachment struct {
 	client *http.Client
 	closed chan struct{}
 	// stop ends the node or, if another process runs the node, only detaches from it.
-	stop    context.CancelFunc
-	hosting bool
+	stop context.CancelFunc
+	// callers is nil unless the node runs in this process.
+	callers *attach.Registry
 	// err is why the node in this process ended. It is set before closed is closed.
 	err error
 }
@@ -120,29 +138,60 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 		}
 		return host(ctx, full, role{foreground: true, library: true, lock: lock}, settings, secrets, socket)
 	}
-	timer := time.NewTicker(attachPause)
-	defer timer.Stop()
-	for {
-		lock, err := tryLock(filepath.Join(full.DataDir, lockFile))
-		if err == nil {
-			return host(ctx, full, role{foreground: true, lock: lock}, settings, secrets, socket)
+	silence := time.AfterFunc(silentAttach, panics.Guard(ctx, func() {
+		if cfg.Waiting != nil {
+			cfg.Waiting(readHolder(full.DataDir).whyWaiting(full.DataDir))
 		}
-		if !errors.Is(err, errLocked) {
-			return nil, &config.Error{Key: "data-dir", Message: "cannot be locked", Err: err}
+	}))
+	defer silence.Stop()
+	for pause := firstAttachPause; ; pause = min(pause*5/4, lastAttachPause) {
+		lock, err := cfg.lockToHost(ctx, full.DataDir)
+		if err != nil {
+			return nil, err
 		}
-		if a, err := join(ctx, socket, settings, secrets); err == nil {
+		if lock != nil {
+			silence.Stop()
+			return host(ctx, full, role{foreground: true, keeper: cfg.Keeper != "", lock: lock}, settings, secrets, socket)
+		}
+		if a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets); err == nil {
 			return a, nil
 		}
-		select {
-		case <-ctx.Done():
+		if err := retry.Sleep(ctx, pause); err != nil {
 			return nil, context.Cause(ctx)
-		case <-timer.C:
 		}
 	}
 }
 
+// lockToHost returns the lock of the data dir, or nil if another process runs the node or is about to.
+func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Closer, error) {
+	if cfg.LeaveToKeeper != nil {
+		if leave, err := cfg.LeaveToKeeper(ctx); leave || err != nil {
+			return nil, err
+		}
+	}
+	lock, err := tryLock(filepath.Join(dataDir, lockFile))
+	if err != nil && !errors.Is(err, errLocked) {
+		return nil, &config.Error{Key: "data-dir", Message: "cannot be locked", Err: err}
+	}
+	return lock, nil
+}
+
+// joinHolder joins the node at the socket that this process would use, or else at the one that its holder names.
+func joinHolder(ctx context.Context, dataDir, socket string, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
+	a, err := join(ctx, socket, settings, secrets)
+	if err == nil {
+		return a, nil
+	}
+	named, untrusted := readHolder(dataDir).trustedSocket()
+	if untrusted != nil || named == socket {
+		return nil, err
+	}
+	return join(ctx, named, settings, secrets)
+}
+
 // host runs the node in this process. It takes ownership of the lock of r.
 func host(ctx context.Context, cfg config.Config, r role, settings attach.Settings, secrets attach.Secrets, socket string) (*Attachment, error) {
+	r.lock = announceHolder(cfg.DataDir, socket, r.lock)
 	listener, err := listenPrivate(socket)
 	if err != nil {
 		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot hold a socket; choose a folder on another file system, or with a shorter path", Err: err}, r.lock.Close())
@@ -164,7 +213,7 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 	}
 	// The node outlives this call; Close stops it.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a := &Attachment{closed: make(chan struct{}), stop: stop, hosting: true}
+	a := &Attachment{closed: make(chan struct{}), stop: stop, callers: n.callers}
 	a.client = &http.Client{Transport: asCaller{&inProcess{
 		Transport: socketTransport(socket),
 		handler:   n.server.Handler,
@@ -287,7 +336,15 @@ func (a *Attachment) HTTPClient() *http.Client { return a.client }
 
 // Hosting reports whether the node runs in this process, so that the node's work ends with the
 // process.
-func (a *Attachment) Hosting() bool { return a.hosting }
+func (a *Attachment) Hosting() bool { return a.callers != nil }
+
+// Guests returns how many other processes use the node in this process.
+func (a *Attachment) Guests() int {
+	if !a.Hosting() {
+		return 0
+	}
+	return a.callers.Guests()
+}
 
 // Closed returns a channel that is closed when the node has ended, cleanly or not.
 func (a *Attachment) Closed() <-chan struct{} { return a.closed }

@@ -124,6 +124,8 @@ type role struct {
 	foreground bool
 	// library marks a foreground node inside another program; see [EmbedConfig.Library].
 	library bool
+	// keeper marks a foreground node in a process that follows background work; see [EmbedConfig.Keeper].
+	keeper bool
 	// lock is released after everything else has ended, so that its next holder finds all records
 	// released.
 	lock io.Closer
@@ -231,7 +233,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			filepath.Join(n.cfg.DataDir, lockFile), filepath.Join(n.cfg.DataDir, serveLock), filepath.Join(n.cfg.DataDir, crashFile),
 			filepath.Join(n.cfg.DataDir, socketFile), filepath.Join(n.cfg.DataDir, lastCrashFile),
 			filepath.Join(n.cfg.DataDir, lastSeenFile), filepath.Join(n.cfg.DataDir, lastSeenDraft),
-			filepath.Join(n.cfg.DataDir, checkpointsName),
+			filepath.Join(n.cfg.DataDir, checkpointsName), filepath.Join(n.cfg.DataDir, BackgroundFolder),
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 
 	"godwit/internal/network"
 	"godwit/node/attach"
@@ -78,4 +80,12 @@ func (n *Node) registerProviders(r *backend.Resolver, ns string, reach network.C
 			Network:     reach,
 		}), p.Scheme)
 	}
+}
+
+// SecretVariables returns those of some environment variables that the store with a scheme reads.
+func SecretVariables(scheme string, names []string) []string {
+	p, _ := providerOf(scheme)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return !slices.ContainsFunc(p.Variables, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	})
 }

@@ -41,6 +41,11 @@ func privateFolder(path string) error {
 	if err == nil || !errors.Is(err, fs.ErrExist) {
 		return err
 	}
+	return checkPrivate(path)
+}
+
+// checkPrivate returns an error unless a folder exists, and only the current user can use it.
+func checkPrivate(path string) error {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -50,6 +51,9 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*syncs.Spec, error) {
 func SyncWorkID(name string) string {
 	return namespace.Derive(name, func(name string) string { return syncPrefix + name })
 }
+
+// SyncOfWorkID is the inverse of [SyncWorkID] for the namespace "default".
+func SyncOfWorkID(id string) (name string, ok bool) { return strings.CutPrefix(id, syncPrefix) }
 
 const syncPrefix = "sync:"
 

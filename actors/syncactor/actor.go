@@ -191,6 +191,8 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 		return syncs.RequestRun{DryRun: call.GetDryRun(), Files: call.GetFiles(), Binding: record.DecodeBinding(call.GetBinding())}, nil
 	case message.OpPause:
 		return syncs.Pause{}, nil
+	case message.OpInterrupt:
+		return syncs.Interrupt{}, nil
 	case message.OpResume:
 		return syncs.Resume{}, nil
 	case message.OpCancel:

@@ -217,6 +217,11 @@ func (s *Requests) Pause(ctx context.Context, name string) (*syncs.State, error)
 	return s.ask(ctx, name, message.OpPause)
 }
 
+// Interrupt stops the active run until a command resumes it. Unlike Pause, it records no wish of a user.
+func (s *Requests) Interrupt(ctx context.Context, name string) (*syncs.State, error) {
+	return s.ask(ctx, name, message.OpInterrupt)
+}
+
 // Resume ends a pause. An unfinished run is followed by a new one.
 func (s *Requests) Resume(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpResume)

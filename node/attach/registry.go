@@ -1,6 +1,7 @@
 package attach
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"slices"
@@ -18,12 +19,19 @@ type Opener func(Settings, Secrets) (*backend.Resolver, error)
 // Registry knows the commands of a node and the transfers that each works on. It implements
 // [places.Callers] and is safe for concurrent use.
 type Registry struct {
+	// HostedByKeeper reports that a keeper runs the node. Abandoned, if not nil, is called with the work
+	// that must stop because its command has ended. Both are set before the first command attaches.
+	HostedByKeeper bool
+	Abandoned      func(ids []string)
+
 	open Opener
 	// nobody is the resolver without the credentials of any command.
 	nobody *backend.Resolver
 
 	mu       sync.Mutex // guards the fields below
 	attached map[string]*caller
+	// keepers has the attached keepers by name.
+	keepers map[string]*caller
 	// workers maps a transfer ID to the commands that have worked on the transfer, in order of
 	// precedence.
 	workers map[string][]*caller
@@ -40,7 +48,13 @@ type caller struct {
 // NewRegistry returns an empty Registry. The argument nobody is the fallback resolver, for work
 // whose command is not attached.
 func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
-	return &Registry{open: open, nobody: nobody, attached: map[string]*caller{}, workers: map[string][]*caller{}}
+	return &Registry{
+		open:     open,
+		nobody:   nobody,
+		attached: map[string]*caller{},
+		keepers:  map[string]*caller{},
+		workers:  map[string][]*caller{},
+	}
 }
 
 // Attach adds a command and returns the value of [Header] for its requests, and a function to call
@@ -51,16 +65,32 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 		return "", nil, err
 	}
 	settings.local = settings.localHash()
-	id = rand.Text()
+	c := &caller{id: rand.Text(), settings: settings, backends: backends}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.attached[id] = &caller{id: id, settings: settings, backends: backends}
-	return id, func() {
-		r.mu.Lock()
-		delete(r.attached, id)
-		r.mu.Unlock()
+	if settings.HandsOverTo != "" && r.keeperOf(&settings) == nil {
 		backends.Close()
-	}, nil
+		return "", nil, errNoKeeper
+	}
+	r.attached[c.id] = c
+	if settings.Keeper != "" {
+		r.keepers[settings.Keeper] = c
+	}
+	return c.id, func() { r.detach(c) }, nil
+}
+
+func (r *Registry) detach(c *caller) {
+	r.mu.Lock()
+	delete(r.attached, c.id)
+	if r.keepers[c.settings.Keeper] == c {
+		delete(r.keepers, c.settings.Keeper)
+	}
+	abandoned := r.abandonedBy(c)
+	r.mu.Unlock()
+	if len(abandoned) > 0 {
+		r.Abandoned(abandoned)
+	}
+	c.backends.Close()
 }
 
 // SetDefault gives an attached caller the work that no command claims, even if the caller's settings have
@@ -73,11 +103,16 @@ func (r *Registry) SetDefault(id string) {
 
 type callerKey struct{}
 
-// withCaller returns the context for a request of a command.
+// withCaller returns the context for a request of a command. If the command hands its work to a keeper, the
+// request counts as one of that keeper.
 func (r *Registry) withCaller(ctx context.Context, id string) context.Context {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return context.WithValue(ctx, callerKey{}, r.attached[id])
+	c := r.attached[id]
+	if c != nil {
+		c = cmp.Or(r.keeperOf(&c.settings), c)
+	}
+	return context.WithValue(ctx, callerKey{}, c)
 }
 
 // callerOf returns the command that made a request, or nil.
@@ -113,6 +148,7 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 	var fallback *caller
 	for _, c := range r.attached {
 		switch f := c.settings.fingerprint(spec); {
+		case c.settings.HandsOverTo != "": // its backends close when it exits, and its keeper has the same settings
 		case f == spec.Settings:
 			return c.backends, true
 		case f.Identity != "" && f.Identity == spec.Settings.Identity:

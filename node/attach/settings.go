@@ -74,6 +74,9 @@ type Settings struct {
 	Cookies Cookies
 	Trust   Trust
 	Umask   fs.FileMode
+	// Keeper is the name of a command that follows background work. HandsOverTo is the name of the keeper
+	// that takes the work of this command. Other commands have neither.
+	Keeper, HandsOverTo string
 
 	// local, if set, is the result of localHash.
 	local string

@@ -59,6 +59,8 @@ func (m *machine) change(ev Event) *errcode.Error {
 		return m.onRunRequest(ev)
 	case Pause:
 		m.Paused = true
+	case Interrupt:
+		m.Interrupted = m.Interrupted || m.Active() != nil || m.Queued
 	case Resume:
 		m.resume()
 	case Cancel:

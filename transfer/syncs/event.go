@@ -39,6 +39,8 @@ type (
 	}
 	// Pause stops the active run and the schedule.
 	Pause struct{}
+	// Interrupt reports that the command of the sync has ended, while its node continues to run.
+	Interrupt struct{}
 	// Resume ends a pause. An unfinished run is followed by a new one.
 	Resume struct{}
 	// Cancel ends the active run and drops the queued run. During a preview of a sync whose runs
@@ -196,6 +198,7 @@ type BatchStatus struct {
 func (Create) event()            {}
 func (RequestRun) event()        {}
 func (Pause) event()             {}
+func (Interrupt) event()         {}
 func (Resume) event()            {}
 func (Cancel) event()            {}
 func (Approve) event()           {}

@@ -50,6 +50,8 @@ const (
 	OpResume  = "resume"
 	OpRun     = "run"
 	OpApprove = "approve"
+	// OpInterrupt stops the run of a sync whose command has ended. Only the node of a command sends it.
+	OpInterrupt = "interrupt"
 	// OpExplain is like OpGet for a batch, but includes the limits that hold back its small files.
 	OpExplain = "explain"
 	// OpBatchEnded reports the end of a batch to its sync. Nodes of earlier releases expect this

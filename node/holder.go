@@ -1,0 +1,70 @@
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+)
+
+// holder describes the process that runs the node of a data dir. It is the content of the lock file.
+type holder struct {
+	Machine string
+	PID     int
+	// Socket is where the process listens. If the path of the data dir is long, the socket is in the
+	// temporary folder of that process, which another process cannot guess.
+	Socket string
+}
+
+// announceHolder describes this process in the lock file, which it must hold. Closing the result
+// removes the description and then closes lock.
+func announceHolder(dataDir, socket string, lock io.Closer) io.Closer {
+	machine, _ := os.Hostname()
+	text, _ := json.Marshal(holder{Machine: machine, PID: os.Getpid(), Socket: socket})
+	path := filepath.Join(dataDir, lockFile)
+	_ = os.WriteFile(path, text, 0o600) // a full disk must not keep a command from deleting transfers
+	return announced{path, lock}
+}
+
+type announced struct {
+	path string
+	lock io.Closer
+}
+
+func (a announced) Close() error {
+	_ = os.Truncate(a.path, 0) // the data dir may be gone
+	return a.lock.Close()
+}
+
+// readHolder returns the zero value if the holder has not described itself, as version 0.5.0 does not.
+func readHolder(dataDir string) (h holder) {
+	if text, err := os.ReadFile(filepath.Join(dataDir, lockFile)); err == nil {
+		_ = json.Unmarshal(text, &h) // a description that is still being written is read again
+	}
+	return h
+}
+
+// trustedSocket returns the holder's socket, or an error if another user could have created it. A
+// command sends its secrets there, and the description may be that of a process that was killed.
+func (h holder) trustedSocket() (string, error) {
+	if h.Socket == "" {
+		return "", errors.New("the holder of the lock has named no socket")
+	}
+	return h.Socket, checkPrivate(filepath.Dir(h.Socket))
+}
+
+// whyWaiting explains why a command cannot use the node of the holder.
+func (h holder) whyWaiting(dataDir string) string {
+	const otherFolder = "choose another folder with --data-dir"
+	switch machine, _ := os.Hostname(); {
+	case h.PID == 0:
+		return fmt.Sprintf("waiting for another godwit process, which uses the data folder %s and does not respond", dataDir)
+	case h.Machine != machine:
+		return fmt.Sprintf("waiting for process %d on the machine %s, which uses the data folder %s; "+
+			"only one machine can use it at a time, so %s", h.PID, h.Machine, dataDir, otherFolder)
+	}
+	return fmt.Sprintf("waiting for process %d, which uses the data folder %s and does not respond; "+
+		"if it was stopped with Ctrl-Z, continue it with 'kill -CONT %[1]d', or %[3]s", h.PID, dataDir, otherFolder)
+}
