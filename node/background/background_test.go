@@ -1,0 +1,102 @@
+package background
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"strings"
+	"testing"
+
+	"godwit/internal/speedtest"
+)
+
+func TestTicketStoresNoSecret(t *testing.T) {
+	const secret = "hunter2"
+	text, err := json.Marshal(environmentOf(Variables{
+		"AWS_PROFILE":           "work",
+		"AWS_SECRET_ACCESS_KEY": secret,
+		"AZURE_STORAGE_KEY":     secret,
+		"HF_TOKEN":              secret,
+		"HF_ENDPOINT":           "https://ann:" + secret + "@hub.example",
+		"https_proxy":           "ann:" + secret + "@proxy.example:3128",
+		"DATABASE_PASSWORD":     secret,
+	}))
+	if err != nil || strings.Contains(string(text), secret) || !strings.Contains(string(text), "work") {
+		t.Errorf("the stored environment is %s (%v), want the profile but no secret", text, err)
+	}
+}
+
+func TestRestoreKeepsAccountsApart(t *testing.T) {
+	e := environmentOf(Variables{"AWS_PROFILE": "work", "HF_TOKEN": "same", "AZURE_STORAGE_KEY": "old"})
+	got := e.restore(Variables{
+		"AWS_PROFILE": "private", "AWS_REGION": "eu-west-1", "HF_TOKEN": "same", "AZURE_STORAGE_KEY": "new", "SSH_AUTH_SOCK": "/agent",
+	})
+	want := Variables{"AWS_PROFILE": "work", "HF_TOKEN": "same", "SSH_AUTH_SOCK": "/agent"}
+	if !maps.Equal(got, want) {
+		t.Errorf("a revived keeper gets %v, want %v", got, want)
+	}
+}
+
+func TestLogIsBounded(t *testing.T) {
+	f := Folder{t.TempDir()}
+	if err := f.create(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(f.LogPath(), []byte(strings.Repeat("x", 3*maxLog)+"end"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f.TrimLog()
+	log, _ := os.ReadFile(f.LogPath())
+	old, _ := os.ReadFile(f.LogPath() + ".1")
+	if len(log) != 0 || len(old) != maxLog || !strings.HasSuffix(string(old), "end") {
+		t.Errorf("the log has %d bytes and the old log %d, want none and the last %d", len(log), len(old), maxLog)
+	}
+}
+
+func TestOutlastLogout(t *testing.T) {
+	for _, tc := range []struct {
+		name, trueFor string
+		scope, warns  bool
+	}{
+		{"processes stay", "Linger", false, false},
+		{"processes are killed", "KillUserProcesses", false, true},
+		{"the user lingers", "*", true, false},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			speedtest.Slow(t)
+			bin := t.TempDir()
+			t.Setenv("PATH", bin)
+			script := "#!/bin/sh\ncase $5 in " + tc.trueFor + ") echo b true;; *) echo b false;; esac"
+			for _, program := range []string{"/busctl", "/systemd-run"} {
+				if err := os.WriteFile(bin+program, []byte(script), 0o700); err != nil {
+					t.Fatal(err)
+				}
+			}
+			warned := false
+			words := outlastLogout(t.Context(), Variables{"XDG_SESSION_ID": "1"}, func(string) { warned = true })
+			if (len(words) > 0) != tc.scope || warned != tc.warns {
+				t.Errorf("the keeper starts with %q, warning %v; want a scope: %v, a warning: %v", words, warned, tc.scope, tc.warns)
+			}
+		})
+	}
+}
+
+func FuzzParseTicket(f *testing.F) {
+	f.Add([]byte(`{"transfers":["a"],"then":"true","environment":{"umask":18,"variables":{"TZ":"UTC"}},"needs":{}}`))
+	f.Add([]byte(`{"syncs":[{"name":"s","run":2}]}`))
+	f.Add([]byte(`{"transfers":[]}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		ticket, err := parseTicket(text)
+		if err != nil {
+			return
+		}
+		written, err := json.Marshal(ticket)
+		if err != nil {
+			return // a time beyond the year 9999
+		}
+		again, err := parseTicket(written)
+		if err != nil || again.Then != ticket.Then || again.newID()[:16] != ticket.newID()[:16] {
+			t.Errorf("%s was written as %s, which is read as %+v (%v)", text, written, again, err)
+		}
+	})
+}

@@ -1,0 +1,155 @@
+package background
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"godwit/node/attach"
+	"godwit/storage/backend/file"
+)
+
+// Environment is what a keeper needs to resume the work of a command after a reboot. It holds no secret.
+type Environment struct {
+	// Machine is the id of the machine, or "" if it has none. Several machines may share a home folder.
+	Machine string      `json:"machine,omitempty"`
+	Umask   fs.FileMode `json:"umask"`
+	// Variables has the settings among the environment variables.
+	Variables map[string]string `json:"variables,omitempty"`
+	// Secrets has a short hash of each variable with a secret. It tells whether a later command has the same.
+	Secrets map[string]string `json:"secrets,omitempty"`
+	// Slots and MemoryBudget are for the node, if the keeper runs it. Zero selects the default.
+	Slots        int   `json:"slots,omitempty"`
+	MemoryBudget int64 `json:"memoryBudget,omitempty"`
+}
+
+// The variables that a ticket stores. Those that are paths are made absolute, because a keeper runs in /.
+var (
+	pathVariables = strings.Fields(`HOME NETRC XDG_CACHE_HOME SSL_CERT_FILE SSL_CERT_DIR
+		AWS_CONFIG_FILE AWS_SHARED_CREDENTIALS_FILE AWS_CA_BUNDLE AWS_WEB_IDENTITY_TOKEN_FILE AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE
+		AZURE_CLIENT_CERTIFICATE_PATH AZURE_FEDERATED_TOKEN_FILE AZURE_CONFIG_DIR AZD_CONFIG_DIR
+		GOOGLE_APPLICATION_CREDENTIALS CLOUDSDK_CONFIG HF_HOME HF_TOKEN_PATH`)
+	proxyVariables  = strings.Fields(`HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy`)
+	storedVariables = slices.Concat(pathVariables, proxyVariables, strings.Fields(`PATH USER LANG TZ
+		AWS_PROFILE AWS_DEFAULT_PROFILE AWS_REGION AWS_DEFAULT_REGION AWS_ROLE_ARN AWS_ROLE_SESSION_NAME
+		AWS_ENDPOINT_URL AWS_ENDPOINT_URL_S3 AWS_ENDPOINT_URL_STS AWS_IGNORE_CONFIGURED_ENDPOINT_URLS
+		AWS_EC2_METADATA_DISABLED AWS_EC2_METADATA_SERVICE_ENDPOINT AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI
+		AZURE_STORAGE_ACCOUNT AZURE_TENANT_ID AZURE_CLIENT_ID AZURE_AUTHORITY_HOST AZURE_TOKEN_CREDENTIALS
+		GOOGLE_CLOUD_PROJECT CLOUDSDK_CORE_PROJECT GCE_METADATA_HOST STORAGE_EMULATOR_HOST HF_ENDPOINT HF_HUB_DISABLE_IMPLICIT_TOKEN`))
+)
+
+// The variables that hold the secrets of each kind of store.
+var (
+	awsSecrets   = strings.Fields(`AWS_ACCESS_KEY_ID AWS_ACCESS_KEY AWS_SECRET_ACCESS_KEY AWS_SECRET_KEY AWS_SESSION_TOKEN AWS_CONTAINER_AUTHORIZATION_TOKEN`)
+	azureSecrets = strings.Fields(`AZURE_STORAGE_CONNECTION_STRING AZURE_STORAGE_KEY AZURE_STORAGE_SAS_TOKEN
+		AZURE_CLIENT_SECRET AZURE_CLIENT_CERTIFICATE_PASSWORD AZURE_USERNAME AZURE_PASSWORD`)
+	hubSecrets      = []string{"HF_TOKEN"}
+	secretVariables = slices.Concat(awsSecrets, azureSecrets, hubSecrets)
+)
+
+// sessionVariables lead to the programs of one login. They are not stored, because a later login has others.
+var sessionVariables = strings.Fields(`SSH_AUTH_SOCK DISPLAY WAYLAND_DISPLAY DBUS_SESSION_BUS_ADDRESS XDG_SESSION_ID`)
+
+// Variables are the environment variables of a process, by name.
+type Variables map[string]string
+
+// OwnVariables returns the variables of this process, with absolute paths.
+func OwnVariables() Variables {
+	all := Variables{}
+	for _, variable := range os.Environ() {
+		name, value, _ := strings.Cut(variable, "=")
+		if slices.Contains(pathVariables, name) || name == "SSH_AUTH_SOCK" {
+			value = absolute(value)
+		}
+		all[name] = value
+	}
+	return all
+}
+
+// absolute takes a path or a list of paths. A tilde stays, because some readers of variables expand it.
+func absolute(list string) string {
+	paths := filepath.SplitList(list)
+	for i, path := range paths {
+		if !filepath.IsAbs(path) && !strings.HasPrefix(path, "~") {
+			paths[i] = attach.Absolute(path)
+		}
+	}
+	return strings.Join(paths, string(filepath.ListSeparator))
+}
+
+// list returns the variables as package exec takes them, sorted.
+func (v Variables) list() []string {
+	var all []string
+	for name, value := range v {
+		all = append(all, name+"="+value)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// only returns the variables whose names pass a test.
+func (v Variables) only(keep func(name string) bool) Variables {
+	kept := Variables{}
+	for name, value := range v {
+		if keep(name) {
+			kept[name] = value
+		}
+	}
+	return kept
+}
+
+// isSetting reports whether the variable with a name decides where work connects, or with which credentials.
+func isSetting(name string) bool {
+	return slices.Contains(storedVariables, name) || slices.Contains(secretVariables, name)
+}
+
+// isSecret reports whether the value of a setting must not be stored. That includes a URL with a login, which
+// for a proxy may lack its scheme.
+func isSecret(name, value string) bool {
+	isURL := slices.Contains(proxyVariables, name) || strings.Contains(value, "://")
+	return slices.Contains(secretVariables, name) || (isURL && strings.Contains(value, "@"))
+}
+
+// environmentOf returns the Environment of this process if it had these variables.
+func environmentOf(v Variables) Environment {
+	e := Environment{Machine: machineID(), Umask: file.Umask(), Variables: map[string]string{}, Secrets: map[string]string{}}
+	for name, value := range v.only(isSetting) {
+		switch {
+		case value == "":
+		case isSecret(name, value):
+			e.Secrets[name] = secretHash(name, value)
+		default:
+			e.Variables[name] = value
+		}
+	}
+	return e
+}
+
+func secretHash(name, value string) string { return digest(name, value)[:10] }
+
+// restore returns the variables for a keeper that a process with other variables starts. The settings are those of
+// the ticket. A secret is passed on only if it is the same as the ticket's: keys for another account would fail
+// the work, or deliver its files to that account.
+func (e Environment) restore(now Variables) Variables {
+	restored := now.only(func(name string) bool {
+		return !isSetting(name) || e.Secrets[name] == secretHash(name, now[name])
+	})
+	for name, value := range e.Variables {
+		restored[name] = value
+	}
+	return restored
+}
+
+// machineID is not the host name, because a laptop may get its name from the network.
+func machineID() string { return firstLine("/etc/machine-id") }
+
+// bootID is "" on systems other than Linux.
+func bootID() string { return firstLine("/proc/sys/kernel/random/boot_id") }
+
+func firstLine(path string) string {
+	text, _ := os.ReadFile(path) // the system may have no such file
+	line, _, _ := strings.Cut(string(text), "\n")
+	return line
+}

@@ -1,0 +1,165 @@
+package background
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"godwit/internal/retry"
+	"godwit/node"
+	"godwit/storage/disk"
+)
+
+const (
+	ticketsFolder = "tickets"
+	startLock     = "start.lock"
+	// These follow the key of a keeper.
+	keeperSuffix = ".lock"
+	usersSuffix  = ".users"
+)
+
+// A process that needs the start lock tries every lockPoll, for at most lockTimeout. The lock is held longest by
+// a keeper that records its work before it exits.
+const (
+	lockPoll    = 2 * time.Millisecond
+	lockTimeout = time.Minute
+)
+
+// Folder is the background work of a data folder.
+type Folder struct {
+	// DataDir is an absolute path.
+	DataDir string
+}
+
+func (f Folder) path(names ...string) string {
+	return filepath.Join(f.DataDir, node.BackgroundFolder, filepath.Join(names...))
+}
+
+func (f Folder) ticketPath(name Name) string { return f.path(ticketsFolder, name.file()) }
+
+func (f Folder) thenPath(name Name) string { return f.path(name.ID + ".then") }
+
+// create makes the folder, so that it survives a loss of power.
+func (f Folder) create() error {
+	if _, err := os.Stat(f.path(ticketsFolder)); err == nil {
+		return nil
+	}
+	if err := os.MkdirAll(f.path(ticketsFolder), 0o700); err != nil {
+		return err
+	}
+	return errors.Join(disk.SyncDir(f.path()), disk.SyncDir(f.DataDir))
+}
+
+// names lists all tickets.
+func (f Folder) names() ([]Name, error) {
+	entries, err := os.ReadDir(f.path(ticketsFolder))
+	var names []Name
+	for _, entry := range entries {
+		if id, owner, _ := strings.Cut(entry.Name(), "."); id != "" && owner != "" {
+			names = append(names, Name{id, owner})
+		}
+	}
+	return names, unlessMissing(err)
+}
+
+// Followed returns the tickets that a keeper follows at present. It skips those that it cannot read, and
+// returns their errors.
+func (f Folder) Followed() ([]*Ticket, error) { return f.tickets(true) }
+
+// Idle is like [Folder.Followed] for all other tickets.
+func (f Folder) Idle() ([]*Ticket, error) { return f.tickets(false) }
+
+func (f Folder) tickets(followed bool) ([]*Ticket, error) {
+	names, failed := f.names()
+	running := map[string]bool{}
+	var found []*Ticket
+	for _, name := range names {
+		if _, known := running[name.Owner]; !known {
+			running[name.Owner] = f.keeperRuns(name.Owner)
+		}
+		if running[name.Owner] != followed {
+			continue
+		}
+		t, err := f.Read(name)
+		if err == nil {
+			found = append(found, t)
+		}
+		failed = errors.Join(failed, unlessMissing(err))
+	}
+	return found, failed
+}
+
+// keeperRuns probes the lock of a keeper with a shared lock, which other probes do not take for a keeper.
+func (f Folder) keeperRuns(key string) bool {
+	lock, err := os.Open(f.path(key + keeperSuffix))
+	if err != nil {
+		return false
+	}
+	defer release(lock)
+	free, err := disk.TryRLock(lock)
+	return err == nil && !free
+}
+
+// hasUsers reports whether a command is about to give a keeper a ticket. The caller holds the start lock.
+func (f Folder) hasUsers(key string) bool {
+	lock, err := os.OpenFile(f.path(key+usersSuffix), os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	defer release(lock)
+	free, err := disk.TryLock(lock)
+	return err == nil && !free
+}
+
+// forget removes the lock files of a keeper that has ended. The caller holds the start lock.
+func (f Folder) forget(key string) {
+	// Files that stay are empty, and do no harm.
+	_ = os.Remove(f.path(key + keeperSuffix))
+	if !f.hasUsers(key) {
+		_ = os.Remove(f.path(key + usersSuffix))
+	}
+}
+
+// lockStart waits for the start lock.
+func (f Folder) lockStart(ctx context.Context) (*os.File, error) {
+	stuck := fmt.Errorf("another godwit process holds %s and does not respond", f.path(startLock))
+	ctx, cancel := context.WithTimeoutCause(ctx, lockTimeout, stuck)
+	defer cancel()
+	return awaitLock(ctx, f.path(startLock))
+}
+
+// awaitLock creates a file if necessary, and waits until it has its exclusive lock.
+func awaitLock(ctx context.Context, path string) (*os.File, error) {
+	lock, err := openLock(path)
+	if err != nil {
+		return nil, err
+	}
+	for pause := lockPoll; ; pause = min(pause*5/4, 50*lockPoll) {
+		free, err := disk.TryLock(lock)
+		if free {
+			return lock, nil
+		}
+		if err == nil && retry.Sleep(ctx, pause) != nil {
+			err = context.Cause(ctx)
+		}
+		if err != nil {
+			return nil, errors.Join(err, lock.Close())
+		}
+	}
+}
+
+func openLock(path string) (*os.File, error) {
+	return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+}
+
+// release unlocks a file before it closes it, because a child process that is being started shares the open
+// file, and would keep it locked for a moment.
+func release(lock *os.File) {
+	// Nothing was written, and the end of the process releases the lock in any case.
+	_ = disk.Unlock(lock)
+	_ = lock.Close()
+}

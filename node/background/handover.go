@@ -1,0 +1,221 @@
+package background
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+
+	"godwit/node"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/disk"
+)
+
+// ErrInit reports that this process is the first of its container, whose end ends all other processes.
+var ErrInit = errors.New("this is process 1, so no process can outlast it")
+
+// spareRoom is how many bytes the data folder must have room for.
+const spareRoom = 64 << 10
+
+// Handover gives the work of this process to the keeper with the same settings. That keeper does not exit before
+// the Handover is closed. It is safe for concurrent use.
+type Handover struct {
+	folder    Folder
+	launcher  Launcher
+	setup     setup
+	variables Variables
+	users     *os.File
+
+	mu sync.Mutex // guards started
+	// started is the last keeper that this process has started, or nil.
+	started *Process
+}
+
+// Request describes a process that hands over its work.
+type Request struct {
+	Launcher
+	// Config is how the process would attach to the node.
+	Config node.EmbedConfig
+	// Variables are those of the keeper.
+	Variables Variables
+	// RunsShell reports that a ticket will have a shell command.
+	RunsShell bool
+}
+
+// OpenHandover prepares a handover. It fails if the work could not continue, before anything is recorded.
+func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
+	if os.Getpid() == 1 {
+		return nil, ErrInit
+	}
+	h := &Handover{folder: Folder{r.Config.DataDir}, launcher: r.Launcher, variables: r.Variables}
+	h.setup = setup{Environment: environmentOf(r.Variables), Cookies: r.Config.Cookies}
+	h.setup.Environment.Slots = r.Config.Slots
+	h.setup.Environment.MemoryBudget = int64(r.Config.MemoryBudget)
+	var err error
+	if h.setup.Key, err = r.key(); err != nil {
+		return nil, err
+	}
+	if err := h.folder.checkRoom(); err != nil {
+		return nil, err
+	}
+	start, err := h.folder.lockStart(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release(start)
+	if h.users, err = openLock(h.folder.path(h.setup.Key + usersSuffix)); err != nil {
+		return nil, err
+	}
+	if _, err := disk.TryRLock(h.users); err != nil { // the exclusive lock is taken only under the start lock
+		return nil, errors.Join(err, h.users.Close())
+	}
+	return h, nil
+}
+
+// key returns a name that is the same for all processes that can share a keeper. A keeper reads its settings once,
+// so a command with a new profile, a corrected .netrc file or a new version of godwit must get another.
+func (r Request) key() (string, error) {
+	settings, err := r.Config.Settings()
+	if err != nil {
+		return "", err
+	}
+	variables := r.Variables.only(func(name string) bool {
+		if r.RunsShell { // a shell command may read any variable, and must not get that of another command
+			return !slices.Contains([]string{"PWD", "OLDPWD", "SHLVL", "_"}, name)
+		}
+		return isSetting(name) || slices.Contains(sessionVariables, name)
+	})
+	limits := fmt.Sprint(r.Config.Slots, r.Config.MemoryBudget)
+	return digest(machineID(), versionOf(r.Program), versionOf(r.Config.Netrc), settings, variables.list(), limits), nil
+}
+
+// versionOf returns a text that changes when a file does.
+func versionOf(path string) string {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return path
+	}
+	return fmt.Sprint(path, info.Size(), info.ModTime().UnixNano())
+}
+
+// checkRoom creates the folder, and fails if its disk is full or read-only.
+func (f Folder) checkRoom() error {
+	if err := f.create(); err != nil {
+		return err
+	}
+	probe, err := os.CreateTemp(f.path(), "draft-")
+	if err != nil {
+		return err
+	}
+	err = os.Remove(probe.Name())
+	if err == nil {
+		_, err = probe.Write(make([]byte, spareRoom))
+	}
+	return errors.Join(err, probe.Close())
+}
+
+// Attach starts the keeper unless it runs, and connects to the node of the data folder. That node never runs in this
+// process, and does the work of this process with the credentials of the keeper.
+func (h *Handover) Attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
+	cfg.HandsOverTo = h.setup.Key
+	cfg.LeaveToKeeper = func(ctx context.Context) (bool, error) { return true, h.ensureKeeper(ctx) }
+	return node.Attach(ctx, cfg)
+}
+
+// ensureKeeper starts the keeper unless it runs. If a keeper that it has started has failed, it returns that failure
+// instead, once. Otherwise a damaged data folder would make it start keepers without end.
+func (h *Handover) ensureKeeper(ctx context.Context) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.folder.keeperRuns(h.setup.Key) {
+		return nil
+	}
+	if last := h.started; last != nil {
+		<-last.exited // its lock is free
+		h.started = nil
+		if err := last.Err(); err != nil {
+			return err
+		}
+	}
+	start, err := h.folder.lockStart(ctx)
+	if err != nil {
+		return err
+	}
+	defer release(start)
+	if !h.folder.keeperRuns(h.setup.Key) {
+		h.started, err = h.folder.start(ctx, h.launcher, h.setup, h.variables)
+	}
+	return err
+}
+
+// Work collects the work for one ticket.
+type Work struct {
+	Ticket
+	// HasSecret reports whether a remote has its own credentials. It is required.
+	HasSecret func(remote string) bool
+
+	demand demand
+}
+
+// AddTransfer adds the transfer with an id. Only the places of t matter.
+func (w *Work) AddTransfer(id string, t *pb.Transfer) {
+	w.Transfers = append(w.Transfers, id)
+	w.addPlaces(t)
+}
+
+// AddSync adds the run of m. For partial, see [SyncRun].
+func (w *Work) AddSync(m *pb.Sync, partial bool) {
+	w.Syncs = append(w.Syncs, SyncRun{Name: m.GetName(), Run: m.GetRun(), Partial: partial})
+	w.addPlaces(m.GetTemplate())
+}
+
+func (w *Work) addPlaces(t *pb.Transfer) {
+	for _, end := range append([]*pb.Endpoint{t.GetSource(), t.GetDestination()}, t.GetMirrors()...) {
+		w.demand.add(end, w.HasSecret)
+	}
+}
+
+// Empty reports whether no work was added.
+func (w *Work) Empty() bool { return len(w.Transfers)+len(w.Syncs) == 0 }
+
+// Commit writes the ticket for some work, which then continues whatever happens to this process.
+func (h *Handover) Commit(ctx context.Context, w *Work) error {
+	t := &w.Ticket
+	t.Name = Name{ID: t.newID(), Owner: h.setup.Key}
+	t.Environment = h.setup.Environment
+	t.Needs = w.demand.needs(ctx, t.Environment, h.variables)
+	if err := h.folder.write(t); err != nil {
+		return err
+	}
+	// The keeper may have been killed since it has last responded.
+	if err := h.ensureKeeper(ctx); err != nil {
+		return errors.Join(err, h.folder.Remove(t.Name))
+	}
+	h.folder.removeEarlier(t.Name)
+	return nil
+}
+
+// removeEarlier removes the tickets that the same command has written before, so that its shell command runs once.
+// The new ticket has a name of its own, because a keeper that is just finishing an earlier one removes that.
+func (f Folder) removeEarlier(latest Name) {
+	start, err := f.lockStart(context.Background())
+	if err != nil {
+		return // the shell command may run twice
+	}
+	defer release(start)
+	names, _ := f.names()
+	// Of two equal commands at the same time, the second must not remove the ticket that has replaced its own.
+	if !slices.ContainsFunc(names, func(name Name) bool { return name.ID == latest.ID }) {
+		return
+	}
+	for _, name := range names {
+		if name.request() == latest.request() && name.ID != latest.ID {
+			_ = f.Remove(name)
+		}
+	}
+}
+
+// Close lets the keeper exit when its work has ended.
+func (h *Handover) Close() { release(h.users) }

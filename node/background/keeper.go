@@ -1,0 +1,115 @@
+package background
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"godwit/node"
+	"godwit/node/config"
+)
+
+// Keeper is the view that a keeper has of its folder.
+type Keeper struct {
+	Folder
+	setup setup
+	// locks are held until the process exits. They are kept here because the garbage collector closes files.
+	locks []*os.File
+	// ended reports that the keeper holds the start lock, and gets no more tickets.
+	ended bool
+}
+
+// BecomeKeeper makes this process the keeper that another one has started. It reads the settings from input.
+func (f Folder) BecomeKeeper(input io.Reader) (*Keeper, error) {
+	s, err := readSetup(input)
+	if err != nil {
+		return nil, err
+	}
+	closeInherited()
+	setUmask(s.Environment.Umask)
+	return &Keeper{Folder: f, setup: s, locks: []*os.File{os.NewFile(keeperLockFD, "lock")}}, nil
+}
+
+// Configure adds the settings of the keeper to those that this process would attach with.
+func (k *Keeper) Configure(cfg *node.EmbedConfig) {
+	cfg.Keeper = k.setup.Key
+	cfg.Cookies = k.setup.Cookies
+	cfg.Slots = k.setup.Environment.Slots
+	cfg.MemoryBudget = config.ByteSize(k.setup.Environment.MemoryBudget)
+}
+
+// Revived reports whether the keeper resumes the work of an earlier one.
+func (k *Keeper) Revived() bool { return k.setup.Revived }
+
+// Tickets lists the tickets of the keeper.
+func (k *Keeper) Tickets() ([]Name, error) {
+	names, err := k.names()
+	return slices.DeleteFunc(names, func(name Name) bool { return name.Owner != k.setup.Key }), err
+}
+
+// Park gives a ticket the owner [Paused], [Waiting] or [Failed]. The problem is for the user, and may be "".
+func (k *Keeper) Park(t *Ticket, owner, problem string) error {
+	if !k.exists(t.Name) {
+		return nil // a repeated command has replaced it
+	}
+	if problem != "" {
+		t.Problem = problem
+		t.Since = time.Now()
+		if err := k.write(t); err != nil {
+			return err
+		}
+	}
+	return k.move(t.Name, owner)
+}
+
+// Retire reports whether the keeper has no ticket, and no command is about to give it one. The process must then
+// exit. Until it has, no other keeper starts, because a command would give its work to a node that is stopping.
+func (k *Keeper) Retire(ctx context.Context) (bool, error) {
+	start, err := k.lockStart(ctx)
+	if err != nil {
+		return false, err
+	}
+	// A command writes its ticket before it stops being a user, so the order of these two checks matters.
+	busy := k.hasUsers(k.setup.Key)
+	tickets, err := k.Tickets()
+	if busy || len(tickets) > 0 || err != nil {
+		release(start)
+		return false, err
+	}
+	k.end(start)
+	return true, nil
+}
+
+// Stop parks all tickets until the next boot or an explicit request, because a user or the system has asked the
+// keeper to end. The process must then exit. Later calls do nothing.
+func (k *Keeper) Stop(ctx context.Context) error {
+	if k.ended {
+		return nil
+	}
+	start, err := k.lockStart(ctx)
+	if err != nil {
+		return err
+	}
+	tickets, err := k.Tickets()
+	for _, name := range tickets {
+		err = errors.Join(err, k.move(name, stoppedPrefix+bootID()))
+	}
+	k.end(start)
+	return err
+}
+
+func (k *Keeper) end(start *os.File) {
+	k.ended = true
+	k.locks = append(k.locks, start)
+	k.forget(k.setup.Key)
+}
+
+// Close releases the locks of the keeper, after it has left the node.
+func (k *Keeper) Close() {
+	for _, lock := range k.locks {
+		release(lock)
+	}
+}

@@ -1,0 +1,43 @@
+package background
+
+import (
+	"errors"
+	"io"
+	"os"
+)
+
+// maxLog is the size in bytes at which the log becomes the old log.
+const maxLog = 1 << 20
+
+// LogPath returns the path of the file that has the output of keepers and of their shell commands.
+func (f Folder) LogPath() string { return f.path("log") }
+
+// openLog opens the log for appending, after it has made room there.
+func (f Folder) openLog() (*os.File, error) {
+	log, err := os.OpenFile(f.LogPath(), os.O_RDWR|os.O_APPEND|os.O_CREATE, 0o600)
+	if err == nil {
+		f.trimLog(log)
+	}
+	return log, err
+}
+
+// trimLog moves the end of a full log to the old log. It empties the file instead of renaming it, because other
+// keepers and shell commands have it open.
+func (f Folder) trimLog(log *os.File) {
+	info, err := log.Stat()
+	if err != nil || info.Size() < maxLog {
+		return
+	}
+	end, err := io.ReadAll(io.NewSectionReader(log, info.Size()-maxLog, maxLog))
+	_ = errors.Join(err, os.WriteFile(f.LogPath()+".1", end, 0o600), log.Truncate(0)) // there is no other place to report it
+}
+
+// TrimLog keeps the log and the old log at about 1 MiB each.
+func (f Folder) TrimLog() {
+	if info, err := os.Stat(f.LogPath()); err != nil || info.Size() < maxLog {
+		return
+	}
+	if log, err := f.openLog(); err == nil {
+		_ = log.Close() // nothing was written
+	}
+}

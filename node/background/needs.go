@@ -1,0 +1,184 @@
+package background
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/openssh"
+	"godwit/node"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/aws"
+	"godwit/transfer/place"
+)
+
+// agentTimeout bounds the request for the keys of an ssh agent.
+const agentTimeout = 2 * time.Second
+
+// Needs are the credentials of some work that may be gone when it resumes. They are checked first, because work that
+// is resumed without them fails.
+type Needs struct {
+	// Variables are the names of the variables with secrets.
+	Variables []string `json:"variables,omitempty"`
+	// AgentKeys are the fingerprints of the keys that only the ssh agent had. The work may use any of them.
+	AgentKeys []string `json:"agentKeys,omitempty"`
+	// AWSProfiles are the profiles that provide credentials. "" stands for the choice of the environment.
+	AWSProfiles []string `json:"awsProfiles,omitempty"`
+}
+
+// RemotesWithSecret returns a value for [Work.HasSecret]. A remote that get cannot find counts as one without a secret,
+// so that its work waits rather than fails. The result is not safe for concurrent use.
+func RemotesWithSecret(ctx context.Context, get func(context.Context, string) (*pb.Remote, error)) func(string) bool {
+	known := map[string]bool{}
+	return func(name string) bool {
+		if _, found := known[name]; !found {
+			remote, _ := get(ctx, name)
+			known[name] = remote.GetSecretKind() != ""
+		}
+		return known[name]
+	}
+}
+
+// demand collects what the places of some work take from the environment.
+type demand struct {
+	variables map[string]bool
+	agent     bool
+	profiles  []string
+}
+
+// add takes a source, a mirror or a destination. The argument hasSecret tells whether a remote has its own.
+func (d *demand) add(end *pb.Endpoint, hasSecret func(remote string) bool) {
+	scheme := place.SchemeOf(end.GetUrl())
+	if !scheme.UsesOwnIdentity() && !scheme.Repositories {
+		return // the record has the login and the proxy
+	}
+	if scheme.HasBuckets() {
+		d.addVariables(proxyVariables)
+	}
+	if end.GetS3().GetUnsigned() || (end.GetRemote() != "" && hasSecret(end.GetRemote())) {
+		return
+	}
+	switch {
+	case scheme.SSH:
+		d.agent = true
+	case scheme.Repositories:
+		d.addVariables(hubSecrets)
+	case scheme.S3:
+		d.addProfile(end.GetS3().GetProfile())
+	default:
+		d.addVariables(node.SecretVariables(scheme.Name, secretVariables))
+	}
+}
+
+func (d *demand) addProfile(profile string) {
+	if profile == "" {
+		d.addVariables(awsSecrets)
+	}
+	if !slices.Contains(d.profiles, profile) {
+		d.profiles = append(d.profiles, profile)
+	}
+}
+
+func (d *demand) addVariables(names []string) {
+	if d.variables == nil {
+		d.variables = map[string]bool{}
+	}
+	for _, name := range names {
+		d.variables[name] = true
+	}
+}
+
+// needs returns what of the demand an environment has met with secrets.
+func (d *demand) needs(ctx context.Context, e Environment, v Variables) Needs {
+	n := Needs{AWSProfiles: d.profiles}
+	for _, name := range slices.Sorted(maps.Keys(e.Secrets)) {
+		if d.variables[name] {
+			n.Variables = append(n.Variables, name)
+		}
+	}
+	if d.agent {
+		n.AgentKeys = keysOnlyInAgent(ctx, v)
+	}
+	return n
+}
+
+// keysOnlyInAgent returns the fingerprints of the agent's keys, except those that a key file without a passphrase has too.
+func keysOnlyInAgent(ctx context.Context, v Variables) (fingerprints []string) {
+	settings := node.UserSSH(v.lookup)
+	var inFiles []string
+	for _, file := range settings.Keys {
+		text, _ := openssh.ReadKeyFile(file) // most of the default files do not exist
+		for _, key := range openssh.ParseKeys(text) {
+			if key.Signer != nil {
+				inFiles = append(inFiles, ssh.FingerprintSHA256(key.Signer.PublicKey()))
+			}
+		}
+	}
+	return slices.DeleteFunc(agentKeys(ctx, v), func(key string) bool { return slices.Contains(inFiles, key) })
+}
+
+func agentKeys(ctx context.Context, v Variables) (fingerprints []string) {
+	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
+	defer cancel()
+	for _, signer := range openssh.AgentKeys(ctx, v["SSH_AUTH_SOCK"]) {
+		key := signer.PublicKey()
+		if certificate := openssh.Certificate(key); certificate != nil {
+			key = certificate.Key // a certificate is renewed at each login
+		}
+		fingerprints = append(fingerprints, ssh.FingerprintSHA256(key))
+	}
+	return fingerprints
+}
+
+func (v Variables) lookup(name string) (string, bool) {
+	value, found := v[name]
+	return value, found
+}
+
+// Lacks describes the credentials of a ticket that this process cannot pass on to a keeper, or that the last keeper
+// could not get. It returns "" if there are none.
+func (t *Ticket) Lacks(ctx context.Context) string {
+	lacks := t.lacks(ctx, OwnVariables())
+	if lacks == "" && t.Owner == Waiting {
+		return t.Problem
+	}
+	return lacks
+}
+
+func (t *Ticket) lacks(ctx context.Context, now Variables) string {
+	restored := t.Environment.restore(now)
+	missing := slices.DeleteFunc(slices.Clone(t.Needs.Variables), func(name string) bool { return restored[name] != "" })
+	if len(missing) > 0 {
+		return "its command had secrets in " + strings.Join(missing, ", ") + ", which are not stored"
+	}
+	needed := func(key string) bool { return slices.Contains(t.Needs.AgentKeys, key) }
+	if len(t.Needs.AgentKeys) > 0 && !slices.ContainsFunc(agentKeys(ctx, now), needed) {
+		return "the ssh agent has none of the keys that it had for its command"
+	}
+	return ""
+}
+
+// CheckAWS asks the AWS settings of this process for the credentials of a ticket. It fails if only the user can
+// provide them, for example by logging in again.
+func (t *Ticket) CheckAWS(ctx context.Context) error {
+	if len(t.Needs.AWSProfiles) == 0 {
+		return nil
+	}
+	settings, err := aws.LoadSettings()
+	if err != nil {
+		return err
+	}
+	for _, profile := range t.Needs.AWSProfiles {
+		// Without an endpoint, the role of the machine is not asked. No login of a user could restore that.
+		_, err := aws.Find(ctx, aws.Server{Region: settings.Region, Profile: profile})
+		if failure, ok := errors.AsType[*aws.CredentialsError](err); ok && !failure.Temporary {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,144 @@
+package background
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+
+	"godwit/internal/panics"
+	"godwit/node"
+	"godwit/storage/disk"
+)
+
+// KeeperFlag makes the command "godwit background" a keeper.
+const KeeperFlag = "keeper"
+
+// keeperLockFD is the descriptor at which a keeper finds its lock.
+const keeperLockFD = 3
+
+// setup is what a keeper reads from its standard input.
+type setup struct {
+	Key         string
+	Environment Environment
+	Cookies     node.Cookies
+	// Revived reports that the command that wrote the tickets has not started this keeper.
+	Revived bool
+}
+
+// Launcher says how keepers are started.
+type Launcher struct {
+	// Program is the path of a godwit program.
+	Program string
+	// Output, if not nil, gets what keepers print in place of the log. Such keepers belong to the calling
+	// process, which must wait for them.
+	Output *os.File
+	// Warn, if not nil, is called with a sentence for the user.
+	Warn func(string)
+}
+
+// Process is a keeper that this process has started.
+type Process struct {
+	cmd    *exec.Cmd
+	exited chan struct{}
+	// failure is set before exited is closed.
+	failure error
+}
+
+// Running reports whether the keeper has not exited yet.
+func (p *Process) Running() bool {
+	select {
+	case <-p.exited:
+		return false
+	default:
+		return true
+	}
+}
+
+// Err returns the error with which the keeper has exited. A keeper that runs or was killed has none.
+func (p *Process) Err() error {
+	if p.Running() {
+		return nil
+	}
+	return p.failure
+}
+
+// Stop asks the keeper to stop its work, and waits until it has exited.
+func (p *Process) Stop() {
+	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have exited
+	<-p.exited
+}
+
+// start starts a keeper. The caller holds the start lock, and has seen that no keeper with this key runs.
+//
+// The keeper inherits its lock. If it took the lock itself, other commands would start more keepers meanwhile.
+func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*Process, error) {
+	lock, err := openLock(f.path(s.Key + keeperSuffix))
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	if err := disk.Lock(lock); err != nil { // it waits only for probes
+		return nil, err
+	}
+	words := []string{l.Program, "background", "--" + KeeperFlag, "--data-dir", f.DataDir}
+	output := l.Output
+	if output == nil {
+		words = slices.Concat(outlastLogout(ctx, v, l.Warn), words)
+		if output, err = f.openLog(); err != nil {
+			return nil, err
+		}
+		defer output.Close()
+	}
+	cmd := exec.Command(words[0], words[1:]...)
+	cmd.Dir = "/" // any other folder could not be unmounted
+	cmd.Env = v.list()
+	cmd.Stdout = output
+	cmd.Stderr = output
+	cmd.ExtraFiles = []*os.File{lock}
+	cmd.SysProcAttr = newSession()
+	input, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	printed := f.logSince(output)
+	if err := cmd.Start(); err != nil {
+		return nil, fmt.Errorf("start the background process: %w", err)
+	}
+	_ = errors.Join(json.NewEncoder(input).Encode(s), input.Close()) // a keeper that has not read this has exited
+	p := &Process{cmd: cmd, exited: make(chan struct{})}
+	panics.Go(ctx, func() {
+		defer close(p.exited)
+		if err := cmd.Wait(); cmd.ProcessState.ExitCode() > 0 {
+			p.failure = fmt.Errorf("the background process has failed (%w)%s", err, printed())
+		}
+	})
+	return p, nil
+}
+
+// logSince returns a function that returns the beginning of what is added to the log from now on.
+func (f Folder) logSince(log *os.File) func() string {
+	const most = 1000
+	info, err := log.Stat()
+	return func() string {
+		if err != nil || log.Name() != f.LogPath() {
+			return ""
+		}
+		text, _ := os.ReadFile(f.LogPath()) // the exit code is reported in any case
+		text = text[min(int(info.Size()), len(text)):]
+		return ": " + strings.Join(strings.Fields(string(text[:min(len(text), most)])), " ")
+	}
+}
+
+func readSetup(r io.Reader) (s setup, err error) {
+	if err := json.NewDecoder(r).Decode(&s); err != nil || s.Key == "" {
+		return s, errors.New("only godwit itself may use --" + KeeperFlag)
+	}
+	return s, nil
+}

@@ -1,0 +1,14 @@
+//go:build !unix
+
+package background
+
+import (
+	"io/fs"
+	"syscall"
+)
+
+// These systems have no file locks either, so no keeper starts there.
+
+func newSession() *syscall.SysProcAttr { return nil }
+func setUmask(fs.FileMode)             {}
+func closeInherited()                  {}

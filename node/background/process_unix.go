@@ -1,0 +1,33 @@
+//go:build unix
+
+package background
+
+import (
+	"io/fs"
+	"os"
+	"strconv"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// newSession detaches a child from the terminal, so that it gets neither Ctrl-C nor SIGHUP.
+func newSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
+
+func setUmask(mask fs.FileMode) { unix.Umask(int(mask)) }
+
+// closeInherited closes the descriptors that the command has inherited and passed on. Otherwise ssh, $(…) and
+// flock would wait until the keeper has exited. Those that this program has opened are marked close-on-exec.
+func closeInherited() {
+	unix.CloseOnExec(keeperLockFD)
+	open, _ := os.ReadDir("/dev/fd") // without this folder they stay open
+	for _, entry := range open {
+		fd, err := strconv.Atoi(entry.Name())
+		if err != nil || fd <= keeperLockFD {
+			continue
+		}
+		if flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0); err == nil && flags&unix.FD_CLOEXEC == 0 {
+			_ = unix.Close(fd) // nothing was written
+		}
+	}
+}

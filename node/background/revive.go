@@ -1,0 +1,101 @@
+package background
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+)
+
+// failureShown is how long the ticket of a failed shell command is kept, so that the user can see the failure.
+const failureShown = 24 * time.Hour
+
+// Stopped reports whether a signal has stopped the keeper of a ticket since the machine has started.
+func (t *Ticket) Stopped() bool { return t.Owner == stoppedPrefix+bootID() }
+
+// Elsewhere reports whether a ticket was written on another machine, whose paths may mean other files.
+func (t *Ticket) Elsewhere() bool { return t.Environment.Machine != machineID() }
+
+// Expired reports whether a ticket only records a failure, and that failure is old.
+func (t *Ticket) Expired() bool { return t.Owner == Failed && time.Since(t.Since) > failureShown }
+
+// Resumable reports whether this process may resume the work of an idle ticket unasked, as after a crash or a reboot.
+// With asked, it also may if a signal has stopped that work.
+func (t *Ticket) Resumable(ctx context.Context, asked bool) bool {
+	if t.Owner == Paused || t.Owner == Failed || (t.Stopped() && !asked) {
+		return false
+	}
+	return t.lacks(ctx, OwnVariables()) == ""
+}
+
+// Revival is the result of [Folder.Revive].
+type Revival struct {
+	Tickets []*Ticket
+	Keepers []*Process
+}
+
+// Running reports whether any of the keepers has not exited yet.
+func (r Revival) Running() bool { return slices.ContainsFunc(r.Keepers, (*Process).Running) }
+
+// Revive starts keepers for the idle tickets of this machine that pass a test. Tickets with equal settings get the
+// same keeper. An error does not keep the other tickets from being revived.
+func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bool) (Revival, error) {
+	idle, failed := f.Idle()
+	groups := map[string][]*Ticket{}
+	for _, t := range idle {
+		switch {
+		case t.Expired():
+			failed = errors.Join(failed, f.Remove(t.Name))
+		case !t.Elsewhere() && selects(t):
+			group := t.Environment.group()
+			groups[group] = append(groups[group], t)
+		}
+	}
+	var r Revival
+	if len(groups) == 0 {
+		return r, failed
+	}
+	start, err := f.lockStart(ctx)
+	if err != nil {
+		return r, err
+	}
+	defer release(start)
+	for _, tickets := range groups {
+		failed = errors.Join(failed, f.reviveGroup(ctx, l, tickets, &r))
+	}
+	return r, failed
+}
+
+func (e Environment) group() string {
+	return digest(e.Umask.String(), Variables(e.Variables).list(), Variables(e.Secrets).list())
+}
+
+// reviveGroup gives tickets with equal settings to a new keeper, and adds them to r. The keeper gets a key of its
+// own, because it may lack secrets that a new command with the old key would count on.
+func (f Folder) reviveGroup(ctx context.Context, l Launcher, tickets []*Ticket, r *Revival) error {
+	key := strings.ToLower(rand.Text()[:16])
+	var moved []*Ticket
+	for _, t := range tickets {
+		// Another command may have revived the ticket since it was read.
+		if f.keeperRuns(t.Owner) || !f.exists(t.Name) {
+			continue
+		}
+		if err := f.move(t.Name, key); err != nil {
+			return err
+		}
+		f.forget(t.Owner)
+		moved = append(moved, t)
+	}
+	if len(moved) == 0 {
+		return nil
+	}
+	e := moved[0].Environment
+	keeper, err := f.start(ctx, l, setup{Key: key, Environment: e, Revived: true}, e.restore(OwnVariables()))
+	if err == nil {
+		r.Tickets = append(r.Tickets, moved...)
+		r.Keepers = append(r.Keepers, keeper)
+	}
+	return err
+}

@@ -1,0 +1,111 @@
+package background
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+
+	"godwit/internal/panics"
+	"godwit/internal/retry"
+)
+
+// thenWrapper runs the shell command in $1, and writes its exit code to descriptor 3. It holds the lock of that file,
+// which the command itself does not get: a program that the command leaves running would keep it.
+const thenWrapper = `/bin/sh -c "$1" 3>&-; echo $? >&3`
+
+// shutdownGrace is how long after a shell command a keeper may get the signal of the same shutdown.
+const shutdownGrace = time.Second
+
+// ErrReplaced reports that a repeated command has written another ticket in place of this one.
+var ErrReplaced = errors.New("the ticket was replaced")
+
+// ThenError reports that a shell command has failed, or could not start. It is not run again.
+type ThenError struct{ Reason string }
+
+func (e *ThenError) Error() string { return "the command of --then " + e.Reason }
+
+// RunThen runs the shell command of a ticket with an event on its standard input, unless it has run before. If ctx
+// ends first, the command continues.
+//
+// The command also continues if the keeper is killed. The next keeper then waits for the lock, finds the exit code,
+// and does not run the command twice. Only if the command itself was cut off is the file empty.
+func (k *Keeper) RunThen(ctx context.Context, t *Ticket, status string, event []byte) error {
+	if !k.exists(t.Name) {
+		return ErrReplaced
+	}
+	result, err := awaitLock(ctx, k.thenPath(t.Name))
+	if err != nil {
+		return err
+	}
+	defer result.Close() // the wrapper may still need the lock
+	code, err := exitCode(result)
+	if err == nil && code == "" {
+		if err = k.runShell(ctx, t, status, event, result); err == nil {
+			code, err = exitCode(result)
+		}
+	}
+	if err != nil || code == "0" {
+		return err
+	}
+	return &ThenError{"has exited with code " + code}
+}
+
+func exitCode(result *os.File) (string, error) {
+	text, err := io.ReadAll(io.NewSectionReader(result, 0, 16))
+	return strings.TrimSpace(string(text)), err
+}
+
+func (k *Keeper) runShell(ctx context.Context, t *Ticket, status string, event []byte, result *os.File) error {
+	input, err := k.unnamedFile(event) // a pipe would be cut off by the end of the keeper
+	if err != nil {
+		return err
+	}
+	defer input.Close()
+	cmd := exec.Command("/bin/sh", "-c", thenWrapper, "sh", t.Then)
+	cmd.Dir = t.Dir
+	cmd.Env = append(cmd.Environ(), "GODWIT_STATUS="+status, "GODWIT_TASK_ID="+t.ID)
+	cmd.Stdin = input
+	cmd.Stdout = os.Stderr
+	cmd.Stderr = os.Stderr
+	cmd.ExtraFiles = []*os.File{result}
+	cmd.SysProcAttr = newSession()
+	if _, err := os.Stat(t.Dir); err != nil {
+		return &ThenError{fmt.Sprintf("cannot start in its folder: %v", err)}
+	}
+	if err := cmd.Start(); errors.Is(err, syscall.EAGAIN) {
+		return err
+	} else if err != nil {
+		return &ThenError{fmt.Sprintf("cannot start: %v", err)}
+	}
+	select {
+	case err := <-panics.Start(ctx, cmd.Wait):
+		// At a shutdown the wrapper and the keeper get their signals in any order, and the command must run again
+		// after the reboot. A command that has killed its own process group must not, because it would do so again.
+		if err == nil || retry.Sleep(ctx, shutdownGrace) != nil {
+			return context.Cause(ctx)
+		}
+		return &ThenError{"has ended without an exit code: " + err.Error()}
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (f Folder) unnamedFile(content []byte) (*os.File, error) {
+	file, err := os.CreateTemp(f.path(), "draft-")
+	if err != nil {
+		return nil, err
+	}
+	if err = os.Remove(file.Name()); err == nil {
+		_, err = file.WriteAt(content, 0)
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
