@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/http/httptest"
@@ -23,6 +24,7 @@ import (
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/disk"
 )
 
 // exampleTimeout ends the processes of a page whose examples hang.
@@ -50,6 +52,7 @@ func newExampleWorld(t *testing.T) *exampleWorld {
 	t.Cleanup(cancel)
 	w := &exampleWorld{T: t, ctx: ctx}
 	w.createFiles()
+	t.Cleanup(w.awaitBackground)
 	w.env = cloudtest.Environ(nil,
 		"PATH="+os.Getenv("PATH"), "HOME="+w.home, "TZ=UTC", "GODWIT_NO_PROGRESS=true",
 		"all_proxy=http://127.0.0.1:1", // for any host but this machine
@@ -66,6 +69,16 @@ func newExampleWorld(t *testing.T) *exampleWorld {
 		w.replace(schedule, fmt.Sprintf("0 %d * * *", hour))
 	}
 	return w
+}
+
+// awaitBackground waits until no background process is left, which would write to a folder that is being removed.
+func (w *exampleWorld) awaitBackground() {
+	locks, _ := filepath.Glob(filepath.Join(w.home, ".local/share/godwit/background/*.lock"))
+	for _, path := range locks {
+		if lock, err := os.Open(path); err == nil {
+			w.must(errors.Join(disk.Lock(lock), lock.Close()))
+		}
+	}
 }
 
 func (w *exampleWorld) must(err error) {

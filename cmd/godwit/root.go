@@ -9,6 +9,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/create"
 	"godwit/cmd/godwit/demo"
+	"godwit/cmd/godwit/keeper"
 	"godwit/cmd/godwit/manage"
 	"godwit/cmd/godwit/service"
 )
@@ -92,6 +93,7 @@ var topCommands = []struct {
 	{"rm", create.NewRm},
 	{"status", manage.NewStatus},
 	{"transfer", manage.NewTransfer},
+	{"background", keeper.New},
 	{"group", manage.NewGroup},
 	{"completion", manage.NewCompletion},
 	{"task", manage.NewTask},

@@ -11,7 +11,7 @@ import (
 // commandGroups are the groups of the top-level commands.
 var commandGroups = helpGroups{
 	{"Move files", "get put cp mv sync check ls rm"},
-	{"Manage transfers", "status transfer remote group completion task warm"},
+	{"Manage transfers", "status transfer background remote group completion task warm"},
 	{"Run a service", "serve health node link doctor state certs demo namespace token binding whoami"},
 	{"Other commands", ""},
 }
@@ -42,7 +42,8 @@ func (a *App) layoutOf(cmd *cobra.Command) HelpLayout {
 var defaultLayout = HelpLayout{Groups: []HelpGroup{
 	{"Flags", ""},
 	{"Output", "quiet no-progress output"},
-	{"godwit service", "server detach namespace api-token-file tls-ca tls-cert tls-key data-dir log-level"},
+	{"Background", "detach then"},
+	{"godwit service", "server namespace api-token-file tls-ca tls-cert tls-key data-dir log-level"},
 }}
 
 // rareFlags are left off the short page of a command with the default layout.

@@ -59,6 +59,22 @@ func assemble(inv *invocation) *command {
 	return c
 }
 
+// checkBackground refuses the flags that need the command itself if its work goes to the background.
+func (c *command) checkBackground() error {
+	c.StayIf(c.sync.GetDryRun())
+	switch {
+	case !c.Detached() || !c.local():
+	case c.savedCookies != "":
+		return cli.Usagef("--save-cookies cannot be combined with --detach, because the command saves the cookies at its end")
+	case c.transfer.GetWhileAttached():
+		return cli.Usagef("--while-attached cannot be combined with --detach, because nothing would watch the transfer")
+	case c.NoStart && c.Target.Detach.HasThen():
+		return cli.Usagef("--then cannot be combined with --no-start; give it to 'godwit transfer start ID --detach'")
+	}
+	c.StayIf(c.NoStart)
+	return nil
+}
+
 // handler returns the function for [cobra.Command.RunE], which applies the flags and then calls run.
 func (c *command) handler(run func(context.Context, []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
@@ -71,6 +87,9 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 		c.places.TypedEndpoint = c.isTyped("source-endpoint-url")
 		c.places.TypedProfile = c.isTyped("source-profile")
 		return c.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			if err := c.checkBackground(); err != nil {
+				return err
+			}
 			// The node needs the cookies when the session opens, which the lookup of a remote may cause.
 			if err := c.connector.loadCookies(); err != nil {
 				return err

@@ -43,6 +43,9 @@ func (o *stdoutTarget) file(url string) (string, error) {
 	if !o.local() {
 		return "", cli.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
 	}
+	if o.Detached() {
+		return "", cli.Usagef("--detach needs a destination other than standard output, which ends with the command")
+	}
 	dir, err := o.Target.DataFolder(o.App.Lookup)
 	if err != nil {
 		return "", err

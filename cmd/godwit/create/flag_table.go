@@ -1097,9 +1097,12 @@ func (inv *invocation) flagTable() []flagGroup {
 			{name: "no-progress", in: fileCmds | syncCmd},
 			{name: "output", in: allCmds, common: fileCmds | lsCmd, needs: []condition{notStdout}},
 		}},
+		{"Background", []flag{
+			{name: "detach", in: fileCmds | syncCmd, common: fileCmds | syncCmd},
+			{name: "then", in: fileCmds | syncCmd},
+		}},
 		{"godwit service", []flag{
 			{name: "server", in: allCmds, common: allCmds},
-			{name: "detach", in: fileCmds | syncCmd, common: fileCmds},
 			{name: "namespace", in: allCmds, needs: []condition{withServer}},
 			{name: "api-token-file", in: allCmds, needs: []condition{withServer}},
 			{name: "tls-ca", in: allCmds, needs: []condition{mayTrustTLSCA}},

@@ -61,7 +61,7 @@ checksums; --checksum is verified as well. A list (-i) is text with one URL per 
   godwit get -r https://example.com/pub/ mirror/
   godwit get 'sftp://example.com/out/*.csv' incoming/
   godwit get https://example.com/big.tar.gz -O - | tar xz
-  godwit get https://example.com/big.iso s3://bucket/big.iso --server http://127.0.0.1:7480 --detach`,
+  godwit get https://example.com/big.iso s3://bucket/big.iso --detach`,
 		Args: cli.Arguments(0, -1),
 	}
 	c := newGetCommand(newCommand(a, getCmd, cmd))

@@ -137,7 +137,8 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 
 func (c *syncCommand) checkSchedule() error {
 	if c.local() && (c.every != 0 || c.cron != "") {
-		return cli.Usagef("--every and --cron need --server: without a server no process would start the runs")
+		return cli.WithAdvice(cli.Usagef("--every and --cron need --server: without a server no process would start the runs"),
+			"Without a service, let cron or a systemd timer run the sync.")
 	}
 	return nil
 }

@@ -41,6 +41,7 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 			Short:   "Cancel the current run; copied files stay",
 			Example: "  godwit sync cancel nightly",
 			Do:      cancelSync,
+			Role:    session.Ends,
 			Print:   progress.PrintSync,
 		}),
 		newSyncVerb(a, session.Removal("rm NAME", "Remove a sync with its index and history; the files stay", "  godwit sync rm nightly",
@@ -70,11 +71,8 @@ func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
 }
 
 // requestedSync returns a sync with the run that was requested last.
-func requestedSync(s *session.Session, ctx context.Context, name string) (m *pb.Sync, err error) { //nolint:revive // the order of a method expression
-	for m, err = range s.WatchSync(ctx, name, 0) {
-		break
-	}
-	return m, err
+func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // the order of a method expression
+	return submit.CurrentRun(ctx, s, name, 0)
 }
 
 // cancelSync returns when the run has ended, so that an embedded node can remove its partial files.

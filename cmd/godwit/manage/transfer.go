@@ -91,8 +91,8 @@ type transferVerb struct {
 	name, short string
 	action      pb.BulkTransfersRequest_Action
 	do          func(*session.Session, context.Context, string) (*pb.Transfer, error)
-	// runs is the status of the transfers that the verb starts. Without a server they run in this
-	// process, unless another process runs the node of the data folder.
+	// runs is the status of the transfers that the verb starts. Without a server the command works on
+	// them until they have ended, or sends them to the background.
 	runs string
 }
 
@@ -109,11 +109,14 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := w.target.CheckDetach(); err != nil {
+				return err
+			}
 			return w.target.With(cmd.Context(), a, func(s *session.Session) error {
 				if err := s.ResolveTransfersFor(cmd.Context(), v.action, ids); err != nil {
 					return err
 				}
-				switch here := v.runs != "" && s.Hosting(); {
+				switch here := v.runs != "" && s.Embedded(); {
 				case bulkRequest != nil && !(here && !selection.dryRun):
 					return changeInBulk(cmd.Context(), a, s, bulkRequest)
 				case bulkRequest != nil:
@@ -131,7 +134,9 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 	if v.runs != "" {
 		cmd.Long = v.short + `.
 
-Without --server this process does the work, and stays until they have ended.`
+Without --server this process does the work, and stays until they have ended, unless you add --detach.`
+		w.target.Role = session.Works
+		w.target.Detach.Add(cmd)
 	}
 	selection.add(cmd)
 	w.target.Add(cmd)
@@ -152,8 +157,17 @@ func selectedTransfers(s *session.Session, ctx context.Context, filter *pb.ListT
 	return ids, nil
 }
 
-// finish starts transfers and waits until they have ended.
+// finish starts transfers, and waits until they have ended or sends them to the background.
 func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []string, do func(*session.Session, context.Context, string) (*pb.Transfer, error)) error {
+	if w.target.Detach.On {
+		return eachTransfer(w.a, ids, func(id string) (*pb.Transfer, error) {
+			t, err := do(s, ctx, id)
+			if err == nil {
+				s.Keep(t.GetId(), t.GetStatus(), t)
+			}
+			return t, err
+		})
+	}
 	for _, id := range ids {
 		if _, err := do(s, ctx, id); err != nil {
 			return err

@@ -9,7 +9,7 @@ import (
 )
 
 func newTransferCancel(a *cli.App) *cobra.Command {
-	var t session.Target
+	t := session.Target{Role: session.Ends}
 	var reason string
 	var selection selectionFlags
 	cmd := &cobra.Command{

@@ -27,7 +27,7 @@ type watchCommand struct {
 }
 
 func newTransferWatch(a *cli.App) *cobra.Command {
-	w := &watchCommand{a: a}
+	w := &watchCommand{a: a, target: session.Target{Role: session.Works}}
 	cmd := &cobra.Command{
 		Use:   "watch [ID...]",
 		Short: "Show progress until all transfers have ended",
@@ -37,6 +37,7 @@ while you watch them.`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			ctx, cancel := cli.WithTimeout(cmd.Context(), w.timeout)
 			defer cancel()
+			w.target.Quiet = w.quiet.Quiet
 			return w.target.With(ctx, a, func(s *session.Session) error { return w.run(ctx, s, ids) })
 		},
 	}
@@ -107,7 +108,7 @@ func (w *watchCommand) follow(ctx context.Context, s *session.Session, ids []str
 			d.Show(t)
 		}
 		if w.unattended(s, t) && len(last) == len(ids) {
-			if err := w.checkUnattended(s, last); err != nil {
+			if err := w.checkUnattended(ctx, s, last); err != nil {
 				return nil, err
 			}
 		}
@@ -123,7 +124,7 @@ func (w *watchCommand) unattended(s *session.Session, t *pb.Transfer) bool {
 
 // checkUnattended returns an error if none of the unfinished transfers has a command working on it,
 // because waiting would then be pointless.
-func (w *watchCommand) checkUnattended(s *session.Session, last map[string]*pb.Transfer) error {
+func (w *watchCommand) checkUnattended(ctx context.Context, s *session.Session, last map[string]*pb.Transfer) error {
 	var ids []string
 	for id, t := range last {
 		switch {
@@ -133,6 +134,10 @@ func (w *watchCommand) checkUnattended(s *session.Session, last map[string]*pb.T
 		default:
 			ids = append(ids, id)
 		}
+	}
+	kept := s.Revive(ctx).Transfers
+	if slices.ContainsFunc(ids, func(id string) bool { return kept[id] && session.Unattended(last[id]) }) {
+		return nil // its keeper is about to resume it
 	}
 	slices.Sort(ids)
 	return &cli.Error{

@@ -15,6 +15,8 @@ type attachment interface {
 	HTTPClient() *http.Client
 	// Hosting reports whether the node runs in this process.
 	Hosting() bool
+	// Guests returns how many other processes use the node in this process.
+	Guests() int
 	// Closed is closed when the process that runs the node has ended.
 	Closed() <-chan struct{}
 	Close(ctx context.Context) error

@@ -40,6 +40,7 @@ func (s *fakeAttachment) HTTPClient() *http.Client {
 	}}}
 }
 func (s *fakeAttachment) Hosting() bool               { return true }
+func (s *fakeAttachment) Guests() int                 { return 0 }
 func (s *fakeAttachment) Closed() <-chan struct{}     { return s.closed }
 func (s *fakeAttachment) Close(context.Context) error { s.left = true; return s.failure }
 

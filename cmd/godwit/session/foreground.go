@@ -19,6 +19,9 @@ import (
 // in that time, for example because a disk is full, is recovered by the next command.
 const stopTimeout = 10 * time.Second
 
+// syncPauseTimeout is how long an interrupted command tries to pause its run.
+const syncPauseTimeout = 5 * time.Second
+
 // MaxCalls is how many calls, each for one transfer, a command makes at the same time.
 const MaxCalls = 64
 
@@ -46,7 +49,7 @@ func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, e
 				s.offerSettings(ctx, t, offered)
 			}
 			if err == nil && Unattended(t) {
-				if t, err = s.Resume(ctx, t.GetId()); client.CodeOf(err) == "state.conflict" {
+				if t, err = s.resumeUnattended(ctx, t.GetId()); client.CodeOf(err) == "state.conflict" {
 					continue // it was resumed before, and has ended: Watch yields that next
 				}
 			}
@@ -55,6 +58,16 @@ func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, e
 			}
 		}
 	}
+}
+
+// resumeUnattended resumes a transfer unless a user has paused it. The state from a watch does not tell, because
+// it may be seconds old if a long list is being resumed.
+func (s *Session) resumeUnattended(ctx context.Context, id string) (*pb.Transfer, error) {
+	t, err := s.Get(ctx, id)
+	if err != nil || !Unattended(t) {
+		return t, err
+	}
+	return s.Resume(ctx, id)
 }
 
 // obstacle is the reason why a transfer waits, with the epoch of the transfer's owner.
@@ -76,12 +89,14 @@ func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map
 }
 
 // PauseAll pauses the transfers of an interrupted command. Other commands that work on the
-// transfers resume them. On a server the transfers keep running.
+// transfers resume them. On a server or in the background the transfers keep running.
 func (s *Session) PauseAll(ids ...string) {
 	if !s.Embedded() {
 		return
 	}
 	s.stopBy = time.Now().Add(stopTimeout)
+	kept := s.InBackground().Transfers
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return kept[id] })
 	if s.Hosting() && len(ids) > MaxCalls {
 		return // they stop with the node, which is faster than a write for each
 	}
@@ -103,6 +118,17 @@ func (s *Session) PauseAll(ids ...string) {
 		})
 	}
 	_ = g.Wait() // the functions return no errors
+}
+
+// PauseInterrupted stops the run of an interrupted command in the node of another process, unless it runs in the
+// background. A node in this process stops with the command, and no other node resumes what it leaves.
+func (s *Session) PauseInterrupted(ctx context.Context, name string) {
+	if !s.Embedded() || s.Hosting() || s.InBackground().Syncs[name] {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
+	defer cancel()
+	_, _ = s.PauseSync(ctx, name) // the run may have ended
 }
 
 // Hosting reports whether the node of the data folder runs in this process, so that its transfers

@@ -7,8 +7,8 @@ package session
 
 import (
 	"context"
+	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"strings"
 	"sync"
@@ -19,6 +19,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
 	"godwit/node"
+	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -37,7 +38,9 @@ type Session struct {
 	*client.Client
 	// Servers are the servers as given by the user; empty for an embedded node.
 	Servers []string
-	node    *embeddedNode
+	// node and background are nil for a session with servers.
+	node       *embeddedNode
+	background *backgroundWork
 	// stopBy is the deadline of an interrupted command, zero for others.
 	stopBy time.Time
 }
@@ -51,6 +54,7 @@ func (s *Session) leave() error {
 	if s.node == nil {
 		return nil
 	}
+	defer s.background.close()
 	end := s.stopBy
 	if end.IsZero() {
 		end = time.Now().Add(leaveTimeout)
@@ -88,12 +92,18 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if err != nil {
 		return nil, err
 	}
-	log := cli.NewLogger(a.Stderr, t.logLevel)
+	b := newBackgroundWork(a, t, dir)
+	if t.Detach.On {
+		if err := b.openHandover(ctx, &t.Detach, t.embedConfig(a, dir)); err != nil {
+			return nil, err
+		}
+	}
 	m := &embeddedNode{
 		dataDir: dir,
-		join:    func(ctx context.Context) (attachment, error) { return joinDataDir(ctx, a, dir, t.Cookies, log) },
+		join:    func(ctx context.Context) (attachment, error) { return b.attach(ctx, t.embedConfig(a, dir)) },
 	}
 	if _, err := m.current(ctx); err != nil {
+		b.close()
 		return nil, err
 	}
 	// The process that runs the node may be killed during a call. This process then takes over the
@@ -102,7 +112,11 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if err != nil {
 		return nil, err
 	}
-	return &Session{Client: c, node: m}, nil
+	s := &Session{Client: c, node: m, background: b}
+	if b.work != nil {
+		b.work.HasSecret = background.RemotesWithSecret(ctx, c.Remote)
+	}
+	return s, nil
 }
 
 // tokenSource returns a function that reads the token file for each call, because Kubernetes and CI
@@ -139,23 +153,27 @@ func (s *Session) Cat(ctx context.Context, w io.Writer, id string, offset int64)
 // onlyWriter hides other methods of a writer, so that io.CopyBuffer uses the buffer.
 type onlyWriter struct{ io.Writer }
 
-// joinDataDir attaches to the node of a data folder, and starts the node in this process if no
-// other process runs it.
-func joinDataDir(ctx context.Context, a *cli.App, dataDir string, cookies *login.Cookies, log *slog.Logger) (attachment, error) {
+// embedConfig returns the settings with which the command attaches to the node of a data folder.
+func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
-	return node.Attach(ctx, node.EmbedConfig{
+	cfg := node.EmbedConfig{
 		DataDir: dataDir,
 		Version: a.Version,
-		Logger:  log,
+		Logger:  cli.NewLogger(a.Stderr, t.logLevel),
 		SSH:     node.UserSSH(a.Lookup),
 		Netrc:   login.NetrcPath(a),
-		Cookies: cookies.ForNode(),
+		Cookies: t.Cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
 			// Ignore the default entry of the netrc file, which is only for hosts that the user
 			// names.
 			return strings.Cut(netrc().Login(host, false), ":")
 		},
-	})
+		Waiting: func(why string) { fmt.Fprintln(a.Stderr, "godwit: "+cli.Printable(why)) },
+	}
+	if t.Configure != nil {
+		t.Configure(&cfg)
+	}
+	return cfg
 }
 
 // InspectSource asks the server of a download about its source.

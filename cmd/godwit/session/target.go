@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -11,6 +12,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
+	"godwit/node"
 	"godwit/node/config"
 	"godwit/transfer/namespace"
 )
@@ -28,6 +30,12 @@ type Target struct {
 	logLevel string
 	// Cookies are passed to an embedded node; nil for none.
 	Cookies *login.Cookies
+	// Role and Detach say how the command relates to background work. Quiet suppresses the notes about that work.
+	Role   Role
+	Detach Detach
+	Quiet  bool
+	// Configure, if not nil, changes how the command attaches to an embedded node.
+	Configure func(*node.EmbedConfig)
 	// opened is the session that Session has opened, or nil.
 	opened *Session
 }
@@ -35,6 +43,11 @@ type Target struct {
 // Add adds the flags.
 func (t *Target) Add(cmd *cobra.Command) {
 	t.AddServers(cmd)
+	t.AddDataDir(cmd)
+}
+
+// AddDataDir adds the flags of commands that work without a server only.
+func (t *Target) AddDataDir(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&t.DataDir, "data-dir", "", "`folder` for the state of transfers without --server (default "+config.ShownDataDir+")")
 	cli.AddLogLevel(cmd, &t.logLevel, "error", "minimum level of log messages on standard error without --server")
 }
@@ -138,6 +151,8 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	}
 	err = do(s)
 	t.opened = nil
+	err = cmp.Or(s.commit(ctx, err), err)
+	s.Settle(ctx)
 	leaveErr := s.leave()
 	if err == nil {
 		err = leaveErr

@@ -20,11 +20,12 @@ type Verb[T any] struct {
 	Print               func(*cli.App, T) error
 	// Resolve, if not nil, replaces an abbreviated argument; see [Session.ResolveTransfers].
 	Resolve func(*Session, context.Context, []string) error
+	Role    Role
 }
 
 // NewVerb makes the command.
 func NewVerb[T any](a *cli.App, v Verb[T]) *cobra.Command {
-	return new(Target).Command(a, v.command(), v.run(a))
+	return (&Target{Role: v.Role}).Command(a, v.command(), v.run(a))
 }
 
 // NewClusterVerb is like NewVerb, for commands that require a server.

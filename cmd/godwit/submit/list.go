@@ -38,13 +38,13 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 			session:      s,
 			note:         display.Note,
 			start:        !r.NoStart,
-			detached:     r.detach,
+			detached:     r.Detached(),
 			derivedID:    true,
 			onlyNewer:    r.OnlyNewer,
 			asksServers:  r.AsksServers,
 			continueFile: r.ContinueFile,
 		},
-		wait:      !r.detach && !r.NoStart,
+		wait:      !r.Detached() && !r.NoStart,
 		piped:     r.PipedList,
 		maxListed: len(all),
 		reported:  r.isReported,
@@ -64,7 +64,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	display.Close()
 	for _, o := range results.kept() {
 		if !o.done && ctx.Err() == nil {
-			r.awaitWebhook(ctx, s, o.last)
+			r.AwaitWebhook(ctx, s, o.last)
 		}
 	}
 	return r.report(ctx, s, results, time.Since(started))

@@ -28,11 +28,13 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 		if o.failure() != nil {
 			failed = append(failed, o)
 		}
+		if o.id != "" && r.Detached() {
+			s.Keep(o.id, o.status, o.want.Message())
+		}
 	}
 	r.printAllWarnings(list.GetTransfers())
 	if ctx.Err() != nil {
-		s.PauseAll(unfinishedIDs(all)...)
-		r.printNextSteps(s, nil, context.Cause(ctx), unfinished(list.GetTransfers())...)
+		r.leaveList(s, unfinishedIDs(all), context.Cause(ctx), unfinished(list.GetTransfers()))
 		for _, o := range all {
 			if o.why != "" {
 				return withReason(context.Cause(ctx), o.last, o.why)
@@ -48,7 +50,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	}
 	err := r.App.Print(list, func(w io.Writer) {
 		switch {
-		case r.detach || r.NoStart:
+		case r.Detached() || r.NoStart:
 			printIDs(w, all)
 		case !r.Quiet.Quiet:
 			sum := results.summary()
@@ -69,6 +71,18 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 		Code:    cli.CodeSomeFailed,
 		Message: fmt.Sprintf("%d of %d transfers failed", len(failed), total),
 	}
+}
+
+// leaveList pauses the unfinished transfers of an interrupted command, and says how to continue. The argument
+// known has the states of some of them.
+func (r *Runner) leaveList(s *session.Session, ids []string, cause error, known []*pb.Transfer) {
+	s.PauseAll(ids...)
+	kept := s.InBackground().Transfers
+	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !kept[id] }) {
+		r.note("The transfers continue in the background. To see them: " + cli.QuoteAll(append([]string{"godwit", "status"}, r.Target.Flags()...)))
+		return
+	}
+	r.printNextSteps(s, nil, cause, known...)
 }
 
 func printIDs(w io.Writer, all []*outcome) {

@@ -53,17 +53,17 @@ type Runner struct {
 	// It must be safe for concurrent use.
 	Hint func(*pb.Transfer) string
 
-	detach  bool
 	timeout time.Duration
 }
 
 // Detached reports whether the command does not wait.
-func (r *Runner) Detached() bool { return r.detach }
+func (r *Runner) Detached() bool { return r.Target.Detach.On }
 
 // AddFlags adds the flags that say where the work runs, and how the command waits for it.
 func (r *Runner) AddFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.BoolVar(&r.detach, "detach", false, "submit the work to --server and exit without waiting")
+	r.Target.Role = session.Works
+	r.Target.Detach.Add(cmd)
 	fs.Var(cli.TimeoutValue(&r.timeout), "timeout", "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
 	r.Target.Add(cmd)
 	r.Quiet.Add(fs)
@@ -72,9 +72,10 @@ func (r *Runner) AddFlags(cmd *cobra.Command) {
 
 // RunWithTimeout runs work for as long as the flags allow.
 func (r *Runner) RunWithTimeout(ctx context.Context, work func(context.Context) error) error {
-	if r.detach && len(r.Target.Servers) == 0 {
-		return cli.Usagef("--detach needs --server: without a server this process does the work")
+	if err := r.Target.CheckDetach(); err != nil {
+		return err
 	}
+	r.Target.Quiet = r.Quiet.Quiet
 	ctx, cancel := cli.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	return work(ctx)
@@ -86,7 +87,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		session:      s,
 		note:         r.note,
 		start:        !r.NoStart,
-		detached:     r.detach,
+		detached:     r.Detached(),
 		derivedID:    !r.CustomID,
 		onlyNewer:    r.OnlyNewer,
 		asksServers:  r.AsksServers,
@@ -102,17 +103,18 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		fmt.Fprintf(r.App.Stderr, "The resolver's secret, shown here only: %s\n", secret)
 	}
 	r.describeWebhook(want, found)
+	s.Keep(found.transfer.GetId(), found.transfer.GetStatus(), want)
 	if found.done {
 		r.acknowledgeMoves(ctx, s, found.transfer)
 		return r.alreadyDone(found, want)
 	}
-	if r.detach || r.NoStart {
+	if r.Detached() || r.NoStart {
 		return r.printID(found.transfer)
 	}
 	d := progress.NewDisplay(r.App, r.Quiet, 1)
 	last, err := followOne(ctx, s, found, d)
 	d.Close()
-	r.awaitWebhook(ctx, s, last)
+	r.AwaitWebhook(ctx, s, last)
 	if err != nil {
 		if cli.StoppedWaiting(err) {
 			s.PauseAll(last.GetId())
@@ -125,6 +127,14 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	}
 	r.acknowledgeMoves(ctx, s, last)
 	return r.finish(found.transfer, last, time.Since(started))
+}
+
+// StayIf makes a command without a server ignore --detach if it starts no work that could continue, as in a dry run.
+func (r *Runner) StayIf(startsNothing bool) {
+	if startsNothing && len(r.Target.Servers) == 0 {
+		r.Target.Detach = session.Detach{}
+		r.Target.Role = session.Looks
+	}
 }
 
 // note prints a line about a transfer that is not shown yet.
@@ -151,7 +161,7 @@ func (r *Runner) alreadyDone(found acquired, want *pb.Transfer) error {
 	if found.unchanged {
 		why = "unchanged on the server"
 	}
-	if r.detach || r.NoStart {
+	if r.Detached() || r.NoStart {
 		return r.printID(t)
 	}
 	r.printWarnings(progress.Name(t), t)
@@ -231,7 +241,10 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 	} else if slices.ContainsFunc(list, startsOver) {
 		next = "The transfers are paused; those that cannot resume will start over. To continue"
 	}
+	kept := s.InBackground().Transfers
 	switch {
+	case kept[t.GetId()]:
+		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", cli.QuoteAll(r.command("pause", t.GetId())))
 	case s.Embedded() && interruptsUnrepeatable(t):
 		fmt.Fprintln(r.App.Stderr, "The request was cut off, and the server may have processed it: check on the server. This command does not repeat it.")
 	case !s.Embedded():
@@ -244,7 +257,7 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 	default:
 		fmt.Fprintf(r.App.Stderr, "%s: %s\n", next, cli.SameCommand(r.App.Args))
 	}
-	if s.Embedded() && t.GetId() != "" {
+	if s.Embedded() && t.GetId() != "" && !kept[t.GetId()] {
 		fmt.Fprintf(r.App.Stderr, "To cancel and delete the partial data: %s\n", cli.QuoteAll(r.command("cancel", t.GetId())))
 	}
 }

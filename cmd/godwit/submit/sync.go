@@ -20,9 +20,6 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// syncPauseTimeout is how long an interrupted command tries to pause its run.
-const syncPauseTimeout = 5 * time.Second
-
 // A command without a server reads the task of its run every taskPoll, for at most taskTimeout.
 const (
 	taskPoll    = 20 * time.Millisecond
@@ -44,7 +41,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	f := syncFollower{Runner: r, session: s, works: true, once: once, again: cli.SameCommand(r.App.Args), destination: want.GetTemplate().GetDestination()}
 	if err != nil {
 		if ctx.Err() != nil && !want.GetDryRun() { // the node may have received the request
-			f.pause(ctx, want.GetName())
+			s.PauseInterrupted(ctx, want.GetName())
 		}
 		return err
 	}
@@ -85,7 +82,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 }
 
 func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string) {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || s.InBackground().Syncs[name] { // a keeper would take a sync that is gone for a canceled one
 		return
 	}
 	m, err := s.Sync(ctx, name) // the same command in another process may have requested a run
@@ -116,6 +113,8 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := r.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			dryRun, _ := cmd.Flags().GetBool("dry-run") // only sync run has this flag
+			r.StayIf(dryRun || (!works && r.Detached()))
 			return r.Target.With(ctx, a, func(s *session.Session) error {
 				if err := s.ResolveSyncs(ctx, args); err != nil {
 					return err
@@ -137,7 +136,8 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 				case cmd.Name() == "resume" && !client.SyncActive(m): // only the schedule was paused
 					return progress.PrintSync(a, m)
 				}
-				return syncFollower{Runner: r, session: s, works: works, listsFiles: cmd.Flags().Changed("files-from")}.finish(ctx, m)
+				given := cmd.Flags().Changed
+				return syncFollower{Runner: r, session: s, works: works, listsFiles: given("files-from"), onlyFailed: given("failed")}.finish(ctx, m)
 			})
 		})
 		if cmd.Name() == "approve" { // an approval that has nothing to approve is an ordinary conflict
@@ -175,11 +175,16 @@ type syncFollower struct {
 	destination *pb.Endpoint
 	// once reports that the sync and its report are removed when the run has completed.
 	once bool
+	// onlyFailed reports that the run repeats the files that have failed.
+	onlyFailed bool
+	// leavesPaused reports that the command does not wait for a user who has paused the run.
+	leavesPaused bool
 }
 
 // finish waits for the end of the run of m, and prints the result.
 func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if f.Detached() {
+		f.session.KeepSync(m, f.listsFiles || f.onlyFailed)
 		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(m.GetName())) })
 	}
 	last, earlier, err := f.follow(ctx, m)
@@ -189,11 +194,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		}
 		return err
 	}
-	for _, run := range append(earlier, last) {
-		if f.session.Embedded() && run.GetTask() != "" {
-			f.awaitEvents(ctx, run.GetTask())
-		}
-	}
+	f.awaitAllEvents(ctx, append(earlier, last))
 	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include that run
 		last.RunTime = earlier[n-1].GetRunTime()
 	}
@@ -224,6 +225,15 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	return cmp.Or(f.outcome(last), missing)
+}
+
+// awaitAllEvents keeps an embedded node running until it has tried to report the end of some runs.
+func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
+	for _, run := range runs {
+		if f.session.Embedded() && run.GetTask() != "" {
+			f.awaitEvents(ctx, run.GetTask())
+		}
+	}
 }
 
 // awaitEvents calls awaitTask for each event of a run. A move of many files has several.
@@ -277,6 +287,17 @@ func (f syncFollower) orphaned(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.works
 }
 
+// endsAtPause reports whether it is pointless to wait for a paused run.
+func (f syncFollower) endsAtPause(ctx context.Context, m *pb.Sync) bool {
+	switch {
+	case m.GetError() != nil, f.orphaned(m), f.leavesPaused:
+		return true
+	case f.works || !f.session.Embedded():
+		return false
+	}
+	return m.GetPaused() || !f.session.Revive(ctx).Syncs[m.GetName()]
+}
+
 // watch shows the progress of one run until it has ended, or waits for a command.
 func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *pb.Sync, _ error) {
 	out := f.App.Stderr
@@ -296,8 +317,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 		}
 		last = m
 		files.update(ctx, m)
-		stuck := m.GetError() != nil || f.orphaned(m) || (f.session.Hosting() && !f.works)
-		if m.GetStatus() == pb.Sync_PAUSED && stuck {
+		if m.GetStatus() == pb.Sync_PAUSED && f.endsAtPause(ctx, m) {
 			break
 		}
 		if !client.SyncActive(m) {
@@ -316,24 +336,15 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 // leave ends the work of an interrupted command, and says how to resume.
 func (f syncFollower) leave(ctx context.Context, name string) {
 	hint := "The sync continues. To watch it: " + f.command("watch", name)
-	if f.session.Embedded() && f.works {
+	if f.session.InBackground().Syncs[name] {
+		hint = "The sync continues in the background. To stop it: " + f.command("pause", name)
+	} else if f.session.Embedded() && f.works {
 		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
-		f.pause(ctx, name)
+		f.session.PauseInterrupted(ctx, name)
 	}
 	if !f.Quiet.Quiet && f.App.Format != cli.JSON {
 		fmt.Fprintln(f.App.Stderr, hint)
 	}
-}
-
-// pause stops the run of an interrupted command in the node of another process. A node in this process stops with
-// the command, and no other node resumes what it leaves.
-func (f syncFollower) pause(ctx context.Context, name string) {
-	if !f.session.Embedded() || f.session.Hosting() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
-	defer cancel()
-	_, _ = f.session.PauseSync(ctx, name) // the run may have ended
 }
 
 func (f syncFollower) resumeCommand(name string) string {

@@ -25,8 +25,8 @@ func (r *Runner) describeWebhook(want *pb.Transfer, found acquired) {
 	}
 }
 
-// awaitWebhook keeps an embedded node running until it has tried to report the end of a transfer, which may be nil.
-func (r *Runner) awaitWebhook(ctx context.Context, s *session.Session, t *pb.Transfer) {
+// AwaitWebhook keeps an embedded node running until it has tried to report the end of a transfer, which may be nil.
+func (r *Runner) AwaitWebhook(ctx context.Context, s *session.Session, t *pb.Transfer) {
 	if t.GetWebhook() != nil && t.GetFinishTime() != nil && s.Embedded() {
 		r.awaitTask(ctx, s, transfer.WebhookTaskID(t.GetId(), t.GetFinishTime().AsTime()))
 	}

@@ -1,0 +1,38 @@
+package submit
+
+import (
+	"context"
+
+	"godwit/client"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+)
+
+// KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile. It returns the
+// last run when that has ended, has been stopped by an error, or has been paused by a user.
+func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, name string, run int32) (*pb.Sync, error) {
+	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true}
+	m, err := CurrentRun(ctx, s, name, run)
+	for err == nil {
+		var last *pb.Sync
+		var earlier []*pb.Sync
+		if last, earlier, err = f.follow(ctx, m); err != nil {
+			break
+		}
+		f.awaitAllEvents(ctx, append(earlier, last))
+		// A run that was resumed is followed by another, which lists the source again. The ticket has only the first.
+		m, err = s.Sync(ctx, name)
+		if err == nil && (client.SyncActive(last) || m.GetRun() <= last.GetRun()) {
+			return last, nil
+		}
+	}
+	return nil, err
+}
+
+// CurrentRun returns a sync with the present state of one of its runs. Run 0 is the one that was requested last.
+func CurrentRun(ctx context.Context, s *session.Session, name string, run int32) (m *pb.Sync, err error) {
+	for m, err = range s.WatchSync(ctx, name, run) {
+		break
+	}
+	return m, err
+}
