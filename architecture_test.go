@@ -75,7 +75,7 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
 	"client":   {"protos/..."},
-	"embedded": {"client", "node", "node/config"},
+	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/errcode"},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},

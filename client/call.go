@@ -23,7 +23,7 @@ type operation struct {
 // this for a few rounds, or for as long as the configuration allows. The type parameter Answer is
 // the response type of the method that accepts req.
 func call[Answer proto.Message](ctx context.Context, c *Client, op operation, req proto.Message) (Answer, error) {
-	answer, err := c.call(ctx, op, req)
+	answer, err := c.cfg.Intercept(ctx, req, func() (proto.Message, error) { return c.call(ctx, op, req) })
 	if err != nil {
 		var none Answer
 		return none, err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 )
 
 // Defaults of Config.
@@ -53,6 +54,9 @@ type Config struct {
 	TLS *tls.Config
 	// HTTPClient sends the requests. If it is nil, [New] creates an HTTP client.
 	HTTPClient connect.HTTPClient
+	// Intercept, if not nil, is called in place of each non-streaming call. The function call sends the request,
+	// with all retries. The response must be the one that call has returned.
+	Intercept func(ctx context.Context, request proto.Message, call func() (proto.Message, error)) (proto.Message, error)
 	// CallTimeout limits a single attempt of a non-streaming call.
 	CallTimeout time.Duration
 	// RepeatFor is how long an idempotent call is retried while no server responds; 0 means a few
@@ -81,6 +85,11 @@ func (c Config) withDefaults() Config {
 	}
 	if c.HTTPClient == nil {
 		c.HTTPClient = newHTTPClient(c.TLS, c.connectTimeout())
+	}
+	if c.Intercept == nil {
+		c.Intercept = func(_ context.Context, _ proto.Message, call func() (proto.Message, error)) (proto.Message, error) {
+			return call()
+		}
 	}
 	c.HTTPClient = traced{next: c.HTTPClient}
 	token := c.Token

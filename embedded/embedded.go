@@ -29,13 +29,19 @@ type Options struct {
 	Slots int
 	// MemoryBudget limits the buffers of transfers, in bytes.
 	MemoryBudget int64
+	// Background is the path of a godwit program, or its name in $PATH. If it is set, the work runs in a process
+	// of that program, and continues after the engine is closed and after this program has exited. That process
+	// exits when no engine is open and all work has ended. Several engines and commands may then share a data folder.
+	Background string
 }
 
 // Engine runs transfers and syncs until it is closed. It is safe for concurrent use.
 type Engine struct {
 	// Client calls the engine as it would call a service.
 	*client.Client
-	node *node.Attachment
+	// An engine has a keeper if it has Options.Background, and otherwise a node.
+	node   *node.Attachment
+	keeper *keeperNode
 }
 
 // Open starts an engine that keeps its state in dataDir, and creates that folder if necessary. Work that was
@@ -48,30 +54,42 @@ func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 	if opts == nil {
 		opts = &Options{}
 	}
-	attachment, err := node.Attach(ctx, node.EmbedConfig{
+	e := &Engine{}
+	calls := client.Config{Servers: []string{node.AttachedURL}}
+	cfg := node.EmbedConfig{
 		DataDir:      dataDir,
 		Version:      "embedded",
 		Logger:       opts.Logger,
 		Slots:        opts.Slots,
 		MemoryBudget: config.ByteSize(opts.MemoryBudget),
 		SSH:          node.UserSSH(os.LookupEnv),
-		Library:      true,
-	})
+		Library:      opts.Background == "",
+	}
+	var err error
+	if cfg.Library {
+		e.node, err = node.Attach(ctx, cfg)
+		calls.HTTPClient = untilClosed{e.node}
+	} else {
+		e.keeper, err = joinKeeper(ctx, opts.Background, cfg)
+		calls.HTTPClient = e.keeper
+		calls.Intercept = e.handOver
+	}
 	if err != nil {
 		return nil, fmt.Errorf("open engine in %s: %w", dataDir, err)
 	}
-	e := &Engine{node: attachment}
-	e.Client, err = client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: untilClosed{attachment}})
-	if err != nil {
+	if e.Client, err = client.New(calls); err != nil {
 		return nil, errors.Join(err, e.Close())
 	}
 	return e, nil
 }
 
-// Close stops running transfers, records their progress and releases the data folder. Waits and later calls
-// fail with [client.CodeUnreachable]. If the engine has failed, Close returns the reason. It may be called
-// more than once.
+// Close stops running transfers, records their progress and releases the data folder. With [Options.Background]
+// they continue instead. Waits and later calls fail with [client.CodeUnreachable]. If the engine has failed,
+// Close returns the reason. It may be called more than once.
 func (e *Engine) Close() error {
+	if e.keeper != nil {
+		return e.keeper.Close()
+	}
 	// Otherwise the node would wait for these connections to close.
 	e.node.HTTPClient().CloseIdleConnections()
 	return e.node.Close(context.Background()) // the node limits how long it takes to stop

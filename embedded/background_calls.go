@@ -1,0 +1,93 @@
+package embedded
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/node/background"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// handOver makes a call of an engine with [Options.Background], and then gives the keeper a ticket for the work
+// that the call has started.
+func (e *Engine) handOver(ctx context.Context, request proto.Message, call func() (proto.Message, error)) (proto.Message, error) {
+	const op = "hand over to the background"
+	if lasting := needsLastingProcess(request); lasting != "" {
+		message := lasting + " needs a service, or an engine without Options.Background"
+		return nil, &client.Error{Op: op, Code: client.CodeInvalid, Message: message}
+	}
+	response, err := call()
+	if err != nil {
+		return nil, err
+	}
+	ctx = context.WithoutCancel(ctx) // the work has started, and would stop with the keeper if it got no ticket
+	work := &background.Work{HasSecret: background.RemotesWithSecret(ctx, e.Remote)}
+	if err = e.addStarted(ctx, work, request, response); err == nil && !work.Empty() {
+		err = e.keeper.handover.Commit(ctx, work)
+	}
+	if err != nil {
+		return nil, &client.Error{Op: op, Code: string(errcode.StoreUnavailable), Message: err.Error(), Retryable: true, Err: err}
+	}
+	return response, nil
+}
+
+// needsLastingProcess names what a request asks for that would never happen, because the keeper exits when the
+// work that it was given has ended. It returns "" for all other requests.
+func needsLastingProcess(request proto.Message) string {
+	switch r := request.(type) {
+	case interface{ GetSync() *pb.Sync }:
+		if r.GetSync().GetCron() != "" || r.GetSync().GetEvery().AsDuration() != 0 {
+			return "a schedule"
+		}
+	case *pb.CreateCompletionGroupRequest:
+		if r.GetCompletionGroup().GetSubmit() != nil {
+			return "a task that submits transfers"
+		}
+	}
+	return ""
+}
+
+// addStarted adds the work that a request has started.
+func (e *Engine) addStarted(ctx context.Context, work *background.Work, request, response proto.Message) error {
+	switch request := request.(type) {
+	case *pb.CreateTransferRequest, *pb.StartTransferRequest, *pb.ResumeTransferRequest, *pb.RetryTransferRequest:
+		t := response.(*pb.Transfer)
+		addUnfinished(work, t, t)
+	case *pb.CreateTransfersRequest:
+		for i, result := range response.(*pb.CreateTransfersResponse).GetResults() {
+			addUnfinished(work, result.GetTransfer(), request.GetTransfers()[i]) // a brief result has no places
+		}
+	case *pb.CreateSyncRequest, *pb.RunSyncRequest, *pb.ResumeSyncRequest, *pb.ApproveSyncRequest:
+		if m := response.(*pb.Sync); client.SyncActive(m) && !m.GetDryRun() {
+			run, _ := request.(*pb.RunSyncRequest)
+			work.AddSync(m, run.GetFailed() || len(run.GetFiles()) > 0)
+		}
+	case *pb.BulkTransfersRequest, *pb.ResumeGroupRequest, *pb.EnableCompletionGroupRequest, *pb.RetryCompletionGroupRequest:
+		return e.addProceeding(ctx, work) // the response does not name all transfers
+	}
+	return nil
+}
+
+func addUnfinished(work *background.Work, state, places *pb.Transfer) {
+	if state != nil && state.GetStatus() != pb.Transfer_IDLE && !client.Terminal(state.GetStatus()) {
+		work.AddTransfer(state.GetId(), places)
+	}
+}
+
+// addProceeding adds all transfers that run, or that will run without a further request.
+func (e *Engine) addProceeding(ctx context.Context, work *background.Work) error {
+	statuses := []pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
+	for t, err := range e.List(ctx, &pb.ListTransfersRequest{Statuses: statuses}) {
+		if err != nil {
+			return err
+		}
+		waits := t.GetRetryTime() != nil || t.GetWaitReason() != ""
+		if t.GetSync() == "" && (t.GetStatus() != pb.Transfer_PAUSED || waits) {
+			work.AddTransfer(t.GetId(), t)
+		}
+	}
+	return nil
+}
