@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds a Debian package of the work tree: the static binary, the unit, a sample configuration,
+# Builds a Debian package of the work tree: the static binary, the units, a sample configuration,
 # the manual, man pages and shell completions. It needs Go and dpkg-deb.
 #
 #   deploy/deb.sh [FOLDER]     godwit_VERSION_ARCH.deb in FOLDER (default: here)
@@ -39,6 +39,11 @@ install -d "$root"/{DEBIAN,lib/systemd/system,etc/godwit}
 install -d -m 700 "$root/etc/godwit/keys"
 install -m 644 deploy/systemd/godwit.service "$root/lib/systemd/system/godwit.service"
 install -m 644 deploy/systemd/godwit.yaml "$root/etc/godwit/godwit.yaml"
+# The login unit is enabled for all users. It starts only for those who have background work.
+install -d "$root/usr/lib/systemd/user/default.target.wants"
+mv "$root/usr/share/systemd/user/godwit-background.service" "$root/usr/lib/systemd/user"
+rm -r "$root/usr/share/systemd"
+ln -s ../godwit-background.service "$root/usr/lib/systemd/user/default.target.wants"
 # Debian's zsh searches site-functions only below /usr/local.
 mv "$root"/usr/share/zsh/{site-functions,vendor-completions}
 # The manual stays uncompressed, or its links would lead nowhere.
@@ -95,6 +100,6 @@ POSTRM
 chmod 755 "$root"/DEBIAN/{postinst,prerm,postrm}
 
 package=$target/godwit_${version}_$(arch "$GOARCH").deb
-find "$root" -exec touch --date "@$SOURCE_DATE_EPOCH" {} +
+find "$root" -exec touch --no-dereference --date "@$SOURCE_DATE_EPOCH" {} +
 dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$package" >/dev/null
 printf '%s\n' "$package"

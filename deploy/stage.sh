@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds what archives and the Debian package install below a prefix such as /usr/local: the program,
-# man pages, shell completions, the manual and the licenses.
+# man pages, shell completions, the login unit, the manual and the licenses.
 #
 #   deploy/stage.sh FOLDER OS/ARCH VERSION [COMMIT]
 set -Eeuo pipefail
@@ -63,6 +63,11 @@ mkdir -p "$share"/{bash-completion/completions,zsh/site-functions,fish/vendor_co
 "$program" completion-script bash >"$share/bash-completion/completions/godwit"
 "$program" completion-script zsh >"$share/zsh/site-functions/_godwit"
 "$program" completion-script fish >"$share/fish/vendor_completions.d/godwit.fish"
+# Below ~/.local and /usr/local, systemd finds the unit here.
+case $target in
+linux/*) install -D -m 644 deploy/systemd/godwit-background.service "$share/systemd/user/godwit-background.service" ;;
+darwin/*) install -D -m 644 deploy/launchd/godwit.background.plist "$share/launchd/godwit.background.plist" ;;
+esac
 install_linked README.md "$share/doc/godwit"
 chmod -R u=rwX,go=rX "$share/doc/godwit"
 licenses >"$share/doc/godwit/THIRD-PARTY-LICENSES"
