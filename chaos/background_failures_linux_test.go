@@ -86,16 +86,22 @@ func TestLoginResumesOnlyBackgroundWork(t *testing.T) {
 
 func TestTerminatedKeeperStaysStopped(t *testing.T) {
 	l := newLaptop(t)
-	l.run("godwit get --detach $URL/a")
+	l.run("godwit get --detach $URL/a; godwit get --detach $URL/interrupted")
 	l.awaitHeld("a")
 	l.signalKeepers(syscall.SIGTERM)
 	l.awaitQuiet()
+	l.until("no request is left", func() bool { return l.file("interrupted").holding.Load() == 0 })
+	resumed := l.start("exec godwit get $URL/interrupted")
+	l.awaitHeld("interrupted")
+	l.check(resumed.Signal(syscall.SIGINT))
+	wait(t, resumed)
 	l.release()
 	l.run("godwit get $URL/free")
 	l.wantKeepers(0)
 	l.says(l.run("godwit status"), "godwit background")
 	l.run("godwit background")
 	l.has("a")
+	l.lacks("interrupted")
 }
 
 // heldStore returns a store with the object bucket/NAME, whose downloads wait until the laptop's origin is released.
@@ -196,14 +202,19 @@ func TestWorkWaitsForItsAgent(t *testing.T) {
 	defer l.release()
 	l.writeText(".ssh/known_hosts", server.KnownHost())
 	source := "sftp://" + sftptest.User + "@" + server.Addr + l.path("served") + "/"
-	l.run(fmt.Sprintf("SSH_AUTH_SOCK=%s godwit sync --detach %s mirror/", startAgent(t, key), source))
+	forwarded := startAgent(t, key)
+	l.run(fmt.Sprintf("SSH_AUTH_SOCK=%s godwit sync --detach %s mirror/ --then 'echo $GODWIT_STATUS >>ended'", forwarded, source))
 	l.awaitHeld("a")
-	l.crash()
+	l.check(os.Remove(forwarded)) // the user logs out
+	server.Cut()
 	l.release()
+	l.awaitQuiet()
 	l.says(l.run("godwit background"), "ssh agent")
+	l.says(l.run("godwit status"), "waits for credentials", "--detach")
 	l.lacks("mirror/a")
 	l.run("SSH_AUTH_SOCK=" + startAgent(t, key) + " godwit background")
 	l.has("mirror/a", "mirror/b")
+	l.reads("ended", "COMPLETED\n")
 }
 
 func TestSleepAndAnotherNetwork(t *testing.T) {

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -197,6 +198,29 @@ func TestThen(t *testing.T) {
 	l.run("godwit get --detach --then 'exit 3' $URL/c")
 	l.awaitQuiet()
 	l.says(l.run("godwit status"), "Needs attention", "--then has exited with code 3")
+}
+
+// TestDetachOmitsNoStep covers what a foreground command does before its last transfer, or after it.
+func TestDetachOmitsNoStep(t *testing.T) {
+	l := newLaptop(t)
+	l.write("lib/target", "tree/a")
+	l.run("ln -s target lib/link; godwit mv --detach lib/target lib/link moved/")
+
+	l.writeText("kept", "damaged")
+	sum := fmt.Sprintf("%x", sha256.Sum256(heldContent("kept")))
+	l.exits(9, "godwit get --detach --if-exists skip --checksum sha256:"+sum+" $URL/kept")
+	l.writeText("list", l.URL+"/kept\n  checksum=sha-256="+sum+"\n"+l.URL+"/free\n")
+	l.says(l.exits(7, "godwit get --detach --if-exists skip -i list ./"), "expected checksum")
+
+	l.run(`printf 'a\nabsent\n' | godwit cp -r --detach --files-from - tree/ copy/ --then 'echo $GODWIT_STATUS >ended; godwit transfer ls >listed'`)
+	l.says(l.run("godwit transfer retry --all --detach --then true"), "--then does not run")
+	l.awaitQuiet()
+	l.has("moved/target", "copy/a", "free")
+	if left := files(t, l.path("lib")); len(left) > 0 || !l.exists("moved/link") {
+		t.Errorf("the move has left %q, want that the link has arrived too", left)
+	}
+	l.reads("ended", "INCOMPLETE\n")
+	l.says(l.run("cat listed"), "moved/target")
 }
 
 func TestOneNotificationForAList(t *testing.T) {

@@ -3,6 +3,7 @@ package embedded
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"os"
 	"os/exec"
@@ -61,7 +62,7 @@ func (k *keeperNode) revive(ctx context.Context, asked bool) {
 	folder := background.Folder{DataDir: k.config.DataDir}
 	_, err := folder.Revive(ctx, k.launcher, func(t *background.Ticket) bool { return t.Resumable(ctx, asked) })
 	if err != nil && k.config.Logger != nil {
-		k.config.Logger.WarnContext(ctx, "some background work was not resumed", "error", err)
+		k.config.Logger.WarnContext(ctx, "some background work was not resumed", slog.Any("error", err))
 	}
 }
 

@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -63,10 +64,20 @@ func (e *Engine) addStarted(ctx context.Context, work *background.Work, request,
 	case *pb.CreateSyncRequest, *pb.RunSyncRequest, *pb.ResumeSyncRequest, *pb.ApproveSyncRequest:
 		if m := response.(*pb.Sync); client.SyncActive(m) && !m.GetDryRun() {
 			run, _ := request.(*pb.RunSyncRequest)
-			work.AddSync(m, run.GetFailed() || len(run.GetFiles()) > 0)
+			work.AddSync(m, background.RunKind{Partial: run.GetFailed() || len(run.GetFiles()) > 0})
 		}
-	case *pb.BulkTransfersRequest, *pb.ResumeGroupRequest, *pb.EnableCompletionGroupRequest, *pb.RetryCompletionGroupRequest:
-		return e.addProceeding(ctx, work) // the response does not name all transfers
+	case *pb.BulkTransfersRequest:
+		starts := []pb.BulkTransfersRequest_Action{pb.BulkTransfersRequest_START, pb.BulkTransfersRequest_RESUME, pb.BulkTransfersRequest_RETRY}
+		changed := response.(*pb.BulkTransfersResponse)
+		if slices.Contains(starts, request.GetAction()) && changed.GetChanged() > 0 {
+			allNamed := int(changed.GetMatched()) == len(changed.GetIds())
+			return e.addProceeding(ctx, work, func(t *pb.Transfer) bool { return !allNamed || slices.Contains(changed.GetIds(), t.GetId()) })
+		}
+	case *pb.ResumeGroupRequest:
+		return e.addProceeding(ctx, work, func(t *pb.Transfer) bool { return t.GetGroup() == request.GetName() })
+	case *pb.EnableCompletionGroupRequest, *pb.RetryCompletionGroupRequest:
+		group := response.(*pb.CompletionGroup).GetId()
+		return e.addProceeding(ctx, work, func(t *pb.Transfer) bool { return t.GetCompletionGroup() == group })
 	}
 	return nil
 }
@@ -77,15 +88,15 @@ func addUnfinished(work *background.Work, state, places *pb.Transfer) {
 	}
 }
 
-// addProceeding adds all transfers that run, or that will run without a further request.
-func (e *Engine) addProceeding(ctx context.Context, work *background.Work) error {
+// addProceeding adds the selected transfers that run, or that will run without a further request.
+func (e *Engine) addProceeding(ctx context.Context, work *background.Work, selects func(*pb.Transfer) bool) error {
 	statuses := []pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
 	for t, err := range e.List(ctx, &pb.ListTransfersRequest{Statuses: statuses}) {
 		if err != nil {
 			return err
 		}
 		waits := t.GetRetryTime() != nil || t.GetWaitReason() != ""
-		if t.GetSync() == "" && (t.GetStatus() != pb.Transfer_PAUSED || waits) {
+		if selects(t) && t.GetSync() == "" && (t.GetStatus() != pb.Transfer_PAUSED || waits) {
 			work.AddTransfer(t.GetId(), t)
 		}
 	}

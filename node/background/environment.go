@@ -145,9 +145,6 @@ func (e Environment) restore(now Variables) Variables {
 // machineID is not the host name, because a laptop may get its name from the network.
 func machineID() string { return firstLine("/etc/machine-id") }
 
-// bootID is "" on systems other than Linux.
-func bootID() string { return firstLine("/proc/sys/kernel/random/boot_id") }
-
 func firstLine(path string) string {
 	text, _ := os.ReadFile(path) // the system may have no such file
 	line, _, _ := strings.Cut(string(text), "\n")

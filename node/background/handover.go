@@ -165,9 +165,9 @@ func (w *Work) AddTransfer(id string, t *pb.Transfer) {
 	w.addPlaces(t)
 }
 
-// AddSync adds the run of m. For partial, see [SyncRun].
-func (w *Work) AddSync(m *pb.Sync, partial bool) {
-	w.Syncs = append(w.Syncs, SyncRun{Name: m.GetName(), Run: m.GetRun(), Partial: partial})
+// AddSync adds the run of m.
+func (w *Work) AddSync(m *pb.Sync, kind RunKind) {
+	w.Syncs = append(w.Syncs, SyncRun{Name: m.GetName(), Run: m.GetRun(), RunKind: kind})
 	w.addPlaces(m.GetTemplate())
 }
 

@@ -163,9 +163,20 @@ func (t *Ticket) lacks(ctx context.Context, now Variables) string {
 	return ""
 }
 
-// CheckAWS asks the AWS settings of this process for the credentials of a ticket. It fails if only the user can
+// LostCredentials describes the credentials of a ticket that this process cannot get now, or returns "".
+func (t *Ticket) LostCredentials(ctx context.Context) string {
+	if lacks := t.lacks(ctx, OwnVariables()); lacks != "" {
+		return lacks
+	}
+	if err := t.checkAWS(ctx); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// checkAWS asks the AWS settings of this process for the credentials of a ticket. It fails if only the user can
 // provide them, for example by logging in again.
-func (t *Ticket) CheckAWS(ctx context.Context) error {
+func (t *Ticket) checkAWS(ctx context.Context) error {
 	if len(t.Needs.AWSProfiles) == 0 {
 		return nil
 	}

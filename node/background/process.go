@@ -36,9 +36,8 @@ type setup struct {
 type Launcher struct {
 	// Program is the path of a godwit program.
 	Program string
-	// Output, if not nil, gets what keepers print in place of the log. Such keepers belong to the calling
-	// process, which must wait for them.
-	Output *os.File
+	// Supervised reports that the calling process waits for its keepers, so they need not outlast its login.
+	Supervised bool
 	// Warn, if not nil, is called with a sentence for the user.
 	Warn func(string)
 }
@@ -88,14 +87,14 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 		return nil, err
 	}
 	words := []string{l.Program, "background", "--" + KeeperFlag, "--data-dir", f.DataDir}
-	output := l.Output
-	if output == nil {
+	if !l.Supervised {
 		words = slices.Concat(outlastLogout(ctx, v, l.Warn), words)
-		if output, err = f.openLog(); err != nil {
-			return nil, err
-		}
-		defer output.Close()
 	}
+	output, err := f.openLog()
+	if err != nil {
+		return nil, err
+	}
+	defer output.Close()
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Dir = "/" // any other folder could not be unmounted
 	cmd.Env = v.list()
@@ -127,7 +126,7 @@ func (f Folder) logSince(log *os.File) func() string {
 	const most = 1000
 	info, err := log.Stat()
 	return func() string {
-		if err != nil || log.Name() != f.LogPath() {
+		if err != nil {
 			return ""
 		}
 		text, _ := os.ReadFile(f.LogPath()) // the exit code is reported in any case

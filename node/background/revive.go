@@ -30,6 +30,22 @@ func (t *Ticket) Resumable(ctx context.Context, asked bool) bool {
 	return t.lacks(ctx, OwnVariables()) == ""
 }
 
+// Pause parks the idle tickets that name any of some transfers, or a sync, so that they are not revived.
+func (f Folder) Pause(transfers []string, sync string) (failed error) {
+	idle, _ := f.Idle() // a ticket that cannot be read is not revived either
+	transfers = slices.Sorted(slices.Values(transfers))
+	isPaused := func(id string) bool {
+		_, found := slices.BinarySearch(transfers, id)
+		return found
+	}
+	for _, t := range idle {
+		if t.Owner != Failed && (slices.ContainsFunc(t.Transfers, isPaused) || slices.Contains(t.syncNames(), sync)) {
+			failed = errors.Join(failed, f.move(t.Name, Paused))
+		}
+	}
+	return failed
+}
+
 // Revival is the result of [Folder.Revive].
 type Revival struct {
 	Tickets []*Ticket

@@ -33,6 +33,8 @@ type Ticket struct {
 	Environment Environment `json:"environment"`
 	Needs       Needs       `json:"needs"`
 
+	// Denied reports that some of the work has failed because its credentials were gone, and is to be repeated.
+	Denied bool `json:"denied,omitempty"`
 	// Problem says why the ticket is [Waiting] or [Failed], and Since when.
 	Problem string    `json:"problem,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
@@ -42,8 +44,15 @@ type Ticket struct {
 type SyncRun struct {
 	Name string `json:"name"`
 	Run  int32  `json:"run"`
+	RunKind
+}
+
+// RunKind says what a command has asked of a run.
+type RunKind struct {
 	// Partial reports that the run is for some files only, so that a whole run would do more than was asked.
 	Partial bool `json:"partial,omitempty"`
+	// Strict reports that a listed file that the source lacks is a failure, as for cp and mv.
+	Strict bool `json:"strict,omitempty"`
 }
 
 // Name identifies the file of a ticket.

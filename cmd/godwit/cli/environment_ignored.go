@@ -31,6 +31,12 @@ func (a *App) LookupFor(cmd *cobra.Command) func(string) (string, bool) {
 	for flag := range strings.FieldsSeq(withoutVariable[path]) {
 		ignored[EnvVariable(flag)] = true
 	}
+	// The command of --then gets these variables, and may run godwit. GODWIT_STATUS is then no selection of
+	// transfers, and GODWIT_THEN would make that command run again without end.
+	if _, isTask := a.Lookup("GODWIT_TASK_ID"); isTask {
+		ignored[EnvVariable("status")] = true
+		ignored[EnvVariable("then")] = true
+	}
 	return func(name string) (string, bool) {
 		if ignored[name] {
 			return "", false

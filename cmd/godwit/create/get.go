@@ -38,7 +38,7 @@ name, by the server. Several URLs go to one folder. REMOTE:PATH as DEST must be 
 folder.
 
 A download to the same destination also resumes with a renewed link, another token or another host.
-If the file is already complete, the command says so. Without --server this process does the work,
+If the file is already complete, the command says so. Without --server the work runs here,
 and commands that use the same data folder share one node.
 
 With -r the files in a folder are downloaded into DEST. A URL without a query may

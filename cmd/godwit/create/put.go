@@ -35,7 +35,7 @@ creates that folder below URL, and FOLDER/ uploads only its contents. With --for
 the fields make a multipart body. 'godwit cp' has wildcards and --include.
 
 If the upload is already complete, and neither SRC nor its copy has changed, the command says so. To
-read the server's response, use 'godwit transfer cat'. Without --server this process does the work;
+read the server's response, use 'godwit transfer cat'. Without --server the work runs on this machine;
 with --server, SRC is a path on the server's machine.
 
 The protocol auto sends OPTIONS and uses tus or ietf if the server offers them; otherwise it uses put,
@@ -50,7 +50,7 @@ A POST that the server may have processed is not sent again, even by the same co
   godwit put a.jpg b.jpg holiday s3://bucket/photos/
   godwit put big.iso https://tus.example.com/files/ --protocol tus
   godwit put --form title=Holiday --form 'file=@film.mp4;type=video/mp4' https://example.com/form
-  godwit put --server http://127.0.0.1:7480 --detach /srv/files/big.iso https://example.com/big.iso
+  godwit put --detach big.iso https://example.com/big.iso
   tar c folder | godwit put - https://example.com/folder.tar`,
 		Args: cli.Arguments(0, -1),
 	}

@@ -55,7 +55,7 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 	if err != nil {
 		return err
 	}
-	launcher := background.Launcher{Program: program, Output: os.Stderr}
+	launcher := background.Launcher{Program: program, Supervised: true}
 	var keepers []*background.Process
 	defer func() {
 		for _, k := range keepers {
@@ -89,8 +89,8 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 }
 
 // reportRest warns of the work that could not be resumed. It fails if that is not for want of credentials.
-func reportRest(ctx context.Context, a *cli.App, folder background.Folder) error {
-	idle, err := folder.Idle()
+func reportRest(ctx context.Context, a *cli.App, folder background.Folder) (err error) {
+	idle, _ := folder.Idle() // a ticket that cannot be read was reported, and a restart would not mend it
 	var reasons []string
 	for _, t := range idle {
 		switch lacks := t.Lacks(ctx); {

@@ -183,8 +183,8 @@ func (k *keeper) attend(ctx context.Context, name background.Name) {
 // finish keeps the work of a ticket going, and then does what its command has asked for at the end.
 func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 	if k.Revived() {
-		if err := t.CheckAWS(ctx); err != nil && ctx.Err() == nil && !k.session.HasEnded(ctx, t) {
-			return k.Park(t, background.Waiting, err.Error())
+		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil && !k.session.HasEnded(ctx, t) {
+			return k.Park(t, background.Waiting, lost)
 		}
 	}
 	r, err := k.followThroughOutages(ctx, t)
@@ -195,6 +195,13 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 		return k.Remove(t.Name)
 	case r.paused():
 		return k.Park(t, background.Paused, "")
+	}
+	// An agent may have ended with its login, or the login of a profile may have expired.
+	if transfers, syncs := r.failedWith(t, session.IsDenial); len(transfers)+len(syncs) > 0 {
+		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil {
+			t.Denied = true
+			return k.Park(t, background.Waiting, lost)
+		}
 	}
 	text := r.String()
 	failure, err := k.runThen(ctx, t, r)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/cmd/godwit/session"
 	"godwit/internal/retry"
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
@@ -52,20 +53,26 @@ func hasNetwork() bool {
 	})
 }
 
-// followThroughOutages is like [keeper.follow], but repeats the work that has failed for want of a network.
+// followThroughOutages is like [keeper.follow], but repeats the work that has failed for want of a network. If the
+// ticket has waited for credentials, it first repeats the work that was denied.
 func (k *keeper) followThroughOutages(ctx context.Context, t *background.Ticket) (*result, error) {
-	for began := time.Now(); ; {
+	denied := t.Denied
+	for began := time.Now(); ; denied = false {
 		r, err := k.follow(ctx, t)
 		if err != nil || r.paused() {
 			return r, err
 		}
-		transfers, syncs := cutOff(t, r, k.outages.since(began))
+		wasOffline := k.outages.since(began)
+		transfers, syncs := r.failedWith(t, func(e *pb.Error) bool {
+			code := errcode.Code(e.GetCode())
+			return code == errcode.Offline || (wasOffline && code == errcode.DNSTemporary) || (denied && session.IsDenial(e))
+		})
 		if len(transfers)+len(syncs) == 0 {
 			return r, nil
 		}
 		began = time.Now()
-		if err := retry.Sleep(ctx, retryDelay); err != nil { // with --retries 0, work fails at once
-			return nil, err
+		if !denied && retry.Sleep(ctx, retryDelay) != nil { // with --retries 0, work fails at once
+			return nil, context.Cause(ctx)
 		}
 		if !k.repeat(ctx, transfers, syncs) {
 			return r, context.Cause(ctx)
@@ -73,20 +80,15 @@ func (k *keeper) followThroughOutages(ctx context.Context, t *background.Ticket)
 	}
 }
 
-// cutOff returns the transfers and the syncs that have failed for want of a network.
-func cutOff(t *background.Ticket, r *result, wasOffline bool) (transfers, syncs []string) {
-	isOutage := func(e *pb.Error) bool {
-		return e.GetCode() == string(errcode.Offline) || (wasOffline && e.GetCode() == string(errcode.DNSTemporary))
-	}
+// failedWith returns the work of a ticket that has failed with an error of some kind, and can be repeated.
+func (r *result) failedWith(t *background.Ticket, isKind func(*pb.Error) bool) (transfers, syncs []string) {
 	for _, last := range r.transfers {
-		if last.GetStatus() == pb.Transfer_FAILED && isOutage(last.GetError()) {
+		if session.TransferFailed(last, isKind) {
 			transfers = append(transfers, last.GetId())
 		}
 	}
 	for i, m := range r.syncs {
-		lostFiles := slices.ContainsFunc(m.GetFailures(), func(f *pb.SyncFailure) bool { return isOutage(f.GetError()) })
-		failed := m.GetStatus() == pb.Sync_FAILED || m.GetStatus() == pb.Sync_INCOMPLETE
-		if failed && !t.Syncs[i].Partial && (isOutage(m.GetError()) || lostFiles) {
+		if !t.Syncs[i].Partial && session.SyncFailed(m, isKind) {
 			syncs = append(syncs, m.GetName())
 		}
 	}

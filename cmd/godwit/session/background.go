@@ -164,10 +164,10 @@ func (s *Session) Keep(id string, status pb.Transfer_Status, want *pb.Transfer) 
 	}
 }
 
-// KeepSync is like Keep for the run of m. The argument partial reports that the run is for some files only.
-func (s *Session) KeepSync(m *pb.Sync, partial bool) {
+// KeepSync is like Keep for the run of m.
+func (s *Session) KeepSync(m *pb.Sync, kind background.RunKind) {
 	if b := s.background; b != nil && b.work != nil {
-		b.work.AddSync(m, partial)
+		b.work.AddSync(m, kind)
 		b.unfinished = true
 	}
 }
@@ -175,7 +175,11 @@ func (s *Session) KeepSync(m *pb.Sync, partial bool) {
 // commit writes the ticket of a command with --detach. The argument failed is the error of the command so far.
 func (s *Session) commit(ctx context.Context, failed error) error {
 	b := s.background
-	if b == nil || b.work == nil || b.work.Empty() || (!b.unfinished && b.work.Then == "") {
+	if b == nil || b.work == nil || (!b.unfinished && b.work.Then == "") {
+		return nil
+	}
+	if b.work.Empty() {
+		b.app.Warn(ThenDoesNotRun)
 		return nil
 	}
 	err := context.Cause(ctx)
@@ -193,6 +197,9 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 	b.note("The work continues in the background. To see it: " + b.statusCommand())
 	if names := b.work.Needs.Variables; len(names) > 0 {
 		b.note("godwit does not store " + strings.Join(names, ", ") + ": after a reboot, the work waits for a command that has them.")
+	}
+	if _, overSSH := b.app.Lookup("SSH_CONNECTION"); overSSH && len(b.work.Needs.AgentKeys) > 0 {
+		b.note("A forwarded ssh agent ends with this login. If the work needs its keys after that, it waits for your next login.")
 	}
 	return nil
 }
@@ -234,6 +241,17 @@ func (s *Session) InBackground() Followed {
 	return f
 }
 
+// keepPaused records that a user has interrupted work. If that work has been in the background before, and its
+// keeper has died, the next login would otherwise resume it.
+func (s *Session) keepPaused(transfers []string, sync string) {
+	if s.background == nil {
+		return
+	}
+	if err := s.background.folder.Pause(transfers, sync); err != nil {
+		s.background.app.Warn("the work may resume in the background: " + err.Error())
+	}
+}
+
 // Revive resumes background work whose keeper has died since the command has started, and returns [Session.InBackground].
 func (s *Session) Revive(ctx context.Context) Followed {
 	if s.background != nil {
@@ -270,14 +288,36 @@ func (s *Session) HasEnded(ctx context.Context, t *background.Ticket) bool {
 		if !client.Terminal(found.GetStatus()) && client.CodeOf(err) != string(errcode.NotFound) {
 			return false
 		}
+		if t.Denied && TransferFailed(found, IsDenial) {
+			return false
+		}
 	}
 	for _, run := range t.Syncs {
 		m, err := s.Sync(ctx, run.Name)
 		if (err != nil || client.SyncActive(m)) && client.CodeOf(err) != string(errcode.SyncNotFound) {
 			return false
 		}
+		if t.Denied && SyncFailed(m, IsDenial) {
+			return false
+		}
 	}
 	return true
+}
+
+// IsDenial reports whether an error may mean that credentials are missing.
+func IsDenial(e *pb.Error) bool {
+	return slices.Contains([]errcode.Code{errcode.Login, errcode.StoreDenied, errcode.ListDenied}, errcode.Code(e.GetCode()))
+}
+
+// TransferFailed reports whether a transfer has failed with an error of some kind.
+func TransferFailed(t *pb.Transfer, isKind func(*pb.Error) bool) bool {
+	return t.GetStatus() == pb.Transfer_FAILED && isKind(t.GetError())
+}
+
+// SyncFailed reports whether a run, or any of its files, has failed with an error of some kind.
+func SyncFailed(m *pb.Sync, isKind func(*pb.Error) bool) bool {
+	lostFiles := slices.ContainsFunc(m.GetFailures(), func(f *pb.SyncFailure) bool { return isKind(f.GetError()) })
+	return (m.GetStatus() == pb.Sync_FAILED || m.GetStatus() == pb.Sync_INCOMPLETE) && (isKind(m.GetError()) || lostFiles)
 }
 
 // Guests returns how many other commands use the node in this process. If the process that ran the node has

@@ -9,6 +9,9 @@ import (
 	"godwit/cmd/godwit/cli"
 )
 
+// ThenDoesNotRun is the warning of a command with --then that has nothing to send to the background.
+const ThenDoesNotRun = "no work was started, so the command of --then does not run"
+
 // Detach has the flags that send the work of a command to the background.
 type Detach struct {
 	// On reports that the command does not wait for its work.

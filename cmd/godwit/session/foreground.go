@@ -95,6 +95,7 @@ func (s *Session) PauseAll(ids ...string) {
 		return
 	}
 	s.stopBy = time.Now().Add(stopTimeout)
+	s.keepPaused(ids, "")
 	kept := s.InBackground().Transfers
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return kept[id] })
 	if s.Hosting() && len(ids) > MaxCalls {
@@ -123,6 +124,7 @@ func (s *Session) PauseAll(ids ...string) {
 // PauseInterrupted stops the run of an interrupted command in the node of another process, unless it runs in the
 // background. A node in this process stops with the command, and no other node resumes what it leaves.
 func (s *Session) PauseInterrupted(ctx context.Context, name string) {
+	s.keepPaused(nil, name)
 	if !s.Embedded() || s.Hosting() || s.InBackground().Syncs[name] {
 		return
 	}

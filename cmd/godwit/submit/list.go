@@ -54,7 +54,11 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	if r.InOrder {
 		l.runInOrder(ctx, results.kept())
 	} else {
-		for _, round := range linksFirst(results.kept()) {
+		rounds := linksFirst(results.kept())
+		for i, round := range rounds {
+			if r.Detached() && s.Embedded() {
+				round = l.runBeforeLeaving(ctx, round, i == len(rounds)-1)
+			}
 			if ctx.Err() == nil {
 				l.run(ctx, round)
 			}
@@ -100,6 +104,23 @@ func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
 		l.run(ctx, all[i:i+1])
 	}
+}
+
+// runBeforeLeaving runs those transfers of a round that need the command although it has --detach, and returns the others.
+// Links must have moved before their targets do, and only the command verifies a file that it keeps.
+func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome, last bool) (rest []*outcome) {
+	var first []*outcome
+	for _, o := range round {
+		if !last || mustVerifyKept(l.session, o.want.Message()) {
+			first = append(first, o)
+		} else {
+			rest = append(rest, o)
+		}
+	}
+	l.wait = true
+	l.run(ctx, first)
+	l.wait = false
+	return rest
 }
 
 // revise calls change for each failed transfer. If change modifies the request, revise runs the

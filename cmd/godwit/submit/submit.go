@@ -108,6 +108,9 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		r.acknowledgeMoves(ctx, s, found.transfer)
 		return r.alreadyDone(found, want)
 	}
+	if r.Detached() && mustVerifyKept(s, want) {
+		return r.verifyBeforeLeaving(ctx, s, found, want)
+	}
 	if r.Detached() || r.NoStart {
 		return r.printID(found.transfer)
 	}
@@ -129,9 +132,27 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	return r.finish(found.transfer, last, time.Since(started))
 }
 
+// verifyBeforeLeaving checks the file that a detached download keeps. Such a download ends at once, and nothing in the
+// background would read the file.
+func (r *Runner) verifyBeforeLeaving(ctx context.Context, s *session.Session, found acquired, want *pb.Transfer) error {
+	d := progress.NewDisplay(r.App, r.Quiet, 1)
+	last, err := followOne(ctx, s, found, d)
+	d.Close()
+	if err == nil {
+		err = verifyKept(ctx, s, last, want)
+	}
+	if err != nil {
+		return err
+	}
+	return r.printID(last)
+}
+
 // StayIf makes a command without a server ignore --detach if it starts no work that could continue, as in a dry run.
 func (r *Runner) StayIf(startsNothing bool) {
 	if startsNothing && len(r.Target.Servers) == 0 {
+		if r.Target.Detach.HasThen() {
+			r.App.Warn(session.ThenDoesNotRun)
+		}
 		r.Target.Detach = session.Detach{}
 		r.Target.Role = session.Looks
 	}

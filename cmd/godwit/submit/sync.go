@@ -15,6 +15,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
+	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
@@ -184,7 +185,7 @@ type syncFollower struct {
 // finish waits for the end of the run of m, and prints the result.
 func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if f.Detached() {
-		f.session.KeepSync(m, f.listsFiles || f.onlyFailed)
+		f.session.KeepSync(m, background.RunKind{Partial: f.listsFiles || f.onlyFailed, Strict: f.once && f.App.Command.Name() != "get"})
 		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(m.GetName())) })
 	}
 	last, earlier, err := f.follow(ctx, m)

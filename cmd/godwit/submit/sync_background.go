@@ -5,14 +5,16 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/session"
+	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 )
 
 // KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile. It returns the
-// last run when that has ended, has been stopped by an error, or has been paused by a user.
-func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, name string, run int32) (*pb.Sync, error) {
-	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true}
-	m, err := CurrentRun(ctx, s, name, run)
+// last run when that has ended, has been stopped by an error, or has been paused by a user. A run for which
+// the command would have failed, because listed files are missing, is returned as incomplete.
+func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run background.SyncRun) (*pb.Sync, error) {
+	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, listsFiles: run.Partial, once: run.Strict}
+	m, err := CurrentRun(ctx, s, run.Name, run.Run)
 	for err == nil {
 		var last *pb.Sync
 		var earlier []*pb.Sync
@@ -21,8 +23,12 @@ func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, name stri
 		}
 		f.awaitAllEvents(ctx, append(earlier, last))
 		// A run that was resumed is followed by another, which lists the source again. The ticket has only the first.
-		m, err = s.Sync(ctx, name)
+		m, err = s.Sync(ctx, run.Name)
 		if err == nil && (client.SyncActive(last) || m.GetRun() <= last.GetRun()) {
+			if missing := f.reportMissing(ctx, last); missing != nil && last.GetStatus() == pb.Sync_COMPLETED {
+				last.Status = pb.Sync_INCOMPLETE
+				last.Reason = missing.Error()
+			}
 			return last, nil
 		}
 	}

@@ -23,6 +23,15 @@ func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) e
 	return verifySize(s, t, want)
 }
 
+// mustVerifyKept reports whether a download will keep a local file that [verifyKept] then has to check.
+func mustVerifyKept(s *session.Session, want *pb.Transfer) bool {
+	if want.GetIfExists() != pb.ExistsPolicy_SKIP || (want.GetChecksums() == nil && want.ExpectedSize == nil) {
+		return false
+	}
+	_, err := os.Stat(localFile(s, want))
+	return err == nil
+}
+
 // verifySize returns an error unless the result of a completed download has the declared size, if
 // there is one. The size of a kept destination is known only on this machine.
 func verifySize(s *session.Session, t, want *pb.Transfer) error {

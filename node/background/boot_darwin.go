@@ -1,0 +1,8 @@
+package background
+
+import "golang.org/x/sys/unix"
+
+func bootID() string {
+	id, _ := unix.Sysctl("kern.bootsessionuuid") // without it, stopped work waits for "godwit background"
+	return id
+}

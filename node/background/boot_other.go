@@ -1,0 +1,6 @@
+//go:build !darwin
+
+package background
+
+// bootID returns a text that changes with each boot, or "" if the system has none.
+func bootID() string { return firstLine("/proc/sys/kernel/random/boot_id") }
