@@ -40,7 +40,8 @@ func statusLists() []*pb.ListTransfersRequest {
 
 // statusRows returns a row for each sync, and for more transfers of each section than are shown.
 func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.StatusRow, error) {
-	var rows []*pb.StatusRow
+	inBackground := readBackgroundStatus(ctx, a, s)
+	rows := inBackground.failures
 	now := time.Now()
 	seen := map[string]bool{} // a transfer can be in two lists
 	for _, filter := range statusLists() {
@@ -51,13 +52,13 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.Stat
 		for _, t := range transfers {
 			if !seen[t.GetId()] {
 				seen[t.GetId()] = true
-				rows = append(rows, transferStatus(a, t, now))
+				rows = append(rows, inBackground.describe(transferStatus(a, t, now), session.Unattended(t)))
 			}
 		}
 	}
 	syncs, err := syncsWithFailures(ctx, s)
 	for _, m := range syncs {
-		rows = append(rows, syncStatus(a, m, now))
+		rows = append(rows, inBackground.describe(syncStatus(a, m, now), isInterrupted(m)))
 	}
 	return rows, err
 }
@@ -179,7 +180,7 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 	switch {
 	case m.GetStatus() == pb.Sync_IDLE:
 		return status + ", has not run yet"
-	case m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil:
+	case isInterrupted(m):
 		return status + " (interrupted), " + progress.SyncAmount(m.GetProgress())
 	case client.SyncActive(m):
 		return status + ", " + progress.SyncAmount(m.GetProgress())
@@ -194,6 +195,11 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 		text += fmt.Sprintf(" (%s: %s)", cli.ShownPath(failures[0].GetPath()), progress.ErrorText(failures[0].GetError()))
 	}
 	return text
+}
+
+// isInterrupted reports whether a run is paused only because its command has ended.
+func isInterrupted(m *pb.Sync) bool {
+	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
 // syncStep returns the subcommand that a sync needs, or "" if it needs no attention.
