@@ -36,6 +36,13 @@ func TestClashCheckSelectsAsTheRunDoes(t *testing.T) {
 			says:     "same destination now/x",
 		},
 		{
+			name:     "files that may reach the age during the move",
+			before:   "a/x=1 b/x=2",
+			commands: "mv -r a/ b/ d --min-age 30d --if-exists overwrite",
+			code:     2,
+			says:     "same destination x",
+		},
+		{
 			name:     "files below the size",
 			before:   "a/x=1 a/y=333 b/x=2",
 			commands: "cp -r a/ b/ d --min-size 2",

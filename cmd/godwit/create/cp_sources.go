@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
@@ -275,6 +277,12 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 // cannot be listed, which the run reports.
 func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m *pb.Sync) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
+		// The folders are copied one after another. A file that is too young now may be old enough by the turn of its
+		// folder, and would then replace that of another source.
+		if sf.ifExists == "overwrite" && m.GetFilter().GetMinAge() != nil {
+			m = proto.CloneOf(m)
+			m.Filter.MinAge = nil
+		}
 		rules, e := translate.ToSyncRules(m)
 		if e != nil {
 			yield("", e)

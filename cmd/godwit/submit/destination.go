@@ -163,7 +163,8 @@ func awaitsOtherSource(last, want *pb.Transfer) bool {
 	waits := last.GetStatus() == pb.Transfer_QUEUED || last.GetWaitReason() != ""
 	stopped := last.GetError() != nil || session.Unattended(last) || slices.Contains(last.GetPauseReasons(), pb.Transfer_APPLICATION)
 	sameURL := place.RedactURL(last.GetSource().GetUrl()) == place.RedactURL(want.GetSource().GetUrl())
-	return waits && !stopped && !sameURL && numberInSeries(last.GetId(), want.GetId()) == 0
+	sameSource := sameURL && !place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
+	return waits && !stopped && !sameSource && numberInSeries(last.GetId(), want.GetId()) == 0
 }
 
 // settle lets a running download come to rest if it is about to end, or if no command has asked it to run. A download
