@@ -93,6 +93,10 @@ func (s *Session) transferCandidates(ctx context.Context, arg string, statuses [
 			break
 		}
 	}
+	// A script that removes job1 means that id, also if only job10 is left. So does one that names an upload of a series.
+	if len(found) == 1 && !found[0].byName && strings.Trim(strings.TrimPrefix(found[0].id, arg), "-0123456789") == "" {
+		return nil, nil
+	}
 	return found, nil
 }
 
