@@ -91,8 +91,15 @@ func (a *aggregator) startMembers(ctx actor.Context, ids []string) {
 			known[m.ID] = m.Phase
 		}
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
-			if phase, ok := known[id]; err == nil && ok && phase != transfer.PhaseIdle {
+			phase, ok := known[id]
+			if err == nil && ok && phase != transfer.PhaseIdle {
 				return
+			}
+			// The node of a command does not know its ended transfers. A request for each would load all of them.
+			if !ok {
+				if rec, err := a.cfg.Records.Read(c, id); err == nil && transfer.Phase(rec.Body.GetPhase()).Terminal() {
+					return
+				}
 			}
 			_ = a.cfg.command(c, id, transfer.Start{}) // the next check of members shows the result
 		})

@@ -298,9 +298,10 @@ func TestStopDeletesExpired(t *testing.T) {
 				b.Fatalf("%s is gone too early", id)
 			}
 		}
-		if !ended.Has(record.TransferKey("unread")) || ended.Has(record.TransferKey("member")) {
-			b.Fatal("both are read at the start, or none")
+		if !ended.Has(record.TransferKey("unread")) {
+			b.Fatal("the record of an ended download would be read at the start")
 		}
+		ended.Update(record.TransferKey("member"), nil) // so that one expired record is read at the start
 		settle(30 * time.Minute)
 		stop(b.node())
 		for id, want := range map[string]bool{"a": false, "unread": false, "member": false, "replaced": false, "compared": true, "recent": true} {

@@ -44,9 +44,10 @@ var idEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
 
 // HasDerivedID reports whether the id comes from [DeriveID], so that a repeated request may take the next
 // id of its series.
-func (s *Spec) HasDerivedID() bool { return isDerived(namespace.Plain(s.ID)) }
+func (s *Spec) HasDerivedID() bool { return IsDerivedID(namespace.Plain(s.ID)) }
 
-func isDerived(id string) bool {
+// IsDerivedID reports whether a plain id comes from [DeriveID], or belongs to the series of such an id.
+func IsDerivedID(id string) bool {
 	id, _, _ = strings.Cut(id, "-")
 	digits, found := strings.CutPrefix(id, derivedPrefix)
 	sum, err := idEncoding.DecodeString(strings.ToUpper(digits))
@@ -57,7 +58,7 @@ func isDerived(id string) bool {
 // the id, if the user chose it, and the fields that determine the content. It contains secrets.
 func (s *Spec) Identity() string {
 	ns, id := namespace.Split(s.ID)
-	if isDerived(id) {
+	if IsDerivedID(id) {
 		id = ""
 	}
 	identity := []string{namespace.Prefix(ns) + id, s.Source.URL(), s.Method, string(s.Body), s.SHA256, s.Declared.String()}

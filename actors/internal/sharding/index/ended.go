@@ -87,6 +87,9 @@ func destinationHash(literal string) uint64 {
 // reads the records and asks again, until none is needed. Needed overwrites keys.
 func (e *Ended) Needed(keys []string, q *Query, end *Cursor) []string {
 	keys = slices.DeleteFunc(keys, func(key string) bool { return !e.mayMatch(key, q) })
+	if request.IsDerivedID(q.Search) { // each put searches for the series of its id, and would read all uploads
+		return slices.DeleteFunc(keys, func(key string) bool { return !strings.Contains(key, q.Search) })
+	}
 	if len(q.Labels) > 0 || len(q.Kinds) > 0 || q.Search != "" || q.Order == BySize {
 		return keys // only the records can tell
 	}
