@@ -23,7 +23,8 @@ func (f *transferLsFlags) printRecent(ctx context.Context, a *cli.App, s *sessio
 	if err != nil {
 		return err
 	}
-	if !f.newestFirst {
+	slices.SortFunc(ended, func(x, y *pb.Transfer) int { return x.GetCreateTime().AsTime().Compare(y.GetCreateTime().AsTime()) })
+	if f.newestFirst {
 		slices.Reverse(ended)
 	}
 	unfinished := f.listWhere(ctx, s, filter, false)
@@ -36,11 +37,12 @@ func (f *transferLsFlags) printRecent(ctx context.Context, a *cli.App, s *sessio
 	return nil
 }
 
-// latestEnded returns the latest ended transfers of a list, newest first, and the number of the others.
+// latestEnded returns the transfers of a list that have ended last, and the number of the others.
 func (f *transferLsFlags) latestEnded(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest) (latest []*pb.Transfer, omitted int, _ error) {
 	filter = proto.CloneOf(filter)
-	filter.NewestFirst = true
-	unfiltered := f.kind == "" && proto.Equal(filter, &pb.ListTransfersRequest{NewestFirst: true, PageSize: filter.GetPageSize()})
+	filter.NewestFirst = false
+	unfiltered := f.kind == "" && proto.Equal(filter, &pb.ListTransfersRequest{PageSize: filter.GetPageSize()})
+	filter.OrderBy = "finish_time desc" // a long download must not leave the list at the moment when it fails
 	for t, err := range f.listWhere(ctx, s, filter, true) {
 		switch {
 		case err != nil:
