@@ -52,7 +52,7 @@ func (f *fixture) put(folder string, files tree) {
 		name := filepath.Join(folder, path)
 		f.must(os.MkdirAll(filepath.Dir(name), 0o755))
 		f.must(os.WriteFile(name, []byte(text), 0o644))
-		f.must(os.Chtimes(name, time.Time{}, time.Unix(1e8, 0)))
+		f.must(os.Chtimes(name, time.Time{}, time.Unix(8e8, 0)))
 	}
 }
 
