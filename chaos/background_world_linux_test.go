@@ -59,7 +59,8 @@ func newQuickLaptop(t *testing.T) *laptop {
 		"PATH="+l.path("bin")+":"+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	t.Cleanup(func() {
 		l.crash()
-		if log, _ := os.ReadFile(filepath.Join(l.data, "background/log")); t.Failed() {
+		if t.Failed() {
+			log, _ := os.ReadFile(filepath.Join(l.data, "background/log"))
 			t.Logf("the log of the background work:\n%s", log)
 		}
 	})
@@ -118,7 +119,9 @@ func (l *laptop) runOnTerminal(script string) {
 	l.check(err)
 	shell := exec.CommandContext(l.t.Context(), "/bin/sh", "-ec", "cd; "+script+"; echo PROMPT; read -r line")
 	shell.Env = l.env
-	shell.Stdin, shell.Stdout, shell.Stderr = terminal, terminal, terminal
+	shell.Stdin = terminal
+	shell.Stdout = terminal
+	shell.Stderr = terminal
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	l.check(errors.Join(shell.Start(), terminal.Close()))
 	var shown bytes.Buffer

@@ -114,7 +114,8 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 	p := &Process{cmd: cmd, exited: make(chan struct{})}
 	panics.Go(ctx, func() {
 		defer close(p.exited)
-		if err := cmd.Wait(); cmd.ProcessState.ExitCode() > 0 {
+		err := cmd.Wait()
+		if cmd.ProcessState.ExitCode() > 0 {
 			p.failure = fmt.Errorf("the background process has failed (%w)%s", err, printed())
 		}
 	})

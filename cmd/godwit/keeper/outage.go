@@ -27,8 +27,8 @@ type outages struct{ last atomic.Pointer[time.Time] }
 // watch returns when ctx ends.
 func (o *outages) watch(ctx context.Context) {
 	for {
-		if now := time.Now(); !hasNetwork() {
-			o.last.Store(&now)
+		if !hasNetwork() {
+			o.last.Store(new(time.Now()))
 		}
 		if retry.Sleep(ctx, networkPoll) != nil {
 			return

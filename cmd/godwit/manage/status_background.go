@@ -44,7 +44,8 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 		a.Warn("some background work is not shown: " + err.Error())
 	}
 	for _, t := range idle {
-		switch all := workOf(t); {
+		all := workOf(t)
+		switch {
 		case t.Owner == background.Paused, t.Expired():
 		case t.Owner == background.Failed:
 			b.failures = append(b.failures, &pb.StatusRow{
