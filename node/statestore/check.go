@@ -172,7 +172,7 @@ func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, ve
 	case err != nil:
 		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
 	}
-	c.addFinding(SeverityWarning, record.ClusterKey, "no record needs format %d any more; versions that know format %d may now join",
+	c.addFinding(SeverityWarning, record.ClusterKey, "no record needs format %d any more; versions that know format %d can open the state",
 		before, max(c.format, record.OldestFormat))
 	return nil
 }

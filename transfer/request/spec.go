@@ -195,11 +195,6 @@ func (s *Spec) DefaultPlaces() []place.Place {
 	return others.Places()
 }
 
-// HasAccount reports whether an end has a remote or its own S3 settings.
-func (s *Spec) HasAccount() bool {
-	return !s.Source.Account.IsZero() || !s.Destination.Account.IsZero()
-}
-
 // HasHostLimits reports whether the user has limited the requests to an end.
 func (s *Spec) HasHostLimits() bool {
 	return s.Source.HostLimits != place.HostLimits{} || s.Destination.HostLimits != place.HostLimits{}

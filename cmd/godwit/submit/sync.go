@@ -52,9 +52,6 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	if other := m.GetPredecessor(); other != "" && !r.Quiet.Quiet && r.App.Format == cli.Table {
 		fmt.Fprintf(r.App.Stderr, "This sync replaces %s, which had another source, and takes over its files at the destination.\n", cli.Printable(other))
 	}
-	if m.GetProgress().GetFilesTotal() > 0 && !m.GetDryRun() {
-		r.App.Warn("the server has an earlier version and resumes an unfinished run: changes since its listing are copied by the next run")
-	}
 	return f.finish(ctx, m)
 }
 
