@@ -166,6 +166,24 @@ func TestRepeatedCommandAttaches(t *testing.T) {
 	l.has("a")
 }
 
+func TestLaterCommandIsNotUndone(t *testing.T) {
+	l := newLaptop(t)
+	l.write("v2/source", "served/other")
+	l.writeText("source", strings.Repeat("old", 1<<20))
+	l.run("godwit cp source copies/ --limit-rate 10K --detach")
+	l.until("the copy has opened its source", func() bool { return l.transfer("copies/source").GetResponse() != nil })
+	l.run("mv v2/source source; godwit cp source copies/ --limit-rate 10K")
+	l.has("copies/source")
+
+	server := sftptest.New(t, l.path("served"), nil)
+	l.writeText(".ssh/known_hosts", server.KnownHost())
+	to := fmt.Sprintf(" sftp://%s%s --user %s:%s", server.Addr, l.path("served/name"), sftptest.User, sftptest.Password)
+	l.writeText("slow", strings.Repeat("old", 1<<20))
+	l.run("godwit put --detach --limit-rate 10K --if-exists overwrite slow" + to)
+	l.says(l.exits(5, "godwit mv source"+to), "dest.busy")
+	l.has("source")
+}
+
 func TestThen(t *testing.T) {
 	l := newLaptop(t)
 	l.write("tree/a")

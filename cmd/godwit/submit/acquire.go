@@ -133,6 +133,7 @@ type acquirer struct {
 	// lastUploads holds the number of the newest upload of each series, or is nil if the server
 	// must be queried for each series.
 	lastUploads map[string]int
+	rivals      *rivals
 }
 
 // acquire creates the transfer, or finds the transfer that the same command created before, and
@@ -161,6 +162,9 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			err = addDigest(ctx, q.session, found.transfer, want)
 		}
 		return found, err
+	}
+	if err := q.rivals.check(ctx, q.session, want); err != nil {
+		return acquired{}, err
 	}
 	want = proto.CloneOf(want)
 	base := want.GetId()

@@ -114,6 +114,8 @@ func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (ac
 		if found, err := q.findResult(ctx, last, want); err != nil || found.done {
 			return found, err
 		}
+	case q.readsReplacedFile(ctx, last, want):
+		return acquired{}, q.cancelOutdated(ctx, last)
 	}
 	return q.continueLast(ctx, last, want)
 }

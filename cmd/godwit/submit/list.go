@@ -43,6 +43,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 			onlyNewer:    r.OnlyNewer,
 			asksServers:  r.AsksServers,
 			continueFile: r.ContinueFile,
+			rivals:       &rivals{},
 		},
 		wait:      !r.Detached() && !r.NoStart,
 		piped:     r.PipedList,
@@ -245,7 +246,7 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 		switch t := result.GetTransfer(); {
 		case t.GetStatus() == pb.Transfer_COMPLETED:
 			completed[asked[i]] = t
-		case t == nil, client.Terminal(t.GetStatus()):
+		case t == nil, client.Terminal(t.GetStatus()), readsLocalFile(t):
 		case session.Unattended(t), liveStep(t, l.acquirer.start) == stepFollow:
 			l.begin(asked[i], t)
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -73,7 +75,24 @@ func (q *acquirer) isOutdated(ctx context.Context, t, want *pb.Transfer) (bool, 
 	return found.GetSourceChanged(), err
 }
 
-// cancelOutdated cancels an upload of another version of the source, so that a new one can take its place.
+// readsLocalFile reports whether a copy has its local source open.
+func readsLocalFile(t *pb.Transfer) bool {
+	return t.GetStatus() == pb.Transfer_RUNNING && t.GetResponse() != nil && place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
+}
+
+// readsReplacedFile reports whether the running copy t of the same command has opened another version of its source.
+// A file that was replaced stays readable, so a command that joined that copy would succeed with the old content.
+func (q *acquirer) readsReplacedFile(ctx context.Context, t, want *pb.Transfer) bool {
+	if !readsLocalFile(t) || numberInSeries(t.GetId(), want.GetId()) == 0 {
+		return false
+	}
+	now, _ := q.session.InspectSource(ctx, want, &pb.InspectSourceRequest{}) // a source that is gone has no new version
+	return now.GetEtag() != "" && slices.ContainsFunc(t.GetResponse().GetHeaders(), func(h *pb.Header) bool {
+		return strings.EqualFold(h.GetName(), "ETag") && h.GetValue() != now.GetEtag()
+	})
+}
+
+// cancelOutdated cancels a transfer of another version of the source, so that a new one can take its place.
 // It refuses to interrupt an upload that may still have a result that its user wants.
 func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 	mayFinish := t.GetStatus() == pb.Transfer_RUNNING && (t.GetRemoveSource() || t.GetIgnoreSize())
