@@ -213,7 +213,8 @@ func TestThen(t *testing.T) {
 		t.Errorf("the command got the event %s (%v), want one with a completed transfer", text, err)
 	}
 
-	l.run("godwit get --detach --then 'exit 3' $URL/c")
+	l.run("mkfifo proceed; godwit get --detach --then 'read -r line <proceed; exit 3' $URL/c")
+	l.says(l.run("exec 3>proceed; godwit status"), "Running", "the command of --then runs")
 	l.awaitQuiet()
 	l.says(l.run("godwit status"), "Needs attention", "--then has exited with code 3")
 }
@@ -272,6 +273,7 @@ func TestDetachRefusals(t *testing.T) {
 		l.says(l.exits(2, "godwit get $URL/a "+flags), want)
 	}
 	l.wantKeepers(0)
+	l.says(l.exits(4, "godwit cp -r --detach absent/ copy/"), "does not exist")
 	if n := l.file("a").requests.Load(); n != 0 {
 		t.Errorf("the refused commands have sent %d requests", n)
 	}

@@ -30,6 +30,12 @@ type ThenError struct{ Reason string }
 
 func (e *ThenError) Error() string { return "the command of --then " + e.Reason }
 
+// BeganThen reports whether the shell command of a ticket has been started.
+func (f Folder) BeganThen(t *Ticket) bool {
+	_, err := os.Stat(f.thenPath(t.Name))
+	return err == nil
+}
+
 // RunThen runs the shell command of a ticket with an event on its standard input, unless it has run before. If ctx
 // ends first, the command continues.
 //

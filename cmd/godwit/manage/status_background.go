@@ -17,8 +17,8 @@ type backgroundStatus struct {
 	followed session.Followed
 	// stalls has the unfinished work that no process follows.
 	stalls map[work]stall
-	// failures has a row for each command of --then that has failed.
-	failures []*pb.StatusRow
+	// commands has a row for each command of --then that runs or has failed.
+	commands []*pb.StatusRow
 }
 
 // work identifies a transfer or a sync.
@@ -44,28 +44,34 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 		a.Warn("some background work is not shown: " + err.Error())
 	}
 	for _, t := range idle {
-		all := workOf(t)
 		switch {
 		case t.Owner == background.Paused, t.Expired():
 		case t.Owner == background.Failed:
-			b.failures = append(b.failures, &pb.StatusRow{
-				Section:     pb.StatusRow_NEEDS_ATTENTION,
-				Kind:        all[0].kind,
-				Id:          all[0].id,
-				Destination: cli.Printable(t.Then),
-				Description: t.Problem,
-				NextStep:    cli.QuoteAll([]string{"tail", folder.LogPath()}),
-				Time:        timestamppb.New(t.Since),
-			})
+			row := thenRow(t, pb.StatusRow_NEEDS_ATTENTION, t.Problem)
+			row.NextStep = cli.QuoteAll([]string{"tail", folder.LogPath()})
+			row.Time = timestamppb.New(t.Since)
+			b.commands = append(b.commands, row)
 		default:
 			why := stallOf(ctx, t)
 			why.denied = t.Denied
-			for _, w := range all {
+			for _, w := range workOf(t) {
 				b.stalls[w] = why
 			}
 		}
 	}
+	followed, _ := folder.Followed() // no keeper follows a ticket that cannot be read
+	for _, t := range followed {
+		if folder.BeganThen(t) {
+			b.commands = append(b.commands, thenRow(t, pb.StatusRow_RUNNING, "the command of --then runs"))
+		}
+	}
 	return b
+}
+
+// thenRow returns the row for the shell command of a ticket, under the ID of its first work.
+func thenRow(t *background.Ticket, section pb.StatusRow_Section, description string) *pb.StatusRow {
+	first := workOf(t)[0]
+	return &pb.StatusRow{Section: section, Kind: first.kind, Id: first.id, Destination: cli.Printable(t.Then), Description: description}
 }
 
 func workOf(t *background.Ticket) (all []work) {

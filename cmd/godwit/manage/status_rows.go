@@ -41,7 +41,7 @@ func statusLists() []*pb.ListTransfersRequest {
 // statusRows returns a row for each sync, and for more transfers of each section than are shown.
 func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.StatusRow, error) {
 	inBackground := readBackgroundStatus(ctx, a, s)
-	rows := inBackground.failures
+	rows := inBackground.commands
 	now := time.Now()
 	seen := map[string]bool{} // a transfer can be in two lists
 	for _, filter := range statusLists() {
@@ -135,6 +135,8 @@ func transferStep(t *pb.Transfer) string {
 		return "explain"
 	case failed && t.GetError().GetCode() == string(errcode.MaybeDuplicate):
 		return "explain" // a retry could make the server execute the request twice
+	case failed && t.GetError().GetCode() == string(errcode.DestExists):
+		return "explain" // a retry would meet the same file
 	case failed:
 		return "retry"
 	case t.GetStatus() == pb.Transfer_IDLE && !t.GetUpload().GetStream():

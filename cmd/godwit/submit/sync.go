@@ -30,6 +30,9 @@ const (
 // RunSync creates a sync or replaces its settings, requests a run, follows that run unless the
 // command is detached, and prints the result. The error gives the exit code of the run.
 func RunSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
+	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
+		return err
+	}
 	return runSync(ctx, r, s, want, false)
 }
 
@@ -69,6 +72,9 @@ func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) 
 // RunSyncOnce is like [RunSync], but then removes the sync unless there is something to resume or to report.
 // The sync of a detached command has its result, so it stays until the command is repeated.
 func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
+	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
+		return err
+	}
 	switch {
 	case want.GetDryRun():
 	case r.Detached():

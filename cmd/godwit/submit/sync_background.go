@@ -2,12 +2,33 @@ package submit
 
 import (
 	"context"
+	"errors"
+	"os"
 
 	"godwit/client"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
+
+// checkSourceBeforeLeaving refuses a detached sync whose local source does not exist, because its user would learn of
+// the mistake only hours later. An unfinished move may have renamed its source, and is resumed.
+func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Session, want *pb.Sync) error {
+	path, isFile := place.FilePath(want.GetTemplate().GetSource().GetUrl())
+	if !r.Detached() || !s.Embedded() || !isFile {
+		return nil
+	}
+	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if earlier, _ := s.Sync(ctx, want.GetName()); client.SyncActive(earlier) {
+		return nil
+	}
+	return &cli.Error{Code: string(errcode.SourceMissing), Message: cli.ShownPath(path) + " does not exist"}
+}
 
 // KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile. It returns the
 // last run when that has ended, has been stopped by an error, or has been paused by a user. A run for which
