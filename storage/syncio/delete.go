@@ -186,6 +186,15 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 				return err
 			}
 		}
+		if e.Destination.Kind == content.Regular && x.Local == nil { // a server may have taken minutes to copy the file
+			switch same, err := d.isStill(ctx, e.Path, now); {
+			case err != nil:
+				return err
+			case !same:
+				e.SpareChanged()
+				return nil
+			}
+		}
 	}
 	if x.Local != nil {
 		item.AwaitDisk(ctx)
@@ -248,7 +257,22 @@ func (d *deleter) unchanged(ctx context.Context, e *syncs.Entry, now *content.Ve
 		return same, nil
 	}
 	crc, err := d.VerifyContent(ctx, e.Path)
-	return crc == e.Synced.CRC64, err
+	if err != nil || crc != e.Synced.CRC64 {
+		return false, err
+	}
+	return d.isStill(ctx, e.Path, now)
+}
+
+// isStill looks at a file again after a step that has taken time, such as a read or a backup. A disk, and some servers,
+// remove whichever file has the name, and so would remove one that was stored meanwhile. A file that is gone is no other.
+func (d *deleter) isStill(ctx context.Context, path string, before *content.Version) (bool, error) {
+	now, err := d.destination.Stat(ctx, path)
+	if err != nil || now == nil {
+		return err == nil, err
+	}
+	expected := *before
+	expected.Changed = now.Changed
+	return filetree.Matches(&expected, now), nil
 }
 
 // openFolders gives the owner full access to the existing folders above a path, if they have
