@@ -235,6 +235,7 @@ func TestEmptyValueWhereFilesAreRemoved(t *testing.T) {
 		refused(before, "--server is empty", "rm -r --yes a --server=", "mv a/x y --server=", "sync a b --delete-excluded --server=",
 			"sync create n a b --remove-source; sync run n --server="),
 		refused(before, "--webhook is empty", "sync a b --remove-source --webhook=", "mv a/x y --webhook="),
+		refused(before, "--exec is empty", "sync create n a b --remove-source --exec="),
 		refused(before, "--max-delete is empty", "sync a b --delete --max-delete=", "sync create n a b --delete; sync set n --max-delete="),
 		[]situation{{name: "a copy", before: before, commands: "sync create n a b --webhook= --server=; sync run n --server=", after: "a/x=1 b/x=1"}},
 	))

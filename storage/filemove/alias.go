@@ -174,7 +174,7 @@ func CheckAdoptable(src, found File) error {
 		return nil
 	}
 	return errcode.Errorf(errcode.DestExists, "%s was already on a FUSE mount, whose cache may show the source itself, "+
-		"so the source was kept; if the mount shows another place, pass --if-exists overwrite to copy the file again", found.shown())
+		"so the source was kept; if the mount shows another place, pass --if-exists overwrite to copy it again, which also replaces files that differ", found.shown())
 }
 
 func errSameFile() error {

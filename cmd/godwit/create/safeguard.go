@@ -44,6 +44,8 @@ func (g *safeguard) checkNotEmpty(destroys bool) error {
 		return submit.ErrEmptyServer
 	case g.flagSet.Changed("webhook") && g.webhook == "":
 		return cli.Usagef("--webhook is empty, so files would be removed without an event")
+	case g.flagSet.Changed("exec") && g.sync.GetExec() == "":
+		return cli.Usagef("--exec is empty, so files would be removed without an event")
 	case g.flagSet.Changed("max-delete") && g.sync.GetMaxDelete() == "":
 		return cli.Usagef("--max-delete is empty; give a number of files, a percentage, or off")
 	}

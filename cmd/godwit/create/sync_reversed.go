@@ -35,17 +35,23 @@ func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, w
 	return c.App.Confirm(ctx, question, "nothing was copied")
 }
 
-// reverseOf returns the name of a sync that has the ends of want in the other order, or "".
+// reverseOf returns the name of a sync that has the ends of want in the other order, or "". The direction that was known
+// first reverses nothing. Otherwise one restore would make each later backup ask.
 func reverseOf(ctx context.Context, s *session.Session, want *pb.Sync) string {
 	from := folderOf(want.GetTemplate().GetSource())
 	to := folderOf(want.GetTemplate().GetDestination())
+	var first *pb.Sync
 	for m := range s.Syncs(ctx) { // the sync itself reports a server that fails
-		t := m.GetTemplate()
-		if folderOf(t.GetSource()) == to && folderOf(t.GetDestination()) == from && !m.GetOnlyDryRuns() {
-			return m.GetName()
+		ends := [2]string{folderOf(m.GetTemplate().GetSource()), folderOf(m.GetTemplate().GetDestination())}
+		between := ends == [2]string{from, to} || ends == [2]string{to, from}
+		if between && !m.GetOnlyDryRuns() && (first == nil || m.GetCreateTime().AsTime().Before(first.GetCreateTime().AsTime())) {
+			first = m
 		}
 	}
-	return ""
+	if first == nil || folderOf(first.GetTemplate().GetSource()) == from {
+		return ""
+	}
+	return first.GetName()
 }
 
 // folderOf returns the URL of a folder without its login and its final slash.
