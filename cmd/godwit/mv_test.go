@@ -93,7 +93,7 @@ func TestMovesOfOtherTools(t *testing.T) {
 			name:     "into its own subfolder",
 			before:   "s3://one/x=1",
 			commands: "mv -r s3://one/ s3://one/s/",
-			code:     2,
+			after:    "s3://one/s/x=1",
 		},
 		// rclone, fs/operations
 		{

@@ -30,14 +30,14 @@ func noSecret(string) string { return "" }
 
 func TestSyncErrorsNameTheirField(t *testing.T) {
 	for fields, want := range map[string]string{
-		`"run": 1`:                                       "sync.run",
-		`"delete": "OWN", "maxDelete": "NaN%"`:           "sync.maxDelete",
-		`"backupDir": "file:///b/old"`:                   "sync.backupDir",
-		`"exec": "unknown"`:                              "sync.exec",
-		`"checksums": {"a": "12"}`:                       "sync.checksums",
-		`"template": {"limitRate": 1}`:                   "sync.template.limitRate",
-		`"template": {"ifExists": "FAIL"}`:               "sync.template",
-		`"template": {"source": {"url": "file:///b/c"}}`: "sync.template.destination.url",
+		`"run": 1`:                                     "sync.run",
+		`"delete": "OWN", "maxDelete": "NaN%"`:         "sync.maxDelete",
+		`"backupDir": "file:///a/old"`:                 "sync.backupDir",
+		`"exec": "unknown"`:                            "sync.exec",
+		`"checksums": {"a": "12"}`:                     "sync.checksums",
+		`"template": {"limitRate": 1}`:                 "sync.template.limitRate",
+		`"template": {"ifExists": "FAIL"}`:             "sync.template",
+		`"template": {"source": {"url": "file:///b"}}`: "sync.template.destination.url",
 	} {
 		if _, _, e := (Names{}).ToSyncSpec(syncWith(t, fields), &backend.Resolver{}, noSecret); e == nil || e.Field != want {
 			t.Errorf("%s: %+v, want an error in %s", fields, e, want)

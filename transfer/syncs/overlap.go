@@ -2,6 +2,7 @@ package syncs
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -59,7 +60,8 @@ func (s *Spec) NestedDestination() string {
 	if folder == "" || s.Delete != "" || !s.Template.OnOneServer() {
 		return ""
 	}
-	if selection := s.Filter.Compile(); s.IfExists == request.IfExistsOverwrite && !selection.SkipsFolder(folder) {
+	mustExclude := s.IfExists == request.IfExistsOverwrite || s.listsPathIn(folder)
+	if selection := s.Filter.Compile(); mustExclude && !selection.SkipsFolder(folder) {
 		return ""
 	}
 	return folder
@@ -70,7 +72,17 @@ func (s *Spec) NestedSource() string {
 	if s.Delete != "" || s.Links == LinksFollow || !s.Template.OnOneServer() {
 		return ""
 	}
-	return pathWithin(s.Template.Destination.Place, s.Template.Source.Place)
+	folder := pathWithin(s.Template.Destination.Place, s.Template.Source.Place)
+	if s.listsPathIn(folder) {
+		return ""
+	}
+	return folder
+}
+
+// listsPathIn reports whether the user has named a path in a folder that a run would leave out. That is a mistake, which
+// the run would report only late, or not at all.
+func (s *Spec) listsPathIn(folder string) bool {
+	return slices.ContainsFunc(s.Filter.Files, func(path string) bool { return MayEnter(path, folder) })
 }
 
 // NestedBackups returns the path of the backup folder within the destination, or "".

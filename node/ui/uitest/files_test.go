@@ -297,7 +297,7 @@ func TestMoveASelectionUpAndDown(t *testing.T) {
 	for query, advice := range map[string]string{
 		s.between(name+"/a", name) + "&item=a/":       "select items that are not named like",
 		s.between(name+"/self", name) + "&item=other": "is a symbolic link",
-		s.between(name, name+"/a"):                    "select items that do not contain it",
+		s.between(name, name+"/a") + "&item=a/":       "select items that do not contain it",
 	} {
 		p.goTo("#/files/move" + query)
 		p.until(`!document.querySelector('.preview [role=alert]')`)
