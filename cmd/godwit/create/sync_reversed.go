@@ -41,7 +41,10 @@ func reverseOf(ctx context.Context, s *session.Session, want *pb.Sync) string {
 	from := folderOf(want.GetTemplate().GetSource())
 	to := folderOf(want.GetTemplate().GetDestination())
 	var first *pb.Sync
-	for m := range s.Syncs(ctx) { // the sync itself reports a server that fails
+	for m, err := range s.Syncs(ctx) {
+		if err != nil {
+			return "" // the sync itself reports a server that fails
+		}
 		ends := [2]string{folderOf(m.GetTemplate().GetSource()), folderOf(m.GetTemplate().GetDestination())}
 		between := ends == [2]string{from, to} || ends == [2]string{to, from}
 		if between && !m.GetOnlyDryRuns() && (first == nil || m.GetCreateTime().AsTime().Before(first.GetCreateTime().AsTime())) {
@@ -72,7 +75,10 @@ func previewUpdate(ctx context.Context, s *session.Session, want *pb.Sync) (coun
 	if err != nil {
 		return nil
 	}
-	for state := range s.WatchSync(ctx, m.GetName(), m.GetRun()) {
+	for state, err := range s.WatchSync(ctx, m.GetName(), m.GetRun()) {
+		if err != nil {
+			break
+		}
 		counts = state.GetCounts()
 	}
 	return counts
