@@ -22,6 +22,10 @@ var withoutVariable = map[string]string{
 	"sync create": "connections digest s3-header sort-first total-rate",
 	"sync ls":     "status",
 	"sync run":    "files-from",
+
+	"transfer start":  "detach then",
+	"transfer resume": "detach then",
+	"transfer retry":  "detach then",
 }
 
 // LookupFor returns a function like [App.Lookup] for the variables that apply to a command.

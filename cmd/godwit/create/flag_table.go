@@ -792,7 +792,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:   "total-rate",
 				value:  &inv.totalRate,
 				in:     fileCmds | syncCmds,
-				common: fileCmds,
+				common: fileCmds &^ putCmd,
 				usage:  "maximum bytes per second for all files together, or a schedule",
 			},
 			{

@@ -22,7 +22,7 @@ type Detach struct {
 // Add adds the flags.
 func (d *Detach) Add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.BoolVar(&d.On, "detach", false, "exit at once, and let the work continue in the background; see 'godwit status'")
+	fs.BoolVar(&d.On, "detach", false, "exit at once, and let the work continue in the background")
 	fs.StringVar(&d.then, "then", "", "with --detach, run this shell `command` when the work has ended; $GODWIT_STATUS has the outcome")
 }
 

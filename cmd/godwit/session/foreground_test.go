@@ -13,17 +13,23 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
+var unattended = &pb.Transfer{Id: "a", Status: pb.Transfer_PAUSED, PauseReasons: []pb.Transfer_PauseReason{pb.Transfer_SYSTEM_POLICY}}
+
 // lateServer reports a transfer as paused although the transfer has already ended.
 type lateServer struct {
 	godwitv1connect.UnimplementedTransferServiceHandler
 }
 
 func (lateServer) WatchTransfers(_ context.Context, _ *connect.Request[pb.WatchTransfersRequest], s *connect.ServerStream[pb.WatchTransfersResponse]) error {
-	paused := &pb.Transfer{Id: "a", Status: pb.Transfer_PAUSED, PauseReasons: []pb.Transfer_PauseReason{pb.Transfer_SYSTEM_POLICY}}
 	return errors.Join(
-		s.Send(&pb.WatchTransfersResponse{Transfer: paused}),
+		s.Send(&pb.WatchTransfersResponse{Transfer: unattended}),
 		s.Send(&pb.WatchTransfersResponse{Transfer: &pb.Transfer{Id: "a", Status: pb.Transfer_COMPLETED}}),
 	)
+}
+
+// GetTransfer is answered a moment before the end of the transfer.
+func (lateServer) GetTransfer(context.Context, *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
+	return connect.NewResponse(unattended), nil
 }
 
 func (lateServer) ResumeTransfer(context.Context, *connect.Request[pb.ResumeTransferRequest]) (*connect.Response[pb.Transfer], error) {
