@@ -39,6 +39,7 @@ import (
 	"godwit/storage/backend/hf"
 	"godwit/storage/backend/s3"
 	"godwit/storage/disk"
+	"godwit/storage/recordlog"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
@@ -359,6 +360,9 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	err = errors.Join(err, n.audit.Close())
 	n.traces.Close()
+	if log, ok := n.records.(*recordlog.Log); ok && n.role.ofCommand() && err == nil {
+		_ = log.Tidy() // the log stays as it is, for example on a full disk
+	}
 	if closer, ok := n.records.(io.Closer); ok {
 		err = errors.Join(err, closer.Close())
 	}

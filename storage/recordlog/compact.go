@@ -54,6 +54,19 @@ func (l *Log) compactIfDue() {
 	})
 }
 
+// Tidy is like [Log.Compact] if obsolete entries are more than a fifth of the log. A command calls it before it exits,
+// because each later command reads the whole log, and ends too soon for a compaction in the background.
+func (l *Log) Tidy() error {
+	l.background.Wait()
+	l.mu.RLock()
+	due := l.view.garbage() > max(l.minGarbage, l.view.live/4)
+	l.mu.RUnlock()
+	if !due {
+		return nil
+	}
+	return l.Compact()
+}
+
 // Compact removes the obsolete entries from the file now. It does nothing if entries of unknown keys are
 // missing from the log.
 func (l *Log) Compact() error {

@@ -2,8 +2,10 @@ package recordlog
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -373,4 +375,23 @@ func TestClosedLogChangesNothing(t *testing.T) {
 	}
 	create(t, other, "key", "body")
 	wantBody(t, other, "key", "body")
+}
+
+func TestTidyCompactsOnlyMuchGarbage(t *testing.T) {
+	l := openLog(t, t.TempDir())
+	body := strings.Repeat("x", 1<<20)
+	for i := range 12 {
+		create(t, l, fmt.Sprint("live", i), body)
+	}
+	version := create(t, l, "churn", body)
+	for replaced, wantGarbage := range []bool{true, true, true, false} {
+		var err error
+		if version, err = l.CompareAndSwap(t.Context(), "churn", []byte(body), version); err != nil {
+			t.Fatal(err)
+		}
+		if err := l.Tidy(); err != nil || (l.view.garbage() > 1<<19) != wantGarbage {
+			t.Errorf("after %d of 13 MiB were replaced, Tidy has left %d obsolete bytes (%v), want that it leaves them: %t",
+				replaced+1, l.view.garbage(), err, wantGarbage)
+		}
+	}
 }
