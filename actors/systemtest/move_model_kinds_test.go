@@ -100,7 +100,11 @@ func (c *moveCase) noteRename(before files, name, text string) (raced bool) {
 	c.renamed++
 	seen := c.seen[source]
 	delete(c.seen, source)
-	recent := seen[max(len(seen)-2, 0):] // before it replaces a file, the node also looks whether both are one
+	looks := 2 // before it replaces a file, the node also looks whether both are one
+	if c.spec.BackupDir != "" || c.spec.BackupSuffix != "" {
+		looks++ // and again after it has made the backup
+	}
+	recent := seen[max(len(seen)-looks, 0):]
 	return slices.ContainsFunc(recent, func(other string) bool { return other != text })
 }
 

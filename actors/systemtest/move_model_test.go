@@ -55,6 +55,18 @@ func TestMoveModel(t *testing.T) {
 	}
 }
 
+// In these cases a pause cuts off the look at the attributes of a copy, which the recipient then collects.
+func TestMoveModelWithPausedOutbox(t *testing.T) {
+	t.Parallel()
+	for _, seed := range []uint64{1443, 18931} {
+		playSeed(t, seed, func(r *randomCase) {
+			c := newMoveCase(r)
+			c.chooseKind()
+			c.play()
+		})
+	}
+}
+
 // The consumer takes a file after the plan. Its successor has the same size and time, and the run that copies
 // it is canceled.
 func TestMoveModelWithLookalikeCopy(t *testing.T) {

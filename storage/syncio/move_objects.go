@@ -5,6 +5,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
+	"godwit/storage/filetree"
 	"godwit/transfer/syncs"
 )
 
@@ -51,6 +52,11 @@ func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action f
 		return nil
 	}
 	warning, err := filecopy.CheckAttributes(ctx, c.source.file(e.Path, &e.Synced.Source), c.target(e, c.attempt.maybeWritten), e.Synced.Destination.ETag)
+	// The next attempt would not find a copy that is collected from an outbox meanwhile, and send it again; see
+	// TestMoveModelWithPausedOutbox. Only a copy that is known to lack its attributes is a failure there.
+	if err != nil && c.rules.Outbox && (ctx.Err() != nil || filetree.IsMissing(err) || !filetree.IsRefused(err)) {
+		return nil
+	}
 	if err != nil {
 		*e = before
 		return err
