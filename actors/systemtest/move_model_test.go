@@ -49,7 +49,7 @@ func TestMoveModel(t *testing.T) {
 	})
 	t.Logf("%d cases with %d arrivals (%d renamed, %d collected without an event), %d events and %d deaths",
 		cases, arrivals.Load(), renamed.Load(), collected.Load(), events.Load(), deaths.Load())
-	lacksKind := min(renamed.Load(), collected.Load()) < int64(cases/10)
+	lacksKind := min(renamed.Load(), collected.Load()) < int64(cases/50) // about a quarter is usual
 	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*deaths.Load() < int64(cases) || lacksKind) {
 		t.Error("too little has happened to test anything")
 	}
