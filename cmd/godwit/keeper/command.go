@@ -90,7 +90,7 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 
 // reportRest warns of the work that could not be resumed. It fails if that is not for want of credentials.
 func reportRest(ctx context.Context, a *cli.App, folder background.Folder) (err error) {
-	idle, _ := folder.Idle() // a ticket that cannot be read was reported, and a restart would not mend it
+	idle, _ := folder.Idle() // a ticket that cannot be read was reported, and a restart would not repair it
 	var reasons []string
 	for _, t := range idle {
 		switch lacks := t.Lacks(ctx); {

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A laptop may be without a network for hours. A transfer that finds no route waits by itself, but a sync gives up
+// A laptop may be without a network for hours. A transfer that finds no route waits for one, but a sync gives up
 // after its retries. So does a transfer whose local DNS cache reports a failure in place of the missing route.
 // Nobody is there to repeat the command, so the keeper does.
 
