@@ -167,6 +167,7 @@ func newSystem(cfg Config) *System {
 	s.nodes = &admin.Nodes{
 		Self:   cfg.Node,
 		Lease:  s.actors.Lease,
+		Owners: s.owners,
 		Router: s.router,
 		Lister: s.lists,
 		Gossip: cfg.Gossip,

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/sharding/ownership"
+	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/hostlimit"
 )
@@ -31,6 +33,12 @@ func (s *System) SetAlone() {
 	t := Topology{Version: 1, Members: []Member{self}}
 	s.router.SetTopology(t, true)
 	s.announce(&t)
+}
+
+// SetImpaired reports that this node has an impairment, or that the impairment has ended if cause is "".
+// The cause is a short sentence for operators. SetImpaired does not block.
+func (s *System) SetImpaired(i placement.Impairment, cause string) {
+	s.actors.Lease.Send(&ownership.SetImpaired{Impairment: i, Impaired: cause != "", Cause: cause})
 }
 
 // announce passes a topology to the parts that keep their own copy.

@@ -104,6 +104,7 @@ func (l instance) member(s connState) Member {
 		Cordoned:      l.meta.Cordoned,
 		Held:          l.meta.Held,
 		Impairment:    l.meta.Impairment,
+		Cause:         l.meta.Cause,
 		Format:        l.meta.Format,
 		ClusterFormat: l.meta.ClusterFormat,
 		State:         state,

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,6 +15,13 @@ import (
 // memberlist panics above it.
 const maxMeta = 512
 
+// Meta.Cause is cut to maxCause bytes, or to what the other fields leave. Its tag and its length take
+// causeOverhead bytes.
+const (
+	maxCause      = 250
+	causeOverhead = 4
+)
+
 // Meta is the metadata that a node announces. See [Member] for the fields that both types have.
 type Meta struct {
 	Incarnation              string
@@ -23,6 +31,7 @@ type Meta struct {
 	Weight                   int
 	Draining, Cordoned, Held bool
 	Impairment               placement.Impairment
+	Cause                    string
 	Format, ClusterFormat    uint32
 
 	// ClusterID is the identity of the state store, and Shards is its number of shards. Protocol
@@ -35,7 +44,7 @@ type Meta struct {
 // encode encodes the metadata for gossip, in at most maxMeta bytes. joining marks a node that is
 // not a member yet.
 func (m Meta) encode(joining bool) ([]byte, error) {
-	body, err := proto.Marshal(&clusterv1.Meta{
+	wire := &clusterv1.Meta{
 		Incarnation:   m.Incarnation,
 		Epoch:         m.Epoch,
 		ApiAddr:       m.APIAddr,
@@ -52,7 +61,10 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 		Impairment:    string(m.Impairment),
 		Format:        m.Format,
 		ClusterFormat: m.ClusterFormat,
-	})
+	}
+	room := min(maxCause, max(0, maxMeta-proto.Size(wire)-causeOverhead))
+	wire.Cause = strings.ToValidUTF8(m.Cause[:min(len(m.Cause), room)], "")
+	body, err := proto.Marshal(wire)
 	if err != nil {
 		return nil, fmt.Errorf("encode what the node says of itself: %w", err)
 	}
@@ -82,6 +94,7 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 		Shards:        wire.GetShards(),
 		Protocol:      wire.GetProtocol(),
 		Impairment:    placement.Impairment(wire.GetImpairment()),
+		Cause:         wire.GetCause(),
 		Format:        wire.GetFormat(),
 		ClusterFormat: wire.GetClusterFormat(),
 	}, wire.GetJoining(), nil

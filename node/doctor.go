@@ -38,7 +38,7 @@ const (
 // Finding is the result of one check of Doctor.
 type Finding struct {
 	// Area is the subject of the check: "configuration", "addresses", "data dir", "state store",
-	// "records", "remotes", "teams", "objects in …" or "files in …".
+	// "nodes", "records", "remotes", "teams", "objects in …" or "files in …".
 	Area string `json:"area"`
 	// Check names the check within the area.
 	Check    string   `json:"check"`
@@ -82,6 +82,7 @@ func Doctor(ctx context.Context, cfg DoctorConfig) Report {
 		return d.report
 	}
 	d.machine(full)
+	d.impairments(full)
 	d.stateStore(full, state)
 	d.fileRoots(full)
 	d.buckets(state, cfg.Buckets)

@@ -23,6 +23,8 @@ type storeFacts struct {
 	Cluster, Node string
 	Lease         actors.LeasePosition
 	Revoked       []record.Fingerprint
+	// Troubles has the faults of members by name, for Doctor. The next process ignores them.
+	Troubles map[string]string `json:",omitempty"`
 }
 
 // lastSeen keeps storeFacts for the next process, which recognizes by them a store that has gone back in
@@ -41,12 +43,21 @@ func newLastSeen(folder string) *lastSeen {
 
 // load reads the file, unless it is damaged or belongs to another cluster or node.
 func (l *lastSeen) load(cluster, node string) {
-	var facts storeFacts
-	text, err := os.ReadFile(filepath.Join(l.folder, lastSeenFile))
-	if err != nil || json.Unmarshal(text, &facts) != nil || facts.Cluster != cluster || facts.Node != node {
+	facts := readLastSeen(l.folder)
+	facts.Troubles = nil
+	if facts.Cluster != cluster || facts.Node != node {
 		facts = storeFacts{Cluster: cluster, Node: node}
 	}
 	l.update(func() { l.facts = facts })
+}
+
+// readLastSeen returns the zero value if the file in a folder is missing or damaged.
+func readLastSeen(folder string) (facts storeFacts) {
+	text, err := os.ReadFile(filepath.Join(folder, lastSeenFile))
+	if err != nil || json.Unmarshal(text, &facts) != nil {
+		return storeFacts{}
+	}
+	return facts
 }
 
 func (l *lastSeen) get() storeFacts {
@@ -59,6 +70,10 @@ func (l *lastSeen) setLease(lease actors.LeasePosition) { l.update(func() { l.fa
 
 func (l *lastSeen) setRevoked(revoked []record.Fingerprint) {
 	l.update(func() { l.facts.Revoked = revoked })
+}
+
+func (l *lastSeen) setTroubles(troubles map[string]string) {
+	l.update(func() { l.facts.Troubles = troubles })
 }
 
 func (l *lastSeen) update(change func()) {

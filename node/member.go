@@ -189,6 +189,7 @@ func (m *member) meta() cluster.Meta {
 		Cordoned:      m.self.Role.Cordoned,
 		Held:          m.held || !m.admitted,
 		Impairment:    m.self.Impairment,
+		Cause:         m.self.Cause,
 		Format:        record.NewestFormat,
 		ClusterFormat: m.clusterFormat(),
 		ClusterID:     m.clusterID,
@@ -371,38 +372,6 @@ func (m *member) onTopology(t cluster.Topology) {
 	if system := m.system.Load(); system != nil {
 		system.SetTopology(t)
 	}
-}
-
-// reportImpairments shows in the log, the metrics and the readiness which members cannot work. The
-// caller holds m.mu.
-func (m *member) reportImpairments(t *actors.Topology) {
-	n := m.node
-	counts := map[placement.Impairment]int{}
-	for _, one := range t.Members {
-		if one.Serves() {
-			counts[one.Impairment]++
-		}
-		before := sidelinedBy(m.topology, one.Name)
-		switch now := sidelinedBy(t, one.Name); {
-		case now == before || !one.Serves():
-		case now != "":
-			n.cfg.Logger.Warn("node gets no shards", slog.String("node", one.Name), slog.String("reason", now.Describe()))
-		case one.Impairment == "":
-			n.cfg.Logger.Info("node gets shards again", slog.String("node", one.Name))
-		}
-	}
-	for _, i := range placement.Impairments {
-		n.metrics.ImpairedMembers(i, counts[i])
-	}
-	n.readiness.impair(sidelinedBy(t, n.cfg.Name))
-}
-
-// sidelinedBy returns the impairment for which a member gets no shards, or "". t may be nil.
-func sidelinedBy(t *actors.Topology, name string) placement.Impairment {
-	if t == nil || !t.Sidelined(t.Member(name)) {
-		return ""
-	}
-	return t.Member(name).Impairment
 }
 
 // leave announces to the other nodes that this node is handing over its work.

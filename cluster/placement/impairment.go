@@ -1,21 +1,26 @@
 package placement
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Impairment is the reason why a running member cannot work, "" for none. The values appear in
 // gossip, the API and metrics, and must never change.
 type Impairment string
 
-// The impairments. A member reports the first three itself; see [MarkOutdated] for the last.
+// The impairments. A member reports all but the last itself; see [MarkOutdated].
 const (
 	NoStore  Impairment = "no-store"
 	CutOff   Impairment = "cut-off"
 	Shortage Impairment = "shortage"
+	NoRoot   Impairment = "no-root"
+	NoRoute  Impairment = "no-route"
 	Outdated Impairment = "outdated"
 )
 
 // Impairments has all impairments, the most serious first.
-var Impairments = []Impairment{NoStore, CutOff, Outdated, Shortage}
+var Impairments = []Impairment{NoStore, CutOff, Outdated, NoRoot, Shortage, NoRoute}
 
 // Describe returns a sentence for operators, whose subject is the member.
 func (i Impairment) Describe() string {
@@ -26,10 +31,22 @@ func (i Impairment) Describe() string {
 		return "it cannot reach most other nodes; check its network"
 	case Shortage:
 		return "it has too little free disk space or memory"
+	case NoRoot:
+		return "it cannot use a file root of the cluster; check its mounts"
+	case NoRoute:
+		return "it cannot reach a server that other nodes reach; check its network and proxy"
 	case Outdated:
 		return "its version cannot run all records of the cluster; upgrade it"
 	}
 	return string(i)
+}
+
+// Trouble returns why a running member cannot work or cannot be called, or "".
+func (m *Member) Trouble() string {
+	if !m.Serves() {
+		return ""
+	}
+	return cmp.Or(m.Cause, m.Impairment.Describe())
 }
 
 // Sidelined reports whether a member gets no shards because it is impaired and others are not. A
@@ -59,6 +76,7 @@ func MarkOutdated(t Topology) Topology {
 	for i, m := range t.Members {
 		if m.Format < format && m.Impairment != NoStore {
 			t.Members[i].Impairment = Outdated
+			t.Members[i].Cause = ""
 		}
 	}
 	return t

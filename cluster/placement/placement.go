@@ -41,17 +41,19 @@ func Eligible(members []Member) []Member {
 
 // rank orders members by how fit they are for work; 0 is best.
 func rank(m *Member) int {
-	unable := m.Impairment != "" && m.Impairment != Shortage
+	unable := m.Impairment != "" && m.Impairment != Shortage && m.Impairment != NoRoute
 	switch {
 	case m.Impairment == Outdated: // an outage of the store for the others does not make it fit
-		return 6
+		return 7
 	case unable && m.Cordoned:
-		return 5
+		return 6
 	case unable:
-		return 4
+		return 5
 	case m.Cordoned:
-		return 3
+		return 4
 	case m.Impairment == Shortage:
+		return 3
+	case m.Impairment == NoRoute: // it may still reach other servers
 		return 2
 	case m.Held:
 		return 1

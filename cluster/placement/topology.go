@@ -35,6 +35,8 @@ type Member struct {
 	Draining, Cordoned, Held bool
 	// Impairment is why the member cannot work.
 	Impairment Impairment
+	// Cause, if not "", tells operators what has impaired the member, or why calls to it fail.
+	Cause string
 	// State is the member's state. SUSPECT and DEAD take precedence over DRAINING.
 	State State
 	// Gone is set if the member's port once accepted connections and now refuses them. Its process

@@ -52,7 +52,7 @@ tests:
     input_series:
       - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n1",impairment="no-store"}', values: "0 1x10"}
       - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n2",impairment="no-store"}', values: "0 1x10"}
-      - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n1",impairment="shortage"}', values: "0x7 1x3"}
+      - {series: 'godwit_cluster_members_impaired{job="godwit",instance="n1",impairment="shortage"}', values: "0x9 1"}
     promql_expr_test:
       - expr: 'count by (alertname, impairment) (ALERTS{alertstate="firing"})'
         eval_time: 10m

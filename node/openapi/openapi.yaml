@@ -4949,6 +4949,9 @@ components:
         apiAddr:
           description: The addresses (host:port) at which other nodes reach the node.
           type: string
+        cause:
+          description: Why the node is impaired, or why calls to it fail, in a sentence for people. Absent otherwise.
+          type: string
         cordoned:
           description: True while the node receives no new work; absent otherwise.
           type: boolean
@@ -4959,7 +4962,7 @@ components:
         gossipAddr:
           type: string
         impairment:
-          description: 'Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk space or memory) or "outdated" (its version cannot run the cluster''s records). Absent otherwise.'
+          description: 'Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk space or memory), "outdated" (its version cannot run the cluster''s records), "no-root" (it cannot use a file root) or "no-route" (it cannot reach a server that others reach). Absent otherwise.'
           type: string
         load:
           $ref: '#/components/schemas/NodeLoad'

@@ -33,6 +33,9 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	if n.Impairment != "" && n.Serves() {
 		m.Impairment = new(string(n.Impairment))
 	}
+	if trouble := n.Trouble(); trouble != "" {
+		m.Cause = &trouble
+	}
 	return m
 }
 

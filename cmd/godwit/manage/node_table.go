@@ -17,6 +17,11 @@ func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
 			cli.OrDash(n.GetApiAddr()), cli.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), cli.OrDash(freeSlots(n)))
 	}
 	tb.Print(w)
+	for _, n := range nodes {
+		if n.GetCause() != "" {
+			fmt.Fprintf(w, "%s: %s\n", cli.Printable(n.GetName()), cli.Printable(n.GetCause()))
+		}
+	}
 }
 
 // freeSlots returns the free and the total slots of a node, "" if it reports no load.
@@ -47,6 +52,7 @@ func nodeDetails(w io.Writer, n *pb.Node) {
 	cli.PrintProperties(w, [][2]string{
 		{"name", n.GetName()},
 		{"state", nodeStateText(n)},
+		{"cause", n.GetCause()},
 		{"epoch", fmt.Sprint(n.GetEpoch())},
 		{"shards", fmt.Sprint(n.GetShards())},
 		{"transfers", fmt.Sprintf("%d running, %d queued", n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())},

@@ -103,8 +103,11 @@ type Node struct {
 	Load *NodeLoad `protobuf:"bytes,11,opt,name=load,proto3" json:"load,omitempty"`
 	// Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot
 	// use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk
-	// space or memory) or "outdated" (its version cannot run the cluster's records). Absent otherwise.
-	Impairment    *string `protobuf:"bytes,12,opt,name=impairment,proto3,oneof" json:"impairment,omitempty"`
+	// space or memory), "outdated" (its version cannot run the cluster's records), "no-root" (it cannot
+	// use a file root) or "no-route" (it cannot reach a server that others reach). Absent otherwise.
+	Impairment *string `protobuf:"bytes,12,opt,name=impairment,proto3,oneof" json:"impairment,omitempty"`
+	// Why the node is impaired, or why calls to it fail, in a sentence for people. Absent otherwise.
+	Cause         *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +222,13 @@ func (x *Node) GetLoad() *NodeLoad {
 func (x *Node) GetImpairment() string {
 	if x != nil && x.Impairment != nil {
 		return *x.Impairment
+	}
+	return ""
+}
+
+func (x *Node) GetCause() string {
+	if x != nil && x.Cause != nil {
+		return *x.Cause
 	}
 	return ""
 }
@@ -1262,7 +1272,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xff\x03\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xa4\x04\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -1280,7 +1290,8 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\x04load\x18\v \x01(\v2\x13.godwit.v1.NodeLoadR\x04load\x12#\n" +
 	"\n" +
 	"impairment\x18\f \x01(\tH\x01R\n" +
-	"impairment\x88\x01\x01\"N\n" +
+	"impairment\x88\x01\x01\x12\x19\n" +
+	"\x05cause\x18\r \x01(\tH\x02R\x05cause\x88\x01\x01\"N\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ALIVE\x10\x01\x12\f\n" +
@@ -1288,7 +1299,8 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\aSUSPECT\x10\x03\x12\b\n" +
 	"\x04DEAD\x10\x04B\v\n" +
 	"\t_cordonedB\r\n" +
-	"\v_impairment\"|\n" +
+	"\v_impairmentB\b\n" +
+	"\x06_cause\"|\n" +
 	"\bNodeLoad\x12\x14\n" +
 	"\x05slots\x18\x01 \x01(\x05R\x05slots\x12\x1d\n" +
 	"\n" +

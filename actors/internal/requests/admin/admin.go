@@ -26,6 +26,7 @@ type Nodes struct {
 	// Self is the name of this node, and Lease is the actor that renews its lease.
 	Self   string
 	Lease  message.Asker
+	Owners *ownership.Directory
 	Router *router.Router
 	Lister *lists.Lister
 	// Gossip has the loads of the nodes; it may be nil.
@@ -82,6 +83,13 @@ func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
 		n.Shards = int(st.GetShards())
 		n.Running = int(st.GetTransfers()[string(transfer.PhaseRunning)])
 		n.Queued = int(st.GetTransfers()[string(transfer.PhaseQueued)])
+		return
+	}
+	// A node that does not respond may still own shards.
+	for _, row := range a.Owners.Table() {
+		if row.Owner.Node == n.Name {
+			n.Shards++
+		}
 	}
 }
 

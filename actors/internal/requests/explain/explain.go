@@ -16,6 +16,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -39,7 +40,28 @@ func (e *Explainer) Explain(ctx context.Context, id string) (*record.Snapshot, [
 	if err != nil {
 		return nil, nil, err
 	}
-	return res.Snapshot, res.Reasons, nil
+	if res.Snapshot.State.Phase.Terminal() {
+		return res.Snapshot, res.Reasons, nil
+	}
+	return res.Snapshot, append(res.Reasons, e.troubles(id)...), nil
+}
+
+// troubles names the nodes that cannot work, for the work with the given id. Only the default namespace
+// gets the causes, which may name the servers and folders of other namespaces.
+func (e *Explainer) troubles(id string) (sentences []string) {
+	t := e.Router.Topology()
+	if t == nil {
+		return nil
+	}
+	for _, m := range t.Members {
+		if namespace.Of(id) != namespace.Default {
+			m.Cause = ""
+		}
+		if trouble := m.Trouble(); trouble != "" {
+			sentences = append(sentences, "node "+m.Name+" has a fault: "+trouble)
+		}
+	}
+	return sentences
 }
 
 // Serve explains a transfer of this node to another node.

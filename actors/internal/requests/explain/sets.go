@@ -31,7 +31,7 @@ func (e *Explainer) SyncLimits(ctx context.Context, name string) []string {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	limits := collect(ctx, e.openBatches(ctx, name), e.limitsOfBatch)
-	return distinct(append(limits, collect(ctx, e.largeFiles(ctx, name), e.limitsOfTransfer)...))
+	return distinct(slices.Concat(limits, collect(ctx, e.largeFiles(ctx, name), e.limitsOfTransfer), e.troubles(name)))
 }
 
 // WarmLimits returns the quotas and limits that hold back the downloads of a warm set.

@@ -52,8 +52,8 @@ type holder struct {
 	rolledBack, restoring bool
 	// full means that the lack of space for the lease has been logged.
 	full bool
-	// impaired has the current impairments of this node.
-	impaired map[placement.Impairment]bool
+	// impaired has the current impairments of this node, with their causes.
+	impaired map[placement.Impairment]SetImpaired
 }
 
 // Requests to the holder. The response is leaseDone, except for SetImpaired and RestartWork.
@@ -68,6 +68,7 @@ type (
 	SetImpaired struct {
 		Impairment placement.Impairment
 		Impaired   bool
+		Cause      string
 	}
 	// RestartWork stops all work and starts it again with a new incarnation.
 	RestartWork struct{}
@@ -147,7 +148,7 @@ type LeaseConfig struct {
 // NewLeaseHolder returns the producer of the actor that holds the lease of this node for a worker.
 func NewLeaseHolder(cfg LeaseConfig, worker *actor.PID) actor.Producer {
 	return func() actor.Actor {
-		return &holder{cfg: cfg, worker: worker, next: proto.CloneOf(cfg.Lease), impaired: map[placement.Impairment]bool{}}
+		return &holder{cfg: cfg, worker: worker, next: proto.CloneOf(cfg.Lease), impaired: map[placement.Impairment]SetImpaired{}}
 	}
 }
 
@@ -179,7 +180,7 @@ func (h *holder) Receive(ctx actor.Context) {
 	case *polled:
 		h.onPolled(msg)
 	case *SetImpaired:
-		h.setImpaired(msg.Impairment, msg.Impaired)
+		h.setImpaired(*msg)
 	case *revokedElsewhere:
 		if !h.fenced && msg.incarnation == h.next.GetIncarnation() {
 			h.cfg.Logger.Warn("node cannot renew its lease, which another node has revoked")
@@ -239,9 +240,9 @@ func (h *holder) onTick(ctx actor.Context) {
 		h.cfg.Logger.Warn("lease is late: transfers are suspended until the state store accepts a renewal")
 	}
 	if h.cfg.Guard.Late() {
-		h.setImpaired(placement.NoStore, true)
+		h.setNoStore(true)
 	}
-	if h.impaired[placement.NoStore] && !h.fenced {
+	if h.impaired[placement.NoStore].Impaired && !h.fenced {
 		h.askRevoked(ctx)
 	}
 	switch {
@@ -273,7 +274,7 @@ func (h *holder) onPolled(msg *polled) {
 		return
 	}
 	if msg.failed {
-		h.setImpaired(placement.NoStore, true)
+		h.setNoStore(true)
 	}
 	h.cfg.Guard.Wake()
 }
@@ -291,11 +292,15 @@ func (h *holder) askRevoked(ctx actor.Context) {
 }
 
 // setImpaired reports the impairments of this node if they have changed.
-func (h *holder) setImpaired(i placement.Impairment, impaired bool) {
-	if h.impaired[i] != impaired {
-		h.impaired[i] = impaired
+func (h *holder) setImpaired(now SetImpaired) {
+	if before := h.impaired[now.Impairment]; before.Impaired != now.Impaired || before.Cause != now.Cause {
+		h.impaired[now.Impairment] = now
 		h.reportSelf()
 	}
+}
+
+func (h *holder) setNoStore(impaired bool) {
+	h.setImpaired(SetImpaired{Impairment: placement.NoStore, Impaired: impaired})
 }
 
 // onWoken renews an idle lease, because an action is waiting for the renewal.
@@ -487,7 +492,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	} else if first {
 		h.reportSelf()
 	}
-	h.setImpaired(placement.NoStore, h.cfg.Guard.Late())
+	h.setNoStore(h.cfg.Guard.Late())
 	h.cfg.OnRenewed(PositionOf(lease))
 	h.verify(ctx)
 	h.answerWaiting(ctx)
@@ -519,8 +524,9 @@ func (h *holder) reportSelf() {
 		UncleanStart: h.uncleanStart,
 	}
 	for _, i := range placement.Impairments {
-		if h.impaired[i] {
+		if h.impaired[i].Impaired {
 			self.Impairment = i
+			self.Cause = h.impaired[i].Cause
 			break
 		}
 	}

@@ -148,8 +148,9 @@ type Self struct {
 	Incarnation string
 	Epoch       uint64
 	Role        Role
-	// Impairment is why the node cannot work.
+	// Impairment is why the node cannot work. Cause has the details, if there are any.
 	Impairment placement.Impairment
+	Cause      string
 	// UncleanStart means that the previous incarnation did not release its lease, because it
 	// crashed or was fenced.
 	UncleanStart bool

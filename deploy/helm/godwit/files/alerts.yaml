@@ -24,7 +24,7 @@ groups:
 
       - alert: GodwitMemberImpaired
         expr: max by (job, impairment) (godwit_cluster_members_impaired) > 0
-        for: 5m
+        for: 15s
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} members cannot work: {{ $labels.impairment }}"

@@ -10,6 +10,8 @@ const tones = { ALIVE: 'running', DEAD: 'failed', SUSPECT: 'attention' };
 const impairments = {
   'no-store': 'cannot use the state store',
   'cut-off': 'cannot reach most other nodes',
+  'no-root': 'cannot use a file root',
+  'no-route': 'cannot reach a server that other nodes reach',
   shortage: 'lacks disk space or memory',
   outdated: 'needs an upgrade',
 };
@@ -42,7 +44,7 @@ const columns = (page) => [
   ['Action', 'action', (n) => h('div', { class: 'buttons' }, buttons(page, n))],
 ];
 
-const impairment = (n) => n.impairment && h('small', { class: 'bad' }, impairments[n.impairment] ?? n.impairment);
+const impairment = (n) => n.impairment && h('small', { class: 'bad', title: n.cause ?? '' }, impairments[n.impairment] ?? n.impairment);
 
 // A node may not have reported its load yet.
 function load(n) {

@@ -57,6 +57,8 @@ type Meta struct {
 	Format uint32 `protobuf:"varint,15,opt,name=format,proto3" json:"format,omitempty"`
 	// Cluster.format, as the node has last read or written it.
 	ClusterFormat uint32 `protobuf:"varint,16,opt,name=cluster_format,json=clusterFormat,proto3" json:"cluster_format,omitempty"`
+	// The cause of the impairment, for operators.
+	Cause         string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -201,6 +203,13 @@ func (x *Meta) GetClusterFormat() uint32 {
 		return x.ClusterFormat
 	}
 	return 0
+}
+
+func (x *Meta) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 // Note is a direct message from one node to another.
@@ -596,7 +605,7 @@ var File_godwit_cluster_v1_meta_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\xc4\x03\n" +
+	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\xda\x03\n" +
 	"\x04Meta\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x19\n" +
@@ -618,7 +627,8 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"impairment\x18\x0e \x01(\tR\n" +
 	"impairment\x12\x16\n" +
 	"\x06format\x18\x0f \x01(\rR\x06format\x12%\n" +
-	"\x0ecluster_format\x18\x10 \x01(\rR\rclusterFormat\"Y\n" +
+	"\x0ecluster_format\x18\x10 \x01(\rR\rclusterFormat\x12\x14\n" +
+	"\x05cause\x18\x14 \x01(\tR\x05cause\"Y\n" +
 	"\x04Note\x12\x1a\n" +
 	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +

@@ -1,0 +1,71 @@
+package node
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+
+	"godwit/actors"
+	"godwit/cluster/placement"
+	"godwit/node/config"
+)
+
+// reportImpairments shows which members cannot work: in the log, the metrics and the readiness, and to
+// Doctor. The caller holds m.mu.
+func (m *member) reportImpairments(t *actors.Topology) {
+	n := m.node
+	counts := map[placement.Impairment]int{}
+	troubles := map[string]string{}
+	logged := n.lastSeen.get().Troubles
+	for _, one := range t.Members {
+		if !one.Serves() {
+			continue
+		}
+		counts[one.Impairment]++
+		trouble := one.Trouble()
+		if trouble != "" {
+			troubles[one.Name] = trouble
+		}
+		name := slog.String("node", one.Name)
+		before := sidelinedBy(m.topology, one.Name)
+		switch now := sidelinedBy(t, one.Name); {
+		case now != "" && now != before:
+			n.cfg.Logger.Warn("node gets no shards", name, slog.String("impairment", string(now)), slog.String("reason", trouble))
+		case before != "" && one.Impairment == "":
+			n.cfg.Logger.Info("node gets shards again", name)
+		case one.Cause != "" && trouble != logged[one.Name]:
+			n.cfg.Logger.Warn("node has a fault", name, slog.String("reason", trouble))
+		}
+	}
+	for _, i := range placement.Impairments {
+		n.metrics.ImpairedMembers(i, counts[i])
+	}
+	n.readiness.impair(sidelinedBy(t, n.cfg.Name))
+	if !maps.Equal(troubles, logged) {
+		n.lastSeen.setTroubles(troubles)
+	}
+}
+
+// sidelinedBy returns the impairment for which a member gets no shards, or "". t may be nil.
+func sidelinedBy(t *actors.Topology, name string) placement.Impairment {
+	if t == nil || !t.Sidelined(t.Member(name)) {
+		return ""
+	}
+	return t.Member(name).Impairment
+}
+
+// impairments reports the faults that the node on the data folder sees, if one is running. Only its own
+// fault is an error.
+func (d *doctor) impairments(cfg config.Config) {
+	if !serviceRuns(cfg.DataDir) {
+		return
+	}
+	facts := readLastSeen(cfg.DataDir)
+	for _, name := range slices.Sorted(maps.Keys(facts.Troubles)) {
+		severity := SeverityWarning
+		if name == facts.Node {
+			severity = SeverityError
+		}
+		d.add("nodes", name, severity, facts.Troubles[name])
+	}
+}
