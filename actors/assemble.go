@@ -290,6 +290,7 @@ func (s *System) registryConfig() *shardactor.RegistryConfig {
 		Admission:      s.actors.Slots.PID,
 		HandoverGrace:  s.cfg.HandoverGrace,
 		RebalanceGrace: s.cfg.RebalanceGrace,
+		Frozen:         s.cfg.Frozen,
 		Failed:         s.fail,
 		Meter:          s.cfg.Meter,
 		Logger:         s.cfg.Logger,

@@ -129,6 +129,8 @@ type Config struct {
 	// RebalanceGrace applies instead if the old node keeps running. It defaults to 6 s, which is
 	// less than the time that requests wait for a moving transfer (RouteTimeout).
 	HandoverGrace, RebalanceGrace time.Duration
+	// Frozen reports whether workers may hang in a file root. It may be nil.
+	Frozen func() bool
 	// RouteTimeout is how long a request waits for a transfer that is moving, 10 s by default;
 	// CallTimeout is the timeout of one call to another node, 3 s by default.
 	RouteTimeout, CallTimeout time.Duration

@@ -132,6 +132,10 @@ func (s *System) KeysChanged() {
 	s.actors.Registry.Send(&message.KeysChanged{})
 }
 
+// IsWork reports whether a context belongs to the work of a shard, and ends when that shard moves. Other contexts
+// belong to requests.
+func IsWork(ctx context.Context) bool { return ownership.HasIncarnation(ctx) }
+
 // Syncs returns the methods for syncs.
 func (s *System) Syncs() *Syncs { return s.syncs }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"net"
 	"os"
 	"path"
@@ -15,6 +16,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/node/config"
+	"godwit/node/fileroot"
 	"godwit/node/secret"
 	"godwit/node/statestore"
 	"godwit/storage"
@@ -81,6 +83,7 @@ func Doctor(ctx context.Context, cfg DoctorConfig) Report {
 		d.note("configuration", "state-store", err, "")
 		return d.report
 	}
+	d.roots = fileroot.New(config.Config{FileRoots: full.FileRoots, Logger: slog.New(slog.DiscardHandler)}, func() {})
 	d.machine(full)
 	d.impairments(full)
 	d.stateStore(full, state)
@@ -93,6 +96,7 @@ func Doctor(ctx context.Context, cfg DoctorConfig) Report {
 type doctor struct {
 	ctx    context.Context
 	report Report
+	roots  *fileroot.Watcher
 }
 
 func (d *doctor) add(area, check string, severity Severity, detail string) {
@@ -234,6 +238,8 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 		d.remotes(cfg, state, &record.Store{Records: records, Sealer: sealer})
 	}
 	d.teams(cfg, records)
+	d.roots.Records = records
+	_ = d.roots.Load(d.ctx) // no node has started yet, or another finding reports the record
 }
 
 // database is a state store that can judge the settings of its server.
@@ -266,6 +272,14 @@ func (d *doctor) risks(area string, store database) {
 func (d *doctor) fileRoots(cfg config.Config) {
 	for _, root := range cfg.FileRoots {
 		area := "files in " + root
+		switch readOnly, err := d.roots.Diagnose(d.ctx, filepath.Clean(root)); {
+		case err != nil:
+			d.add(area, "identity", SeverityError, err.Error())
+			continue
+		case readOnly:
+			d.add(area, "write", SeverityWarning, "the folder is read-only, so transfers cannot write to it")
+			continue
+		}
 		files, err := file.New(file.Config{Roots: []string{filepath.Clean(root)}})
 		if err != nil {
 			d.add(area, "open", SeverityError, err.Error())

@@ -21,7 +21,7 @@ func (m *member) reportImpairments(t *actors.Topology) {
 		if !one.Serves() {
 			continue
 		}
-		counts[one.Impairment]++
+		counts[one.Impairment.Shown()]++
 		trouble := one.Trouble()
 		if trouble != "" {
 			troubles[one.Name] = trouble
@@ -38,7 +38,7 @@ func (m *member) reportImpairments(t *actors.Topology) {
 		}
 	}
 	for _, i := range placement.Impairments {
-		n.metrics.ImpairedMembers(i, counts[i])
+		n.metrics.ImpairedMembers(i.Shown(), counts[i.Shown()])
 	}
 	n.readiness.impair(sidelinedBy(t, n.cfg.Name))
 	if !maps.Equal(troubles, logged) {

@@ -27,6 +27,7 @@ type trio struct {
 	origin *webtest.Origin
 	// refuses has for each node the function that selects the requests which its store denies.
 	refuses map[string]*atomic.Pointer[func(*http.Request) bool]
+	mounts  map[string]*mount
 	// tableWrites counts the attempts to write the table of owners, and made the transfers.
 	tableWrites atomic.Int32
 	made        int
@@ -39,6 +40,7 @@ func storeOf(ip string) string { return strings.Replace(ip, "10.0.0.", "10.0.3."
 func inTrio(t *testing.T, test func(*trio)) {
 	simulate(t, func(s *simulation) {
 		c := &trio{simulation: s, refuses: map[string]*atomic.Pointer[func(*http.Request) bool]{}}
+		c.mounts = map[string]*mount{}
 		c.origin = webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})
 		for _, ip := range []string{ip1, ip2, ip3} {
 			c.start(ip)
@@ -71,7 +73,8 @@ func (c *trio) start(ip string) {
 		c.Fatal(err)
 	}
 	c.kills[addr] = gate.Kill
-	c.simulation.start(ip, func(cfg *config.Config) {
+	c.mounts[ip] = newMount(c.T)
+	c.simulation.start(ip, c.mounts[ip].attach, func(cfg *config.Config) {
 		cfg.StateStore = "s3://state/cluster?endpoint=http://" + addr
 		cfg.MinFreeDisk = 1 << 20
 	})

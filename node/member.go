@@ -118,7 +118,7 @@ func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]
 		if refusal := m.refuseOutdated(ctx, from, body); refusal != nil {
 			return proto.Marshal(refusal)
 		}
-		return m.node.onHello(body)
+		return m.node.onHello(ctx, body)
 	}
 	if kind == kindTeams {
 		_ = m.node.teams.Reload(ctx) // the node reads the record again when it needs it

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,8 +17,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Two nodes that take over from each other must be able to read each other's secrets and must write
-// to the same folders. A starting node checks this with every member, and refuses to run if the
+// Two nodes that take over from each other must be able to read each other's secrets and must have
+// file roots at the same paths. A starting node checks this with every member, and refuses to run if the
 // check fails, because it would fail the transfers that other nodes had begun.
 
 const (
@@ -36,13 +35,6 @@ const (
 func (m *member) checkMembers(ctx context.Context) error {
 	n := m.node
 	hello, err := keyHello(n.sealer)
-	if err != nil {
-		return err
-	}
-	hello.Roots = n.cfg.FileRoots
-	hello.Marker += m.self.Incarnation
-	remove, err := createMarkers(hello)
-	defer remove()
 	if err != nil {
 		return err
 	}
@@ -63,7 +55,7 @@ func (m *member) checkMembers(ctx context.Context) error {
 				slog.String("node", other.Name), slog.Any("error", err))
 			continue
 		}
-		if err := compare(other.Name, hello, &res); err != nil {
+		if err := compare(other.Name, n.cfg.FileRoots, hello, &res); err != nil {
 			return err
 		}
 	}
@@ -80,41 +72,16 @@ func (m *member) askMember(ctx context.Context, to actors.Member, body []byte, r
 	return proto.Unmarshal(answer, res)
 }
 
-// createMarkers puts a file into each root, and returns a function that removes the files.
-func createMarkers(hello *clusterpb.Hello) (remove func(), err error) {
-	var laid []string
-	remove = func() {
-		for _, path := range laid {
-			_ = os.Remove(path)
-		}
-	}
-	for _, root := range hello.GetRoots() {
-		path := filepath.Join(root, hello.GetMarker())
-		f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-		if err != nil {
-			return remove, &config.Error{Key: "file-root", Message: "cannot be written to", Err: err}
-		}
-		laid = append(laid, path)
-		if err := f.Close(); err != nil {
-			return remove, &config.Error{Key: "file-root", Message: "cannot be written to", Err: err}
-		}
-	}
-	return remove, nil
-}
-
 // compare returns an error if a member differs in a setting that must be the same on all nodes.
-func compare(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
+func compare(node string, roots []string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
 	if err := compareKeys(node, hello, res); err != nil {
 		return err
 	}
-	ours := cleaned(hello.GetRoots())
+	ours := cleaned(roots)
 	theirs := cleaned(res.GetRoots())
 	for _, root := range ours {
 		if !slices.Contains(theirs, root) {
 			return config.Errorf("file-root", "node %s does not have %s: give all nodes the same folders", node, root)
-		}
-		if !slices.Contains(cleaned(res.GetShared()), root) {
-			return config.Errorf("file-root", "%s is another folder on node %s: share it between the nodes, for example by NFS", root, node)
 		}
 	}
 	for _, root := range theirs {
@@ -133,8 +100,8 @@ func cleaned(roots []string) []string {
 	return out
 }
 
-// onHello responds to a starting node.
-func (n *Node) onHello(body []byte) ([]byte, error) {
+// onHello responds to a node that starts, or that compares its keys or its file roots.
+func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 	var hello clusterpb.Hello
 	if err := proto.Unmarshal(body, &hello); err != nil {
 		return nil, errors.New("the request is not readable")
@@ -143,9 +110,12 @@ func (n *Node) onHello(body []byte) ([]byte, error) {
 	if !strings.HasPrefix(hello.GetMarker(), markerPrefix) || filepath.Base(hello.GetMarker()) != hello.GetMarker() {
 		return nil, fmt.Errorf("%q is not a valid marker name", hello.GetMarker())
 	}
-	ours := cleaned(n.cfg.FileRoots)
+	if hello.GetRootsChanged() {
+		_ = n.roots.Load(ctx) // a node reads again as long as the others do not see its folder
+	}
+	res.RootSeverity = n.roots.Severity()
 	for _, root := range cleaned(hello.GetRoots()) {
-		if _, err := os.Lstat(filepath.Join(root, hello.GetMarker())); err == nil && slices.Contains(ours, root) {
+		if n.roots.Sees(root, hello.GetMarker()) {
 			res.Shared = append(res.Shared, root)
 		}
 	}

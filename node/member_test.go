@@ -199,10 +199,10 @@ func TestCompareNodes(t *testing.T) {
 		"another key":     {&clusterpb.HelloResult{Roots: []string{"/b", "/a"}, Shared: []string{"/a", "/b"}}, "secrets-key-file"},
 		"one root less":   {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a"}, Shared: []string{"/a"}}, "file-root"},
 		"one root more":   {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a", "/b", "/c"}, Shared: []string{"/a", "/b"}}, "file-root"},
-		"one not shared":  {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a", "/b"}, Shared: []string{"/a"}}, "file-root"},
+		"one not shared":  {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a", "/b"}, Shared: []string{"/a"}}, ""},
 		"an empty answer": {&clusterpb.HelloResult{}, "secrets-key-file"},
 	} {
-		err := compare("n2", ours, tc.res)
+		err := compare("n2", ours.GetRoots(), ours, tc.res)
 		var ce *config.Error
 		if (tc.key == "" && err != nil) || (tc.key != "" && (!errors.As(err, &ce) || ce.Key != tc.key)) {
 			t.Errorf("%s: %v, want %q", name, err, tc.key)
@@ -210,13 +210,13 @@ func TestCompareNodes(t *testing.T) {
 	}
 }
 
-// TestMarkersAreTakenAway checks that no marker remains in a root, and that no other file is read.
-func TestMarkersAreTakenAway(t *testing.T) {
+// TestOneMarkerRemains checks that only the marker of its identity remains in a root, and that no other file is read.
+func TestOneMarkerRemains(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPair(t)
 		n := startNode(t, p.config("n1"))
 		left, err := os.ReadDir(p.root)
-		if err != nil || len(left) > 0 {
+		if err != nil || len(left) != 1 {
 			t.Errorf("left behind: %v, %v", left, err)
 		}
 		for _, marker := range []string{"", "x", "../../etc/passwd", markerPrefix + "/../x"} {
@@ -224,7 +224,7 @@ func TestMarkersAreTakenAway(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n.onHello(body); err == nil {
+			if _, err := n.onHello(t.Context(), body); err == nil {
 				t.Errorf("marker %q was accepted", marker)
 			}
 		}

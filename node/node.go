@@ -28,6 +28,7 @@ import (
 	"godwit/node/audit"
 	"godwit/node/auth"
 	"godwit/node/config"
+	"godwit/node/fileroot"
 	"godwit/node/metered"
 	"godwit/node/secret"
 	"godwit/node/shortage"
@@ -87,6 +88,7 @@ type Node struct {
 	callers   *attach.Registry
 	remotes   *remoteRegistry
 	shortages *shortage.Watcher
+	roots     *fileroot.Watcher
 	// lastSeen is nil for the node of a command. rolledBack signals that the state store has gone back in time.
 	lastSeen   *lastSeen
 	rolledBack chan struct{}
@@ -175,6 +177,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		return nil, err
 	}
 	n.shortages = shortage.New(cfg, n.links.Recheck)
+	n.roots = fileroot.New(cfg, n.links.Recheck)
 	n.metered = metered.New(n.links.Recheck)
 	if r.foreground { // a service has links in its configuration instead
 		n.links.Metered = n.metered.Metered
@@ -247,6 +250,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 		if err != nil {
 			return err
 		}
+		n.access.RootsRespond = func(ctx context.Context) error { return n.roots.Responds(ctx) }
 		n.access.Policy = network.ServerPolicy(allow, self)
 		n.access.Private = append(n.access.Private, credentialFiles()...) // a command may copy those of its user
 	}
@@ -300,7 +304,7 @@ func (n *Node) networkConfig() network.Config {
 
 // whyWait returns why a transfer cannot run on this node at present, or "".
 func (n *Node) whyWait(spec *request.Spec) string {
-	return cmp.Or(n.shortages.Why(spec), n.scopes.whyWait(spec))
+	return cmp.Or(n.roots.Why(spec), n.shortages.Why(spec), n.scopes.whyWait(spec))
 }
 
 // self are the node's own listeners, which no transfer may call.
@@ -409,6 +413,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		return nil, statestore.OpenError(err)
 	}
 	n.records = records
+	n.roots.Records = records
 	n.formats = record.NewFormats(records, n.tell)
 	n.remotes.Records = &record.Store{
 		Formats: n.formats,
@@ -444,6 +449,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Links:         n.links,
 		HostRules:     n.hostRules.Load,
 		Shortage:      n.whyWait,
+		Frozen:        n.roots.HoldsWork,
 		Retention:     n.cfg.Retention,
 		OpenFiles:     disk.OpenFileLimit(),
 		Brief:         n.role.foreground,
@@ -509,6 +515,9 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 		if err == nil {
 			err = n.checkKeys(ctx)
 		}
+		if err == nil {
+			err = n.roots.Load(ctx)
+		}
 		if err == nil && n.teams != nil {
 			n.lastSeen.load(clusterID, n.cfg.Name)
 			n.teams.Remember(n.lastSeen.get().Revoked)
@@ -528,12 +537,17 @@ func (n *Node) awaitStore(ctx context.Context, step func() error) error {
 	return statestore.Await(ctx, n.cfg.Logger, step)
 }
 
-// startActors starts the system.
+// startActors examines the file roots, and starts the system.
 func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *actors.System, err error) {
+	n.roots.Ask = n.member.askAboutRoots
+	n.roots.Start(ctx)
 	err = n.awaitStore(ctx, func() error {
 		system, err = actors.Start(ctx, cfg)
 		return err
 	})
+	if err == nil {
+		n.reportRoots(ctx, system)
+	}
 	return system, err
 }
 

@@ -44,13 +44,16 @@ func (n *Node) openFiles() error {
 	for _, root := range n.cfg.FileRoots {
 		roots = append(roots, filepath.Clean(root))
 	}
+	cfg := file.Config{Buffers: n.buffers}
 	switch {
 	case n.role.foreground:
-		roots = nil
 	case len(roots) == 0:
 		return nil
+	default:
+		cfg.Roots = roots
+		cfg.Mounts = n.roots
 	}
-	files, err := file.New(file.Config{Roots: roots, Buffers: n.buffers})
+	files, err := file.New(cfg)
 	if err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 	}

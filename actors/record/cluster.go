@@ -53,6 +53,23 @@ func createCluster(ctx context.Context, store storage.RecordStore) ([]byte, erro
 	return rec.Body, err
 }
 
+func readCluster(ctx context.Context, store storage.RecordStore) (*recordpb.Cluster, storage.Version, error) {
+	rec, err := store.Get(ctx, ClusterKey)
+	if err != nil {
+		return nil, "", err
+	}
+	cluster := &recordpb.Cluster{}
+	return cluster, rec.Version, proto.Unmarshal(rec.Body, cluster)
+}
+
+func writeCluster(ctx context.Context, store storage.RecordStore, cluster *recordpb.Cluster, version storage.Version) error {
+	body, err := proto.Marshal(cluster)
+	if err == nil {
+		_, err = store.CompareAndSwap(ctx, ClusterKey, body, version)
+	}
+	return err
+}
+
 // NonceSize is the length of the result of NewNonce.
 const NonceSize = 16
 

@@ -81,16 +81,12 @@ func (f *Formats) raise(ctx context.Context, format uint32, maxAge time.Duration
 		return nil
 	}
 	for {
-		rec, err := f.records.Get(ctx, ClusterKey)
+		cluster, version, err := readCluster(ctx, f.records)
 		if err != nil {
 			return err
 		}
-		var cluster recordpb.Cluster
-		if err := proto.Unmarshal(rec.Body, &cluster); err != nil {
-			return err
-		}
 		if cluster.GetFormat() < format {
-			err = SetClusterFormat(ctx, f.records, &cluster, rec.Version, format)
+			err = SetClusterFormat(ctx, f.records, cluster, version, format)
 		}
 		switch {
 		case err == nil:
@@ -108,11 +104,7 @@ func (f *Formats) raise(ctx context.Context, format uint32, maxAge time.Duration
 // SetClusterFormat changes the format of a cluster record that was read with the given version.
 func SetClusterFormat(ctx context.Context, store storage.RecordStore, cluster *recordpb.Cluster, version storage.Version, format uint32) error {
 	cluster.Format = format
-	body, err := proto.Marshal(cluster)
-	if err == nil {
-		_, err = store.CompareAndSwap(ctx, ClusterKey, body, version)
-	}
-	return err
+	return writeCluster(ctx, store, cluster, version)
 }
 
 // FormatNeeded returns the format that a node must know to run a cluster with a record. It returns 0

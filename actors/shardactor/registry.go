@@ -160,6 +160,8 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onShardLoaded(ctx, msg)
 	case *empty:
 		r.onShardEmpty(ctx, msg)
+	case *releaseDue:
+		r.onReleaseDue(ctx, msg)
 	case *readOverdue:
 		r.onReadOverdue(ctx)
 	case *FindExpired:

@@ -1,11 +1,13 @@
 package shardactor
 
 import (
+	"log/slog"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
@@ -76,6 +78,34 @@ func (r *registry) releaseShard(ctx actor.Context, n int) {
 	}
 	run.state = shardLeaving
 	ctx.Send(run.pid, r.stopRequest())
+	owner.SendLater(ctx, releaseCheck, &releaseDue{shard: n, run: run, deadline: time.Now().Add(releaseTimeout)})
+}
+
+// A transfer is released when its workers have ended, which they never do in a frozen mount. A shard therefore
+// stops without a release after releaseTimeout, or after releaseCheck on a node that knows of such a fault. The next
+// owner continues from the records, as after a crash.
+const (
+	releaseCheck   = 3 * time.Second
+	releaseTimeout = 30 * time.Second
+)
+
+// releaseDue checks a shard that should have been released.
+type releaseDue struct {
+	shard    int
+	run      *shardRow
+	deadline time.Time
+}
+
+func (r *registry) onReleaseDue(ctx actor.Context, msg *releaseDue) {
+	switch {
+	case r.shards[msg.shard] != msg.run || msg.run.state != shardLeaving:
+	case time.Now().Before(msg.deadline) && (r.cfg.Frozen == nil || !r.cfg.Frozen()):
+		owner.SendLater(ctx, releaseCheck, msg)
+	default:
+		r.cfg.Logger.Warn("shard is given up although its work has not stopped", slog.Int("shard", msg.shard))
+		msg.run.state = shardEnding
+		ctx.Stop(msg.run.pid)
+	}
 }
 
 // onShardEmpty stops the actor of a shard after it has handled all its messages. Otherwise some

@@ -42,13 +42,17 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 	}
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
 	if err != nil { // the planner and the batches report it, or wait
-		w.confirmMounts = func() *errcode.Error { return nil }
+		w.confirmMounts = func(context.Context) *errcode.Error { return nil }
 		return syncs.MountsChecked{Mounts: c.Run.Mounts, Remotes: remotes}, nil
 	}
+	syncer.Mounts().AwaitRoots(ctx)
 	sample := func(folder string) []syncs.Entry { return w.sampleIndex(ctx, c.Index, folder) }
 	known, folderErrs, failure := syncer.Mounts().Check(c.Run.Mounts, sample)
 	mounted := syncer.Mounts().Points()
-	w.confirmMounts = func() *errcode.Error { return syncer.Mounts().CheckStillMounted(mounted) }
+	w.confirmMounts = func(ctx context.Context) *errcode.Error {
+		syncer.Mounts().AwaitRoots(ctx)
+		return syncer.Mounts().CheckStillMounted(mounted)
+	}
 	if !c.Run.DryRun && !w.destination.MayBeReplaced() { // a change between two steps counts too
 		w.destination = syncer.WatchDestination()
 	}
@@ -56,7 +60,7 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 }
 
 func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs.Result, *errcode.Error) {
-	if err := w.confirmMounts(); err != nil {
+	if err := w.confirmMounts(ctx); err != nil {
 		return nil, err
 	}
 	if err := w.confirmDestination(ctx, c.Done); err != nil {
@@ -109,6 +113,7 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders, repo
 	if err != nil {
 		return syncs.FoldersFinished{FolderErrors: []syncs.FolderError{{AtDestination: true, Err: backend.AsError(err)}}}
 	}
+	syncer.Mounts().AwaitRoots(ctx)
 	syncer.Emptied = true
 	folders := syncer.Folders(w.cfg.Guard)
 	folders.Waiting = func(_ string, err *errcode.Error) { report(syncs.FoldersDelayed{Err: err}) }

@@ -144,6 +144,7 @@ func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals)
 		w.warn(ctx, "copies not checked", backend.AsError(err))
 		return nil
 	}
+	syncer.Mounts().AwaitRoots(ctx)
 	if err := syncer.Mounts().CheckStillMounted(c.Pass.Run.Mounts); err != nil && err.Code == errcode.DestUnmounted {
 		return nil
 	}

@@ -34,7 +34,7 @@ type worker struct {
 	flush        owner.Flush
 	checkpointed lastCheckpoint
 	// confirmMounts fails if a disk has been unmounted since checkMounts.
-	confirmMounts func() *errcode.Error
+	confirmMounts func(context.Context) *errcode.Error
 	destination   syncio.FolderWatch
 }
 

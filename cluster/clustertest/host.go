@@ -184,6 +184,9 @@ func (h *Host) FreeSpace(string) (float64, error) {
 	return defaultFreeSpace, nil
 }
 
+// Mount returns the root, because all hosts have the same folders.
+func (*Host) Mount(root string, _ bool) (string, error) { return root, nil }
+
 // Client returns an HTTP client of the process.
 func (h *Host) Client() *http.Client {
 	dial := func(ctx context.Context, _, addr string) (net.Conn, error) { return h.Dial(ctx, addr) }

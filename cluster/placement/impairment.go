@@ -19,8 +19,20 @@ const (
 	Outdated Impairment = "outdated"
 )
 
+// NoRootAnywhere takes the place of [NoRoot] while no other member is better off. It moves no shard. Members
+// notice a shared fault one after another, so with NoRoot the last of them would get all shards.
+const NoRootAnywhere Impairment = "no-root-anywhere"
+
 // Impairments has all impairments, the most serious first.
-var Impairments = []Impairment{NoStore, CutOff, Outdated, NoRoot, Shortage, NoRoute}
+var Impairments = []Impairment{NoStore, CutOff, Outdated, NoRoot, Shortage, NoRoute, NoRootAnywhere}
+
+// Shown returns the impairment as the API and the metrics name it.
+func (i Impairment) Shown() Impairment {
+	if i == NoRootAnywhere {
+		return NoRoot
+	}
+	return i
+}
 
 // Describe returns a sentence for operators, whose subject is the member.
 func (i Impairment) Describe() string {
@@ -31,7 +43,7 @@ func (i Impairment) Describe() string {
 		return "it cannot reach most other nodes; check its network"
 	case Shortage:
 		return "it has too little free disk space or memory"
-	case NoRoot:
+	case NoRoot, NoRootAnywhere:
 		return "it cannot use a file root of the cluster; check its mounts"
 	case NoRoute:
 		return "it cannot reach a server that other nodes reach; check its network and proxy"

@@ -41,7 +41,7 @@ func Eligible(members []Member) []Member {
 
 // rank orders members by how fit they are for work; 0 is best.
 func rank(m *Member) int {
-	unable := m.Impairment != "" && m.Impairment != Shortage && m.Impairment != NoRoute
+	unable := m.Impairment != "" && m.Impairment != Shortage && m.Impairment != NoRoute && m.Impairment != NoRootAnywhere
 	switch {
 	case m.Impairment == Outdated: // an outage of the store for the others does not make it fit
 		return 7

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 
 	"godwit/cluster"
 	"godwit/internal/network"
+	"godwit/internal/panics"
 	"godwit/node/secret"
 	"godwit/node/subprocess"
 	"godwit/transfer/errcode"
@@ -292,9 +294,27 @@ func (c *Config) fillLimits() error {
 	return nil
 }
 
+// rootTimeout is how long a file root may take to respond. An automounter may have to mount it first.
+const rootTimeout = 20 * time.Second
+
+// statRoot is like os.Stat, but gives up on a frozen mount.
+func statRoot(path string) (os.FileInfo, error) {
+	var info os.FileInfo
+	done := panics.Start(context.Background(), func() (err error) {
+		info, err = os.Stat(path)
+		return err
+	})
+	select {
+	case err := <-done:
+		return info, err
+	case <-time.After(rootTimeout):
+		return nil, fmt.Errorf("%s does not respond; check its mount", path)
+	}
+}
+
 func (c *Config) checkRoots() error {
 	for _, root := range c.FileRoots {
-		info, err := os.Stat(root)
+		info, err := statRoot(root)
 		switch {
 		case !filepath.IsAbs(root):
 			return Errorf("file-root", "must be absolute paths")

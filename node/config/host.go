@@ -21,6 +21,9 @@ type Host interface {
 	Gossip(addr string) (cluster.Transport, error)
 	// FreeSpace returns how many bytes may still be written to a folder.
 	FreeSpace(folder string) (float64, error)
+	// Mount is called before each use of a file root, and returns the folder in which the node looks for the
+	// root's marker. It may block as a frozen mount does, and may refuse a write with EROFS.
+	Mount(root string, write bool) (folder string, err error)
 }
 
 // Listen listens for TCP connections on the node's host.

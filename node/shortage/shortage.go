@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/node/config"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -54,17 +55,21 @@ func New(cfg config.Config, changed func()) *Watcher {
 
 // Watch looks for shortages until ctx ends.
 func (s *Watcher) Watch(ctx context.Context) error {
-	if s.leastDisk == 0 && s.leastMemory == 0 {
-		<-ctx.Done()
-		return nil
+	if s.leastDisk > 0 || s.leastMemory > 0 {
+		panics.Go(ctx, func() { s.keepLooking(ctx) }) // a frozen mount must not keep the node from stopping
 	}
+	<-ctx.Done()
+	return nil
+}
+
+func (s *Watcher) keepLooking(ctx context.Context) {
 	ticker := time.NewTicker(lookForRoom)
 	defer ticker.Stop()
 	for {
 		s.look()
 		select {
 		case <-ctx.Done():
-			return nil
+			return
 		case <-ticker.C:
 		}
 	}

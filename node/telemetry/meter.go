@@ -172,7 +172,7 @@ func (m *Meter) begin() {
 		m.members.WithLabelValues(string(state))
 	}
 	for _, i := range placement.Impairments {
-		m.impaired.WithLabelValues(string(i))
+		m.impaired.WithLabelValues(string(i.Shown()))
 	}
 }
 

@@ -31,7 +31,7 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 		m.Cordoned = &n.Cordoned
 	}
 	if n.Impairment != "" && n.Serves() {
-		m.Impairment = new(string(n.Impairment))
+		m.Impairment = new(string(n.Impairment.Shown()))
 	}
 	if trouble := n.Trouble(); trouble != "" {
 		m.Cause = &trouble

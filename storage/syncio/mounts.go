@@ -1,12 +1,14 @@
 package syncio
 
 import (
+	"context"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/moby/sys/mountinfo"
 
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -20,6 +22,16 @@ type Mounts struct {
 
 // Mounts returns the check of the run's disks.
 func (s *Syncer) Mounts() *Mounts { return &Mounts{pair: s.pair, systemMounts: s.systemMounts} }
+
+// AwaitRoots waits while the file root of a local folder is lost on this node. Without it, the other checks would
+// fail a run that another node can finish.
+func (m *Mounts) AwaitRoots(ctx context.Context) {
+	for _, x := range []*side{m.source, m.destination} {
+		if files, ok := x.Local.(backend.Guarded); ok {
+			_ = files.Permits(ctx, backend.Read, x.Root) // the next call reports the error
+		}
+	}
+}
 
 // maxMounts bounds the mount points that a run records.
 const maxMounts = 100

@@ -35,6 +35,8 @@ const (
 // partial file and its journal, so another process can resume it at any moment.
 type Backend struct {
 	guard backend.Guard
+	// mounts may be nil.
+	mounts Mounts
 	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
 	roots, excluded []string
 	buffers         *backend.BufferPool
@@ -73,6 +75,7 @@ func New(cfg Config) (*Backend, error) {
 	mask := Umask()
 	return &Backend{
 		roots:    cfg.Roots,
+		mounts:   cfg.Mounts,
 		buffers:  cfg.Buffers,
 		syncs:    newDirSync(),
 		folders:  newFolders(),
@@ -120,8 +123,8 @@ func (o *Backend) Limits() backend.Limits {
 // exists and is not a file, and ErrNotFolder if a parent is not a folder.
 func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	const op = "begin"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL())
+	defer o.convert(at.Name(), &err)
+	ctx, err = o.permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Upload{}, err
 	}
@@ -188,7 +191,11 @@ func (p *objectFolder) removeUpload(id string) error {
 // ErrFull if the disk is full, and ErrPartLost otherwise.
 func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	const op = "sync"
-	defer backend.Convert(&err)
+	defer o.convert(up.Name, &err)
+	// A transfer syncs before it records a pause, so waiting for the root would hold up its commands.
+	if err := o.checkRoot(up.Name); err != nil {
+		return err
+	}
 	ctx, err = o.guard.Permit(ctx, backend.Read, place.FileURL(up.Name))
 	if err != nil {
 		return err
@@ -243,8 +250,8 @@ func (o *Backend) discardParts(p *objectFolder, partial *os.File, op string, up 
 // Abort implements [backend.PartWriter].
 func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	const op = "abort"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.CleanUp, place.FileURL(up.Name))
+	defer o.convert(up.Name, &err)
+	ctx, err = o.permit(ctx, backend.CleanUp, place.FileURL(up.Name))
 	if err != nil {
 		return err
 	}
@@ -270,8 +277,8 @@ func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 // regular file.
 func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	const op = "delete"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL())
+	defer o.convert(at.Name(), &err)
+	ctx, err = o.permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return err
 	}
@@ -279,7 +286,7 @@ func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	p, err := o.openNamed(ctx, op, name, false)
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrNotFolder:
-		return nil
+		return o.checkRoot(name)
 	}
 	if err != nil {
 		return err
@@ -290,9 +297,12 @@ func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	case err != nil:
 		return o.fail(op, name, err)
 	case info == nil:
-		return nil
+		return o.checkRoot(name)
 	case !info.Mode().IsRegular():
 		return notFile(op, name)
+	}
+	if err := storage.CheckPrecondition(ctx); err != nil {
+		return o.fail(op, name, err)
 	}
 	if err := p.remove(p.base); err != nil {
 		return o.fail(op, name, err)

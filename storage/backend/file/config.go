@@ -7,6 +7,8 @@ type Config struct {
 	// Roots are the folders that must contain all names. They are absolute paths that must exist,
 	// and symbolic links must not lead out of them. If Roots is empty, any path is allowed.
 	Roots []string
+	// Mounts, if not nil, is asked before each call.
+	Mounts Mounts
 	// Buffers provides a buffer for each part that is being written. Default: a pool of 16 MiB.
 	Buffers *backend.BufferPool
 }

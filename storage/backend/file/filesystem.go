@@ -24,8 +24,8 @@ type step struct {
 
 // inFolder asks the guard, and then calls do in the folder of an entry.
 func (o *Backend) inFolder(ctx context.Context, s step, at backend.Location, do func(context.Context, *objectFolder) error) (err error) {
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, s.use, at.URL())
+	defer o.convert(at.Name(), &err)
+	ctx, err = o.permit(ctx, s.use, at.URL())
 	if err != nil {
 		return err
 	}
@@ -245,6 +245,6 @@ func (o *Backend) ChmodFolder(ctx context.Context, at backend.Location, mode fs.
 
 // Permits implements [backend.Guarded].
 func (o *Backend) Permits(ctx context.Context, use backend.Use, at backend.Location) error {
-	_, err := o.guard.Permit(ctx, use, at.URL())
+	_, err := o.permit(ctx, use, at.URL())
 	return err
 }

@@ -27,6 +27,11 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 	return walk.Tree{
 		ReportsLinks: true,
 		ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
+			if o.mounts != nil {
+				if err := o.mounts.Await(ctx, filepath.Join(top, below), false); err != nil {
+					return backend.AsError(err)
+				}
+			}
 			folder := below
 			if opts.FollowLinks {
 				folder = resolve(top, below)
@@ -95,9 +100,12 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 	}
 	dir, err := o.openListed(filepath.Clean(top), filepath.Clean(below))
 	if err != nil {
-		return o.fail(op, name, err)
+		return o.blameRoot(name, o.fail(op, name, err))
 	}
 	defer dir.Close()
+	if err := o.checkRoot(name); err != nil { // dir may be the empty mount point
+		return err
+	}
 	for ctx.Err() == nil {
 		entries, err := dir.Readdir(readDirBatch) // it omits entries that were removed meanwhile
 		if errors.Is(err, io.EOF) {

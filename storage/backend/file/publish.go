@@ -26,8 +26,8 @@ import (
 // would have produced.
 func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "complete"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Change, place.FileURL(up.Name))
+	defer o.convert(up.Name, &err)
+	ctx, err = o.permit(ctx, backend.Change, place.FileURL(up.Name))
 	if err != nil {
 		return backend.Info{}, err
 	}

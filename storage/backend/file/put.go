@@ -15,8 +15,8 @@ import (
 // object's name when it is synced.
 func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "put"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Change, at.URL())
+	defer o.convert(at.Name(), &err)
+	ctx, err = o.permit(ctx, backend.Change, at.URL())
 	if err != nil {
 		return backend.Info{}, err
 	}

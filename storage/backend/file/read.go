@@ -21,16 +21,16 @@ import (
 // file, and ErrNotFolder if the name is below a regular file.
 func (o *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	const op = "stat"
-	if _, err := o.guard.Permit(ctx, backend.Read, at.URL()); err != nil {
+	if _, err := o.permit(ctx, backend.Read, at.URL()); err != nil {
 		return backend.Info{}, err
 	}
 	name := at.Name()
 	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
-		return backend.Info{}, backend.ReadError(o.fail(op, name, fs.ErrNotExist), 0)
+		return backend.Info{}, backend.ReadError(o.blameRoot(name, o.fail(op, name, fs.ErrNotExist)), 0)
 	}
 	f, info, err := o.openObject(ctx, op, name)
 	if err != nil {
-		return backend.Info{}, backend.ReadError(err, 0)
+		return backend.Info{}, backend.ReadError(o.blameRoot(name, err), 0)
 	}
 	_ = f.Close()
 	info.Validator = backend.ValidatorOf(info)
@@ -61,13 +61,13 @@ func (o *Backend) isMissing(name string) bool {
 // Open implements [backend.Backend].
 func (o *Backend) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	const op = "open"
-	if _, err := o.guard.Permit(ctx, backend.Read, req.URL); err != nil {
+	if _, err := o.permit(ctx, backend.Read, req.URL); err != nil {
 		return nil, err
 	}
 	name := place.NameInStore(req.URL)
 	f, info, err := o.openObject(ctx, op, name)
 	if err != nil {
-		return nil, backend.ReadError(err, req.Offset)
+		return nil, backend.ReadError(o.blameRoot(name, err), req.Offset)
 	}
 	if req.Offset < 0 || req.Offset > info.Size {
 		_ = f.Close()
@@ -169,8 +169,8 @@ func describeWithToken(info fs.FileInfo, token string) backend.Info {
 // been written.
 func (o *Backend) ReadBack(ctx context.Context, up backend.Upload, size int64) (_ io.ReadCloser, err error) {
 	const op = "read back"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Read, place.FileURL(up.Name))
+	defer o.convert(up.Name, &err)
+	ctx, err = o.permit(ctx, backend.Read, place.FileURL(up.Name))
 	if err != nil {
 		return nil, err
 	}

@@ -20,8 +20,8 @@ import (
 // were written, it verifies the parts that are not durable, and omits the damaged ones.
 func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend.Part, err error) {
 	const op = "list parts"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Read, place.FileURL(up.Name))
+	defer o.convert(up.Name, &err)
+	ctx, err = o.permit(ctx, backend.Read, place.FileURL(up.Name))
 	if err != nil {
 		return nil, err
 	}

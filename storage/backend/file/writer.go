@@ -61,8 +61,8 @@ func (o *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 // ContinuePart implements [backend.PartWriter].
 func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning backend.Part, size int64) (_ backend.PartSink, err error) {
 	const op = "open part"
-	defer backend.Convert(&err)
-	ctx, err = o.guard.Permit(ctx, backend.Stage, place.FileURL(up.Name))
+	defer o.convert(up.Name, &err)
+	ctx, err = o.permit(ctx, backend.Stage, place.FileURL(up.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 
 // flush writes the buffer. After an error the buffer keeps its content.
 func (w *partWriter) flush(op string) (err error) {
-	defer backend.Convert(&err)
+	defer w.o.convert(w.up.Name, &err)
 	w.writing.Lock()
 	defer w.writing.Unlock()
 	at := w.offset + w.length - int64(w.buffered)
@@ -159,7 +159,7 @@ func (w *partWriter) Bytes() []byte { return nil }
 // again.
 func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	const op = "commit part"
-	defer backend.Convert(&err)
+	defer w.o.convert(w.up.Name, &err)
 	if w.committed {
 		return w.part, nil
 	}

@@ -148,6 +148,9 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	if ends.IsFree(err) {
 		return nil
 	}
+	if spec.Destination.Scheme().IsLocal() && backend.IsTransient(err) {
+		return nil // this node lacks its file root; the node that runs the transfer looks again
+	}
 	// Look up the transfer last, because it may have been created and have ended a moment ago.
 	if _, missing := in.Router.Get(ctx, spec.ID); missing == nil {
 		return nil

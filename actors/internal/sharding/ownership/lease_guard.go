@@ -204,7 +204,7 @@ func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 func (g *Guard) await(ctx context.Context, changed <-chan struct{}) (err error) {
 	defer g.Busy()()
 	var timeout <-chan time.Time
-	if ctx.Value(incarnationKey{}) == nil {
+	if !HasIncarnation(ctx) {
 		timeout = time.After(g.Limit)
 	}
 	for changed != nil {
@@ -232,3 +232,6 @@ func NewScope(incarnation string) *owner.Scope {
 func WithIncarnation(ctx context.Context, incarnation string) context.Context {
 	return context.WithValue(ctx, incarnationKey{}, incarnation)
 }
+
+// HasIncarnation reports whether a context comes from [WithIncarnation].
+func HasIncarnation(ctx context.Context) bool { return ctx.Value(incarnationKey{}) != nil }

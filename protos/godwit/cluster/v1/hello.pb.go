@@ -22,19 +22,21 @@ const (
 )
 
 // Hello asks a member whether the two nodes can work on the same transfers. A starting node sends
-// it to every other node.
+// it to every other node, and so does a node that has doubts about a file root.
 type Hello struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A text that only nodes with the same secrets key can decrypt.
 	Sealed []byte `protobuf:"bytes,1,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	// The sender's file roots.
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
-	// The name of a file that currently exists in each of the roots.
+	// The name of a file to look for in each of the roots.
 	Marker string `protobuf:"bytes,3,opt,name=marker,proto3" json:"marker,omitempty"`
 	// The ids of the sender's secrets keys, of which the first seals; empty for versions with a single key.
 	Keys []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
 	// The newest record format that the sender can run; absent in versions up to format 4.
-	Format        uint32 `protobuf:"varint,20,opt,name=format,proto3" json:"format,omitempty"`
+	Format uint32 `protobuf:"varint,20,opt,name=format,proto3" json:"format,omitempty"`
+	// The sender has stored the identity of a file root.
+	RootsChanged  bool `protobuf:"varint,40,opt,name=roots_changed,json=rootsChanged,proto3" json:"roots_changed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -104,6 +106,13 @@ func (x *Hello) GetFormat() uint32 {
 	return 0
 }
 
+func (x *Hello) GetRootsChanged() bool {
+	if x != nil {
+		return x.RootsChanged
+	}
+	return false
+}
+
 type HelloResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Each of the two nodes can open what the other one seals.
@@ -112,6 +121,8 @@ type HelloResult struct {
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
 	// The sender's roots in which the member sees the marker.
 	Shared []string `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`
+	// How serious the faults of the member's file roots are; 0 if it can read and write all.
+	RootSeverity uint32 `protobuf:"varint,40,opt,name=root_severity,json=rootSeverity,proto3" json:"root_severity,omitempty"`
 	// The member's secrets keys, as in Hello.
 	Keys          []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -169,6 +180,13 @@ func (x *HelloResult) GetShared() []string {
 	return nil
 }
 
+func (x *HelloResult) GetRootSeverity() uint32 {
+	if x != nil {
+		return x.RootSeverity
+	}
+	return 0
+}
+
 func (x *HelloResult) GetKeys() []string {
 	if x != nil {
 		return x.Keys
@@ -180,18 +198,20 @@ var File_godwit_cluster_v1_hello_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
 	"\n" +
-	"\x1dgodwit/cluster/v1/hello.proto\x12\x11godwit.cluster.v1\"y\n" +
+	"\x1dgodwit/cluster/v1/hello.proto\x12\x11godwit.cluster.v1\"\x9e\x01\n" +
 	"\x05Hello\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +
 	"\x06marker\x18\x03 \x01(\tR\x06marker\x12\x12\n" +
 	"\x04keys\x18\n" +
 	" \x03(\tR\x04keys\x12\x16\n" +
-	"\x06format\x18\x14 \x01(\rR\x06format\"j\n" +
+	"\x06format\x18\x14 \x01(\rR\x06format\x12#\n" +
+	"\rroots_changed\x18( \x01(\bR\frootsChanged\"\x8f\x01\n" +
 	"\vHelloResult\x12\x19\n" +
 	"\bsame_key\x18\x01 \x01(\bR\asameKey\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +
-	"\x06shared\x18\x03 \x03(\tR\x06shared\x12\x12\n" +
+	"\x06shared\x18\x03 \x03(\tR\x06shared\x12#\n" +
+	"\rroot_severity\x18( \x01(\rR\frootSeverity\x12\x12\n" +
 	"\x04keys\x18\n" +
 	" \x03(\tR\x04keysB+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
 

@@ -265,7 +265,9 @@ type Cluster struct {
 	Sealed []byte `protobuf:"bytes,5,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	// No record has a newer format. It is raised before such a record is written, and is absent as
 	// long as all released versions can run the records.
-	Format        uint32 `protobuf:"varint,10,opt,name=format,proto3" json:"format,omitempty"`
+	Format uint32 `protobuf:"varint,10,opt,name=format,proto3" json:"format,omitempty"`
+	// The identities of the file roots, by path. Earlier versions keep the field and ignore it.
+	Roots         map[string]*RootIdentity `protobuf:"bytes,20,rep,name=roots,proto3" json:"roots,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -342,6 +344,68 @@ func (x *Cluster) GetFormat() uint32 {
 	return 0
 }
 
+func (x *Cluster) GetRoots() map[string]*RootIdentity {
+	if x != nil {
+		return x.Roots
+	}
+	return nil
+}
+
+// RootIdentity tells a file root from another folder at its path.
+type RootIdentity struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The end of the name of the root's marker file.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Two nodes have seen the root, so its identity is never replaced.
+	Shared        bool `protobuf:"varint,2,opt,name=shared,proto3" json:"shared,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RootIdentity) Reset() {
+	*x = RootIdentity{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RootIdentity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RootIdentity) ProtoMessage() {}
+
+func (x *RootIdentity) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RootIdentity.ProtoReflect.Descriptor instead.
+func (*RootIdentity) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RootIdentity) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RootIdentity) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
 // KeyHistory has what outlives the secrets keys that a store has had.
 type KeyHistory struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -352,7 +416,7 @@ type KeyHistory struct {
 
 func (x *KeyHistory) Reset() {
 	*x = KeyHistory{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +428,7 @@ func (x *KeyHistory) String() string {
 func (*KeyHistory) ProtoMessage() {}
 
 func (x *KeyHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[3]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +441,7 @@ func (x *KeyHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyHistory.ProtoReflect.Descriptor instead.
 func (*KeyHistory) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{3}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *KeyHistory) GetKeys() []*DerivedKeys {
@@ -400,7 +464,7 @@ type DerivedKeys struct {
 
 func (x *DerivedKeys) Reset() {
 	*x = DerivedKeys{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +476,7 @@ func (x *DerivedKeys) String() string {
 func (*DerivedKeys) ProtoMessage() {}
 
 func (x *DerivedKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[4]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +489,7 @@ func (x *DerivedKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DerivedKeys.ProtoReflect.Descriptor instead.
 func (*DerivedKeys) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{4}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DerivedKeys) GetResults() []byte {
@@ -489,7 +553,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -501,7 +565,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[5]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -514,7 +578,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{5}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Lease) GetNode() string {
@@ -676,7 +740,7 @@ type Owners struct {
 
 func (x *Owners) Reset() {
 	*x = Owners{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +752,7 @@ func (x *Owners) String() string {
 func (*Owners) ProtoMessage() {}
 
 func (x *Owners) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +765,7 @@ func (x *Owners) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Owners.ProtoReflect.Descriptor instead.
 func (*Owners) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{6}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Owners) GetWriteId() []byte {
@@ -827,7 +891,7 @@ type Transfer struct {
 
 func (x *Transfer) Reset() {
 	*x = Transfer{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -839,7 +903,7 @@ func (x *Transfer) String() string {
 func (*Transfer) ProtoMessage() {}
 
 func (x *Transfer) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -852,7 +916,7 @@ func (x *Transfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transfer.ProtoReflect.Descriptor instead.
 func (*Transfer) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Transfer) GetId() string {
@@ -1241,7 +1305,7 @@ type Suspicion struct {
 
 func (x *Suspicion) Reset() {
 	*x = Suspicion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1317,7 @@ func (x *Suspicion) String() string {
 func (*Suspicion) ProtoMessage() {}
 
 func (x *Suspicion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1330,7 @@ func (x *Suspicion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspicion.ProtoReflect.Descriptor instead.
 func (*Suspicion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Suspicion) GetDeaths() int32 {
@@ -1306,7 +1370,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1382,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1395,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Span) GetTraceparent() string {
@@ -1367,7 +1431,7 @@ type Fallback struct {
 
 func (x *Fallback) Reset() {
 	*x = Fallback{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1443,7 @@ func (x *Fallback) String() string {
 func (*Fallback) ProtoMessage() {}
 
 func (x *Fallback) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1392,7 +1456,7 @@ func (x *Fallback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fallback.ProtoReflect.Descriptor instead.
 func (*Fallback) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Fallback) GetKind() string {
@@ -1439,7 +1503,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1515,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1528,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Attempt) GetTime() *timestamppb.Timestamp {
@@ -1594,7 +1658,7 @@ type Spec struct {
 
 func (x *Spec) Reset() {
 	*x = Spec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1670,7 @@ func (x *Spec) String() string {
 func (*Spec) ProtoMessage() {}
 
 func (x *Spec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1683,7 @@ func (x *Spec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spec.ProtoReflect.Descriptor instead.
 func (*Spec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Spec) GetDirection() string {
@@ -1983,7 +2047,7 @@ type HostLimits struct {
 
 func (x *HostLimits) Reset() {
 	*x = HostLimits{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1995,7 +2059,7 @@ func (x *HostLimits) String() string {
 func (*HostLimits) ProtoMessage() {}
 
 func (x *HostLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2072,7 @@ func (x *HostLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimits.ProtoReflect.Descriptor instead.
 func (*HostLimits) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HostLimits) GetConnections() int32 {
@@ -2041,7 +2105,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2117,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2130,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Account) GetRemote() string {
@@ -2141,7 +2205,7 @@ type Remote struct {
 
 func (x *Remote) Reset() {
 	*x = Remote{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2217,7 @@ func (x *Remote) String() string {
 func (*Remote) ProtoMessage() {}
 
 func (x *Remote) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2230,7 @@ func (x *Remote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Remote.ProtoReflect.Descriptor instead.
 func (*Remote) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Remote) GetWriteId() []byte {
@@ -2263,7 +2327,7 @@ type RemoteSecret struct {
 
 func (x *RemoteSecret) Reset() {
 	*x = RemoteSecret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2275,7 +2339,7 @@ func (x *RemoteSecret) String() string {
 func (*RemoteSecret) ProtoMessage() {}
 
 func (x *RemoteSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2288,7 +2352,7 @@ func (x *RemoteSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoteSecret.ProtoReflect.Descriptor instead.
 func (*RemoteSecret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoteSecret) GetRecipient() string {
@@ -2361,7 +2425,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2373,7 +2437,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2386,7 +2450,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Pin) GetEtag() string {
@@ -2430,7 +2494,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2442,7 +2506,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2455,7 +2519,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Notification) GetChannel() string {
@@ -2525,7 +2589,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2537,7 +2601,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2550,7 +2614,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Secret) GetSource() string {
@@ -2690,7 +2754,7 @@ type Metadata struct {
 
 func (x *Metadata) Reset() {
 	*x = Metadata{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2702,7 +2766,7 @@ func (x *Metadata) String() string {
 func (*Metadata) ProtoMessage() {}
 
 func (x *Metadata) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2715,7 +2779,7 @@ func (x *Metadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metadata.ProtoReflect.Descriptor instead.
 func (*Metadata) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Metadata) GetModified() *timestamppb.Timestamp {
@@ -2805,7 +2869,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2881,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2894,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Network) GetProxy() string {
@@ -2964,7 +3028,7 @@ type Outgoing struct {
 
 func (x *Outgoing) Reset() {
 	*x = Outgoing{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3040,7 @@ func (x *Outgoing) String() string {
 func (*Outgoing) ProtoMessage() {}
 
 func (x *Outgoing) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3053,7 @@ func (x *Outgoing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outgoing.ProtoReflect.Descriptor instead.
 func (*Outgoing) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Outgoing) GetProtocol() string {
@@ -3125,7 +3189,7 @@ type FormPart struct {
 
 func (x *FormPart) Reset() {
 	*x = FormPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3137,7 +3201,7 @@ func (x *FormPart) String() string {
 func (*FormPart) ProtoMessage() {}
 
 func (x *FormPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3150,7 +3214,7 @@ func (x *FormPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormPart.ProtoReflect.Descriptor instead.
 func (*FormPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FormPart) GetName() string {
@@ -3219,7 +3283,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3231,7 +3295,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3244,7 +3308,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Session) GetProtocol() string {
@@ -3365,7 +3429,7 @@ type SessionPart struct {
 
 func (x *SessionPart) Reset() {
 	*x = SessionPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3377,7 +3441,7 @@ func (x *SessionPart) String() string {
 func (*SessionPart) ProtoMessage() {}
 
 func (x *SessionPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3390,7 +3454,7 @@ func (x *SessionPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionPart.ProtoReflect.Descriptor instead.
 func (*SessionPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SessionPart) GetNumber() int32 {
@@ -3438,7 +3502,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3450,7 +3514,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3463,7 +3527,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Header) GetName() string {
@@ -3525,7 +3589,7 @@ type Generation struct {
 
 func (x *Generation) Reset() {
 	*x = Generation{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3601,7 @@ func (x *Generation) String() string {
 func (*Generation) ProtoMessage() {}
 
 func (x *Generation) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3614,7 @@ func (x *Generation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generation.ProtoReflect.Descriptor instead.
 func (*Generation) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Generation) GetNumber() int32 {
@@ -3738,7 +3802,7 @@ type Upload struct {
 
 func (x *Upload) Reset() {
 	*x = Upload{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3750,7 +3814,7 @@ func (x *Upload) String() string {
 func (*Upload) ProtoMessage() {}
 
 func (x *Upload) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3763,7 +3827,7 @@ func (x *Upload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upload.ProtoReflect.Descriptor instead.
 func (*Upload) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Upload) GetName() string {
@@ -3792,7 +3856,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +3868,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +3881,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Part) GetNumber() int32 {
@@ -3859,7 +3923,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3871,7 +3935,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3884,7 +3948,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Response) GetActualUrl() string {
@@ -3923,7 +3987,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3935,7 +3999,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3948,7 +4012,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Error) GetCode() string {
@@ -4051,7 +4115,7 @@ type CompletionGroup struct {
 
 func (x *CompletionGroup) Reset() {
 	*x = CompletionGroup{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4063,7 +4127,7 @@ func (x *CompletionGroup) String() string {
 func (*CompletionGroup) ProtoMessage() {}
 
 func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4076,7 +4140,7 @@ func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionGroup.ProtoReflect.Descriptor instead.
 func (*CompletionGroup) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CompletionGroup) GetId() string {
@@ -4318,7 +4382,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4330,7 +4394,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4343,7 +4407,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TaskSpec) GetKind() string {
@@ -4490,7 +4554,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4502,7 +4566,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4515,7 +4579,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Task) GetId() string {
@@ -4659,7 +4723,7 @@ type TaskAttempt struct {
 
 func (x *TaskAttempt) Reset() {
 	*x = TaskAttempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4671,7 +4735,7 @@ func (x *TaskAttempt) String() string {
 func (*TaskAttempt) ProtoMessage() {}
 
 func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4684,7 +4748,7 @@ func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskAttempt.ProtoReflect.Descriptor instead.
 func (*TaskAttempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TaskAttempt) GetStart() *timestamppb.Timestamp {
@@ -4757,7 +4821,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4769,7 +4833,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4782,7 +4846,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Group) GetName() string {
@@ -4870,7 +4934,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4882,7 +4946,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4895,7 +4959,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{37}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Link) GetWriteId() []byte {
@@ -4930,7 +4994,7 @@ type LinkUsage struct {
 
 func (x *LinkUsage) Reset() {
 	*x = LinkUsage{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4942,7 +5006,7 @@ func (x *LinkUsage) String() string {
 func (*LinkUsage) ProtoMessage() {}
 
 func (x *LinkUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4955,7 +5019,7 @@ func (x *LinkUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkUsage.ProtoReflect.Descriptor instead.
 func (*LinkUsage) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LinkUsage) GetStart() *timestamppb.Timestamp {
@@ -4984,7 +5048,7 @@ type LinkOpening struct {
 
 func (x *LinkOpening) Reset() {
 	*x = LinkOpening{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4996,7 +5060,7 @@ func (x *LinkOpening) String() string {
 func (*LinkOpening) ProtoMessage() {}
 
 func (x *LinkOpening) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5009,7 +5073,7 @@ func (x *LinkOpening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOpening.ProtoReflect.Descriptor instead.
 func (*LinkOpening) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LinkOpening) GetTime() *timestamppb.Timestamp {
@@ -5048,7 +5112,7 @@ type WarmSet struct {
 
 func (x *WarmSet) Reset() {
 	*x = WarmSet{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5124,7 @@ func (x *WarmSet) String() string {
 func (*WarmSet) ProtoMessage() {}
 
 func (x *WarmSet) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5137,7 @@ func (x *WarmSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSet.ProtoReflect.Descriptor instead.
 func (*WarmSet) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WarmSet) GetWriteId() []byte {
@@ -5132,7 +5196,7 @@ type WarmState struct {
 
 func (x *WarmState) Reset() {
 	*x = WarmState{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5144,7 +5208,7 @@ func (x *WarmState) String() string {
 func (*WarmState) ProtoMessage() {}
 
 func (x *WarmState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[41]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5157,7 +5221,7 @@ func (x *WarmState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmState.ProtoReflect.Descriptor instead.
 func (*WarmState) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WarmState) GetDownload() *Spec {
@@ -5334,7 +5398,7 @@ type WarmSetChange struct {
 
 func (x *WarmSetChange) Reset() {
 	*x = WarmSetChange{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5346,7 +5410,7 @@ func (x *WarmSetChange) String() string {
 func (*WarmSetChange) ProtoMessage() {}
 
 func (x *WarmSetChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[42]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5359,7 +5423,7 @@ func (x *WarmSetChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSetChange.ProtoReflect.Descriptor instead.
 func (*WarmSetChange) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{42}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WarmSetChange) GetSettings() *WarmSet {
@@ -5392,7 +5456,7 @@ type WarmItem struct {
 
 func (x *WarmItem) Reset() {
 	*x = WarmItem{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5404,7 +5468,7 @@ func (x *WarmItem) String() string {
 func (*WarmItem) ProtoMessage() {}
 
 func (x *WarmItem) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[43]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5417,7 +5481,7 @@ func (x *WarmItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmItem.ProtoReflect.Descriptor instead.
 func (*WarmItem) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{43}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WarmItem) GetUrl() string {
@@ -5493,7 +5557,7 @@ type WarmVersion struct {
 
 func (x *WarmVersion) Reset() {
 	*x = WarmVersion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[44]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5505,7 +5569,7 @@ func (x *WarmVersion) String() string {
 func (*WarmVersion) ProtoMessage() {}
 
 func (x *WarmVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[44]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5518,7 +5582,7 @@ func (x *WarmVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmVersion.ProtoReflect.Descriptor instead.
 func (*WarmVersion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{44}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *WarmVersion) GetDestination() string {
@@ -5634,7 +5698,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x10ROLE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aCOMMAND\x10\x01\x12\v\n" +
 	"\aLIBRARY\x10\x02\x12\v\n" +
-	"\aSERVICE\x10\x03\"\xbc\x01\n" +
+	"\aSERVICE\x10\x03\"\xd2\x02\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06shards\x18\x02 \x01(\rR\x06shards\x12;\n" +
@@ -5643,7 +5707,15 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\trestoring\x18\x04 \x01(\bR\trestoring\x12\x16\n" +
 	"\x06sealed\x18\x05 \x01(\fR\x06sealed\x12\x16\n" +
 	"\x06format\x18\n" +
-	" \x01(\rR\x06format\"?\n" +
+	" \x01(\rR\x06format\x12:\n" +
+	"\x05roots\x18\x14 \x03(\v2$.godwit.record.v1.Cluster.RootsEntryR\x05roots\x1aX\n" +
+	"\n" +
+	"RootsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x124\n" +
+	"\x05value\x18\x02 \x01(\v2\x1e.godwit.record.v1.RootIdentityR\x05value:\x028\x01\"6\n" +
+	"\fRootIdentity\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06shared\x18\x02 \x01(\bR\x06shared\"?\n" +
 	"\n" +
 	"KeyHistory\x121\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1d.godwit.record.v1.DerivedKeysR\x04keys\"9\n" +
@@ -6238,183 +6310,187 @@ func file_godwit_record_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_record_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_godwit_record_v1_record_proto_goTypes = []any{
 	(Owner_Role)(0),               // 0: godwit.record.v1.Owner.Role
 	(*Envelope)(nil),              // 1: godwit.record.v1.Envelope
 	(*Owner)(nil),                 // 2: godwit.record.v1.Owner
 	(*Cluster)(nil),               // 3: godwit.record.v1.Cluster
-	(*KeyHistory)(nil),            // 4: godwit.record.v1.KeyHistory
-	(*DerivedKeys)(nil),           // 5: godwit.record.v1.DerivedKeys
-	(*Lease)(nil),                 // 6: godwit.record.v1.Lease
-	(*Owners)(nil),                // 7: godwit.record.v1.Owners
-	(*Transfer)(nil),              // 8: godwit.record.v1.Transfer
-	(*Suspicion)(nil),             // 9: godwit.record.v1.Suspicion
-	(*Span)(nil),                  // 10: godwit.record.v1.Span
-	(*Fallback)(nil),              // 11: godwit.record.v1.Fallback
-	(*Attempt)(nil),               // 12: godwit.record.v1.Attempt
-	(*Spec)(nil),                  // 13: godwit.record.v1.Spec
-	(*HostLimits)(nil),            // 14: godwit.record.v1.HostLimits
-	(*Account)(nil),               // 15: godwit.record.v1.Account
-	(*Remote)(nil),                // 16: godwit.record.v1.Remote
-	(*RemoteSecret)(nil),          // 17: godwit.record.v1.RemoteSecret
-	(*Pin)(nil),                   // 18: godwit.record.v1.Pin
-	(*Notification)(nil),          // 19: godwit.record.v1.Notification
-	(*Secret)(nil),                // 20: godwit.record.v1.Secret
-	(*Metadata)(nil),              // 21: godwit.record.v1.Metadata
-	(*Network)(nil),               // 22: godwit.record.v1.Network
-	(*Outgoing)(nil),              // 23: godwit.record.v1.Outgoing
-	(*FormPart)(nil),              // 24: godwit.record.v1.FormPart
-	(*Session)(nil),               // 25: godwit.record.v1.Session
-	(*SessionPart)(nil),           // 26: godwit.record.v1.SessionPart
-	(*Header)(nil),                // 27: godwit.record.v1.Header
-	(*Generation)(nil),            // 28: godwit.record.v1.Generation
-	(*Upload)(nil),                // 29: godwit.record.v1.Upload
-	(*Part)(nil),                  // 30: godwit.record.v1.Part
-	(*Response)(nil),              // 31: godwit.record.v1.Response
-	(*Error)(nil),                 // 32: godwit.record.v1.Error
-	(*CompletionGroup)(nil),       // 33: godwit.record.v1.CompletionGroup
-	(*TaskSpec)(nil),              // 34: godwit.record.v1.TaskSpec
-	(*Task)(nil),                  // 35: godwit.record.v1.Task
-	(*TaskAttempt)(nil),           // 36: godwit.record.v1.TaskAttempt
-	(*Group)(nil),                 // 37: godwit.record.v1.Group
-	(*Link)(nil),                  // 38: godwit.record.v1.Link
-	(*LinkUsage)(nil),             // 39: godwit.record.v1.LinkUsage
-	(*LinkOpening)(nil),           // 40: godwit.record.v1.LinkOpening
-	(*WarmSet)(nil),               // 41: godwit.record.v1.WarmSet
-	(*WarmState)(nil),             // 42: godwit.record.v1.WarmState
-	(*WarmSetChange)(nil),         // 43: godwit.record.v1.WarmSetChange
-	(*WarmItem)(nil),              // 44: godwit.record.v1.WarmItem
-	(*WarmVersion)(nil),           // 45: godwit.record.v1.WarmVersion
-	nil,                           // 46: godwit.record.v1.Spec.LabelsEntry
-	nil,                           // 47: godwit.record.v1.Metadata.UserEntry
-	nil,                           // 48: godwit.record.v1.CompletionGroup.LabelsEntry
-	nil,                           // 49: godwit.record.v1.Group.LabelsEntry
-	nil,                           // 50: godwit.record.v1.Group.PlacesEntry
-	(*timestamppb.Timestamp)(nil), // 51: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 52: google.protobuf.Duration
+	(*RootIdentity)(nil),          // 4: godwit.record.v1.RootIdentity
+	(*KeyHistory)(nil),            // 5: godwit.record.v1.KeyHistory
+	(*DerivedKeys)(nil),           // 6: godwit.record.v1.DerivedKeys
+	(*Lease)(nil),                 // 7: godwit.record.v1.Lease
+	(*Owners)(nil),                // 8: godwit.record.v1.Owners
+	(*Transfer)(nil),              // 9: godwit.record.v1.Transfer
+	(*Suspicion)(nil),             // 10: godwit.record.v1.Suspicion
+	(*Span)(nil),                  // 11: godwit.record.v1.Span
+	(*Fallback)(nil),              // 12: godwit.record.v1.Fallback
+	(*Attempt)(nil),               // 13: godwit.record.v1.Attempt
+	(*Spec)(nil),                  // 14: godwit.record.v1.Spec
+	(*HostLimits)(nil),            // 15: godwit.record.v1.HostLimits
+	(*Account)(nil),               // 16: godwit.record.v1.Account
+	(*Remote)(nil),                // 17: godwit.record.v1.Remote
+	(*RemoteSecret)(nil),          // 18: godwit.record.v1.RemoteSecret
+	(*Pin)(nil),                   // 19: godwit.record.v1.Pin
+	(*Notification)(nil),          // 20: godwit.record.v1.Notification
+	(*Secret)(nil),                // 21: godwit.record.v1.Secret
+	(*Metadata)(nil),              // 22: godwit.record.v1.Metadata
+	(*Network)(nil),               // 23: godwit.record.v1.Network
+	(*Outgoing)(nil),              // 24: godwit.record.v1.Outgoing
+	(*FormPart)(nil),              // 25: godwit.record.v1.FormPart
+	(*Session)(nil),               // 26: godwit.record.v1.Session
+	(*SessionPart)(nil),           // 27: godwit.record.v1.SessionPart
+	(*Header)(nil),                // 28: godwit.record.v1.Header
+	(*Generation)(nil),            // 29: godwit.record.v1.Generation
+	(*Upload)(nil),                // 30: godwit.record.v1.Upload
+	(*Part)(nil),                  // 31: godwit.record.v1.Part
+	(*Response)(nil),              // 32: godwit.record.v1.Response
+	(*Error)(nil),                 // 33: godwit.record.v1.Error
+	(*CompletionGroup)(nil),       // 34: godwit.record.v1.CompletionGroup
+	(*TaskSpec)(nil),              // 35: godwit.record.v1.TaskSpec
+	(*Task)(nil),                  // 36: godwit.record.v1.Task
+	(*TaskAttempt)(nil),           // 37: godwit.record.v1.TaskAttempt
+	(*Group)(nil),                 // 38: godwit.record.v1.Group
+	(*Link)(nil),                  // 39: godwit.record.v1.Link
+	(*LinkUsage)(nil),             // 40: godwit.record.v1.LinkUsage
+	(*LinkOpening)(nil),           // 41: godwit.record.v1.LinkOpening
+	(*WarmSet)(nil),               // 42: godwit.record.v1.WarmSet
+	(*WarmState)(nil),             // 43: godwit.record.v1.WarmState
+	(*WarmSetChange)(nil),         // 44: godwit.record.v1.WarmSetChange
+	(*WarmItem)(nil),              // 45: godwit.record.v1.WarmItem
+	(*WarmVersion)(nil),           // 46: godwit.record.v1.WarmVersion
+	nil,                           // 47: godwit.record.v1.Cluster.RootsEntry
+	nil,                           // 48: godwit.record.v1.Spec.LabelsEntry
+	nil,                           // 49: godwit.record.v1.Metadata.UserEntry
+	nil,                           // 50: godwit.record.v1.CompletionGroup.LabelsEntry
+	nil,                           // 51: godwit.record.v1.Group.LabelsEntry
+	nil,                           // 52: godwit.record.v1.Group.PlacesEntry
+	(*timestamppb.Timestamp)(nil), // 53: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 54: google.protobuf.Duration
 }
 var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	2,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
 	0,   // 1: godwit.record.v1.Owner.role:type_name -> godwit.record.v1.Owner.Role
-	51,  // 2: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
-	5,   // 3: godwit.record.v1.KeyHistory.keys:type_name -> godwit.record.v1.DerivedKeys
-	52,  // 4: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
-	52,  // 5: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
-	2,   // 6: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
-	28,  // 7: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	51,  // 8: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
-	31,  // 9: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
-	32,  // 10: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
-	29,  // 11: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	51,  // 12: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	51,  // 13: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	51,  // 14: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
-	13,  // 15: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
-	12,  // 16: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	51,  // 17: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	51,  // 18: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	11,  // 19: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	51,  // 20: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	51,  // 21: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	51,  // 22: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
-	10,  // 23: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
-	9,   // 24: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	51,  // 25: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	51,  // 26: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	32,  // 27: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	46,  // 28: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	18,  // 29: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	19,  // 30: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	51,  // 31: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	15,  // 32: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	15,  // 33: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	14,  // 34: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
-	14,  // 35: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
-	15,  // 36: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	51,  // 37: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	51,  // 38: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	14,  // 39: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
-	51,  // 40: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	51,  // 41: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
-	27,  // 42: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	23,  // 43: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	25,  // 44: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	29,  // 45: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	22,  // 46: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	27,  // 47: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	27,  // 48: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	22,  // 49: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	21,  // 50: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	34,  // 51: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
-	51,  // 52: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	47,  // 53: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	18,  // 54: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	24,  // 55: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	27,  // 56: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	18,  // 57: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	26,  // 58: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	51,  // 59: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	51,  // 60: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	29,  // 61: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	30,  // 62: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	30,  // 63: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	32,  // 64: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	18,  // 65: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	27,  // 66: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	51,  // 67: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	51,  // 68: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	48,  // 69: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	19,  // 70: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	51,  // 71: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	51,  // 72: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	51,  // 73: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	32,  // 74: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	13,  // 75: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	20,  // 76: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	51,  // 77: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	27,  // 78: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	36,  // 79: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	51,  // 80: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	51,  // 81: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	51,  // 82: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	32,  // 83: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	51,  // 84: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	51,  // 85: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	51,  // 86: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	51,  // 87: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	32,  // 88: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	49,  // 89: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	50,  // 90: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	51,  // 91: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	51,  // 92: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	39,  // 93: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	40,  // 94: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	51,  // 95: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	51,  // 96: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	51,  // 97: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	13,  // 98: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	20,  // 99: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	33,  // 100: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	34,  // 101: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	51,  // 102: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	51,  // 103: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	51,  // 104: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	51,  // 105: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	51,  // 106: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	44,  // 107: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	32,  // 108: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	41,  // 109: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	32,  // 110: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	45,  // 111: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	51,  // 112: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	51,  // 113: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	32,  // 114: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	115, // [115:115] is the sub-list for method output_type
-	115, // [115:115] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	53,  // 2: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	47,  // 3: godwit.record.v1.Cluster.roots:type_name -> godwit.record.v1.Cluster.RootsEntry
+	6,   // 4: godwit.record.v1.KeyHistory.keys:type_name -> godwit.record.v1.DerivedKeys
+	54,  // 5: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
+	54,  // 6: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
+	2,   // 7: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
+	29,  // 8: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
+	53,  // 9: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	32,  // 10: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
+	33,  // 11: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
+	30,  // 12: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
+	53,  // 13: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	53,  // 14: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	53,  // 15: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	14,  // 16: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
+	13,  // 17: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
+	53,  // 18: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	53,  // 19: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	12,  // 20: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
+	53,  // 21: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	53,  // 22: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	53,  // 23: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	11,  // 24: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
+	10,  // 25: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
+	53,  // 26: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	53,  // 27: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	33,  // 28: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	48,  // 29: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	19,  // 30: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	20,  // 31: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 32: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	16,  // 33: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	16,  // 34: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	15,  // 35: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
+	15,  // 36: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
+	16,  // 37: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	53,  // 38: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	53,  // 39: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	15,  // 40: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
+	53,  // 41: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	53,  // 42: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
+	28,  // 43: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	24,  // 44: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	26,  // 45: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	30,  // 46: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	23,  // 47: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	28,  // 48: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	28,  // 49: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	23,  // 50: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	22,  // 51: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
+	35,  // 52: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
+	53,  // 53: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	49,  // 54: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	19,  // 55: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	25,  // 56: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	28,  // 57: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	19,  // 58: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	27,  // 59: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	53,  // 60: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	53,  // 61: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	30,  // 62: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	31,  // 63: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	31,  // 64: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	33,  // 65: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	19,  // 66: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	28,  // 67: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	53,  // 68: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	53,  // 69: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	50,  // 70: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	20,  // 71: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 72: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	53,  // 73: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	53,  // 74: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	33,  // 75: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	14,  // 76: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	21,  // 77: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	53,  // 78: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	28,  // 79: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	37,  // 80: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	53,  // 81: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	53,  // 82: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	53,  // 83: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	33,  // 84: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	53,  // 85: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	53,  // 86: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	53,  // 87: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	53,  // 88: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	33,  // 89: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	51,  // 90: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	52,  // 91: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	53,  // 92: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	53,  // 93: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	40,  // 94: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	41,  // 95: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	53,  // 96: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	53,  // 97: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	53,  // 98: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	14,  // 99: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	21,  // 100: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	34,  // 101: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	35,  // 102: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	53,  // 103: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	53,  // 104: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	53,  // 105: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	53,  // 106: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	53,  // 107: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	45,  // 108: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	33,  // 109: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	42,  // 110: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	33,  // 111: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	46,  // 112: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	53,  // 113: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	53,  // 114: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	33,  // 115: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	4,   // 116: godwit.record.v1.Cluster.RootsEntry.value:type_name -> godwit.record.v1.RootIdentity
+	117, // [117:117] is the sub-list for method output_type
+	117, // [117:117] is the sub-list for method input_type
+	117, // [117:117] is the sub-list for extension type_name
+	117, // [117:117] is the sub-list for extension extendee
+	0,   // [0:117] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -6422,19 +6498,19 @@ func file_godwit_record_v1_record_proto_init() {
 	if File_godwit_record_v1_record_proto != nil {
 		return
 	}
-	file_godwit_record_v1_record_proto_msgTypes[7].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[12].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[20].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[27].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[35].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[44].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[8].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[13].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[21].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[28].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[36].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[45].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_record_proto_rawDesc), len(file_godwit_record_v1_record_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   50,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

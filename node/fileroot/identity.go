@@ -1,0 +1,135 @@
+package fileroot
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"godwit/actors/record"
+	"godwit/node/statestore"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+)
+
+// The first node of a new cluster may be the one that lacks the share. An identity is therefore final only
+// when two nodes have seen it. Until then, any folder that two nodes see replaces it.
+
+// Load reads the identities from the state store. A root keeps an identity that the store has lost.
+func (w *Watcher) Load(ctx context.Context) error {
+	if len(w.roots) == 0 {
+		return nil
+	}
+	stored, err := record.ReadRoots(ctx, w.Records)
+	for _, r := range w.roots {
+		if identity, found := stored[r.path]; found {
+			r.update(func(s *state) { s.RootIdentity = identity })
+		}
+	}
+	return err
+}
+
+// settle tries to give a root a final identity. A node that is alone with a known root makes no request.
+func (w *Watcher) settle(ctx context.Context, r *root) error {
+	known := r.state.Load().RootIdentity
+	if known.Shared {
+		return nil
+	}
+	err := w.inFolder(r, func(f folder) error { return f.verify(known.ID) })
+	switch {
+	case err == nil:
+		return w.confirm(ctx, r, known)
+	case !errors.Is(err, fs.ErrNotExist):
+		return nil // the fault of the root names the error
+	case known.ID == "" || known.ID == emptyID:
+		return w.propose(ctx, r, record.RootIdentity{})
+	case len(w.Ask(ctx, &clusterpb.Hello{})) == 0:
+		return nil
+	}
+	return w.propose(ctx, r, known)
+}
+
+// confirm makes the identity of this node's folder final if another node sees that folder too.
+func (w *Watcher) confirm(ctx context.Context, r *root, known record.RootIdentity) error {
+	seen, denied := w.findWitness(ctx, r, known.ID)
+	switch {
+	case seen && known.ID != emptyID:
+		return w.store(ctx, r, known, record.RootIdentity{ID: known.ID, Shared: true})
+	case denied:
+		return w.Load(ctx) // the others may have stored their folder
+	}
+	return nil
+}
+
+// propose stores an identity for this node's folder in place of old, if another node sees the folder. A first
+// identity needs no witness unless a node responds.
+func (w *Watcher) propose(ctx context.Context, r *root, old record.RootIdentity) error {
+	var id string
+	err := w.inFolder(r, func(f folder) (err error) {
+		id, err = f.mark()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	seen, denied := w.findWitness(ctx, r, id)
+	first := old.ID == "" && (seen || !denied)
+	switch {
+	case id == emptyID && first:
+		r.update(func(s *state) { s.ID = emptyID })
+		err = w.Load(ctx)
+	case id != emptyID && (first || seen):
+		if err := w.store(ctx, r, old, record.RootIdentity{ID: id, Shared: seen}); err != nil {
+			return err // the marker stays, because the write may have succeeded
+		}
+	default:
+		err = w.Load(ctx)
+	}
+	if r.state.Load().ID != id && hasMarker(id) {
+		err = errors.Join(err, w.inFolder(r, func(f folder) error { return f.unmark(id) }))
+	}
+	return err
+}
+
+// findWitness reports whether some other node finds an identity in its root, and whether some does not.
+func (w *Watcher) findWitness(ctx context.Context, r *root, id string) (seen, denied bool) {
+	for _, res := range w.Ask(ctx, &clusterpb.Hello{Roots: []string{r.path}, Marker: MarkerPrefix + id}) {
+		found := slices.Contains(res.GetShared(), r.path)
+		seen = seen || found
+		denied = denied || !found
+	}
+	return seen, denied
+}
+
+// store replaces an identity unless another node has done so, and tells the other nodes. It waits for the state
+// store, because each new attempt of propose would leave another marker.
+func (w *Watcher) store(ctx context.Context, r *root, old, next record.RootIdentity) error {
+	return statestore.Await(ctx, w.logger, func() error {
+		stored, err := record.SwapRoot(ctx, w.Records, r.path, old, next)
+		if err == nil {
+			r.update(func(s *state) { s.RootIdentity = stored })
+			w.Ask(ctx, &clusterpb.Hello{RootsChanged: true})
+		}
+		return err
+	})
+}
+
+// Sees reports whether a root has the marker that another node asks for.
+func (w *Watcher) Sees(path, marker string) bool {
+	i := slices.IndexFunc(w.roots, func(r *root) bool { return r.path == path })
+	if i < 0 {
+		return false
+	}
+	now := w.roots[i].state.Load().condition
+	if id, isIdentity := strings.CutPrefix(marker, MarkerPrefix); isIdentity {
+		return now != frozen && w.examine(path, id, nil) == fault{}
+	}
+	// A starting node of version 0.5.0 exits if any member lacks its marker, even one that has lost its mount.
+	if now >= lost {
+		return true
+	}
+	_, err := os.Lstat(filepath.Join(path, marker))
+	return err == nil
+}

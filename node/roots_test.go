@@ -1,0 +1,274 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"godwit/client"
+	"godwit/internal/speedtest"
+	"godwit/node/config"
+	"godwit/node/fileroot"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
+)
+
+// The faults of a mount, named by the words with which a node reports them.
+const (
+	mounted       = ""
+	unmounted     = "is not mounted"
+	frozenMount   = "does not respond"
+	readOnlyMount = "is read-only"
+)
+
+// mount is a host whose file root can have a fault.
+type mount struct {
+	config.Host
+	// local is the folder that the host sees without the mount.
+	local string
+	fault atomic.Value
+}
+
+func newMount(t *testing.T) *mount {
+	m := &mount{local: t.TempDir()}
+	t.Cleanup(func() { m.fault.Store(mounted) })
+	return m
+}
+
+func (m *mount) attach(cfg *config.Config) {
+	m.Host = cfg.Host
+	cfg.Host = m
+}
+
+func (m *mount) Mount(root string, write bool) (string, error) {
+	for m.fault.Load() == frozenMount {
+		time.Sleep(time.Second)
+	}
+	switch {
+	case m.fault.Load() == unmounted:
+		return m.local, nil
+	case m.fault.Load() == readOnlyMount && write:
+		return "", syscall.EROFS
+	}
+	return root, nil
+}
+
+// startOnAllShards starts enough downloads and mirrors that each node gets some. The result checks that all
+// have completed.
+func (c *trio) startOnAllShards() (wantDone func()) {
+	api := c.client(ip1 + ":7480")
+	root := "file://" + c.shared.root
+	c.writeInRoot("source/f")
+	const n = 9
+	for i := range n {
+		id := fmt.Sprint("job", i)
+		c.after(api, 0, between(id, c.origin.URL("/"+id), root+"/"+id))
+		c.runSync(api, &pb.Sync{Name: id, Template: between("", root+"/source/", root+"/copy-"+id+"/")})
+	}
+	return func() {
+		c.Helper()
+		for i := range n {
+			id := fmt.Sprint("job", i)
+			if got := c.get(api, id); got.GetStatus() != pb.Transfer_COMPLETED {
+				c.Errorf("the download is %v, want it completed", got)
+			}
+			c.wantSynced(api, id, "copy-"+id+"/f")
+		}
+	}
+}
+
+func (s *simulation) runSync(api *client.Client, m *pb.Sync) {
+	s.Helper()
+	if _, err := api.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: m, Run: true}); err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *simulation) wantSynced(api *client.Client, name, file string) {
+	s.Helper()
+	if got, err := api.Sync(s.Context(), name); got.GetStatus() != pb.Sync_COMPLETED {
+		s.Errorf("the sync is %v, %v; want it completed", got, err)
+	}
+	if _, err := os.Stat(filepath.Join(s.shared.root, file)); err != nil {
+		s.Errorf("after the sync %s: %v", name, err)
+	}
+}
+
+// wantFault checks how the first node lists a node.
+func (s *simulation) wantFault(ip, fault string) {
+	s.Helper()
+	got, err := s.client(ip1+":7480").Node(s.Context(), ip)
+	if err != nil || (got.GetImpairment() == "no-root") != (fault != mounted) || !strings.Contains(got.GetCause(), fault) {
+		s.Errorf("the node is %v, %v; want the fault %q", got, err, fault)
+	}
+}
+
+func (s *simulation) writeInRoot(name string) {
+	s.Helper()
+	path := filepath.Join(s.shared.root, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
+		s.Fatal(err)
+	}
+}
+
+func TestNodeWithAFaultyRootLosesItsWork(t *testing.T) {
+	speedtest.Full(t)
+	for _, fault := range []string{unmounted, frozenMount, readOnlyMount} {
+		t.Run(fault, func(t *testing.T) {
+			inTrio(t, func(c *trio) {
+				c.mounts[ip3].fault.Store(fault)
+				wantDone := c.startOnAllShards()
+				time.Sleep(35 * time.Second)
+				wantDone()
+				c.wantFault(ip3, fault)
+				c.wantShards(false)
+
+				c.mounts[ip3].fault.Store(mounted)
+				time.Sleep(20 * time.Second)
+				c.wantFault(ip3, mounted)
+				c.wantShards(true)
+				c.work(ip3)
+			})
+		})
+	}
+}
+
+func TestDrainEndsDespiteAFrozenRoot(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		c.mounts[ip3].fault.Store(frozenMount)
+		wantDone := c.startOnAllShards()
+		ctx, cancel := context.WithTimeout(c.Context(), 25*time.Second)
+		defer cancel()
+		if _, err := c.client(ip1+":7480").Drain(ctx, ip3); err != nil {
+			c.Fatalf("the drain has not ended: %v", err)
+		}
+		time.Sleep(10 * time.Second)
+		wantDone()
+	})
+}
+
+func TestFaultOfAllRootsMovesNoShard(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		for _, fault := range []string{unmounted, mounted, frozenMount, mounted, readOnlyMount} {
+			for _, ip := range []string{ip1, ip2, ip3} {
+				c.mounts[ip].fault.Store(fault)
+				time.Sleep(time.Second)
+			}
+			time.Sleep(25 * time.Second)
+			if fault != readOnlyMount {
+				c.wantFault(ip2, fault)
+			}
+		}
+		c.wantFault(ip2, mounted) // a root may be read-only on purpose
+		if n := c.tableWrites.Load(); n > 0 {
+			c.Errorf("the table of owners was written %d times, want never", n)
+		}
+	})
+}
+
+func TestFirstNodeOfANewClusterLacksTheShare(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		m := newMount(s.T)
+		m.fault.Store(unmounted)
+		s.start(ip1, m.attach)
+		s.start(ip2)
+		s.start(ip3)
+		if err := s.nodes[ip1].roots.Check(s.shared.root, true); err == nil {
+			s.Error("the first node may still write to its own disk, although two others share a folder")
+		}
+		time.Sleep(15 * time.Second)
+		s.wantFault(ip1, unmounted)
+		s.wantFault(ip2, mounted)
+		s.wantFault(ip3, mounted)
+		if left, err := os.ReadDir(s.shared.root); len(left) != 1 {
+			s.Errorf("the share has %v, %v; want one marker", left, err)
+		}
+
+		// The identity is final now, so a majority does not replace it.
+		other := &mount{local: m.local}
+		other.fault.Store(unmounted)
+		s.kills[ip2]()
+		s.start(ip2, other.attach)
+		time.Sleep(15 * time.Second)
+		s.wantFault(ip2, unmounted)
+		s.wantFault(ip3, mounted)
+	})
+}
+
+func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		origin := webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})
+		api := s.client(s.start(ip1))
+		root := "file://" + s.shared.root + "/"
+		markers, _ := filepath.Glob(filepath.Join(s.shared.root, fileroot.MarkerPrefix+"*"))
+		if len(markers) != 1 {
+			s.Fatalf("the root has the markers %v, want one", markers)
+		}
+		marker := filepath.Base(markers[0])
+		s.writeInRoot("f")
+		s.runSync(api, &pb.Sync{Name: "out", Template: between("", root, "s3://results/"), Delete: pb.Sync_ALL, MaxDelete: "off"})
+		time.Sleep(10 * time.Second)
+		if _, copied := s.store.Objects()["results/"+marker]; copied {
+			s.Error("the sync has copied the marker")
+		}
+
+		s.kills[ip1]()
+		if err := errors.Join(os.RemoveAll(s.shared.root), os.Mkdir(s.shared.root, 0o700)); err != nil {
+			s.Fatal(err)
+		}
+		s.start(ip1)
+		if _, err := api.RunSync(s.Context(), "out", false); err != nil {
+			s.Fatal(err)
+		}
+		s.after(api, 5*time.Minute, between("t", origin.URL("/t"), root+"t"))
+		s.wantFault(ip1, marker)
+		if _, reasons, err := api.Explain(s.Context(), "t"); !strings.Contains(fmt.Sprint(reasons), marker) {
+			s.Errorf("the transfer is explained with %q, %v; want the missing marker", reasons, err)
+		}
+		if got, err := api.ExplainSync(s.Context(), "out"); !strings.Contains(got.String(), marker) {
+			s.Errorf("the sync is explained with %v, %v; want the missing marker", got, err)
+		}
+		if _, kept := s.store.Objects()["results/f"]; !kept {
+			s.Error("the sync has taken the lost root for an empty folder")
+		}
+		if left, _ := os.ReadDir(s.shared.root); len(left) > 0 {
+			s.Errorf("the node has written %v to the wrong folder", left)
+		}
+
+		s.writeInRoot("f")
+		s.writeInRoot(marker)
+		time.Sleep(15 * time.Second)
+		s.wantFault(ip1, mounted)
+		s.wantSynced(api, "out", "t")
+		s.runSync(api, &pb.Sync{Name: "in", Template: between("", "s3://results/", root), Delete: pb.Sync_ALL, MaxDelete: "off"})
+		time.Sleep(10 * time.Second)
+		s.wantSynced(api, "in", marker)
+	})
+}
+
+func TestDoctorNamesALostRoot(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPair(t)
+		cfg := p.config("n1")
+		cfg.DataDir = t.TempDir()
+		startNode(t, cfg)
+		if err := errors.Join(os.RemoveAll(p.root), os.Mkdir(p.root, 0o700)); err != nil {
+			t.Fatal(err)
+		}
+		report := Doctor(t.Context(), DoctorConfig{Config: cfg})
+		if report.Safe() || !strings.Contains(fmt.Sprint(report), unmounted) {
+			t.Errorf("without the marker, the doctor finds %v; want an error that says %q", report, unmounted)
+		}
+	})
+}
