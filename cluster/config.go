@@ -153,6 +153,8 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	// Packets hold a few hundred bytes, and compressing them costs more than all other work
 	// together.
 	out.EnableCompression = false
+	// With the default of 1,400 bytes, a path that drops large packets would also drop the news of that fault.
+	out.UDPBufferSize = 1200
 	out.Delegate = g
 	out.Events = g
 	out.Merge = g

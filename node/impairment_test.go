@@ -37,13 +37,13 @@ type trio struct {
 func storeOf(ip string) string { return strings.Replace(ip, "10.0.0.", "10.0.3.", 1) }
 
 // inTrio runs a test with a cluster that has become idle.
-func inTrio(t *testing.T, test func(*trio)) {
+func inTrio(t *testing.T, test func(*trio), change ...func(*config.Config)) {
 	simulate(t, func(s *simulation) {
 		c := &trio{simulation: s, refuses: map[string]*atomic.Pointer[func(*http.Request) bool]{}}
 		c.mounts = map[string]*mount{}
 		c.origin = webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})
 		for _, ip := range []string{ip1, ip2, ip3} {
-			c.start(ip)
+			c.start(ip, change...)
 		}
 		time.Sleep(30 * time.Second)
 		c.tableWrites.Store(0)
@@ -54,7 +54,7 @@ func inTrio(t *testing.T, test func(*trio)) {
 	})
 }
 
-func (c *trio) start(ip string) {
+func (c *trio) start(ip string, change ...func(*config.Config)) {
 	refuses := &atomic.Pointer[func(*http.Request) bool]{}
 	c.refuses[ip] = refuses
 	gate := c.network.Host(storeOf(ip))
@@ -77,6 +77,9 @@ func (c *trio) start(ip string) {
 	c.simulation.start(ip, c.mounts[ip].attach, func(cfg *config.Config) {
 		cfg.StateStore = "s3://state/cluster?endpoint=http://" + addr
 		cfg.MinFreeDisk = 1 << 20
+		for _, f := range change {
+			f(cfg)
+		}
 	})
 }
 

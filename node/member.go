@@ -19,8 +19,10 @@ import (
 	"godwit/actors/record"
 	"godwit/cluster"
 	"godwit/cluster/placement"
+	"godwit/internal/panics"
 	"godwit/node/config"
 	"godwit/node/peers"
+	"godwit/node/reach"
 )
 
 const (
@@ -44,6 +46,8 @@ type member struct {
 	node   *Node
 	server *peers.Server
 	client *peers.Client
+	// paths sends calls with client, and knows which of them fail.
+	paths *reach.Members
 	// remoteAddr is where other nodes reach the server.
 	remoteAddr string
 	gossip     *cluster.Cluster
@@ -64,11 +68,15 @@ type member struct {
 	// topology is the latest topology of gossip with the impairments of all members, kept for a system that
 	// starts later.
 	topology *actors.Topology
+	// gossiped is that topology as gossip has reported it.
+	gossiped cluster.Topology
 
 	clusterID string
-	done      chan struct{}
-	ending    sync.Once
-	loops     sync.WaitGroup
+	// running ends when the member is closed.
+	running context.Context
+	stop    context.CancelFunc
+	ending  sync.Once
+	loops   sync.WaitGroup
 }
 
 var _ actors.Peers = (*member)(nil)
@@ -96,8 +104,9 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 		node:       n,
 		client:     peers.NewClient(n.cfg.Name, config, n.cfg.Dialer()),
 		remoteAddr: n.cfg.AdvertisedAddr(withPort(n.cfg.RemoteAddr, listener)),
-		done:       make(chan struct{}),
 	}
+	m.running, m.stop = context.WithCancel(panics.WithLogger(context.Background(), n.cfg.Logger))
+	m.paths = &reach.Members{Self: n.cfg.Name, Client: m.client, Changed: m.publishTopology}
 	m.server = peers.Serve(listener, config, incarnation, m.handle, n.cfg.Logger)
 	return m, nil
 }
@@ -120,6 +129,12 @@ func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]
 		}
 		return m.node.onHello(ctx, body)
 	}
+	if kind == reach.KindEcho {
+		return m.paths.ServeEcho(from), nil
+	}
+	if kind == kindConnect {
+		return nil, m.onConnect(ctx, body)
+	}
 	if kind == kindTeams {
 		_ = m.node.teams.Reload(ctx) // the node reads the record again when it needs it
 		return nil, nil
@@ -132,7 +147,7 @@ func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]
 
 // Call implements [actors.Peers].
 func (m *member) Call(ctx context.Context, to actors.Member, kind string, body []byte) ([]byte, error) {
-	answer, err := m.client.Call(ctx, to.RemoteAddr, to.Incarnation, kind, body)
+	answer, err := m.paths.Call(ctx, to, kind, body)
 	if errors.Is(err, peers.ErrNotCarriedOut) {
 		return nil, fmt.Errorf("%w: %w", actors.ErrNotCarriedOut, err)
 	}
@@ -178,6 +193,10 @@ func (m *member) meta() cluster.Meta {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	cfg := &m.node.cfg
+	cause := m.self.Cause
+	if m.self.Impairment == placement.CutOff {
+		cause = m.paths.Failure()
+	}
 	return cluster.Meta{
 		Incarnation:   m.self.Incarnation,
 		Epoch:         m.self.Epoch,
@@ -189,7 +208,7 @@ func (m *member) meta() cluster.Meta {
 		Cordoned:      m.self.Role.Cordoned,
 		Held:          m.held || !m.admitted,
 		Impairment:    m.self.Impairment,
-		Cause:         m.self.Cause,
+		Cause:         cause,
 		Format:        record.NewestFormat,
 		ClusterFormat: m.clusterFormat(),
 		ClusterID:     m.clusterID,
@@ -278,6 +297,8 @@ func (m *member) admit(system *actors.System) {
 	m.mu.Lock()
 	m.admitted = true
 	m.system.Store(system)
+	m.loops.Go(panics.Guard(m.running, func() { m.paths.Watch(m.running) }))
+	m.loops.Go(panics.Guard(m.running, func() { m.node.servers.Watch(m.running, m) }))
 	if m.topology != nil {
 		system.SetTopology(*m.topology)
 	} // otherwise the first one is about to come
@@ -289,7 +310,7 @@ func (m *member) admit(system *actors.System) {
 func (m *member) keepAnnouncing() {
 	for {
 		select {
-		case <-m.done:
+		case <-m.running.Done():
 			return
 		case <-m.node.announce:
 		}
@@ -352,6 +373,20 @@ func (m *member) missed() bool {
 
 // onTopology passes a new topology on.
 func (m *member) onTopology(t cluster.Topology) {
+	m.mu.Lock()
+	m.gossiped = t
+	m.mu.Unlock()
+	m.publishTopology()
+}
+
+// publishTopology adds what this node knows of the members to the topology of gossip, and passes the result on.
+func (m *member) publishTopology() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t := m.paths.Mark(placement.MarkOutdated(m.gossiped))
+	if m.topology != nil {
+		t.Version = m.topology.Version + 1
+	}
 	counts := map[cluster.State]int{
 		cluster.StateAlive:    0,
 		cluster.StateDraining: 0,
@@ -364,9 +399,6 @@ func (m *member) onTopology(t cluster.Topology) {
 	for state, n := range counts {
 		m.node.metrics.Members(state, n)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	t = placement.MarkOutdated(t)
 	m.reportImpairments(&t)
 	m.topology = &t
 	if system := m.system.Load(); system != nil {
@@ -386,7 +418,7 @@ func (m *member) leave() {
 func (m *member) close(ctx context.Context) error {
 	var err error
 	m.ending.Do(func() {
-		close(m.done)
+		m.stop()
 		m.loops.Wait()
 		if m.gossip != nil {
 			if m.node.living.Err() == nil {

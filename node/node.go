@@ -30,6 +30,7 @@ import (
 	"godwit/node/config"
 	"godwit/node/fileroot"
 	"godwit/node/metered"
+	"godwit/node/reach"
 	"godwit/node/secret"
 	"godwit/node/shortage"
 	"godwit/node/statestore"
@@ -76,6 +77,7 @@ type Node struct {
 	buffers   *backend.BufferPool
 	routes    *network.Routes
 	gates     *hostgate.Gates
+	servers   reach.Servers
 	backends  *backend.Resolver
 	// namespaces has the settings of namespaces. scopes has the resources that their work may use.
 	namespaces  namespace.Directory
@@ -270,6 +272,9 @@ func (n *Node) openSource() error {
 		},
 	}
 	config := n.networkConfig()
+	if !n.role.foreground {
+		config.Observer = n.servers.Observer(namespace.Default)
+	}
 	routes, err := network.New(config)
 	if err != nil {
 		return err
@@ -286,7 +291,7 @@ func (n *Node) openSource() error {
 	webhooks, err := webhook.New(config)
 	n.scopes = &scopes{
 		node:   n,
-		whole:  &scope{rules: n.access, backends: n.backends, webhooks: webhooks},
+		whole:  &scope{rules: n.access, network: config, backends: n.backends, webhooks: webhooks},
 		byName: map[string]*scope{},
 	}
 	return err

@@ -161,8 +161,8 @@ func (p *parity) add(t *pb.Transfer) *pb.Transfer {
 func (p *parity) get(id string) *pb.Transfer { p.Helper(); return must(p.c.Get(p.ctx, id))(p) }
 
 // must returns the value of a call, and fails the test if the call failed.
-func must[T any](value T, err error) func(*parity) T {
-	return func(p *parity) T {
+func must[T any](value T, err error) func(testing.TB) T {
+	return func(p testing.TB) T {
 		p.Helper()
 		if err != nil {
 			p.Fatal(err)

@@ -23,6 +23,7 @@ import (
 type scope struct {
 	grant    grant
 	rules    auth.Rules
+	network  network.Config
 	backends *backend.Resolver
 	webhooks *webhook.Client
 }
@@ -94,6 +95,8 @@ func (s *scopes) open(ns string, g grant) *scope {
 		config.Network.Proxy = withoutLogin(config.Network.Proxy)
 		hub.Token = ""
 	}
+	config.Observer = n.servers.Observer(ns)
+	made.network = config
 	routes, err := network.New(config)
 	if err == nil {
 		made.webhooks, err = webhook.New(config)

@@ -8,6 +8,7 @@ import (
 	"godwit/node/config"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
+	"godwit/transfer/namespace"
 )
 
 // openStores opens the stores for results. The file store is omitted if no files are allowed.
@@ -21,7 +22,9 @@ func (n *Node) openStores() (err error) {
 	n.state.S3.Dial = n.cfg.Dialer()
 	n.buffers = backend.NewBufferPool(int64(n.cfg.MemoryBudget))
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
-	open := n.state.OpenObjects
+	observed := n.state // the lease judges the connections for records
+	observed.S3.Observer = n.servers.Observer(namespace.Default)
+	open := observed.OpenObjects
 	if n.role.foreground {
 		open = openWaitingS3 // each command brings its own settings
 	}

@@ -28,6 +28,8 @@ type gate struct {
 	// shared applies to all requests.
 	shared limiter
 	logins map[Login]*login
+	// multiplexed counts the admitted requests that share a connection.
+	multiplexed int64
 
 	// queue is sorted by rank, as in weighted fair queuing. rank is the highest that was admitted, and lastRank
 	// has the highest of each namespace.

@@ -111,7 +111,9 @@ func (p *Pass) countWaiting(change int) {
 }
 
 func (p *Pass) countInUse(change int64) {
-	if !p.request.Multiplexed {
+	if p.request.Multiplexed {
+		p.gate.multiplexed += change
+	} else {
 		p.gate.all.inUse.Add(change)
 	}
 }

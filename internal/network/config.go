@@ -93,6 +93,8 @@ type Config struct {
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	// Dial connects to one address that was resolved and checked; nil for TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Observer, if not nil, sees each connection to a server.
+	Observer Observer
 
 	// OneRequest closes each connection after its request.
 	OneRequest bool

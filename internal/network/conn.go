@@ -1,7 +1,6 @@
 package network
 
 import (
-	"crypto/tls"
 	"errors"
 	"net"
 	"os"
@@ -118,7 +117,7 @@ func innermost(c net.Conn) *endConn {
 			c = x.Conn
 		case *underTLS:
 			c = x.Conn
-		case *tls.Conn:
+		case interface{ NetConn() net.Conn }:
 			c = x.NetConn()
 		default:
 			return nil

@@ -14,6 +14,7 @@ import (
 // that responses pass through a [framing.Reader].
 type httpDialer struct {
 	*dialer
+	route routeKey
 	// proxy is nil for direct connections.
 	proxy *proxyDialer
 	tls   *tls.Config
@@ -27,7 +28,11 @@ func (d *httpDialer) dialPlain(ctx context.Context, network, address string) (ne
 		connect = d.proxy.open
 	}
 	place := d.turns.join(ctx, address)
-	conn, err := connect(ctx, network, address)
+	to, forwarded := ctx.Value(forwardedKey{}).(Target)
+	if !forwarded {
+		to = Target{Scheme: "http", Address: address}
+	}
+	conn, err := d.config.observe(ctx, d.route, to, func() (net.Conn, error) { return connect(ctx, network, address) })
 	if err != nil {
 		place.leave()
 		return nil, err
@@ -58,7 +63,8 @@ func (d *httpDialer) reach(ctx context.Context, network, address string) (net.Co
 }
 
 func (d *httpDialer) secure(ctx context.Context, network, address string) (*tls.Conn, error) {
-	conn, err := d.reach(ctx, network, address)
+	to := Target{Scheme: "https", Address: address}
+	conn, err := d.config.observe(ctx, d.route, to, func() (net.Conn, error) { return d.reach(ctx, network, address) })
 	if err != nil {
 		return nil, err
 	}

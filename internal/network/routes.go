@@ -200,7 +200,7 @@ func (c *Routes) closeIdle() {
 
 // route creates a route.
 func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
-	d := httpDialer{dialer: &dialer{config: c}, turns: turns}
+	d := httpDialer{dialer: &dialer{config: c}, route: r, turns: turns}
 	var e *errcode.Error
 	if d.tls, e = tlsConfig(c.RootCAs, r); e != nil {
 		return nil, e

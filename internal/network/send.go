@@ -39,6 +39,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 	}
 	if t.forwards && !place.SchemeNamed(r.URL.Scheme).TLS {
 		t.proxy.authorize(r, login, &auth.proxy)
+		r = withForwarded(r)
 	}
 	if !place.SchemeNamed(r.URL.Scheme).OverHTTP() {
 		if !t.forwards {

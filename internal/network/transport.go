@@ -43,7 +43,8 @@ func (t *Transport) Dial(ctx context.Context, n place.Network, address string) (
 	if e != nil {
 		return nil, e
 	}
-	return t.dialRoute(ctx, r, address, t.config.Policy)
+	to := Target{Scheme: t.scheme, Address: address}
+	return t.config.observe(ctx, r, to, func() (net.Conn, error) { return t.dialRoute(ctx, r, address, t.config.Policy) })
 }
 
 // Admit returns the canonical form of a host:port that does not come from a URL. relayed means that
@@ -71,6 +72,7 @@ func (t *Transport) DialBeside(ctx context.Context, n place.Network, control net
 	if e != nil {
 		return nil, e
 	}
+	to := Target{Scheme: t.scheme, Address: address}
 	if r.proxy == "" {
 		address = control.RemoteAddr().String()
 	}
@@ -78,7 +80,9 @@ func (t *Transport) DialBeside(ctx context.Context, n place.Network, control net
 	if err != nil {
 		return nil, err
 	}
-	return t.dialRoute(ctx, r, net.JoinHostPort(host, port), t.config.Policy.AnyPort())
+	return t.config.observe(ctx, r, to, func() (net.Conn, error) {
+		return t.dialRoute(ctx, r, net.JoinHostPort(host, port), t.config.Policy.AnyPort())
+	})
 }
 
 func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, policy Policy) (net.Conn, error) {

@@ -57,6 +57,17 @@ type FailedError string
 
 func (e FailedError) Error() string { return string(e) }
 
+// unansweredError is why a request has got no complete response.
+type unansweredError struct{ error }
+
+func (e unansweredError) Unwrap() error { return e.error }
+
+// Unanswered returns the cause of an error of [Client.Call] if the other node has not responded, and otherwise nil.
+func Unanswered(err error) error {
+	e, _ := errors.AsType[unansweredError](err)
+	return e.error
+}
+
 // Client sends requests to other nodes. It keeps a connection to each node.
 type Client struct {
 	name, scheme string
@@ -127,9 +138,9 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 	res, err := c.transport.RoundTrip(req)
 	switch {
 	case err != nil && !asked.Load():
-		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, err)
+		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, unansweredError{err})
 	case err != nil:
-		return nil, err
+		return nil, unansweredError{err}
 	}
 	return answer(res)
 }
@@ -140,7 +151,7 @@ func answer(res *http.Response) ([]byte, error) {
 	text := strings.ToValidUTF8(strings.TrimSpace(string(body)), "")
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("read the response: %w", err)
+		return nil, fmt.Errorf("read the response: %w", unansweredError{err})
 	case res.StatusCode == http.StatusOK:
 		return body, nil
 	case res.StatusCode < http.StatusInternalServerError:

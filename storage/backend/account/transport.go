@@ -39,5 +39,5 @@ func (c *Config) transport(restricted bool, authorities string) (*http.Transport
 		choose := c.Environment.Proxy.ProxyFunc()
 		proxy = func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
 	}
-	return objstore.NewTransport(objstore.Direct(dial), proxy, trust.RootCAs), nil
+	return objstore.NewTransport(c.Network.Observer.OwnStore(objstore.Direct(dial)), proxy, trust.RootCAs), nil
 }

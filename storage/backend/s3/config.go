@@ -13,6 +13,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"golang.org/x/net/http/httpproxy"
 
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
 	"godwit/storage/backend/s3/aws"
@@ -52,6 +53,8 @@ type Config struct {
 	Reserved func(name string) bool
 	// holdsState marks the client of the state store, whose requests pass no gate.
 	holdsState bool
+	// Observer, when not nil, sees the connections to Endpoint.
+	Observer network.Observer
 	// Dial, when not nil, replaces TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.

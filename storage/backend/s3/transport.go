@@ -25,7 +25,7 @@ func newTransport(cfg Config) *http.Transport {
 	}
 	dial := cfg.dial
 	if dial == nil {
-		dial = objstore.Direct(cfg.Dial)
+		dial = cfg.Observer.OwnStore(objstore.Direct(cfg.Dial))
 	}
 	return objstore.NewTransport(dial, proxy, cfg.RootCAs)
 }

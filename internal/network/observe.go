@@ -1,0 +1,122 @@
+package network
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"godwit/internal/panics"
+	"godwit/transfer/place"
+)
+
+// Target describes a connection so that any node can try it with its own settings. It has no secrets.
+type Target struct {
+	// Address is host:port.
+	Scheme, Address string
+	// NoProxy means that the configured proxy does not apply.
+	NoProxy bool
+	// OwnStore marks an object store that the operator has named. Neither the policy nor the proxy applies.
+	OwnStore bool
+}
+
+// An Observer calls dial and returns its result. It may wrap the connection in one that has the method NetConn
+// of [tls.Conn].
+type Observer func(ctx context.Context, to Target, dial func() (net.Conn, error)) (net.Conn, error)
+
+type dialFunc = func(ctx context.Context, address string) (net.Conn, error)
+
+// OwnStore returns a dial function like the given one, whose connections are observed unless o is nil.
+func (o Observer) OwnStore(dial dialFunc) dialFunc {
+	if o == nil {
+		return dial
+	}
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		return o(ctx, Target{Address: address, OwnStore: true}, func() (net.Conn, error) { return dial(ctx, address) })
+	}
+}
+
+// observe calls dial, which connects to a server by the route r.
+func (c *Config) observe(ctx context.Context, r routeKey, to Target, dial func() (net.Conn, error)) (net.Conn, error) {
+	if c.Observer == nil {
+		return dial()
+	}
+	configured, _ := c.routeTo(place.Network{}, to.url())
+	to.NoProxy = r.proxy != configured.proxy
+	if own, _ := parseProxy(r.proxy); own != nil && to.NoProxy {
+		// The work has its own proxy, whose login must not be passed on. Only the path to that proxy can
+		// differ between nodes.
+		to.Scheme = "http"
+		to.Address = net.JoinHostPort(own.Hostname(), proxyPort(own))
+	}
+	return c.Observer(ctx, to, dial)
+}
+
+func (to Target) url() *url.URL { return &url.URL{Scheme: to.Scheme, Host: to.Address} }
+
+// forwardedKey is the context key for the Target of a request that a proxy forwards. Package net/http tells
+// the dialer only the address of the proxy.
+type forwardedKey struct{}
+
+func withForwarded(r *http.Request) *http.Request {
+	port := cmp.Or(r.URL.Port(), strconv.Itoa(place.SchemeNamed(r.URL.Scheme).Port))
+	to := Target{Scheme: "http", Address: net.JoinHostPort(r.URL.Hostname(), port)}
+	return r.WithContext(context.WithValue(r.Context(), forwardedKey{}, to))
+}
+
+// TryConnect connects to a target that is not an own store, and closes the connection. The Observer does not see it.
+func (c Config) TryConnect(ctx context.Context, to Target) error {
+	if to.NoProxy {
+		c.Network = place.Network{}
+	}
+	t := NewTransport(c, to.Scheme)
+	r, e := t.config.routeTo(place.Network{}, to.url())
+	if e != nil {
+		return e
+	}
+	if err := t.config.Policy.Check(to.url(), r.proxy != ""); err != nil {
+		return err
+	}
+	proxy, e := newProxyDialer(&dialer{config: t.config}, r)
+	if e != nil {
+		return e
+	}
+	scheme := place.SchemeNamed(to.Scheme)
+	if proxy != nil && proxy.forwards() && scheme.OverHTTP() && !scheme.TLS {
+		if err := proxy.tryRequest(ctx, to.url()); err != nil {
+			return failure{err: &net.OpError{Op: "proxyconnect", Err: err}, proxy: proxy.url.Host}.classify()
+		}
+		return nil
+	}
+	conn, err := t.dialRoute(ctx, r, to.Address, t.config.Policy)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	if scheme.OverHTTP() && scheme.TLS {
+		// A handshake hangs on a path that drops large packets. Any other outcome is a response of the server.
+		_ = tls.Client(conn, &tls.Config{ServerName: to.url().Hostname(), MinVersion: tls.VersionTLS12}).HandshakeContext(ctx)
+	}
+	return ctx.Err()
+}
+
+// tryRequest checks that a proxy responds, with whatever status, to a request that it need not forward (RFC 9110,
+// section 7.6.2). Many proxies refuse CONNECT to the ports of plain HTTP.
+func (p *proxyDialer) tryRequest(ctx context.Context, u *url.URL) error {
+	conn, err := p.open(ctx, "tcp", "")
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = conn.Close() }))()
+	header := http.Header{"Max-Forwards": {"0"}, "User-Agent": {p.config.UserAgent}}
+	request := &http.Request{Method: http.MethodOptions, URL: u, Header: header}
+	if err := request.WriteProxy(conn); err != nil {
+		return err
+	}
+	_, _, err = readTunnelResponse(conn)
+	return cmp.Or(ctx.Err(), err)
+}

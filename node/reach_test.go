@@ -1,0 +1,289 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"godwit/cluster/placement"
+	"godwit/internal/speedtest"
+	"godwit/node/config"
+	"godwit/node/secret"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
+)
+
+// faults are those of the last node of a trio.
+type faults struct {
+	// noRoute fails new connections to the servers. smallPackets stalls a connection to or from another
+	// node at its first large write.
+	noRoute, smallPackets atomic.Bool
+}
+
+func (f *faults) install(cfg *config.Config) { cfg.Host = faultyHost{cfg.Host, cfg.Name, f} }
+
+type faultyHost struct {
+	config.Host
+	ip     string
+	faults *faults
+}
+
+func (h faultyHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	if h.ip == ip3 && strings.HasPrefix(addr, serversIP) && h.faults.noRoute.Load() {
+		return nil, &net.OpError{Op: "dial", Err: syscall.ENETUNREACH}
+	}
+	conn, err := h.Host.Dial(ctx, addr)
+	if err == nil && (addr == ip3+":7481" || (h.ip == ip3 && strings.HasSuffix(addr, ":7481"))) {
+		conn = &narrowConn{Conn: conn, faults: h.faults}
+	}
+	return conn, err
+}
+
+type narrowConn struct {
+	net.Conn
+	faults  *faults
+	stalled atomic.Bool
+}
+
+func (c *narrowConn) Write(p []byte) (int, error) {
+	if c.stalled.Load() || (len(p) > 1300 && c.faults.smallPackets.Load()) {
+		c.stalled.Store(true)
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+// wantImpaired checks that the last node has lost its shards, and that all nodes name the cause.
+func (c *trio) wantImpaired(want placement.Impairment, cause string) {
+	c.Helper()
+	got := must(c.simulation.nodes[ip1].engine.Nodes(c.Context()))(c)[2]
+	if got.Impairment != want || !strings.Contains(got.Trouble(), cause) || got.Shards > 0 {
+		c.Errorf("the last node is %+v, want %s because of %q, and no shards", got, want, cause)
+	}
+	for ip, n := range c.simulation.nodes {
+		d := &doctor{}
+		d.impairments(n.cfg)
+		named := slices.ContainsFunc(d.report.Findings, func(f Finding) bool { return f.Check == ip3 && strings.Contains(f.Detail, cause) })
+		healthy := ip != ip3
+		if !named || d.report.Safe() != healthy || (n.readiness.check() == nil) != healthy {
+			c.Errorf("at %s doctor finds %v and the readiness is %v, want %q for the last node only", ip, d.report, n.readiness.check(), cause)
+		}
+	}
+}
+
+func (c *trio) wantRecovered() {
+	c.Helper()
+	time.Sleep(25 * time.Second)
+	for _, got := range must(c.simulation.nodes[ip1].engine.Nodes(c.Context()))(c) {
+		if got.Trouble() != "" || got.Shards < 200 {
+			c.Errorf("after the repair a node is %+v, want no fault and its shards", got)
+		}
+	}
+}
+
+// createMany creates transfers without retries, enough of them for each node to get some.
+func (c *trio) createMany(source string, webhook *pb.Webhook) (ids []string) {
+	c.Helper()
+	for range 12 {
+		c.made++
+		id := fmt.Sprint("t", c.made)
+		t := between(id, source+id, "file://"+c.shared.root+"/"+id)
+		t.Retries = new(int32(0))
+		t.Webhook = webhook
+		c.after(c.client(ip1+":7480"), 0, t)
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+func (c *trio) wantStatus(want pb.Transfer_Status, after time.Duration, ids []string) {
+	c.Helper()
+	time.Sleep(after)
+	for _, id := range ids {
+		if got := c.get(c.client(ip1+":7480"), id); got.GetStatus() != want {
+			c.Errorf("after %v a transfer is %v, want %v", after, got, want)
+		}
+	}
+}
+
+func TestNodeThatLosesLargePacketsIsCutOff(t *testing.T) {
+	speedtest.Full(t)
+	var f faults
+	inTrio(t, func(c *trio) {
+		f.smallPackets.Store(true)
+		time.Sleep(15 * time.Second)
+		if got := c.nodes()[ip3]; got.GetShards() == 0 {
+			c.Errorf("before the takeover the node is %v, want its shards counted", got)
+		}
+		time.Sleep(20 * time.Second)
+		c.wantImpaired(placement.CutOff, "MTU")
+		c.work(ip1, ip2)
+		f.smallPackets.Store(false)
+		c.wantRecovered()
+	}, f.install)
+}
+
+// The node can still call the others, so it must learn of its fault from them.
+func TestNodeWithAnotherCertificateIsCutOff(t *testing.T) {
+	speedtest.Full(t)
+	keys := t.TempDir() + "/keys"
+	var once sync.Once
+	secure := func(cfg *config.Config) {
+		once.Do(func() { must(secret.InitAuthority(keys))(t) })
+		bundle := must(secret.IssueNode(keys, cfg.Name, []string{cfg.Name}))(t)
+		cfg.TLSCA = bundle.Path(secret.AuthorityCert)
+		cfg.TLSCert = bundle.Path(secret.NodeCert)
+		cfg.TLSKey = bundle.Path(secret.NodeKey)
+	}
+	inTrio(t, func(c *trio) {
+		n := c.simulation.nodes[ip3]
+		replace := func(name, host string) {
+			bundle := must(secret.IssueNode(keys, name, []string{host}))(c)
+			os.Rename(bundle.Path(secret.NodeCert), n.cfg.TLSCert)
+			os.Rename(bundle.Path(secret.NodeKey), n.cfg.TLSKey)
+			n.cert.Reload()
+		}
+		replace("wrong", "10.0.0.9")
+		time.Sleep(100 * time.Millisecond)
+		for _, other := range c.simulation.nodes {
+			other.member.client.Close()
+		}
+		time.Sleep(35 * time.Second)
+		c.wantImpaired(placement.CutOff, "certificate is valid for")
+		replace("right", ip3)
+		c.wantRecovered()
+	}, secure)
+}
+
+func TestWorkLeavesANodeWithoutARoute(t *testing.T) {
+	speedtest.Slow(t)
+	var f faults
+	inTrio(t, func(c *trio) {
+		f.noRoute.Store(true)
+		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createMany(c.origin.URL("/"), nil))
+		c.wantImpaired(placement.NoRoute, "there is no route")
+		must(c.client(ip1+":7480").Create(c.Context(), between("idle", c.origin.URL("/f"), "s3://results/f"), false))(c)
+		if _, reasons, _ := c.simulation.nodes[ip1].engine.Explain(c.Context(), "idle"); !strings.Contains(fmt.Sprint(reasons), "there is no route") {
+			c.Errorf("explain says %q, want the fault of the last node", reasons)
+		}
+		f.noRoute.Store(false)
+		c.wantRecovered()
+	}, f.install)
+}
+
+// No dial fails here, because the connections are already open.
+func TestWorkLeavesANodeWhoseConnectionsFallSilent(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		const ip = "10.0.1.2"
+		host := c.network.Host(ip)
+		c.kills[ip] = host.Kill
+		must(host.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			time.Sleep(5 * time.Second)
+			io.WriteString(w, "content")
+		})))(c)
+		ids := c.createMany("http://"+ip+"/", nil)
+		time.Sleep(time.Second)
+		c.network.Cut(ip3, ip)
+		c.network.Cut(ip, ip3)
+		c.wantStatus(pb.Transfer_COMPLETED, 55*time.Second, ids)
+		c.wantImpaired(placement.NoRoute, "timed out")
+	})
+}
+
+func TestWorkLeavesANodeWithADeadProxy(t *testing.T) {
+	speedtest.Full(t)
+	for name, port := range map[string]string{"refuses": ":3128", "hangs": ":3129"} {
+		t.Run(name, func(t *testing.T) {
+			inTrio(t, func(c *trio) {
+				must(c.servers.Serve(":3129", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })))(c)
+				c.wantStatus(pb.Transfer_COMPLETED, 50*time.Second, c.createMany(c.origin.URL("/"), nil))
+				c.wantImpaired(placement.NoRoute, "the proxy "+serversIP+port)
+			}, func(cfg *config.Config) {
+				if cfg.Name == ip3 {
+					cfg.Proxy = "http://" + serversIP + port
+				}
+			})
+		})
+	}
+}
+
+// After two failed attempts, a webhook would wait for five minutes.
+func TestWebhooksLeaveANodeWithoutARoute(t *testing.T) {
+	speedtest.Full(t)
+	var f faults
+	inTrio(t, func(c *trio) {
+		origin := webtest.New(c, webtest.Options{Size: 1, Addr: ":80", Listen: c.network.Host("10.0.1.2").Listen})
+		var events atomic.Int32
+		addr := must(c.servers.Serve(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { events.Add(1) })))(c)
+		f.noRoute.Store(true)
+		ids := c.createMany(origin.URL("/"), &pb.Webhook{Url: "http://" + addr})
+		time.Sleep(30 * time.Second)
+		if got := int(events.Load()); got != len(ids) {
+			c.Errorf("%d events have arrived, want %d", got, len(ids))
+		}
+		c.wantImpaired(placement.NoRoute, addr)
+	}, f.install)
+}
+
+func TestSyncsLeaveANodeThatCannotReachABucket(t *testing.T) {
+	speedtest.Full(t)
+	var f faults
+	simulate(t, func(s *simulation) {
+		s.shared.state = "dir://" + s.TempDir()
+		c := &trio{simulation: s}
+		for _, ip := range []string{ip1, ip2, ip3} {
+			s.start(ip, f.install)
+		}
+		time.Sleep(10 * time.Second)
+		api := s.client(ip1 + ":7480")
+		settings := &pb.S3Settings{Endpoint: "http://" + serversIP + ":9000"}
+		must(api.CreateRemote(s.Context(), &pb.Remote{Name: "lake", Url: "s3://results", S3: settings, Secret: accessKey("lake")}))(s)
+		f.noRoute.Store(true)
+		os.Mkdir(s.shared.root+"/src", 0o700)
+		os.WriteFile(s.shared.root+"/src/f", []byte("content"), 0o600)
+		const syncs = 9
+		for i := range syncs {
+			name := fmt.Sprint("s", i)
+			template := between("", "file://"+s.shared.root+"/src/", "lake:"+name+"/")
+			template.Retries = new(int32(0))
+			must(api.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: &pb.Sync{Name: name, Template: template}, Run: true}))(s)
+		}
+		time.Sleep(30 * time.Second)
+		for i := range syncs {
+			got := must(api.Sync(s.Context(), fmt.Sprint("s", i)))(s)
+			if got.GetStatus() != pb.Sync_COMPLETED || string(s.store.Objects()["results/"+got.GetName()+"/f"]) != "content" {
+				s.Errorf("a sync is %v, want its file in the bucket", got)
+			}
+		}
+		c.wantImpaired(placement.NoRoute, serversIP+":9000")
+	})
+}
+
+func TestServersThatAreDownForAllMoveNothing(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		const silent = "10.0.1.2"
+		c.wantStatus(pb.Transfer_FAILED, time.Second, c.createMany("http://"+serversIP+":8080/", nil))
+		c.network.Pause(silent)
+		for i := range 12 {
+			id := fmt.Sprint("dead", i)
+			host := []string{silent, serversIP, "unknown.test"}[i%3]
+			c.after(c.client(ip1+":7480"), 0, between(id, fmt.Sprintf("http://%s:%d/f", host, 8000+i), "s3://results/"+id))
+		}
+		time.Sleep(10 * time.Minute)
+		if n := c.tableWrites.Load(); n > 0 {
+			c.Errorf("the table of owners was written %d times, want 0", n)
+		}
+	})
+}
