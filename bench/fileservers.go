@@ -28,16 +28,9 @@ func sftpDistant(ctx context.Context, s *stage, folder string) (*site, error) {
 	if err := s.programs.require("sshd"); err != nil {
 		return nil, err
 	}
-	us, err := user.Current()
+	key, hostKey, err := makeSSHKeys(ctx, s)
 	if err != nil {
-		return nil, fmt.Errorf("find out who we are: %w", err)
-	}
-	key := s.path("ssh-key")
-	hostKey := s.path("ssh-host-key")
-	for _, file := range []string{key, hostKey} {
-		if output, err := exec.CommandContext(ctx, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file).CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("make a key for SSH: %w: %s", err, output)
-		}
+		return nil, err
 	}
 	if err := os.MkdirAll("/run/sshd", 0o755); err != nil && os.Geteuid() == 0 {
 		return nil, fmt.Errorf("make what sshd needs: %w", err)
@@ -48,29 +41,80 @@ func sftpDistant(ctx context.Context, s *stage, folder string) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
-	far, err := s.distant(ctx, addr)
+	return sshServer{addr: addr, key: key, hostKey: hostKey, path: folder}.distantSite(ctx, s, folder)
+}
+
+// rcloneDistant serves a folder with rclone's SFTP server, behind a relay.
+func rcloneDistant(ctx context.Context, s *stage, folder string) (*site, error) {
+	if err := s.programs.require("rclone"); err != nil {
+		return nil, err
+	}
+	key, hostKey, err := makeSSHKeys(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	addr, err := freeAddr()
+	if err != nil {
+		return nil, err
+	}
+	argv := []string{
+		s.programs["rclone"], "serve", "sftp", folder, "--config", s.path("rclone.conf"),
+		"--addr", addr, "--key", hostKey, "--authorized-keys", key + ".pub",
+	}
+	if err := s.serve(ctx, "rclone", addr, command{argv: argv}); err != nil {
+		return nil, err
+	}
+	return sshServer{addr: addr, key: key, hostKey: hostKey}.distantSite(ctx, s, folder)
+}
+
+// makeSSHKeys returns the files of two new private keys, for a user and for a server.
+func makeSSHKeys(ctx context.Context, s *stage) (key, hostKey string, _ error) {
+	key = s.path("ssh-key")
+	hostKey = s.path("ssh-host-key")
+	for _, file := range []string{key, hostKey} {
+		if output, err := exec.CommandContext(ctx, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file).CombinedOutput(); err != nil {
+			return "", "", fmt.Errorf("make a key for SSH: %w: %s", err, output)
+		}
+	}
+	return key, hostKey, nil
+}
+
+// sshServer is a running SFTP server.
+type sshServer struct {
+	addr, key, hostKey string
+	// path is the path of the served folder in URLs.
+	path string
+}
+
+// distantSite puts the server behind a relay.
+func (server sshServer) distantSite(ctx context.Context, s *stage, folder string) (*site, error) {
+	us, err := user.Current()
+	if err != nil {
+		return nil, fmt.Errorf("find out who we are: %w", err)
+	}
+	far, err := s.distant(ctx, server.addr)
 	if err != nil {
 		return nil, err
 	}
 	host, port, _ := net.SplitHostPort(far.addr())
 	knownHosts := s.path("known-hosts")
-	fingerprint, err := introduce(ctx, hostKey+".pub", knownHosts, "["+host+"]:"+port)
+	fingerprint, err := introduce(ctx, server.hostKey+".pub", knownHosts, "["+host+"]:"+port)
 	if err != nil {
 		return nil, fmt.Errorf("record the host key: %w", err)
 	}
-	ssh := []string{"-F", "none", "-i", key, "-o", "UserKnownHostsFile=" + knownHosts, "-o", "Port=" + port}
+	ssh := []string{"-F", "none", "-i", server.key, "-o", "UserKnownHostsFile=" + knownHosts, "-o", "Port=" + port}
 	return &site{
 		folder: folder,
-		url:    "sftp://" + us.Username + "@" + far.addr() + folder + "/",
-		rclone: ":sftp:" + folder + "/",
-		rsync:  us.Username + "@" + host + ":" + folder + "/",
+		url:    "sftp://" + us.Username + "@" + far.addr() + server.path + "/",
+		rclone: ":sftp:" + server.path + "/",
+		rsync:  us.Username + "@" + host + ":" + server.path + "/",
 		relay:  far,
 		flags: map[string][]string{
-			"godwit": {"--key", key, "--host-key", fingerprint},
+			"godwit": {"--key", server.key, "--host-key", fingerprint},
 			"sftp":   ssh,
 			"rsync":  {"--rsh", "ssh '" + strings.Join(ssh, "' '") + "'"},
 			"rclone": {
-				"--sftp-host", host, "--sftp-port", port, "--sftp-user", us.Username, "--sftp-key-file", key,
+				"--sftp-host", host, "--sftp-port", port, "--sftp-user", us.Username, "--sftp-key-file", server.key,
 				"--sftp-known-hosts-file", knownHosts, "--sftp-shell-type", "none",
 			},
 		},

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -44,13 +45,34 @@ func measure(ctx context.Context, c command) (sample, error) {
 	err := cmd.Run()
 	s := sample{wall: time.Since(started)}
 	if err != nil {
-		return s, fmt.Errorf("%s: %w: %s", c.argv[0], errors.Join(err, context.Cause(ctx)), output.String())
+		err = fmt.Errorf("%s: %w: %s", c.argv[0], errors.Join(err, context.Cause(ctx)), output.String())
+	}
+	if cmd.ProcessState == nil {
+		return s, err
 	}
 	s.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	if usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
 		s.rss = usage.Maxrss << 10 // Linux counts in KiB
 	}
-	return s, nil
+	return s, err
+}
+
+// measureUntil is like measure, but kills the command when await returns nil. The exit status of the command
+// matters only if await fails. With a context that has ended, await must check once.
+func measureUntil(ctx context.Context, c command, await func(context.Context) error) (sample, error) {
+	ctx, stop := context.WithCancel(ctx)
+	var waiting sync.WaitGroup
+	waiting.Go(func() {
+		_ = await(ctx) // it is called again below
+		stop()
+	})
+	took, err := measure(ctx, c)
+	stop()
+	waiting.Wait()
+	if await(ctx) == nil {
+		return took, nil
+	}
+	return took, err
 }
 
 // prepare creates the command in its own process group, so that it can be killed with all its

@@ -151,6 +151,14 @@ func batchRows() []row {
 			tools: append(batchTools(16), apiTool("CreateTransfers", 1000), apiTool("single calls", 1)),
 		},
 		{
+			name:  "many-hosts",
+			title: "A list of small files on many distant hosts, some of them dead",
+			files: manyFiles(9000, 16*kib),
+			from:  manyHosts,
+			to:    arrivals,
+			tools: manyHostTools(),
+		},
+		{
 			name:  "parallel",
 			title: "Large files, 64 at a time",
 			files: manyFiles(64, 64*mib),
@@ -242,6 +250,15 @@ func treeRows() []row {
 			from:  local,
 			to:    sftpDistant,
 			tools: []tool{godwitSync, synced(rcloneSync), synced(rsync)},
+			gauge: &connections,
+		},
+		{
+			name:  "sftp-rclone",
+			title: "Small files from a distant rclone serve sftp",
+			files: manyFiles(300, 4*kib),
+			from:  rcloneDistant,
+			to:    local,
+			tools: []tool{godwitSync, synced(rcloneSync)},
 			gauge: &connections,
 		},
 		{

@@ -25,6 +25,10 @@ type site struct {
 	plainURL, accessLog string
 	// verify checks a result that is not a copy in folder. It is nil for most sites.
 	verify func(ctx context.Context, source tree) error
+	// await, if not nil, returns nil when the result is complete, which ends a measurement.
+	await func(ctx context.Context, source tree) error
+	// list has the lines of the input files, if the files are not below url.
+	list []listEntry
 }
 
 // opener makes a site of a folder. The servers that it starts end with the stage.

@@ -143,7 +143,7 @@ func (r row) measure(ctx context.Context, o options, c command, work workload) (
 	if err != nil {
 		return sample{}, err
 	}
-	took, err := measure(ctx, c)
+	took, err := work.measure(ctx, c)
 	if err != nil {
 		return sample{}, err
 	}
@@ -156,4 +156,12 @@ func (r row) measure(ctx context.Context, o options, c command, work workload) (
 		return sample{}, fmt.Errorf("wrong result: %w", err)
 	}
 	return took, nil
+}
+
+// measure runs a command until it ends, or until its destination calls the result complete.
+func (work workload) measure(ctx context.Context, c command) (sample, error) {
+	if work.to.await == nil {
+		return measure(ctx, c)
+	}
+	return measureUntil(ctx, c, func(ctx context.Context) error { return work.to.await(ctx, work.source) })
 }

@@ -124,3 +124,19 @@ func TestRowsHaveUniqueNamesAndBeginWithGodwit(t *testing.T) {
 		t.Error("a row runs without being requested")
 	}
 }
+
+func TestToolIsStoppedWhenItsFilesHaveArrived(t *testing.T) {
+	for script, fails := range map[string]bool{
+		writeRight + "; sleep 3600": false,
+		writeRight + "; exit 7":     false,
+		writeWrong + "; sleep 3600": true,
+		"exit 7":                    true,
+		"true":                      true,
+	} {
+		r := textRow(scripted("godwit", script))
+		r.to = arrivals
+		if _, err := compareRow(t, r, ""); (err != nil) != fails {
+			t.Errorf("the script %q gave %v, want a failure: %v", script, err, fails)
+		}
+	}
+}

@@ -39,6 +39,16 @@ func batchTools(parallel int) []tool {
 	}
 }
 
+// manyHostTools returns godwit with its defaults, and curl with the options for many hosts of which some are dead.
+func manyHostTools() []tool {
+	tools := batchTools(256)
+	curl := tools[1]
+	tuned := tool{curl.name, curl.needs, func(p programs, work workload) []string {
+		return append(curl.command(p, work), "--parallel-immediate", "--max-time", "10")
+	}}
+	return []tool{tools[0], tuned}
+}
+
 // parallelTools returns tools that fetch 64 files at a time. godwit uses a node with 64 slots.
 func parallelTools() []tool {
 	served := tool{"godwit serve --slots 64", []string{"godwit"}, func(p programs, work workload) []string {
@@ -83,6 +93,12 @@ var listFormats = map[string]func(url, name, out string) string{
 
 // makeLists writes the input file of every tool into dir.
 func makeLists(dir string, work workload) (map[string]string, error) {
+	entries := work.from.list
+	if entries == nil {
+		for _, file := range work.source.files {
+			entries = append(entries, listEntry{work.from.url + file.path, file.path})
+		}
+	}
 	lists := make(map[string]string)
 	for program, format := range listFormats {
 		path := filepath.Join(dir, program+".list")
@@ -92,8 +108,8 @@ func makeLists(dir string, work workload) (map[string]string, error) {
 			return nil, fmt.Errorf("make input files: %w", err)
 		}
 		w := bufio.NewWriter(f)
-		for _, file := range work.source.files {
-			fmt.Fprintln(w, format(work.from.url+file.path, file.path, work.to.folder))
+		for _, entry := range entries {
+			fmt.Fprintln(w, format(entry.url, entry.name, work.to.folder))
 		}
 		if err := errors.Join(w.Flush(), f.Close()); err != nil {
 			return nil, fmt.Errorf("make input files: %w", err)

@@ -68,13 +68,21 @@ func (t tree) String() string {
 // hasSmallFiles reports whether the number of files matters more than their size.
 func (t tree) hasSmallFiles() bool { return t.bytes <= int64(len(t.files))*mib }
 
-// checkCopy returns an error unless folder has the files of t with the same content, and no others.
-func (t tree) checkCopy(folder string) error {
+// checkContent returns an error unless folder has the files of t with the same content.
+func (t tree) checkContent(folder string) error {
 	buffer := make([]byte, 256*kib)
 	for _, file := range t.files {
 		if err := sameContent(filepath.Join(t.root, file.path), filepath.Join(folder, file.path), buffer); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkCopy is like checkContent, and allows no other files.
+func (t tree) checkCopy(folder string) error {
+	if err := t.checkContent(folder); err != nil {
+		return err
 	}
 	found, err := readTree(folder)
 	if err != nil || len(found.files) == len(t.files) {
