@@ -63,8 +63,8 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 	"Checksums":          {"sha384"},
 	"CreateSyncRequest":  {"preview"},
 	"Endpoint":           {"host_limits", "remote", "s3"},
-	"Network":            {"digest_only", "proxy_insecure", "ssh_config"},
-	"Remote":             {"host_limits"},
+	"Network":            {"digest_only", "proxy_insecure", "sftp_mode", "ssh_config"},
+	"Remote":             {"host_limits", "sftp_mode"},
 	"RemoteSecret":       {"credentials"},
 	"RunSyncRequest":     {"failed", "files", "preview"},
 	"Sync": {

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/scheduling/admission"
+	"godwit/transfer/syncs"
 )
 
 // explain asks admission why the batch waits. The sender gets its response in onExplanation.
@@ -47,6 +48,8 @@ func (l *logic) limits(whyNoSlot string) (limits []string) {
 		limits = append(limits, "the speed is limited by "+admission.DescribeLink(s.path.Slowest(), t))
 	case gate != "":
 		limits = append(limits, "the speed is limited by "+gate)
+	case s.unshared.Load() && s.unfinished > s.allowed:
+		limits = append(limits, syncs.MailboxLimit)
 	case s.blocked.Load() > 0 && t.HostKey() != "":
 		limits = append(limits, fmt.Sprintf("small files wait for connections to %s, which all transfers share (--host-connections)", t.HostKey()))
 	}

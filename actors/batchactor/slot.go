@@ -24,6 +24,8 @@ type slot struct {
 	path *admission.Path
 	// read counts the bytes that were read, and blocked the files that wait for a connection.
 	read, blocked atomic.Int64
+	// unshared means that each file needs a session of its own, because an SFTP server is not recognized.
+	unshared atomic.Bool
 
 	// connections has a token for each connection that may be opened now. allowed is the connection
 	// limit: those tokens plus the open connections.
@@ -55,6 +57,8 @@ func (s *slot) bytesRead() int64 {
 	}
 	return s.read.Load()
 }
+
+func (s *slot) noteUnshared() { s.unshared.Store(true) }
 
 // connect waits until another connection may be used.
 func (s *slot) connect(ctx context.Context) (release func(), err error) {

@@ -25,6 +25,7 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 		Connection:  l.slot.connect,
 		Memory:      l.cfg.Memory.Share(l.state.Spec.Name),
 		Transferred: l.pacer(l.slot),
+		Unshared:    l.slot.noteUnshared,
 		Done: func(i int, entry syncs.Entry) {
 			report(batch.SmallDone{Index: e.Indexes[i], Entry: entry})
 		},

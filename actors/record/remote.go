@@ -128,6 +128,7 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 		HostLimits:  decodeHostLimits(m.GetHostLimits()),
 		User:        m.GetUser(),
 		HostKey:     m.GetHostKey(),
+		SFTPMode:    place.SFTPMode(m.GetSftpMode()),
 		Authorities: m.GetAuthorities(),
 		Created:     FromTimestamp(m.GetCreated()),
 		Updated:     FromTimestamp(m.GetUpdated()),
@@ -169,6 +170,7 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 	m.HostLimits = encodeHostLimits(r.HostLimits)
 	m.User = r.User
 	m.HostKey = r.HostKey
+	m.SftpMode = string(r.SFTPMode)
 	m.Authorities = r.Authorities
 	m.Created = Timestamp(r.Created)
 	m.Updated = Timestamp(r.Updated)

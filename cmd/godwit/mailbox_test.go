@@ -199,3 +199,20 @@ func (w removesAtHeader) WriteHeader(status int) {
 	_ = os.Remove(w.file)
 	w.ResponseWriter.WriteHeader(status)
 }
+
+func TestMailboxThatLooksLikeOpenSSH(t *testing.T) {
+	speedtest.Slow(t)
+	for _, command := range []string{"get", "sync"} {
+		m := newMailboxTest(t, &sftptest.Mailbox{LosesOpenFile: true}, 10)
+		m.server.LikeOpenSSH.Store(true)
+		m.server.OpenSSHExtensions.Store(true)
+		source := m.box
+		if command == "get" {
+			source += "f10"
+		}
+		m.succeed(command, source, m.got, "--sftp-mode", "mailbox")
+		if got, err := os.ReadFile(m.got + "f10"); string(got) != m.files["f10"] {
+			t.Errorf("%s has stored %q (%v), want %q", command, got, err, m.files["f10"])
+		}
+	}
+}

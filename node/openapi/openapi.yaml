@@ -4937,6 +4937,9 @@ components:
         proxyInsecure:
           description: Accepts any certificate of an https:// proxy that this message names. The proxy of the node's configuration is always verified.
           type: boolean
+        sftpMode:
+          description: 'Whether an SFTP server keeps a file that has been read: "files" if it does, and "mailbox" if it may deliver a file only once. With "auto" or "", that depends on the server''s software.'
+          type: string
         sftpProxy:
           type: string
         sshConfig:
@@ -5283,6 +5286,9 @@ components:
         secretKind:
           description: 'Output only: the kind of the secret: "access key", "password", "token", "private key", "credentials", or empty.'
           readOnly: true
+          type: string
+        sftpMode:
+          description: As in Network. If the remote or a request says "mailbox", that applies.
           type: string
         updateTime:
           description: Output only.
@@ -6669,7 +6675,7 @@ components:
           $ref: '#/components/schemas/Remote'
           description: Required.
         updateMask:
-          description: Required. Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned, s3.requester_pays, host_limits.connections and host_limits.request_rate. Names of fields, separated by commas.
+          description: Required. Any of url, read_only, user, host_key, sftp_mode, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned, s3.requester_pays, host_limits.connections and host_limits.request_rate. Names of fields, separated by commas.
           type: string
       required:
         - remote

@@ -58,6 +58,10 @@ func ToRemote(m *pb.Remote) (remote.Remote, *errcode.Error) {
 	if e != nil {
 		return remote.Remote{}, e
 	}
+	mode, e := toSFTPMode(m.GetSftpMode(), "remote.sftpMode")
+	if e != nil {
+		return remote.Remote{}, e
+	}
 	s := m.GetSecret()
 	return remote.Remote{
 		Name:        m.GetName(),
@@ -67,6 +71,7 @@ func ToRemote(m *pb.Remote) (remote.Remote, *errcode.Error) {
 		HostLimits:  limits,
 		User:        m.GetUser(),
 		HostKey:     m.GetHostKey(),
+		SFTPMode:    mode,
 		Authorities: m.GetCaCertificates(),
 		Secret: remote.Secret{
 			AccessKeyID:     s.GetAccessKeyId(),
@@ -90,6 +95,7 @@ func FromRemote(r remote.Remote) *pb.Remote {
 		HostLimits:     fromHostLimits(hostlimit.Limits(r.HostLimits)),
 		User:           r.User,
 		HostKey:        r.HostKey,
+		SftpMode:       string(r.SFTPMode),
 		CaCertificates: r.Authorities,
 		SecretKind:     r.Secret.Kind(),
 		CreateTime:     moment(r.Created),
@@ -107,6 +113,7 @@ var remoteFields = map[string]func(to, from *remote.Remote){
 	"read_only":         func(to, from *remote.Remote) { to.ReadOnly = from.ReadOnly },
 	"user":              func(to, from *remote.Remote) { to.User = from.User },
 	"host_key":          func(to, from *remote.Remote) { to.HostKey = from.HostKey },
+	"sftp_mode":         func(to, from *remote.Remote) { to.SFTPMode = from.SFTPMode },
 	"ca_certificates":   func(to, from *remote.Remote) { to.Authorities = from.Authorities },
 	"secret":            func(to, from *remote.Remote) { to.Secret = from.Secret },
 	"s3.endpoint":       func(to, from *remote.Remote) { to.S3.Endpoint = from.S3.Endpoint },

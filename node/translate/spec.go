@@ -151,6 +151,10 @@ func toHeaders(in []*pb.Header) []place.Header {
 }
 
 func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
+	mode, e := toSFTPMode(n.GetSftpMode(), "network")
+	if e != nil {
+		return place.Network{}, e
+	}
 	asked := place.Network{
 		Proxy:            n.GetProxy(),
 		HTTPProxy:        n.GetHttpProxy(),
@@ -163,6 +167,7 @@ func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
 		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(),
 		HostKey:          n.GetHostKey(),
 		SSHConfig:        n.GetSshConfig(),
+		SFTPMode:         mode,
 		FTPProxy:         n.GetFtpProxy(),
 		SFTPProxy:        n.GetSftpProxy(),
 		ProxyInsecure:    n.GetProxyInsecure(),
@@ -173,6 +178,16 @@ func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
 		checked.Key = "" // of SSH, see request.Normalize
 	}
 	return asked, network.Check(checked)
+}
+
+func toSFTPMode(word, field string) (place.SFTPMode, *errcode.Error) {
+	switch mode := place.SFTPMode(word); mode {
+	case "", "auto":
+		return place.SFTPAuto, nil
+	case place.SFTPFiles, place.SFTPMailbox:
+		return mode, nil
+	}
+	return "", errcode.Invalid(errcode.Network, field, "the SFTP mode is auto, files or mailbox, not %.40q", word)
 }
 
 // specFields are the JSON paths, below the transfer, of the fields that request.Normalize names

@@ -50,7 +50,7 @@ type Request struct {
 	// stay open, because some servers remove a file when it is closed.
 	Retain bool
 	// BeforeOpen, if not nil, gets the description of a file just before the file is opened on a server that
-	// may deliver it only once: an FTP server, or an SFTP server that is not recognized. If BeforeOpen returns
+	// may deliver it only once: an FTP server, or an SFTP server that may be a mailbox. If BeforeOpen returns
 	// an error, Open returns that error and has not opened the file.
 	BeforeOpen func(Info) *errcode.Error
 	// Unprotected lets a redirect lead from https to http.

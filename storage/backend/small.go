@@ -19,3 +19,18 @@ func SmallFileSize(ctx context.Context) (size int64, ok bool) {
 	size, ok = ctx.Value(smallFileKey{}).(int64)
 	return size, ok && 0 <= size && size <= SmallFile
 }
+
+type unsharedKey struct{}
+
+// OnUnshared returns a context in which [NoteUnshared] calls note, possibly from several goroutines.
+func OnUnshared(ctx context.Context, note func(stated bool)) context.Context {
+	return context.WithValue(ctx, unsharedKey{}, note)
+}
+
+// NoteUnshared reports that small files cannot share a connection, because their server may be a mailbox.
+// With stated, the user has said so.
+func NoteUnshared(ctx context.Context, stated bool) {
+	if note, ok := ctx.Value(unsharedKey{}).(func(bool)); ok {
+		note(stated)
+	}
+}

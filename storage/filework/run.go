@@ -43,6 +43,8 @@ type Work struct {
 	Backoff func(failures int) time.Duration
 	// Waiting is called before such a delay, with one of the failed files.
 	Waiting func(path string, err *errcode.Error)
+	// Unshared is called once if small files cannot share connections, because an SFTP server is not recognized.
+	Unshared func()
 }
 
 // run is the state of one call of [Pool.Run].
@@ -52,8 +54,8 @@ type run struct {
 	slots chan struct{}
 	// shares divides slots among small files.
 	shares shares
-	// packs is set by [Item.SourceKeepsFiles].
-	packs atomic.Bool
+	// packs is set by [Item.SourceKeepsFiles], and unshared by [backend.NoteUnshared].
+	packs, unshared atomic.Bool
 	// waiters bounds the files that wait for a disk, apart from spareWaiters.
 	waiters *semaphore.Weighted
 	// streak counts the files in a row that have failed with a temporary error.

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"godwit/storage/backend"
+	"godwit/storage/disk"
 	"godwit/transfer/content"
 	"godwit/transfer/syncs"
 )
@@ -15,6 +16,9 @@ const filesPerConnection = 8
 
 // packing is how many tiny files may take the place of one small file; see [Item.SourceKeepsFiles].
 const packing = 8
+
+// packedOpenFiles is the limit of open files from which uploads are packed. All of their sources may be open at once.
+const packedOpenFiles = 4096
 
 // sharing returns how many small files use one connection together.
 func (p *Pool) sharing() int {
@@ -39,16 +43,20 @@ func (p *Pool) sharing() int {
 	return shared
 }
 
-// mayPack reports whether the files go from shared connections to a local folder.
-func (p *Pool) mayPack() bool { return p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil }
+// mayPack reports whether the files go between shared connections and a local folder.
+func (p *Pool) mayPack() bool {
+	downloads := p.Trees[len(p.Trees)-1].Local != nil
+	uploads := p.Trees[0].Local != nil && disk.OpenFileLimit() >= packedOpenFiles
+	return p.sharing() > 1 && (downloads || uploads)
+}
 
-// SourceKeepsFiles records that the source is no mailbox. Further downloads then take a part of a connection
+// SourceKeepsFiles records that the source is no mailbox. Further files then take a part of a connection
 // that fits their size, so that more of them share each round trip.
 func (it *Item) SourceKeepsFiles() { it.run.packs.Store(it.run.pool.mayPack()) }
 
 // weight returns the bytes that a small file takes of a connection.
 func (r *run) weight(size int64) int64 {
-	if r.packs.Load() {
+	if r.packs.Load() && !r.unshared.Load() {
 		return max(size, backend.SmallFile/packing)
 	}
 	return backend.SmallFile
@@ -61,7 +69,13 @@ func (it *Item) Share(ctx context.Context, e *syncs.Entry) context.Context {
 	if it.run.pool.sharing() == 1 || large(e.Source) || large(e.Destination) {
 		return ctx
 	}
-	return backend.WithSmallFile(ctx, e.Size())
+	return backend.WithSmallFile(backend.OnUnshared(ctx, it.run.noteUnshared), e.Size())
+}
+
+func (r *run) noteUnshared(stated bool) {
+	if !r.unshared.Swap(true) && !stated && r.Unshared != nil {
+		r.Unshared()
+	}
 }
 
 // shares divides connections among small files. A connection is given to files of a fixed total weight and

@@ -29,6 +29,8 @@ type Hooks struct {
 	Transferred func(ctx context.Context, n int) error
 	// Waiting is called before the page waits to retry entries, with one of them.
 	Waiting WaitFunc
+	// Unshared is [filework.Work.Unshared].
+	Unshared func()
 	// Done is called when entry number i has ended and its result is durable. Large is called instead
 	// for an entry that the caller must copy; see [Syncer.Finish]. These calls never overlap.
 	Done, Large func(i int, e syncs.Entry)
@@ -69,6 +71,7 @@ func (s *Syncer) execute(
 		Retries:     s.spec.Template.Retries,
 		Backoff:     s.Backoff,
 		Waiting:     hooks.Waiting,
+		Unshared:    hooks.Unshared,
 	}
 	work.Attempt = func(ctx context.Context, it *filework.Item) error {
 		one := all[it.Index]

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"sync"
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -29,6 +30,8 @@ type side struct {
 	*filetree.Tree
 	// spelled has the folders whose spelling was checked, and prepared those that were created.
 	spelled, prepared perFolder
+	// firstSpellings has the first of those checked folders for each parent and folded name.
+	firstSpellings sync.Map
 	// writable has the folders that have passed [filecopy.CheckWritable].
 	writable perFolder
 	// clonesFolders gives new folders the owners and modes of their sources. cloned has those folders.

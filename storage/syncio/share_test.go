@@ -19,15 +19,129 @@ import (
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/syncio"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
+const rtt = 100 * time.Millisecond
+
+// newDistantPair connects a local folder and a server like OpenSSH in virtual time.
+func newDistantPair(t *testing.T, upload bool) (*pair, *sftptest.Server) {
+	w := &world{T: t, backends: &backend.Resolver{}}
+	far := &side{world: w, folder: speedtest.MemoryDir(t), clock: time.Now().Add(-time.Hour)}
+	server := sftptest.NewDistant(t, far.folder, rtt)
+	server.LikeOpenSSH.Store(true)
+	server.OpenSSHExtensions.Store(true)
+	far.Place = place.Of("sftp://" + server.Addr + "/~/")
+	far.Headers = backendtest.Login(sftptest.User, sftptest.Password)
+	far.Network = place.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
+	local, err := file.New(file.Config{})
+	must(t, err)
+	w.backends.Register(local.Bind, "file")
+	config := network.Config{Policy: network.ForegroundPolicy(), Dial: server.Dial}
+	w.backends.RegisterClient(sftp.New(sftp.Config{Endpoint: config}), "sftp")
+	t.Cleanup(w.backends.Close)
+
+	p := &pair{world: w, from: far, to: w.side("file", "near")}
+	if upload {
+		p.from, p.to = p.to, p.from
+	}
+	template := request.Spec{Source: p.from.End, Destination: p.to.End, Direction: request.DirectionTo(p.to.Place)}
+	p.spec = syncs.Spec{Name: "test", Template: template}
+	return p, server
+}
+
+func TestCostOfATree(t *testing.T) {
+	speedtest.Slow(t)
+	const files = 300
+	for name, c := range map[string]struct {
+		software        string
+		upload          bool
+		trips, requests int
+		unshared        bool
+	}{
+		"to OpenSSH":             {software: "OpenSSH_9.2", upload: true, trips: 40, requests: 20},
+		"to rclone":              {software: "rclone/v1.60.1", upload: true, trips: 85, requests: 16},
+		"from rclone":            {software: "rclone/v1.60.1", trips: 35, requests: 7},
+		"from SFTPGo":            {software: "SFTPGo_2.6.4", trips: 60, requests: 8},
+		"from an unknown server": {software: "Go", trips: 300, requests: 8, unshared: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p, server := newDistantPair(t, c.upload)
+				server.Software.Store(&c.software)
+				var requests atomic.Int32
+				server.Intercept(func(_ sftptest.Request, serve func()) sftptest.Status {
+					requests.Add(1)
+					serve()
+					return sftptest.OK
+				})
+				var want []string
+				for i := range files {
+					name := fmt.Sprintf("a%d/b%02d/c%02d/f%03d", i/100, i/25, i/8, i)
+					p.from.put(name, name)
+					want = append(want, name+"=new")
+				}
+				entries := p.plan()
+				requests.Store(0)
+				began := time.Now()
+				unshared := false
+				p.finish(entries, syncio.Hooks{Unshared: func() { unshared = true }}, want...)
+				if trips := int(time.Since(began) / rtt); trips > c.trips || int(requests.Load()) > c.requests*files {
+					t.Errorf("the copy took %d round trips and %d requests, want at most %d and %d", trips, requests.Load(), c.trips, c.requests*files)
+				}
+				if unshared != c.unshared {
+					t.Errorf("the hook Unshared was called: %v, want %v", unshared, c.unshared)
+				}
+				p.to.expect(p.from.files())
+			})
+		})
+	}
+}
+
+func TestFolderSpellingsOnSFTP(t *testing.T) {
+	for name, c := range map[string]struct {
+		ignoresCase bool
+		existing    string
+		collisions  int
+	}{
+		"case matters":           {},
+		"two new folders":        {ignoresCase: true, collisions: 1},
+		"a folder that is there": {ignoresCase: true, existing: "docs/old", collisions: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p, server := newDistantPair(t, true)
+				server.IgnoresCase.Store(c.ignoresCase)
+				for _, name := range []string{"0", "Docs/sub/a", "docs/sub/b"} { // the first is copied alone
+					p.from.put(name, name)
+				}
+				if c.existing != "" {
+					p.to.put(c.existing, "x")
+				}
+				entries := p.plan()
+				must(t, p.Apply(t.Context(), entries, syncio.Hooks{}))
+				collisions := 0
+				for _, e := range entries {
+					if e.Err != nil && e.Err.Code == errcode.NameCollision {
+						collisions++
+					} else if e.Source != nil && p.to.files()[e.Path] != e.Path {
+						t.Errorf("%s is not at the destination (%v), which has %v", e.Path, e.Err, p.to.files())
+					}
+				}
+				if collisions != c.collisions {
+					t.Errorf("%d files have collided, want %d", collisions, c.collisions)
+				}
+			})
+		})
+	}
+}
+
 func TestSmallFilesShareConnections(t *testing.T) {
 	speedtest.Slow(t)
 	const (
-		rtt         = 100 * time.Millisecond
 		files       = 1 + 32 // the first is copied alone
 		connections = 2
 		waves       = 1 + 32/(connections*8)
@@ -46,28 +160,8 @@ func TestSmallFilesShareConnections(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := &world{T: t, backends: &backend.Resolver{}}
-				far := &side{world: w, folder: t.TempDir(), clock: time.Now().Add(-time.Hour)}
-				server := sftptest.NewDistant(t, far.folder, rtt)
-				server.LikeOpenSSH.Store(true)
-				server.OpenSSHExtensions.Store(true)
-				far.Place = place.Of("sftp://" + server.Addr + "/~/")
-				far.Headers = backendtest.Login(sftptest.User, sftptest.Password)
-				far.Network = place.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
-				local, err := file.New(file.Config{})
-				must(t, err)
-				w.backends.Register(local.Bind, "file")
-				config := network.Config{Policy: network.ForegroundPolicy(), Dial: server.Dial}
-				w.backends.RegisterClient(sftp.New(sftp.Config{Endpoint: config}), "sftp")
-				t.Cleanup(w.backends.Close)
-
-				p := &pair{world: w, from: far, to: w.side("file", "near")}
-				if c.upload {
-					p.from, p.to = p.to, p.from
-				}
-				template := request.Spec{Source: p.from.End, Destination: p.to.End, Direction: request.DirectionTo(p.to.Place)}
-				template.Connections = c.limit
-				p.spec = syncs.Spec{Name: "test", Template: template}
+				p, _ := newDistantPair(t, c.upload)
+				p.spec.Template.Connections = c.limit
 				var want []string
 				for i := range files {
 					name := fmt.Sprintf("f%02d", i)

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -74,10 +75,12 @@ func errOtherSpelling(what string) error {
 // The next listing would then show the file under a path that the source does not have.
 func (p *preparer) checkFolderSpelling(ctx context.Context, e *syncs.Entry) error {
 	x := p.destination
-	if x.Scheme.HasBuckets() || e.Destination != nil || x.spelled.isDone(lastFolderOf(e.Path)) {
+	if x.Scheme.HasBuckets() || e.Destination != nil {
 		return nil
 	}
-	for folder := range foldersOf(e.Path) {
+	// Files that begin together check their own folders first, and meanwhile others check the folders above. From
+	// the top down, each level would cost all of them a round trip.
+	for _, folder := range slices.Backward(slices.Collect(foldersOf(e.Path))) {
 		if err := x.spelled.do(ctx, folder, func() error { return x.checkFolder(ctx, folder) }); err != nil {
 			return err
 		}
@@ -87,8 +90,11 @@ func (p *preparer) checkFolderSpelling(ctx context.Context, e *syncs.Entry) erro
 
 // checkFolder checks the spelling of the last name in the path of a folder.
 func (x *side) checkFolder(ctx context.Context, folder string) error {
+	if err := x.createFirstSpelling(ctx, folder); err != nil {
+		return err
+	}
 	parent, name := path.Split(strings.TrimSuffix(folder, "/"))
-	ignored := slices.ContainsFunc(otherSpellings(name), func(other string) bool { return x.HasFolder(ctx, parent+other) })
+	ignored := slices.ContainsFunc(otherSpellings(name), func(other string) bool { return x.hasUnlikelyFolder(ctx, parent+other) })
 	if !ignored || !x.HasFolder(ctx, parent+name) {
 		return nil
 	}
@@ -105,6 +111,32 @@ func (x *side) checkFolder(ctx context.Context, folder string) error {
 		collision = errOtherSpelling("folder")
 	}
 	return collision
+}
+
+// createFirstSpelling creates the folder on a server that was checked earlier under another spelling, if any. Files
+// for "Docs" and "docs" may be in flight together, and both would pass the check while neither folder exists.
+func (x *side) createFirstSpelling(ctx context.Context, folder string) error {
+	creator, ok := x.Backend.(backend.FolderCreator)
+	if !ok || x.Local != nil || x.clonesFolders { // these folders need the modes of their sources
+		return nil
+	}
+	parent, name := path.Split(strings.TrimSuffix(folder, "/"))
+	first, _ := x.firstSpellings.LoadOrStore(parent+syncs.Fold(name), folder)
+	if first == folder {
+		return nil
+	}
+	return creator.CreateFolders(ctx, x.At(first.(string)))
+}
+
+// hasUnlikelyFolder is HasFolder for a path that is probably missing. Over SFTP it begins with a lookup, because a
+// refused listing is repeated alone in a session, and holds up other files.
+func (x *side) hasUnlikelyFolder(ctx context.Context, path string) bool {
+	if x.Scheme.SSH {
+		if _, err := x.Describe(ctx, path); filetree.IsMissing(err) {
+			return false
+		}
+	}
+	return x.HasFolder(ctx, path)
 }
 
 // otherSpellings returns a name in another case and in another normalization form, if it has those.

@@ -26,6 +26,9 @@ type Network struct {
 	HostKey string
 	// SSHConfig has settings for SSH servers in the format of ssh_config.
 	SSHConfig string
+	// SFTPMode tells whether an SFTP server keeps a file that has been read. The tag keeps the keys of
+	// shared downloads as earlier versions have stored them.
+	SFTPMode SFTPMode `json:",omitempty"`
 	// InsecureTLS accepts any certificate of the server, and ProxyInsecure any certificate of an
 	// https proxy.
 	InsecureTLS, ProxyInsecure bool
@@ -38,7 +41,7 @@ type Network struct {
 // WithoutRouting returns the settings that do not change how a server is reached or verified, and so
 // cannot lead a secret to someone else.
 func (n Network) WithoutRouting() Network {
-	return Network{DigestOnly: n.DigestOnly, FirstByteTimeout: n.FirstByteTimeout}
+	return Network{DigestOnly: n.DigestOnly, FirstByteTimeout: n.FirstByteTimeout, SFTPMode: n.SFTPMode}
 }
 
 // HostKeyProblem returns why no server can match a value of [Network.HostKey], or "".
@@ -49,3 +52,18 @@ func HostKeyProblem(hostKey string) string {
 	}
 	return "give only the fingerprint of the host key, SHA256:…, which 'ssh-keygen -lf KEY.pub' prints"
 }
+
+// SFTPMode tells whether an SFTP server keeps a file that has been read.
+type SFTPMode string
+
+const (
+	// SFTPAuto decides by the server's software.
+	SFTPAuto SFTPMode = ""
+	// SFTPFiles is for a server that keeps its files.
+	SFTPFiles SFTPMode = "files"
+	// SFTPMailbox is for a server that may deliver a file only once.
+	SFTPMailbox SFTPMode = "mailbox"
+)
+
+// SFTPModeWords are the modes as users write them.
+var SFTPModeWords = []string{"auto", string(SFTPFiles), string(SFTPMailbox)}

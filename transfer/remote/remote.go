@@ -25,6 +25,7 @@ type Remote struct {
 	ReadOnly bool
 	// HostLimits apply to all work that uses the remote, together.
 	HostLimits place.HostLimits
+	SFTPMode   place.SFTPMode
 	// User, HostKey and Authorities are as in the login and the [place.Network] of a transfer. In a store
 	// with a provider, User is the account or the project.
 	User, HostKey, Authorities string
@@ -181,6 +182,9 @@ func (r *Remote) checkLogin() *errcode.Error {
 	case r.HostKey != "" && !scheme.SSH:
 		field = "hostKey"
 		problem = "a host key applies to sftp:// URLs only"
+	case r.SFTPMode != place.SFTPAuto && !scheme.SSH:
+		field = "sftpMode"
+		problem = "an SFTP mode applies to sftp:// URLs only"
 	case place.HostKeyProblem(r.HostKey) != "":
 		field = "hostKey"
 		problem = place.HostKeyProblem(r.HostKey)
@@ -266,6 +270,9 @@ func (r *Remote) HasLogin() bool { return r.User != "" || r.Secret != Secret{} }
 func (r *Remote) Apply(headers []place.Header, n place.Network) ([]place.Header, place.Network) {
 	if r.HostKey != "" {
 		n.HostKey = r.HostKey
+	}
+	if r.SFTPMode != place.SFTPAuto && n.SFTPMode != place.SFTPMailbox { // one folder of the remote may be a mailbox
+		n.SFTPMode = r.SFTPMode
 	}
 	if r.Authorities != "" {
 		n.Authorities = r.Authorities

@@ -23,11 +23,13 @@ func inOnePlace(a, b place.End) bool {
 	return sameLogin && a.Scheme().ServesFiles() && place.OriginOf(a.URL()) == place.OriginOf(b.URL())
 }
 
-// routeAndKeys returns the settings without those that only decide whether to trust a server, or to wait for it.
+// routeAndKeys returns the settings without those that only decide whether to trust a server, how to read from it,
+// or how long to wait for it.
 func routeAndKeys(n place.Network) place.Network {
 	n.HostKey = ""
 	n.Authorities = ""
 	n.InsecureTLS = false
 	n.FirstByteTimeout = 0
+	n.SFTPMode = place.SFTPAuto
 	return n
 }

@@ -14,3 +14,7 @@ func RetryReason(what string, err *errcode.Error) string { return what + willBeR
 
 // IsRetryReason reports whether the reason of a run comes from [RetryReason].
 func IsRetryReason(reason string) bool { return strings.Contains(reason, willBeRetried) }
+
+// MailboxLimit explains a run whose small files wait for each other, because each needs an SFTP session.
+const MailboxLimit = "few files are copied at a time, because the SFTP server may deliver each file only once; " +
+	"if it keeps its files, --sftp-mode files is faster"

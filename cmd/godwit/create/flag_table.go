@@ -6,6 +6,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/submit"
 	"godwit/transfer/outgoing"
+	"godwit/transfer/place"
 )
 
 // flagTable lists the flags of get, put, cp, mv, sync, sync create and ls in the order of the help. A name
@@ -734,6 +735,14 @@ func (inv *invocation) flagTable() []flagGroup {
 				needs: []condition{overHTTP},
 				usage: "write all cookies to this `file` at the end; URLs are downloaded in order, " +
 					"each with the cookies of those before",
+			},
+			{
+				name:  "sftp-mode",
+				value: &inv.sftpMode,
+				words: place.SFTPModeWords,
+				in:    allCmds,
+				needs: []condition{withSSH},
+				usage: "whether the SFTP server keeps a file that has been read (default auto)",
 			},
 			{
 				name:  "ssh-config",

@@ -84,6 +84,7 @@ type options struct {
 	firstByte                time.Duration
 	cookieFile, savedCookies string
 	ssh                      login.SSHSettings
+	sftpMode                 string
 	hostLimits               cli.HostLimits
 
 	// All routes.

@@ -109,6 +109,7 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 		InsecureTls:   s.insecure,
 		ProxyInsecure: c.proxyInsecure,
 		HostKey:       s.hostKey,
+		SftpMode:      c.sftpMode,
 		DigestOnly:    c.digest.login,
 	}
 	if c.firstByte != 0 {

@@ -172,6 +172,7 @@ func printRemote(a *cli.App, r *pb.Remote) error {
 			{"requester pays", yes[r.GetS3().GetRequesterPays()]},
 			{"user", r.GetUser()},
 			{"host key", r.GetHostKey()},
+			{"SFTP mode", r.GetSftpMode()},
 			{"CA certificates", certificates},
 			{"secret", r.GetSecretKind()},
 			{"error", progress.ErrorText(r.GetError())},

@@ -21,6 +21,7 @@ type remoteFlags struct {
 	set *pflag.FlagSet
 
 	url, user, secretFile, hostKey, caFile       string
+	sftpMode                                     string
 	endpoint, region, addressing, profile, payer string
 	readOnly, unsigned                           bool
 	limits                                       cli.HostLimits
@@ -32,6 +33,7 @@ var remoteFlagFields = map[string]string{
 	"user":            "user",
 	"secret-file":     "secret",
 	"host-key":        "host_key",
+	"sftp-mode":       "sftp_mode",
 	"cacert":          "ca_certificates",
 	"read-only":       "read_only",
 	"endpoint":        "s3.endpoint",
@@ -60,6 +62,7 @@ func (f *remoteFlags) add(cmd *cobra.Command) {
 	cli.AddWord(cmd, &f.payer, "request-payer", "", "who pays for requests to a bucket", "requester", "owner")
 	fs.StringVar(&f.user, "user", "", "`name` of the user, storage account or project (default: from the URL or the secret file)")
 	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from known_hosts)")
+	cli.AddWord(cmd, &f.sftpMode, "sftp-mode", "", "whether the SFTP server keeps a file that has been read", place.SFTPModeWords...)
 	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
 }
 
@@ -71,6 +74,7 @@ func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err 
 		ReadOnly:   f.readOnly,
 		User:       f.user,
 		HostKey:    f.hostKey,
+		SftpMode:   f.sftpMode,
 		HostLimits: f.limits.Message(),
 		S3: &pb.S3Settings{
 			Endpoint:      f.endpoint,

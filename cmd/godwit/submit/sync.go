@@ -311,6 +311,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 	display := progress.NewSync(out, time.Now())
 	defer display.Close()
 	warned := false
+	mailbox := mailboxHint{due: time.Now().Add(mailboxHintDelay)}
 	files := f.newChangeLister(f.session, display)
 	for m, err := range f.session.WatchSync(ctx, name, run) {
 		if last != nil && client.CodeOf(err) == string(errcode.SyncNotFound) {
@@ -331,6 +332,10 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 			warned = true
 			display.Close()
 			f.App.Warn(m.GetReason())
+		}
+		if !f.Quiet.Quiet && mailbox.applies(ctx, f.session, m) {
+			display.Close()
+			f.App.Warn(syncs.MailboxLimit)
 		}
 		display.Show(m, time.Now())
 	}

@@ -43,6 +43,8 @@ type Remote struct {
 	User string `protobuf:"bytes,5,opt,name=user,proto3" json:"user,omitempty"`
 	// SHA-256 fingerprints of an SFTP server's host key, separated by commas.
 	HostKey string `protobuf:"bytes,6,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
+	// As in Network. If the remote or a request says "mailbox", that applies.
+	SftpMode string `protobuf:"bytes,13,opt,name=sftp_mode,json=sftpMode,proto3" json:"sftp_mode,omitempty"`
 	// PEM certificates that are trusted besides those of the node's system.
 	CaCertificates string `protobuf:"bytes,7,opt,name=ca_certificates,json=caCertificates,proto3" json:"ca_certificates,omitempty"`
 	// Input only.
@@ -131,6 +133,13 @@ func (x *Remote) GetUser() string {
 func (x *Remote) GetHostKey() string {
 	if x != nil {
 		return x.HostKey
+	}
+	return ""
+}
+
+func (x *Remote) GetSftpMode() string {
+	if x != nil {
+		return x.SftpMode
 	}
 	return ""
 }
@@ -483,7 +492,7 @@ type UpdateRemoteRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
 	Remote *Remote `protobuf:"bytes,1,opt,name=remote,proto3" json:"remote,omitempty"`
-	// Required. Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region,
+	// Required. Any of url, read_only, user, host_key, sftp_mode, ca_certificates, secret, s3.endpoint, s3.region,
 	// s3.addressing, s3.profile, s3.unsigned, s3.requester_pays, host_limits.connections and
 	// host_limits.request_rate.
 	UpdateMask    *fieldmaskpb.FieldMask `protobuf:"bytes,2,opt,name=update_mask,json=updateMask,proto3" json:"update_mask,omitempty"`
@@ -629,14 +638,15 @@ var File_godwit_v1_remote_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_remote_proto_rawDesc = "" +
 	"\n" +
-	"\x16godwit/v1/remote.proto\x12\tgodwit.v1\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xf6\x03\n" +
+	"\x16godwit/v1/remote.proto\x12\tgodwit.v1\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x93\x04\n" +
 	"\x06Remote\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12%\n" +
 	"\x02s3\x18\x03 \x01(\v2\x15.godwit.v1.S3SettingsR\x02s3\x12\x1b\n" +
 	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x12\n" +
 	"\x04user\x18\x05 \x01(\tR\x04user\x12\x19\n" +
-	"\bhost_key\x18\x06 \x01(\tR\ahostKey\x12'\n" +
+	"\bhost_key\x18\x06 \x01(\tR\ahostKey\x12\x1b\n" +
+	"\tsftp_mode\x18\r \x01(\tR\bsftpMode\x12'\n" +
 	"\x0fca_certificates\x18\a \x01(\tR\x0ecaCertificates\x12/\n" +
 	"\x06secret\x18\b \x01(\v2\x17.godwit.v1.RemoteSecretR\x06secret\x126\n" +
 	"\vhost_limits\x18x \x01(\v2\x15.godwit.v1.HostLimitsR\n" +

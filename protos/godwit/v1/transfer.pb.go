@@ -1191,7 +1191,10 @@ type Network struct {
 	DigestOnly bool `protobuf:"varint,14,opt,name=digest_only,json=digestOnly,proto3" json:"digest_only,omitempty"`
 	// Settings for SFTP servers in the format of ssh_config, such as "ProxyJump HOST" or
 	// "Ciphers +aes128-cbc". A service refuses settings that name files. See docs/ftp.md.
-	SshConfig     string `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
+	SshConfig string `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
+	// Whether an SFTP server keeps a file that has been read: "files" if it does, and "mailbox" if it
+	// may deliver a file only once. With "auto" or "", that depends on the server's software.
+	SftpMode      string `protobuf:"bytes,21,opt,name=sftp_mode,json=sftpMode,proto3" json:"sftp_mode,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1327,6 +1330,13 @@ func (x *Network) GetDigestOnly() bool {
 func (x *Network) GetSshConfig() string {
 	if x != nil {
 		return x.SshConfig
+	}
+	return ""
+}
+
+func (x *Network) GetSftpMode() string {
+	if x != nil {
+		return x.SftpMode
 	}
 	return ""
 }
@@ -5239,7 +5249,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x0e_expected_sizeB\x12\n" +
 	"\x10_source_user_keyB\f\n" +
 	"\n" +
-	"_namespace\"\x9b\x04\n" +
+	"_namespace\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5262,7 +5272,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vdigest_only\x18\x0e \x01(\bR\n" +
 	"digestOnly\x12\x1d\n" +
 	"\n" +
-	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\xc3\x05\n" +
+	"ssh_config\x18\x14 \x01(\tR\tsshConfig\x12\x1b\n" +
+	"\tsftp_mode\x18\x15 \x01(\tR\bsftpMode\"\xc3\x05\n" +
 	"\x06Upload\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12#\n" +
 	"\x04form\x18\x02 \x01(\v2\x0f.godwit.v1.FormR\x04form\x12'\n" +

@@ -111,7 +111,7 @@ func (b *body) Stat() (fileserver.File, error) {
 		r := b.reader.withTimeout(openTimeout)
 		return b.handle.describe(r, r.start(newPacket(packetFstat, b.handle.file)))
 	}
-	if !b.reader.ordered {
+	if !b.reader.keepsFiles {
 		return b.describeClosed()
 	}
 	return b.handle.describe(b.reader.withTimeout(openTimeout), b.reader.describeAfter())
@@ -125,7 +125,7 @@ func (b *body) Close() error {
 	r.pooled = nil
 	r.rest = nil
 	healthy := r.ctx.Err() == nil && (b.err == nil || isEnd(b.err))
-	if r.ordered && !r.alone && b.isAborted() {
+	if r.sharesSessions() && !r.alone && b.isAborted() {
 		r.limitUsers(1) // the watchdog of the body does not wait for the files of other users
 	}
 	outstanding := r.outstanding()

@@ -2,7 +2,7 @@ package sftp
 
 import "time"
 
-// A burst is the beginning of many small downloads. A login takes about ten round trips, and its connection starts
+// A burst is the beginning of many small files. A login takes about ten round trips, and its connection starts
 // slowly, so most bursts would end sooner without one. During a burst, further sessions therefore use the connections
 // that exist. Afterwards they make way for new connections, which add bandwidth.
 const (
@@ -14,9 +14,9 @@ const (
 	burstShared   = 4
 )
 
-// noteReader begins the burst of a group when a small download first finds the least used session crowded.
-func (g *group) noteReader(least *session) {
-	if g.burstEnd.IsZero() && least.openSSH && least.users.Load() >= spreadFast {
+// noteSmallFile begins the burst of a group when a small file first finds the least used session crowded.
+func (g *group) noteSmallFile(least *session, u use) {
+	if g.burstEnd.IsZero() && least.openSSH && int(least.users.Load()) >= least.spread(u) {
 		g.burstEnd = time.Now().Add(burstLogins * least.conn.loginTime)
 	}
 }
@@ -28,15 +28,15 @@ func (g *group) mostShared(u use, most limits) int {
 	switch {
 	case u == useList:
 		return maxSessions
-	case u == useRead && g.inBurst() && most.users == maxUsers:
+	case g.inBurst() && most.users == maxUsers:
 		return burstShared
 	}
 	return most.sessions
 }
 
-// sessionsPerConnection returns how many sessions a connection may have with a new one for a use.
-func (g *group) sessionsPerConnection(u use) int {
-	if g.inBurst() && u != useWrite {
+// sessionsPerConnection returns how many sessions a connection may have with a new one.
+func (g *group) sessionsPerConnection() int {
+	if g.inBurst() {
 		return burstSessions
 	}
 	return maxSessions

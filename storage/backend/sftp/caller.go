@@ -87,7 +87,10 @@ func (r caller) fallBack(c *call, err error) error {
 	users := max(c.users, int(r.users.Load()))
 	opens := c.kind == packetOpen || c.kind == packetOpendir
 	transfers := c.kind == packetRead || c.kind == packetWrite || c.kind == packetReaddir
-	if users > 1 && isRefusal(err) {
+	// A lookup needs no handle, so other users are not why its path is missing. Repeating it alone in a session
+	// would hold up those users for each new folder of an upload.
+	absent := r.recognized && c.kind == packetStat && errors.Is(err, fs.ErrNotExist)
+	if users > 1 && isRefusal(err) && !absent {
 		r.refusedAmong.Store(int32(users))
 	}
 	switch {

@@ -11,10 +11,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A server that is not recognized may be a mailbox, which delivers each file once. Such servers remove a file
-// when it is closed, and some refuse or remove a file that is described while it is open. So a file is
-// described before it is opened and after it is closed. The pool gives it a session of its own. Only if the
-// server describes it in no other way is the open file described: nothing else would reveal a change.
+// A server that is not known to keep its files may be a mailbox, which delivers each file once. Mailboxes remove
+// a file when it is closed, and some refuse or remove a file that is described while it is open. So a file is
+// described before it is opened and after it is closed. Only if the server describes it
+// in no other way is the open file described: nothing else would reveal a change.
 
 // openCarefully describes the file and then opens it. It does not open the file for a request that needs no
 // content, unless only that can confirm its version. It returns declined without opening the file if the request

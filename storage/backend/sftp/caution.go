@@ -15,12 +15,12 @@ const (
 	noCaution caution = iota
 	// oneChannel gives each session its own connection.
 	oneChannel
-	// fewRequests and oneRequest apply only to servers that are not recognized.
+	// fewRequests and oneRequest apply only to servers that are not ordered.
 	fewRequests
 	oneRequest
 )
 
-// pace returns the block size in bytes and the number of requests in flight for a server that is not recognized.
+// pace returns the block size in bytes and the number of requests in flight for a server that is not ordered.
 func (level caution) pace() (block, requests int) {
 	switch level {
 	case fewRequests:

@@ -4,10 +4,10 @@
 // is opened and again after its last byte. A file ends where the server reports its end, regardless
 // of the reported size. Uploads are the work of [fileserver.Publisher].
 //
-// A large file has a session of its own. On OpenSSH and ProFTPD, listings, single requests and the small files
-// of [backend.WithSmallFile] share sessions, with fewer users each if the server does not cope. Any other
-// server may deliver a file only once: a session has one user there, and an open file is described
-// only as a last resort.
+// A large file has a session of its own. On recognized servers, listings, single requests and the small files
+// of [backend.WithSmallFile] share sessions, with fewer users each if the server does not cope. Unless a
+// server is known to keep its files, a file is opened once, and is described while it is open only as a
+// last resort.
 //
 // A server's host key must be pinned by the request or be in a known_hosts file. There is no option
 // to accept arbitrary keys.
@@ -167,7 +167,7 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 		return nil, e
 	}
 	r.Exact = true
-	r.OpenOnce = !b.reader.ordered
+	r.OpenOnce = !b.reader.keepsFiles
 	b.anySize = req.Growing || req.HasChecksum
 	toEnd := info.ReadsToEnd(r)
 	end := r.Offset + r.Length
@@ -177,7 +177,7 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 	if ahead := b.reader; !ahead.toEnd || ahead.horizon != end {
 		b.reader = newReader(ahead.caller, b.handle.file, r.Offset, end, toEnd)
 	}
-	if b.reader.ordered && !b.reader.alone && info.Small() && !req.DescribesOnly() {
+	if b.reader.keepsFiles && !b.reader.alone && info.Small() && !req.DescribesOnly() {
 		// The watchdog of the body would take the wait behind the files of other users for a stall.
 		b.reader.timeout = c.transport.Config().StallTimeout
 		b.err = b.reader.load()
@@ -218,7 +218,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 	var declined *errcode.Error
 	var err error
 	h.lease, err = c.withLease(ctx, file.account, u, func(r caller) (err error) {
-		if r.ordered {
+		if r.keepsFiles {
 			return h.open(r)
 		}
 		declined, err = h.openCarefully(r, req)

@@ -26,7 +26,7 @@ type handle struct {
 	path string
 	// isOpen is false before the file is opened, and after it was closed while the lease is kept.
 	isOpen bool
-	// described is what a server that is not ordered has reported before the file was opened.
+	// described is what a possible mailbox has reported before the file was opened.
 	described fileserver.File
 	// needsFstat means that such a server has not described the file by its path.
 	needsFstat bool
@@ -52,7 +52,7 @@ func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	reading, abort := context.WithCancel(ctx)
 	r := caller{sessionLease: h.lease, ctx: reading, timeout: h.lease.conn.account.timeout()}
 	b := &body{reader: newReader(r, h.file, 0, max(size, 0), size >= 0), handle: h, ctx: ctx, abort: abort}
-	if !r.ordered && !h.needsFstat {
+	if !r.keepsFiles && !h.needsFstat {
 		b.info = h.described
 		return b, nil
 	}

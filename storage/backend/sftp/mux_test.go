@@ -152,7 +152,7 @@ func FuzzResponses(f *testing.F) {
 		}
 		m := &mux{block: smallBlock, maxSent: 2}
 		m.buffers.New = func() any { return new(make([]byte, smallBlock+headroom)) }
-		s := &sessionLease{session: &session{mux: m, ordered: true}}
+		s := &sessionLease{session: &session{mux: m, serverKind: serverKind{ordered: true, keepsFiles: true}}}
 		s.users.Store(1)
 		r := caller{sessionLease: s, ctx: t.Context()}
 		var calls []*call

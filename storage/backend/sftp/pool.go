@@ -14,8 +14,10 @@ import (
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
+	"godwit/transfer/place"
 )
 
 const (
@@ -23,8 +25,10 @@ const (
 	maxShared = 8
 	// maxIdle is how many sessions without users are kept for an account.
 	maxIdle = 16
-	// maxUsers is how many users share a session of an ordered server. Sessions of other servers have one user.
-	maxUsers = 128
+	// maxUsers is how many users share a session of an ordered server. Other servers get maxUsersUnordered,
+	// because they may be in front of an object store, with a buffer for each open file.
+	maxUsers          = 128
+	maxUsersUnordered = 16
 	// Another session is opened when each has this many users. A server may execute the requests of a
 	// session one at a time, which matters if they are slow, as flushes are.
 	spreadFast = 32
@@ -128,6 +132,14 @@ func (s *session) load() int {
 	return int(s.users.Load())
 }
 
+// spread returns the number of users from which another session is better for a use.
+func (s *session) spread(u use) int {
+	if u == useRead && s.ordered {
+		return spreadFast
+	}
+	return spreadSlow
+}
+
 // leastUsed returns the session with the fewest users among those that take users, or nil.
 func (g *group) leastUsed() (least *session) {
 	for _, s := range g.sessions {
@@ -153,8 +165,8 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	if s == nil {
 		return nil, u == useAlone || g.openingShared == 0
 	}
-	if u == useRead {
-		g.noteReader(s)
+	if u == useRead || u == useWrite {
+		g.noteSmallFile(s, u)
 	}
 	users := s.load()
 	shared := g.count((*session).takesUsers)
@@ -162,7 +174,7 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	switch {
 	case users == 0:
 		return s, false
-	case !s.ordered:
+	case !s.sharesSessions():
 		return nil, mayOpen || (u == useAlone && shared == 1)
 	case u == useRepeat, u == useAlone && !mayOpen && shared > 1:
 		if s.repeating {
@@ -173,14 +185,10 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 		return nil, true
 	}
 	mayOpen = mayOpen && shared+g.openingShared < g.mostShared(u, most)
-	if users >= most.users {
+	if users >= most.users || (!s.ordered && users >= maxUsersUnordered) {
 		return nil, mayOpen
 	}
-	spread := spreadSlow
-	if u == useRead {
-		spread = spreadFast
-	}
-	if users >= spread && u != useList && mayOpen && g.openingShared == 0 {
+	if users >= s.spread(u) && u != useList && mayOpen && g.openingShared == 0 {
 		return nil, true
 	}
 	return s, false
@@ -214,6 +222,9 @@ func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time
 	}
 	pass.Report(hostlimit.Served)
 	s.pass = pass
+	if !s.sharesSessions() {
+		backend.NoteUnshared(ctx, to.network.SFTPMode == place.SFTPMailbox)
+	}
 	if u != useAlone && u != useRepeat {
 		return s, nil
 	}

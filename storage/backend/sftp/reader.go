@@ -118,7 +118,7 @@ func (r *reader) nextSize() int64 {
 	switch left := r.horizon - r.next; {
 	case left == 0, left > block:
 		return block
-	case r.ordered, !r.toEnd:
+	case r.keepsFiles, !r.toEnd:
 		return left
 	case left == block:
 		return max(left/2, 1)

@@ -2,7 +2,6 @@ package sftp
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -54,15 +53,6 @@ type sharedConn struct {
 	channels atomic.Int32
 }
 
-// isSSHD reports whether the SSH server is OpenSSH, whichever program it runs for SFTP.
-func (conn *sharedConn) isSSHD() bool {
-	return bytes.HasPrefix(conn.client.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
-}
-
-func (conn *sharedConn) isProFTPD() bool {
-	return bytes.HasPrefix(conn.client.ServerVersion(), []byte("SSH-2.0-mod_sftp"))
-}
-
 // writerFor returns the writer for the requests of one of the connection's channels.
 func (conn *sharedConn) writerFor(channel io.Writer, sshd bool) *bufio.Writer {
 	if sshd {
@@ -89,6 +79,7 @@ func (w wholeWriter) Write(p []byte) (int, error) {
 // session is an SFTP channel of a connection.
 type session struct {
 	*mux
+	serverKind
 	conn       *sharedConn
 	channel    *ssh.Session
 	extensions map[string]bool
@@ -96,13 +87,6 @@ type session struct {
 	limits *call
 	// caution is that of the host when the session was opened.
 	caution caution
-	// openSSH is set if the server is known to be OpenSSH's SFTP server, 8.6 or later.
-	openSSH bool
-	// ordered is set if the server is known to execute one request after the other. A request may then
-	// be sent before those that it must follow have their responses. The protocol promises that too, for
-	// the requests on one file, but servers break the promise. All other servers are treated as possible
-	// mailboxes; see careful.go.
-	ordered bool
 	// dismissed is the last CLOSE whose response was not awaited, or nil.
 	dismissed atomic.Pointer[call]
 
@@ -121,15 +105,6 @@ type session struct {
 	// last reused.
 	idle   *time.Timer
 	idleAt uint64
-}
-
-// identify recognizes the server. Other servers offer some extensions of OpenSSH, and sshd can run
-// another program for SFTP.
-func (s *session) identify() {
-	sshd := s.conn.isSSHD()
-	s.openSSH = sshd && s.extensions[extensionLimits] && s.extensions["lsetstat@openssh.com"]
-	olderOpenSSH := sshd && s.extensions["fstatvfs@openssh.com"] && s.extensions[extensionSync]
-	s.ordered = s.openSSH || olderOpenSSH || s.conn.isProFTPD()
 }
 
 // syncs reports whether the server supports syncing a file to disk.
@@ -199,7 +174,7 @@ func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn
 		return c.join(idle, u), nil, false
 	}
 	for _, conn := range c.conns[to] {
-		if !conn.full && conn.sessions < c.groups[to].sessionsPerConnection(u) && c.cautionOf(to) < oneChannel {
+		if !conn.full && conn.sessions < c.groups[to].sessionsPerConnection() && c.cautionOf(to) < oneChannel {
 			conn.sessions++
 			return nil, conn, false
 		}
@@ -327,7 +302,7 @@ func (s *session) open(ctx context.Context) (err error) {
 	if s.extensions, err = handshake(requests, responses); err != nil {
 		return err
 	}
-	s.identify()
+	s.serverKind = s.identify()
 	block, maxSent := s.caution.pace()
 	if s.ordered {
 		block = smallBlock

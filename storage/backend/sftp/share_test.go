@@ -34,17 +34,25 @@ type distant struct {
 	t      *testing.T
 	dir    string
 	client *sftp.Client
+	mode   place.SFTPMode
 	// requests counts the requests, and refuse may answer them.
 	requests atomic.Int32
 	refuse   func(sftptest.Request) sftptest.Status
 }
 
 func withDistant(t *testing.T, openSSH bool, test func(*distant)) {
+	withServer(t, func(d *distant) {
+		d.LikeOpenSSH.Store(openSSH)
+		d.OpenSSHExtensions.Store(openSSH)
+	}, test)
+}
+
+// withServer is like withDistant, and calls setUp before the first connection.
+func withServer(t *testing.T, setUp, test func(*distant)) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &distant{t: t, dir: t.TempDir()}
 		d.Server = sftptest.NewDistant(t, d.dir, rtt)
-		d.LikeOpenSSH.Store(openSSH)
-		d.OpenSSHExtensions.Store(openSSH)
+		setUp(d)
 		d.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
 			d.requests.Add(1)
 			if d.refuse != nil {
@@ -68,7 +76,7 @@ func (d *distant) at(name string) backend.Location {
 	return backend.Location{End: place.End{
 		Place:   place.Of("sftp://" + d.Addr + "/~/" + name),
 		Headers: login(sftptest.User, sftptest.Password),
-		Network: place.Network{HostKey: ssh.FingerprintSHA256(d.HostKey)},
+		Network: place.Network{HostKey: ssh.FingerprintSHA256(d.HostKey), SFTPMode: d.mode},
 	}}
 }
 

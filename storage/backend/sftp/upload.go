@@ -234,7 +234,7 @@ func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
 	matters := func(err error) bool {
 		if errors.Is(err, fs.ErrNotExist) {
 			// Every upload meets this. It is confirmed where an unknown server could lose a file by it.
-			return name == c.destination && !c.upload.Replace && !c.user.ordered
+			return name == c.destination && !c.upload.Replace && !c.user.recognized
 		}
 		return isRefusal(err)
 	}

@@ -2195,6 +2195,7 @@ type Remote struct {
 	ReadOnly      bool                   `protobuf:"varint,5,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
 	HostKey       string                 `protobuf:"bytes,7,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
+	SftpMode      string                 `protobuf:"bytes,11,opt,name=sftp_mode,json=sftpMode,proto3" json:"sftp_mode,omitempty"`
 	Authorities   string                 `protobuf:"bytes,8,opt,name=authorities,proto3" json:"authorities,omitempty"`
 	Created       *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=created,proto3" json:"created,omitempty"`
 	Updated       *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=updated,proto3" json:"updated,omitempty"`
@@ -2278,6 +2279,13 @@ func (x *Remote) GetUser() string {
 func (x *Remote) GetHostKey() string {
 	if x != nil {
 		return x.HostKey
+	}
+	return ""
+}
+
+func (x *Remote) GetSftpMode() string {
+	if x != nil {
+		return x.SftpMode
 	}
 	return ""
 }
@@ -2863,6 +2871,7 @@ type Network struct {
 	ProxyInsecure      bool                   `protobuf:"varint,13,opt,name=proxy_insecure,json=proxyInsecure,proto3" json:"proxy_insecure,omitempty"`
 	DigestOnly         bool                   `protobuf:"varint,14,opt,name=digest_only,json=digestOnly,proto3" json:"digest_only,omitempty"`
 	SshConfig          string                 `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
+	SftpMode           string                 `protobuf:"bytes,21,opt,name=sftp_mode,json=sftpMode,proto3" json:"sftp_mode,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2998,6 +3007,13 @@ func (x *Network) GetDigestOnly() bool {
 func (x *Network) GetSshConfig() string {
 	if x != nil {
 		return x.SshConfig
+	}
+	return ""
+}
+
+func (x *Network) GetSftpMode() string {
+	if x != nil {
+		return x.SftpMode
 	}
 	return ""
 }
@@ -5921,7 +5937,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"addressing\x12\x18\n" +
 	"\aprofile\x18\x05 \x01(\tR\aprofile\x12\x1a\n" +
 	"\bunsigned\x18\x06 \x01(\bR\bunsigned\x12%\n" +
-	"\x0erequester_pays\x18\a \x01(\bR\rrequesterPays\"\x9d\x03\n" +
+	"\x0erequester_pays\x18\a \x01(\bR\rrequesterPays\"\xba\x03\n" +
 	"\x06Remote\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x12\n" +
@@ -5929,7 +5945,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\aaccount\x18\x04 \x01(\v2\x19.godwit.record.v1.AccountR\aaccount\x12\x1b\n" +
 	"\tread_only\x18\x05 \x01(\bR\breadOnly\x12\x12\n" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x19\n" +
-	"\bhost_key\x18\a \x01(\tR\ahostKey\x12 \n" +
+	"\bhost_key\x18\a \x01(\tR\ahostKey\x12\x1b\n" +
+	"\tsftp_mode\x18\v \x01(\tR\bsftpMode\x12 \n" +
 	"\vauthorities\x18\b \x01(\tR\vauthorities\x124\n" +
 	"\acreated\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\acreated\x124\n" +
 	"\aupdated\x18\n" +
@@ -5989,7 +6006,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\tUserEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01B\a\n" +
-	"\x05_mode\"\xe4\x03\n" +
+	"\x05_mode\"\x81\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -6011,7 +6028,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\vdigest_only\x18\x0e \x01(\bR\n" +
 	"digestOnly\x12\x1d\n" +
 	"\n" +
-	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\xd6\x04\n" +
+	"ssh_config\x18\x14 \x01(\tR\tsshConfig\x12\x1b\n" +
+	"\tsftp_mode\x18\x15 \x01(\tR\bsftpMode\"\xd6\x04\n" +
 	"\bOutgoing\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x124\n" +
 	"\n" +

@@ -1,9 +1,11 @@
 package sftptest
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -86,6 +88,7 @@ func (s *Server) relay(client, server io.ReadWriter) {
 		}
 		var response []byte
 		forward := func() {
+			s.respell(packet)
 			if writePacket(server, packet) {
 				response = readPacket(server)
 			}
@@ -120,6 +123,24 @@ func (s *Server) relay(client, server io.ReadWriter) {
 		if !writePacket(client, response) {
 			return
 		}
+	}
+}
+
+// respell gives the first path of a request the spelling of the existing files, if the server ignores case.
+func (s *Server) respell(packet []byte) {
+	if !s.IgnoresCase.Load() || requestNames[packet[0]] == "" {
+		return
+	}
+	path, _ := cutString(packet[5:])
+	folder := s.dir
+	for name := range bytes.SplitSeq(packet[9:][:len(path)], []byte("/")) {
+		entries, _ := os.ReadDir(folder) // the folder may be missing
+		for _, entry := range entries {
+			if strings.EqualFold(entry.Name(), string(name)) {
+				copy(name, entry.Name())
+			}
+		}
+		folder += "/" + string(name)
 	}
 }
 

@@ -49,6 +49,10 @@ type Server struct {
 	LikeOpenSSH, OpenSSHExtensions atomic.Bool
 	// LikeProFTPD gives new connections the banner of ProFTPD.
 	LikeProFTPD atomic.Bool
+	// Software, if not nil, is the name in the banner of new connections.
+	Software atomic.Pointer[string]
+	// IgnoresCase makes a relative path name an existing file whose path differs in the case of ASCII letters.
+	IgnoresCase atomic.Bool
 	// MaxConnections and MaxHandles, if not 0, limit the open connections, and the open files and folders
 	// of a session.
 	MaxConnections, MaxHandles atomic.Int32
@@ -206,6 +210,9 @@ func (s *Server) serve(c net.Conn) {
 	}
 	if s.LikeProFTPD.Load() {
 		config.ServerVersion = "SSH-2.0-mod_sftp"
+	}
+	if name := s.Software.Load(); name != nil {
+		config.ServerVersion = "SSH-2.0-" + *name
 	}
 	conn, channels, requests, err := ssh.NewServerConn(c, &config)
 	if err != nil {
