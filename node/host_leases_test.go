@@ -64,10 +64,7 @@ func (s *simulation) downloadFromStrictServer(c *client.Client, files int) *stri
 	if _, err := s.servers.Serve(":80", server); err != nil {
 		s.Fatal(err)
 	}
-	for i := range files {
-		id := fmt.Sprint("t", i)
-		s.after(c, 0, between(id, "http://"+serversIP+"/"+id, "s3://results/"+id))
-	}
+	s.downloadMany(c, files)
 	return server
 }
 

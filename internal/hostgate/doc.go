@@ -8,5 +8,7 @@
 // its [Login] has learned from refusals ([hostlimit.Learn]), and the limits of its work ([WithLimits]).
 // The gate never repeats a request. The clocks of [WithTimeout] and [AfterFunc] stop while a request waits.
 //
+// The pools of connections report each one as a [Conn], so that idle connections count too.
+//
 // docs/adr/gate.md has the reasons, and overdraft.go the cases in which a limit on connections gives way.
 package hostgate

@@ -77,6 +77,7 @@ func (g *gate) applyShare() {
 	if ofHost := g.all.gates[g.host]; ofHost != nil {
 		ofHost.dispatch(time.Now())
 	}
+	g.shared.closeSurplus()
 }
 
 func (g *gate) loginOf(name Login, now time.Time) *login {

@@ -84,7 +84,8 @@ func (gs *Gates) SetDefault(share DefaultFunc) {
 	}
 }
 
-// SetShare sets this node's share of a host. Requests in progress continue.
+// SetShare sets this node's share of a host. Requests in progress continue. Idle connections beyond a stated
+// share are closed when it returns.
 func (gs *Gates) SetShare(host hostlimit.Key, s Share) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()

@@ -21,6 +21,11 @@ type limiter struct {
 	holders []*Pass
 	bySide  [sides]int
 	waiting int
+	// conns are open or being opened. dials is nil unless a dial waits for a change of them.
+	conns []*Conn
+	dials chan struct{}
+	// copiesWithin is set if the last request belonged to a copy within the host.
+	copiesWithin bool
 	// lastTurn is when the last request was due, and used when one last came or left.
 	lastTurn, used time.Time
 	// changed is when holders last changed.
@@ -56,6 +61,7 @@ func (l *limiter) hasRoom(p *Pass) bool {
 func (l *limiter) admit(p *Pass, now time.Time) {
 	l.lastTurn = later(l.nextTurn(), now.Add(-timerSlack))
 	l.requests++
+	l.copiesWithin = p.call.Side != Single
 	l.sent = l.sent.Add(now)
 	l.used = now
 	if l.counts(p) {
@@ -75,7 +81,7 @@ func (l *limiter) release(p *Pass, now time.Time) {
 }
 
 func (l *limiter) isUnused(now time.Time) bool {
-	return len(l.holders) == 0 && l.waiting == 0 && now.Sub(l.used) > hostlimit.Memory && now.After(l.nextTurn())
+	return len(l.holders)+len(l.conns)+l.waiting == 0 && now.Sub(l.used) > hostlimit.Memory && now.After(l.nextTurn())
 }
 
 func later(a, b time.Time) time.Time {

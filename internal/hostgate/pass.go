@@ -23,6 +23,8 @@ type Request struct {
 	// Spare, if not 0, marks a request that can wait, at a server that may accept only so many connections. While
 	// such requests run, the login keeps to that number, and other requests take their connections over.
 	Spare int
+	// Continues is nil, or a parked request whose connection this one takes over.
+	Continues *Pass
 }
 
 // Pass is the permission for one request. It is safe for concurrent use. The methods of a nil Pass do nothing.
@@ -33,6 +35,8 @@ type Pass struct {
 	login   *login
 	// limiters includes that of the login.
 	limiters []*limiter
+	// conn is the connection in use, or nil.
+	conn *Conn
 
 	state              state
 	urgent, afterCheck bool
@@ -64,12 +68,15 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		return nil, nil
 	}
 	g := c.gates.gateFor(cmp.Or(r.Host, c.Host), work{})
-	p := &Pass{request: r, call: c, gate: g, urgent: isUrgent(ctx), afterCheck: followsCheck(ctx)}
+	parked := r.Continues
+	r.Continues = nil // the passes must not form an endless list
+	p := &Pass{request: r, call: c, gate: g, urgent: isUrgent(ctx) || parked != nil, afterCheck: followsCheck(ctx)}
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)
 	}
 	ready := g.join(p, c.gates.weightOf(c.Login.Namespace))
+	parked.Leave()
 	if ready == nil {
 		return p, nil
 	}
@@ -167,6 +174,21 @@ func (p *Pass) report(e hostlimit.Event) {
 	g.dispatch(e.Now)
 }
 
+// Park ends a request whose connection stays reserved for a later one. Under a stated limit the request keeps its
+// place, because the next in the queue would open one connection too many. The caller must still call [Pass.Leave].
+func (p *Pass) Park() {
+	if p == nil {
+		return
+	}
+	p.markUnread()
+	p.gate.all.mu.Lock()
+	stated := slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.Stated })
+	p.gate.all.mu.Unlock()
+	if !stated {
+		p.Leave()
+	}
+}
+
 // Leave frees the connection of the request. It may be called repeatedly.
 func (p *Pass) Leave() {
 	if p == nil {
@@ -181,6 +203,7 @@ func (p *Pass) Leave() {
 		g.dequeue(slices.Index(g.queue, p))
 	case admitted:
 		p.countInUse(-1)
+		p.releaseConn()
 		p.login.spare = slices.DeleteFunc(p.login.spare, func(other *Pass) bool { return other == p })
 		for _, l := range p.limiters {
 			l.release(p, now)
@@ -190,4 +213,7 @@ func (p *Pass) Leave() {
 	}
 	p.state = left
 	g.dispatch(now)
+	for _, l := range p.limiters {
+		l.closeSurplus()
+	}
 }

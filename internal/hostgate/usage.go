@@ -18,6 +18,8 @@ type Usage struct {
 	Share Share
 	// InUse counts the connections in use, and Waiting the requests at the gate.
 	InUse, Waiting int
+	// Open counts each [Conn], idle or not.
+	Open int
 	// Stalled means that all connections in use have long been waiting for other requests of this node.
 	Stalled bool
 	// RequestRate is how many requests have lately begun per second.
@@ -74,6 +76,7 @@ func (g *gate) usage(now time.Time) Usage {
 		Share:         g.shared.Share,
 		InUse:         len(g.shared.holders),
 		Waiting:       g.shared.waiting,
+		Open:          len(g.shared.conns),
 		Stalled:       g.shared.isIdleSince(now.Add(-stalledAfter)),
 		RequestRate:   g.shared.sent.Rate(now),
 		Refusals:      g.refusals.lastMinute(now),

@@ -106,6 +106,14 @@ func (c *endConn) Close() error {
 	return c.Conn.Close()
 }
 
+// Socket returns the connection below all layers of c. Closing it sends no TLS alert and takes no lock.
+func Socket(c net.Conn) net.Conn {
+	if socket := innermost(c); socket != nil {
+		return socket
+	}
+	return c
+}
+
 // innermost returns c, or the connection under c's TLS layer, as an endConn. It returns nil if
 // there is none.
 func innermost(c net.Conn) *endConn {

@@ -58,7 +58,7 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 		cancel(cause)
 		x.pass.Load().Leave()
 	}
-	x.Context = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+	x.Context = httptrace.WithClientTrace(context.WithValue(ctx, exchangeKey{}, x), &httptrace.ClientTrace{
 		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 			if err != nil {
 				x.handshakeFailed.Store(true)
@@ -81,6 +81,16 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 		},
 	})
 	return x
+}
+
+type exchangeKey struct{}
+
+// passOf returns the pass of the request that has caused a dial, or nil.
+func passOf(ctx context.Context) *hostgate.Pass {
+	if x, ok := ctx.Value(exchangeKey{}).(*Exchange); ok {
+		return x.pass.Load()
+	}
+	return nil
 }
 
 // Enter waits at the gate of the host, if the context has one. The request leaves the gate with the end of its
@@ -137,7 +147,7 @@ func (x *Exchange) Heard() {
 
 func (x *Exchange) took(conn net.Conn) {
 	if c, ok := conn.(*httpConn); ok {
-		c.expect(x.isHEAD.Load())
+		c.expect(x.pass.Load(), x.isHEAD.Load())
 		if secured, ok := c.Conn.(*tls.Conn); ok {
 			below, _ := secured.NetConn().(*underTLS) // nil for TLS to a proxy
 			x.underTLS.Store(below)

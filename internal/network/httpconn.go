@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http/httptrace"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/network/framing"
 )
 
@@ -27,32 +28,53 @@ func (d *httpDialer) dialPlain(ctx context.Context, network, address string) (ne
 	if d.proxy != nil && d.proxy.forwards() {
 		connect = d.proxy.open
 	}
-	place := d.turns.join(ctx, address)
 	to, forwarded := ctx.Value(forwardedKey{}).(Target)
 	if !forwarded {
 		to = Target{Scheme: "http", Address: address}
 	}
-	conn, err := d.config.observe(ctx, d.route, to, func() (net.Conn, error) { return connect(ctx, network, address) })
-	if err != nil {
-		place.leave()
-		return nil, err
-	}
-	return d.wrap(conn, place), nil
+	return d.openCounted(ctx, address, func() (net.Conn, error) {
+		return d.config.observe(ctx, d.route, to, func() (net.Conn, error) { return connect(ctx, network, address) })
+	})
 }
 
 // dialTLS connects to the server of an https:// URL.
 func (d *httpDialer) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
-	place := d.turns.join(ctx, address)
-	conn, err := d.secure(ctx, network, address)
-	switch {
-	case err != nil:
-		place.leave()
+	return d.openCounted(ctx, address, func() (net.Conn, error) { return d.secure(ctx, network, address) })
+}
+
+// httpPool identifies the connections that can serve the same requests.
+type httpPool struct {
+	dialer  *httpDialer
+	address string
+}
+
+// openCounted calls connect once the gate of the host has room for another connection.
+func (d *httpDialer) openCounted(ctx context.Context, address string, connect func() (net.Conn, error)) (net.Conn, error) {
+	counted, err := passOf(ctx).AwaitConn(ctx, httpPool{d, address})
+	if err != nil {
 		return nil, err
-	case conn.ConnectionState().NegotiatedProtocol == "h2":
-		place.leave()
-		return conn, nil
 	}
-	return d.wrap(conn, place), nil
+	place := d.turns.join(ctx, address)
+	conn, err := connect()
+	if err != nil || isHTTP2(conn) {
+		place.leave()
+		counted.Closed()
+		return conn, err
+	}
+	c := &httpConn{
+		Conn:      conn,
+		place:     place,
+		counted:   counted,
+		responses: framing.NewReader(conn, d.config.ReadBuffer, int(d.config.MaxHeaderBytes)),
+	}
+	place.connected(c)
+	counted.Opened(Socket(conn))
+	return c, nil
+}
+
+func isHTTP2(conn net.Conn) bool {
+	secured, ok := conn.(*tls.Conn)
+	return ok && secured.ConnectionState().NegotiatedProtocol == "h2"
 }
 
 func (d *httpDialer) reach(ctx context.Context, network, address string) (net.Conn, error) {
@@ -62,7 +84,7 @@ func (d *httpDialer) reach(ctx context.Context, network, address string) (net.Co
 	return d.dial(ctx, network, address)
 }
 
-func (d *httpDialer) secure(ctx context.Context, network, address string) (*tls.Conn, error) {
+func (d *httpDialer) secure(ctx context.Context, network, address string) (net.Conn, error) {
 	to := Target{Scheme: "https", Address: address}
 	conn, err := d.config.observe(ctx, d.route, to, func() (net.Conn, error) { return d.reach(ctx, network, address) })
 	if err != nil {
@@ -83,27 +105,18 @@ func (d *httpDialer) secure(ctx context.Context, network, address string) (*tls.
 	return nil, err
 }
 
-func (d *httpDialer) wrap(conn net.Conn, place *dialState) *httpConn {
-	c := &httpConn{
-		Conn:      conn,
-		place:     place,
-		responses: framing.NewReader(conn, d.config.ReadBuffer, int(d.config.MaxHeaderBytes)),
-	}
-	place.connected(c)
-	return c
-}
-
 // httpConn is a connection for HTTP/1.
 type httpConn struct {
 	net.Conn
 	responses *framing.Reader
 	place     *dialState
+	counted   *hostgate.Conn
 }
 
 // expect announces a request.
-func (c *httpConn) expect(isHEAD bool) {
+func (c *httpConn) expect(pass *hostgate.Pass, isHEAD bool) {
 	c.responses.Expect(isHEAD)
-	if !c.place.requested() {
+	if !c.place.requested() || !pass.Use(c.counted) {
 		_ = c.Close() // before anything is written, so that the server does not get the request twice
 	}
 }
@@ -128,6 +141,7 @@ func (c *httpConn) ReadFrom(r io.Reader) (int64, error) {
 
 // Close implements io.Closer.
 func (c *httpConn) Close() error {
+	defer c.counted.Closed()
 	c.place.leave()
 	return c.Conn.Close()
 }

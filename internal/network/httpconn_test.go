@@ -31,11 +31,7 @@ func TestRequestBodyIsReadInLargePieces(t *testing.T) {
 	transport := d.config.transport(d, false)
 	defer transport.CloseIdleConnections()
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := new(net.Dialer).DialContext(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return d.wrap(conn, d.turns.join(ctx, address)), nil
+		return d.openCounted(ctx, address, func() (net.Conn, error) { return new(net.Dialer).DialContext(ctx, network, address) })
 	}
 	var reads countedReads
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, server.URL, io.LimitReader(&reads, size))

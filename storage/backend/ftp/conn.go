@@ -44,8 +44,16 @@ type conn struct {
 	idle *time.Timer
 	// pass is that of the current user.
 	pass *hostgate.Pass
+	// counted lets the gate of the host close the connection while it is in the pool.
+	counted *hostgate.Conn
 	// closing is set once the server has replied with 421.
 	closing bool
+}
+
+// disconnect closes the connection without a command.
+func (c *conn) disconnect() {
+	_ = c.wire.Close()
+	c.counted.Closed()
 }
 
 // within applies ctx to the commands that are sent until the returned function is called.

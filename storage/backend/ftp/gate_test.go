@@ -8,6 +8,7 @@ import (
 	"godwit/internal/hostgate"
 	"godwit/storage/backend/backendtest"
 	"godwit/storage/backend/ftp/ftptest"
+	"godwit/transfer/hostlimit"
 )
 
 func TestGateLearnsFrom421(t *testing.T) {
@@ -29,5 +30,24 @@ func TestGateLearnsFrom421(t *testing.T) {
 	}
 	if u := gates.Usage()[0]; u.Refusals != 1 || u.InUse != 2 || u.Logins[0].Learned.Connections != 2 {
 		t.Errorf("got %+v, want one refusal, and two of two connections", u)
+	}
+}
+
+func TestIdleConnectionEndsWithTheShare(t *testing.T) {
+	dir := t.TempDir()
+	backendtest.Folder(dir).Put(t, "f", []byte("content"), time.Unix(1e9, 0))
+	server := ftptest.New(t, dir)
+	client, at := clientOf(t, server, "f")
+	gates := hostgate.New()
+	host := hostlimit.Key(server.Addr)
+	for i, between := range []int{1, 0, 1} {
+		gates.SetShare(host, hostgate.Share{Connections: 1, Stated: true})
+		if _, err := client.Stat(gates.Context(t.Context(), hostgate.Call{}), at); err != nil {
+			t.Fatalf("request %d: %v", i, err)
+		}
+		gates.SetShare(host, hostgate.Share{Connections: between, Stated: true})
+	}
+	if got := server.Accepted.Load(); got != 2 {
+		t.Errorf("with a share that was 0 once, the server got %d connections, want 2", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"godwit/internal/hostgate"
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
@@ -76,15 +77,19 @@ func (c *Client) connect(ctx context.Context, to account, pass *hostgate.Pass) (
 
 func (c *Client) connectBy(ctx context.Context, to account, pass *hostgate.Pass, explicit bool) (*conn, error) {
 	transport := c.transports[to.scheme]
+	counted := pass.NewConn()
 	wire, err := transport.Dial(ctx, to.network, to.address)
 	if err != nil {
+		counted.Closed()
 		return nil, err
 	}
+	counted.Opened(network.Socket(wire))
 	on := &conn{
 		account:   to,
 		transport: transport,
 		quirks:    c.quirksOf(to),
 		wire:      wire,
+		counted:   counted,
 		out:       wire,
 		in:        bufio.NewReader(wire),
 	}
@@ -98,7 +103,7 @@ func (c *Client) connectBy(ctx context.Context, to account, pass *hostgate.Pass,
 		pass.Report(hostlimit.TooManyConnections)
 	}
 	if err != nil {
-		_ = wire.Close()
+		on.disconnect()
 		return nil, err
 	}
 	return on, nil

@@ -72,7 +72,7 @@ func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, e
 	if err != nil {
 		return nil, false, err
 	}
-	on = c.take(to)
+	on = c.take(to, pass)
 	kept = on != nil
 	if !kept {
 		if on, err = c.connect(ctx, to, pass); err != nil {
@@ -86,15 +86,16 @@ func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, e
 }
 
 // take returns an idle connection, or nil if there is none.
-func (c *Client) take(to account) *conn {
+func (c *Client) take(to account, pass *hostgate.Pass) *conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := len(c.idle[to]); n > 0; n-- {
 		on := c.idle[to][n-1]
 		c.idle[to] = c.idle[to][:n-1]
-		if on.idle.Stop() {
+		if on.idle.Stop() && pass.Use(on.counted) {
 			return on
 		}
+		on.disconnect()
 	}
 	delete(c.idle, to)
 	return nil
@@ -106,10 +107,10 @@ func (c *Client) give(on *conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if on.lost || on.away || len(c.idle[on.account]) >= maxIdle {
-		_ = on.wire.Close()
+		on.disconnect()
 		return
 	}
-	on.idle = time.AfterFunc(on.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() { _ = on.wire.Close() }))
+	on.idle = time.AfterFunc(on.transport.Config().IdleTimeout, panics.Guard(context.Background(), on.disconnect))
 	c.idle[on.account] = append(c.idle[on.account], on)
 }
 
@@ -130,7 +131,7 @@ func (c *Client) Close() {
 	for _, kept := range c.idle {
 		for _, on := range kept {
 			on.idle.Stop()
-			_ = on.wire.Close()
+			on.disconnect()
 		}
 	}
 	clear(c.idle)

@@ -202,7 +202,7 @@ func shutDown(data *tls.Conn) error {
 // server would consider the file complete.
 func (c *conn) abort(data *dataConn) {
 	c.lost = true
-	_ = c.wire.Close()
+	c.disconnect()
 	_ = data.SetDeadline(time.Unix(1, 0)) // nothing more is written
 	_ = data.Close()
 }

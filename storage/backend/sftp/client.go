@@ -198,7 +198,7 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 // file can be guessed, the reader of the body has requested all of it.
 func (c *Client) openBody(ctx context.Context, req backend.Request, file download) (*body, error) {
 	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
-		pass, err := hostgate.Enter(ctx, hostgate.Request{})
+		pass, err := hostgate.Enter(ctx, hostgate.Request{Continues: h.lease.pass})
 		if err != nil {
 			c.retain(ctx, h)
 			return nil, err

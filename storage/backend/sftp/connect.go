@@ -51,6 +51,8 @@ type connection struct {
 	*ssh.Client
 	// via is the previous jump host, or nil.
 	via *connection
+	// socket carries the connection to the first hop.
+	socket net.Conn
 }
 
 // Close closes all connections, from the outermost on, so that none waits for a response.
@@ -78,12 +80,12 @@ func (c *Client) connect(ctx context.Context, to account) (conn *connection, err
 	}
 	err = c.transport.Logins.Connect(ctx, to, func() error {
 		for _, h := range hops {
-			client, err := c.connectHop(ctx, h, conn)
+			next, err := c.connectHop(ctx, h, conn)
 			if err != nil {
 				_ = conn.Close()
 				return h.describe(ctx, err)
 			}
-			conn = &connection{Client: client, via: conn}
+			conn = next
 		}
 		return nil
 	})
@@ -130,7 +132,7 @@ func (h *hop) describe(ctx context.Context, err error) error {
 }
 
 // connectHop connects to one server, through a jump host unless via is nil.
-func (c *Client) connectHop(ctx context.Context, h hop, via *connection) (*ssh.Client, error) {
+func (c *Client) connectHop(ctx context.Context, h hop, via *connection) (*connection, error) {
 	ctx, cancel := context.WithCancel(ctx) // ends the use of the agent
 	defer cancel()
 	config, err := h.algorithms()
@@ -181,7 +183,7 @@ func noteBusy(ctx context.Context, l *login, err error) error {
 // reportRefusal tells the gate of the host that a connection or a channel was refused.
 func reportRefusal(ctx context.Context) { hostgate.Latest(ctx).Report(hostlimit.TooManyConnections) }
 
-func (c *Client) handshake(ctx context.Context, h hop, via *connection, config *ssh.ClientConfig) (*ssh.Client, error) {
+func (c *Client) handshake(ctx context.Context, h hop, via *connection, config *ssh.ClientConfig) (*connection, error) {
 	wire, err := c.dial(ctx, h, via)
 	if err != nil {
 		return nil, err
@@ -198,7 +200,11 @@ func (c *Client) handshake(ctx context.Context, h hop, via *connection, config *
 		_ = wire.Close()
 		return nil, err
 	}
-	return ssh.NewClient(secured, channels, requests), nil
+	socket := network.Socket(wire)
+	if via != nil {
+		socket = via.socket
+	}
+	return &connection{Client: ssh.NewClient(secured, channels, requests), via: via, socket: socket}, nil
 }
 
 func (c *Client) dial(ctx context.Context, h hop, via *connection) (net.Conn, error) {

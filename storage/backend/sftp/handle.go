@@ -144,7 +144,7 @@ func (r caller) dismiss(handle string) error {
 // retain keeps a file open for further ranges until ctx ends. Some servers remove a file as soon as
 // any of its handles is closed.
 func (c *Client) retain(ctx context.Context, h *handle) {
-	defer h.lease.pass.Leave() // a file that is only kept open must not hold up other requests
+	defer h.lease.pass.Park()
 	key := download{h.lease.conn.account, h.path, ctx.Done()}
 	c.mu.Lock()
 	defer c.mu.Unlock()

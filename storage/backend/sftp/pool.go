@@ -214,8 +214,13 @@ func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time
 	if err != nil {
 		return nil, err
 	}
+	ctx = context.WithValue(ctx, passKey{}, pass)
 	c.sweep(to)
 	s, err := c.enter(ctx, to, u, timeout, suspected)
+	for err == nil && !pass.Use(s.conn.counted) { // the gate has just closed the idle connection
+		s.release(true)
+		s, err = c.enter(ctx, to, u, timeout, suspected)
+	}
 	if err != nil {
 		pass.Leave()
 		return nil, err
@@ -238,6 +243,14 @@ func (c *Client) acquireFor(ctx context.Context, to account, u use, timeout time
 		return nil, err
 	}
 	return s, nil
+}
+
+type passKey struct{}
+
+// passOf returns the pass of the user for whom a session is opened, or nil.
+func passOf(ctx context.Context) *hostgate.Pass {
+	pass, _ := ctx.Value(passKey{}).(*hostgate.Pass)
+	return pass
 }
 
 // enter admits a user to an account, and finds a lease.
@@ -355,6 +368,7 @@ func (c *Client) join(s *session, u use) *sessionLease {
 		s.idle.Stop()
 		s.idleAt = responses
 	}
+	s.conn.counted.Hold() // the lease of a retained file outlasts its request
 	s.exclusive = u == useAlone
 	s.repeating = u == useRepeat
 	return &sessionLease{session: s, client: c, alone: s.exclusive, repeats: s.repeating, kept: reused && s.idleAt == responses}
@@ -364,6 +378,7 @@ func (c *Client) join(s *session, u use) *sessionLease {
 // file open. The session then gets no further users, and ends when the others have finished.
 func (s *sessionLease) release(broken bool) {
 	defer s.pass.Leave()
+	defer s.conn.counted.Release()
 	c := s.client
 	to := s.conn.account
 	c.mu.Lock()

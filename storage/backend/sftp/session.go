@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
@@ -41,6 +42,8 @@ type sharedConn struct {
 	// client is valid once ready is closed, and nil if the login has failed.
 	client *connection
 	ready  chan struct{}
+	// counted is valid then too. It lets the gate of the host close the connection while no session has a user.
+	counted *hostgate.Conn
 	// loginTime is how long it took until then.
 	loginTime time.Duration
 	// writing is held while a request is written, unless the server is sshd; see [wholeWriter].
@@ -190,6 +193,7 @@ func (c *Client) findRoom(to account, u use, mayAdd bool) (s *sessionLease, conn
 // logIn opens a new connection.
 func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
 	defer close(conn.ready)
+	conn.counted = passOf(ctx).NewConn()
 	began := time.Now()
 	err := panics.Call(ctx, func() (err error) {
 		conn.client, err = c.connect(ctx, conn.account)
@@ -198,8 +202,10 @@ func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
 	})
 	if err != nil {
 		c.leave(conn, true)
+		return err
 	}
-	return err
+	conn.counted.Opened(conn.client.socket)
+	return nil
 }
 
 // begin opens a session that is already included in the connection's count.
@@ -234,7 +240,7 @@ func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLe
 func (c *Client) openChannel(ctx context.Context, s *session) error {
 	conn := s.conn
 	<-conn.ready
-	if conn.client == nil {
+	if conn.client == nil || !passOf(ctx).Use(conn.counted) {
 		return errLost
 	}
 	c.mu.Lock()
@@ -338,6 +344,7 @@ func (c *Client) leave(conn *sharedConn, full bool) {
 	}
 	// Nothing more will be written, so a failure does not matter.
 	_ = conn.client.Close()
+	conn.counted.Closed()
 	if g := c.groups[conn.account]; g != nil {
 		g.disconnected = time.Now()
 	}

@@ -74,7 +74,7 @@ func (s *scheduler) addGate(d *demand, now time.Time) {
 		// The same goes for stalled requests.
 		d.connections = s.enforced[d.host].connections
 		if !gate.Stalled {
-			d.connections = max(d.connections, gate.InUse)
+			d.connections = max(d.connections, gate.InUse, gate.Open)
 		}
 	}
 	d.rate = s.enforced[d.host].rate
