@@ -300,6 +300,7 @@ func (n *Node) openSource() error {
 // networkConfig returns how the node reaches servers.
 func (n *Node) networkConfig() network.Config {
 	config := network.Config{Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version}
+	config.OpenFiles = disk.OpenFileLimit()
 	if host := n.cfg.Host; host != nil {
 		config.Lookup = host.Lookup
 		config.Dial = func(ctx context.Context, _, addr string) (net.Conn, error) { return host.Dial(ctx, addr) }

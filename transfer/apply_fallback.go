@@ -146,6 +146,8 @@ func (m *machine) partRefused(err *errcode.Error) bool {
 	switch {
 	case m.askedWhole():
 		return false
+	case errcode.IsMissing(err) && m.wantOffset() == 0:
+		return false // a list may have thousands of dead links
 	case err.Code == errcode.Range:
 		return m.wantOffset() == 0 || m.hasFailedTooOften()
 	case err.Status < http.StatusBadRequest, slices.Contains(m.Spec.Recoverable, err.Status):

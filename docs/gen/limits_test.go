@@ -60,6 +60,7 @@ var limits = map[string]string{
 	"name and value of a cookie":                                              "internal/network/cookies.maxCookie",
 	"cookies in one request":                                                  "internal/network/cookies.maxHeader",
 	"cookies that servers set for one domain":                                 "internal/network/cookies.maxPerDomain",
+	"idle connections to web servers":                                         "internal/network.mostIdle",
 	"`Retry-After` of a server":                                               "internal/network.maxRetryAfter",
 	"failures in a row without progress (`--retries`)":                        "transfer/request.DefaultRetries",
 	"delay between two attempts":                                              "transfer/errcode.maxBackoff",

@@ -28,6 +28,8 @@ type Call struct {
 	Side  Side
 	// Writes is set if the call changes something.
 	Writes bool
+	// Patience is how long a ban may last before the requests fail without being sent, or 0 for the default.
+	Patience time.Duration
 	// Recheck, if not nil, is called after a request has waited. Its error keeps the request from being sent.
 	Recheck func(context.Context) error
 }

@@ -6,7 +6,7 @@
 //
 // A request needs a connection and a turn in the rate of three limiters: the node's [Share] of the host, what
 // its [Login] has learned from refusals ([hostlimit.Learn]), and the limits of its work ([WithLimits]).
-// The gate never repeats a request. The clocks of [WithTimeout] and [AfterFunc] stop while a request waits.
+// A [hostlimit.Pause] holds all requests of a login. The clocks of [WithTimeout] and [AfterFunc] stop while a request waits.
 //
 // The pools of connections report each one as a [Conn], so that idle connections count too.
 //

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
+	"time"
 )
 
 var errNoRoom = errors.New("all connections to the host are in use")
@@ -14,8 +15,8 @@ type extra struct{ ended, declined atomic.Bool }
 type extraKey struct{}
 
 // TryExtra calls open, whose requests only speed up work that has a connection already. They fail at once if a
-// stated or learned limit leaves no connection, because that work might be waiting for them. TryExtra reports
-// whether this has happened. After open has returned, its context is like ctx.
+// pause or a stated or learned limit leaves no connection, because that work might be waiting for them. TryExtra
+// reports whether this has happened. After open has returned, its context is like ctx.
 func TryExtra(ctx context.Context, open func(context.Context)) (declined bool) {
 	x := &extra{}
 	defer x.ended.Store(true)
@@ -31,10 +32,11 @@ func (p *Pass) declines(ctx context.Context) bool {
 	}
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
+	paused := p.login.pause.Until().After(time.Now())
 	for _, l := range p.limiters {
 		firm := l.Stated || (l == &p.login.limiter && p.login.learner.Throttled())
 		full := !l.hasRoom(p) || len(l.holders)+l.waiting > l.Connections
-		if firm && full && p.state == queued {
+		if (paused || (firm && full)) && p.state == queued {
 			x.declined.Store(true)
 			return true
 		}

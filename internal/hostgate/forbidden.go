@@ -33,6 +33,7 @@ type permission struct {
 }
 
 // RepeatForbidden calls send, and calls it again after a pause while it returns a 403 that may be due to the load.
+// It also repeats a read that was refused as the probe of a ban, so that waiting for the ban uses up no retries.
 // Such a request must have ended when send returns. A result with a nil pass is final.
 func RepeatForbidden(ctx context.Context, access Access, send func() (_ *Pass, status int)) {
 	var last *Pass
@@ -50,6 +51,9 @@ func RepeatForbidden(ctx context.Context, access Access, send func() (_ *Pass, s
 		repeats++
 		var status int
 		last, status = send()
+		for last.isRefusedProbe(access, status) {
+			last, status = send()
+		}
 		if last != nil && last.mayRepeat(access, status, repeats) {
 			return errMayBeThrottling
 		}
@@ -80,7 +84,7 @@ func (p *Pass) mayRepeat(access Access, status, repeats int) bool {
 		if repeats > 0 {
 			known.Denials = hostlimit.Denials{Lifted: true}
 		}
-	case status != http.StatusForbidden:
+	case status != http.StatusForbidden, p.retryAfter > 0:
 	case repeats == 0:
 		return known.MayBeThrottling(max(p.beside, p.besideAtEnd), p.login.sent.Rate(time.Now()))
 	case repeats < known.Repeats():

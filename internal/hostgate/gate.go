@@ -46,7 +46,10 @@ type login struct {
 	limiter
 	learner     hostlimit.Learner
 	spacing     hostlimit.Spacing
+	pause       hostlimit.Pause
 	permissions [accesses]permission
+	// alarmed is when a response last lowered the limits or asked for a pause.
+	alarmed time.Time
 	// peak is the most connections that were in use at a time.
 	peak int
 	// spare has the holders with Request.Spare.
@@ -58,6 +61,11 @@ func (l *login) set(learner hostlimit.Learner) {
 	limits := learner.Limits()
 	l.Connections = limits.Connections
 	l.RequestRate = limits.RequestRate
+}
+
+// mayForget reports whether nothing that is known of the login is still needed.
+func (l *login) mayForget(now time.Time) bool {
+	return l.isUnused(now) && !l.spacing.AwaitsRetry(now) && now.Sub(l.pause.Until()) > hostlimit.Memory
 }
 
 // awaitsHandover reports whether a request waits for the connection of a spare one.
@@ -90,7 +98,7 @@ func (g *gate) loginOf(name Login, now time.Time) *login {
 	return l
 }
 
-// join admits a request, or else queues it and returns a channel that is closed on admission. It takes the lock.
+// join admits a request, or else queues it and returns a channel that is closed when its wait ends. It takes the lock.
 func (g *gate) join(p *Pass, weight int) <-chan struct{} {
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
@@ -103,7 +111,7 @@ func (g *gate) join(p *Pass, weight int) <-chan struct{} {
 	}
 	g.enqueue(p, weight, now)
 	g.dispatch(now)
-	if p.state == admitted {
+	if p.state != queued {
 		return nil
 	}
 	if slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.waiting == 1 }) {
@@ -139,6 +147,13 @@ func (g *gate) dispatch(now time.Time) {
 	next := now.Add(time.Hour)
 	for i := 0; i < len(g.queue); {
 		p := g.queue[i]
+		if err := p.pauseError(now); err != nil {
+			g.dequeue(i)
+			p.err = err
+			p.state = left
+			p.wake()
+			continue
+		}
 		due := g.due(p, now)
 		if !due.After(now) {
 			g.dequeue(i)
@@ -155,7 +170,10 @@ func (g *gate) dispatch(now time.Time) {
 
 // due returns when a request may begin, or when to look at it again.
 func (g *gate) due(p *Pass, now time.Time) time.Time {
-	due := p.login.learner.PausedUntil
+	due := p.pausedUntil()
+	if due.After(now) {
+		return due
+	}
 	if p.login.waiting == 1 && len(p.login.holders) == 0 {
 		due = later(due, p.login.spacing.Next())
 	}
@@ -190,6 +208,12 @@ func (g *gate) admit(p *Pass, now time.Time) {
 	}
 	p.beside = len(p.login.holders)
 	p.login.peak = max(p.login.peak, p.beside)
+	p.probes = p.login.pause.IsBan()
+	p.login.pause.Sent(now)
+	p.wake()
+}
+
+func (p *Pass) wake() {
 	if p.ready != nil {
 		close(p.ready)
 	}
@@ -223,10 +247,14 @@ func (g *gate) onTimer() {
 func (g *gate) learn(l *login, e hostlimit.Event) {
 	lowered := l.learner.Lowered
 	l.set(hostlimit.Learn(l.learner, e))
+	if !g.host.IsBucket() || e.Outcome != hostlimit.Unavailable || e.RetryAfter > 0 { // a bucket slows each prefix separately
+		l.pause.Observe(e)
+	}
 	if l.learner.IsRefusal(e.Outcome) {
 		g.refusals.add(e.Now)
 	}
-	if l.learner.Lowered.After(lowered) {
+	if l.learner.Lowered.After(lowered) || (e.RetryAfter > 0 && e.Outcome != hostlimit.Warned) {
+		l.alarmed = e.Now
 		g.all.notify()
 	}
 }

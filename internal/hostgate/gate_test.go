@@ -214,7 +214,7 @@ func TestWarningSlowsAGateUntilItIsForgotten(t *testing.T) {
 		gates := New()
 		ctx := gates.Context(t.Context(), read)
 		enterAfter(ctx, t, 0).Leave()
-		gates.Warn(host, Login{}, hostlimit.Limits{Connections: 1, RequestRate: 1})
+		gates.Warn(host, Login{}, hostlimit.Limits{Connections: 1, RequestRate: 1}, 0)
 		enterAfter(ctx, t, time.Second).Leave()
 		time.Sleep(2 * hostlimit.Memory)
 		if got := gates.Usage(); len(got) > 0 {

@@ -113,17 +113,19 @@ func (gs *Gates) SetWeights(weight func(namespace string) int) {
 	gs.weight = weight
 }
 
-// Warn tells the gate of a host that is in use which limits another node has learned for a login.
-func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits) {
+// Warn tells the gate of a host that is in use which limits another node has learned for a login, and how long
+// the host has asked that node to pause.
+func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits, pause time.Duration) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
 	if g := gs.gates[host]; g != nil {
 		now := time.Now()
-		g.learn(g.loginOf(name, now), hostlimit.Event{Outcome: hostlimit.Warned, Now: now, Limits: learned})
+		g.learn(g.loginOf(name, now), hostlimit.Event{Outcome: hostlimit.Warned, Now: now, Limits: learned, RetryAfter: pause})
 	}
 }
 
-// Wanted returns a channel that receives when a host comes into use, a queue begins, or a refusal lowers limits.
+// Wanted returns a channel that receives when a host comes into use, a queue begins, or a response lowers limits or
+// asks for a pause.
 func (gs *Gates) Wanted() <-chan struct{} { return gs.wanted }
 
 // InUse returns the number of connections that requests are using, to all hosts.
@@ -187,7 +189,7 @@ func (gs *Gates) sweep(now time.Time) {
 	}
 	gs.swept = now
 	for host, g := range gs.gates {
-		maps.DeleteFunc(g.logins, func(_ Login, l *login) bool { return l.isUnused(now) && !l.spacing.AwaitsRetry(now) })
+		maps.DeleteFunc(g.logins, func(_ Login, l *login) bool { return l.mayForget(now) })
 		maps.DeleteFunc(g.lastRank, func(_ string, rank float64) bool { return rank <= g.rank })
 		if g.shared.isUnused(now) && len(g.logins) == 0 {
 			delete(gs.gates, host)

@@ -46,7 +46,10 @@ func (s *server) get(ctx context.Context, file int) bool {
 }
 
 func (s *server) send(ctx context.Context, file int) (*Pass, int) {
-	pass, _ := Enter(ctx, Request{Subject: strconv.Itoa(file)}) // ctx outlasts the request
+	pass, err := Enter(ctx, Request{Subject: strconv.Itoa(file)})
+	if err != nil {
+		return nil, 0
+	}
 	s.mu.Lock()
 	status := http.StatusOK
 	s.requests++
@@ -197,7 +200,7 @@ func TestLearning(t *testing.T) {
 				back := time.Now().Add(10 * time.Second)
 				s.serves = func(int) bool { return time.Now().After(back) }
 			},
-			3200, 21 * time.Second, 3,
+			3200, 26 * time.Second, 1, // the fifth probe is sent after 15.5 s
 		},
 		"ten per second without a burst": {
 			func(s *server) { s.serves = tokenBucket(10, 1) },

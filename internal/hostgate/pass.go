@@ -41,6 +41,13 @@ type Pass struct {
 	state              state
 	urgent, afterCheck bool
 	rank               float64
+	// probes is set if the request was sent during a ban.
+	probes bool
+	// served and retryAfter describe the response.
+	served     bool
+	retryAfter time.Duration
+	// err is why the request has left the queue without being admitted.
+	err error
 	// ready is nil unless the request has had to wait.
 	ready          chan struct{}
 	arrived, began time.Time
@@ -62,6 +69,7 @@ const (
 
 // Enter waits until a request may be sent. The caller must call [Pass.Leave] when the request has ended. The pass
 // is nil if ctx has no gate. The error is the cause of the end of ctx, or that of [Call.Recheck] or [TryExtra].
+// It is a transient *errcode.Error if the request cannot wait for the end of a pause.
 func Enter(ctx context.Context, r Request) (*Pass, error) {
 	c := callOf(ctx)
 	if c == nil {
@@ -78,13 +86,16 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	ready := g.join(p, c.gates.weightOf(c.Login.Namespace))
 	parked.Leave()
 	if ready == nil {
+		if p.err != nil {
+			return nil, p.err
+		}
 		return p, nil
 	}
 	if p.declines(ctx) {
 		p.Leave()
 		return nil, errNoRoom
 	}
-	err := await(ctx, ready)
+	err := p.await(ctx)
 	if err == nil && c.Recheck != nil {
 		err = c.Recheck(ctx)
 	}
@@ -95,14 +106,14 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	return p, nil
 }
 
-func await(ctx context.Context, ready <-chan struct{}) error {
+func (p *Pass) await(ctx context.Context) error {
 	for t := timerOf(ctx); t != nil; t = t.outer {
 		t.suspend()
 		defer t.resume()
 	}
 	select {
-	case <-ready:
-		return nil
+	case <-p.ready:
+		return p.err
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -160,6 +171,8 @@ func (p *Pass) report(e hostlimit.Event) {
 	g := p.gate
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
+	p.served = e.Outcome == hostlimit.Served
+	p.retryAfter = e.RetryAfter
 	e.Began = p.began
 	e.Now = time.Now()
 	e.InUse = len(p.login.holders)
@@ -204,6 +217,9 @@ func (p *Pass) Leave() {
 	case admitted:
 		p.countInUse(-1)
 		p.releaseConn()
+		if p.served {
+			p.login.pause.Freed(now)
+		}
 		p.login.spare = slices.DeleteFunc(p.login.spare, func(other *Pass) bool { return other == p })
 		for _, l := range p.limiters {
 			l.release(p, now)

@@ -11,12 +11,12 @@ import (
 )
 
 // Respond reports an HTTP response, and replaces its body with one at whose end the request leaves the gate.
-// The request also leaves when ctx ends.
+// The request also leaves when ctx ends. No request of its login begins for the time retryAfter.
 func (p *Pass) Respond(ctx context.Context, resp *http.Response, retryAfter time.Duration) {
 	if p == nil {
 		return
 	}
-	p.report(hostlimit.Event{Outcome: outcomeOf(p.gate.host, resp.StatusCode), RetryAfter: retryAfter})
+	p.report(hostlimit.Event{Outcome: outcomeOf(p.gate.host, resp.StatusCode, retryAfter), RetryAfter: retryAfter})
 	if resp.Body == http.NoBody {
 		p.Leave()
 		return
@@ -25,9 +25,9 @@ func (p *Pass) Respond(ctx context.Context, resp *http.Response, retryAfter time
 	resp.Body = responseBody{ReadCloser: p.Watch(resp.Body), pass: p, stop: stop}
 }
 
-func outcomeOf(host hostlimit.Key, status int) hostlimit.Outcome {
+func outcomeOf(host hostlimit.Key, status int, retryAfter time.Duration) hostlimit.Outcome {
 	switch {
-	case status == http.StatusTooManyRequests:
+	case status == http.StatusTooManyRequests, status == http.StatusForbidden && retryAfter > 0:
 		return hostlimit.TooManyRequests
 	case status == http.StatusServiceUnavailable:
 		return hostlimit.Unavailable

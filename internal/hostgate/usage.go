@@ -40,9 +40,12 @@ func (u Usage) IsWorkOf(namespace string, host hostlimit.Key) bool {
 type LoginUsage struct {
 	Login
 	InUse, Waiting int
-	// Learned is zero unless refusals have lowered the limits. Lowered is when one on this node last did.
+	// Learned is zero unless refusals have lowered the limits.
 	Learned hostlimit.Limits
-	Lowered time.Time
+	// Alarmed is when a response to this node last lowered the limits or asked for a pause.
+	Alarmed time.Time
+	// PausedUntil is zero unless a pause holds the requests. Asked is the last time that the host has named to this node.
+	PausedUntil, Asked time.Time
 }
 
 // Usage describes the hosts that were used in about the last minute. Hosts and logins are sorted.
@@ -84,7 +87,10 @@ func (g *gate) usage(now time.Time) Usage {
 		TotalRefusals: g.refusals.total,
 	}
 	for name, l := range g.logins {
-		part := LoginUsage{Login: name, InUse: len(l.holders), Waiting: l.waiting, Lowered: l.learner.Lowered}
+		part := LoginUsage{Login: name, InUse: len(l.holders), Waiting: l.waiting, Alarmed: l.alarmed, Asked: l.pause.Asked}
+		if until := l.pause.Until(); until.After(now) {
+			part.PausedUntil = until
+		}
 		if l.learner.Throttled() {
 			part.Learned = l.learner.Limits()
 		}

@@ -26,9 +26,12 @@ const (
 	defaultRateWindow    = 60 * time.Second
 	defaultHeaderBytes   = 256 << 10
 	defaultRedirects     = 50
-	defaultIdlePerHost   = maxIdle
+	defaultIdlePerHost   = 256
 	defaultReadBuffer    = 16 << 10
 
+	// One connection may be idle for each filesPerIdle files that the process may open, up to mostIdle.
+	filesPerIdle = 8
+	mostIdle     = 1024
 	// expectTimeout is how long a request waits for "100 Continue" before it sends its content.
 	expectTimeout = 5 * time.Second
 	maxAddresses  = 16 // of one name, tried at most
@@ -85,6 +88,8 @@ type Config struct {
 	MaxRedirects int
 	// MaxIdlePerHost is how many idle connections are kept for a host, default 256.
 	MaxIdlePerHost int
+	// OpenFiles is the limit of the process for open files, or 0 if it is unknown.
+	OpenFiles int64
 	// ReadBuffer is the size of a connection's read buffer in bytes, 16 KiB by default. Reads of at
 	// least this size bypass the buffer, so a larger buffer costs memory without benefit.
 	ReadBuffer int

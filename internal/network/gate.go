@@ -20,10 +20,6 @@ func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request
 	if err != nil {
 		return nil, err
 	}
-	var retryAfter time.Duration
-	if IsTemporaryStatus(response.StatusCode) {
-		retryAfter = RetryAfter(response.Header, time.Now(), maxRetryAfter)
-	}
-	pass.Respond(r.Context(), response, retryAfter)
+	pass.Respond(r.Context(), response, hostPause(response.StatusCode, response.Header, time.Now()))
 	return response, nil
 }

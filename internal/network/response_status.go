@@ -43,9 +43,10 @@ func StatusError(status int, h http.Header, now time.Time) *errcode.Error {
 	if what := unsupportedDigest(h.Values("Www-Authenticate")); status == http.StatusUnauthorized && what != "" {
 		e.Message += ": it requires authentication with " + what + ", which godwit does not support"
 	}
-	if IsTemporaryStatus(status) {
+	wait := RetryAfter(status, h, now, maxRetryAfter)
+	if IsTemporaryStatus(status) || (status == http.StatusForbidden && wait > 0) {
 		e.Code = errcode.StatusRetry
-		e.RetryAfter = RetryAfter(h, now, maxRetryAfter)
+		e.RetryAfter = wait
 	}
 	return e
 }

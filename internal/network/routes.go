@@ -228,9 +228,14 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	return t, nil
 }
 
-// maxIdle bounds the idle connections to all hosts together. A list with thousands of hosts would
-// use up the descriptors of the process.
-const maxIdle = 256
+// maxIdle returns the limit for the idle connections to all hosts together. A list with thousands of hosts would
+// use up the open files of the process.
+func (c Config) maxIdle() int {
+	if c.OpenFiles <= 0 {
+		return defaultIdlePerHost
+	}
+	return int(min(max(c.OpenFiles/filesPerIdle, 1), mostIdle))
+}
 
 // transport creates a transport without a response timeout, because each request has its own.
 func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
@@ -245,7 +250,7 @@ func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
 		MaxResponseHeaderBytes: c.MaxHeaderBytes,
 		DisableCompression:     true,
 		DisableKeepAlives:      c.OneRequest,
-		MaxIdleConns:           maxIdle,
+		MaxIdleConns:           c.maxIdle(),
 		MaxIdleConnsPerHost:    c.MaxIdlePerHost,
 		IdleConnTimeout:        c.IdleTimeout,
 		Protocols:              new(http.Protocols),

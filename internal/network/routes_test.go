@@ -56,7 +56,8 @@ func TestProxyOf(t *testing.T) {
 func TestIdleConnectionsAreBounded(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
-	transport := Config{}.transport(httpDialer{}, false)
+	const maxIdle = 32
+	transport := Config{OpenFiles: 256}.transport(httpDialer{}, false)
 	defer transport.CloseIdleConnections()
 	dials := 0
 	transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {

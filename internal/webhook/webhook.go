@@ -132,7 +132,7 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	if r.Status/100 == 2 {
 		return r, nil
 	}
-	r.RetryAfter = network.RetryAfter(resp.Header, time.Now(), maxWait)
+	r.RetryAfter = network.RetryAfter(resp.StatusCode, resp.Header, time.Now(), maxWait)
 	e = refused(r.Answer, u)
 	target := resp.Header.Get("Location")
 	if to, err := network.ResolveLocation(u, target); network.IsRedirect(r.Status) && target != "" && err == nil {

@@ -28,12 +28,14 @@ type Location struct {
 	Admitted bool
 	// Side is set for the ends of a copy within one host.
 	Side hostgate.Side
+	// Patience is the value for [hostgate.Call].
+	Patience time.Duration
 }
 
 // LocationOf returns the location of an end of a transfer, or of a sync with this template. The access rules
 // were checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
-	return Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end)}
+	return Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
 }
 
 // At returns the location of a URL that needs no headers or network settings, such as the URL of a

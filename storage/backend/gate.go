@@ -1,8 +1,12 @@
 package backend
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"strings"
+	"time"
 
 	"godwit/internal/hostgate"
 	"godwit/storage/backend/upload"
@@ -14,9 +18,10 @@ import (
 
 // gateAccess is how the requests for one location pass the gates. With the zero value they pass none.
 type gateAccess struct {
-	gates *hostgate.Gates
-	user  hostgate.Login
-	side  hostgate.Side
+	gates    *hostgate.Gates
+	user     hostgate.Login
+	side     hostgate.Side
+	patience time.Duration
 	// limits are those of the work itself.
 	limits hostlimit.Limits
 }
@@ -25,13 +30,38 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 	if r.Gates == nil || at.Scheme().IsLocal() {
 		return gateAccess{}
 	}
-	account := strings.Join([]string{at.Account.Remote, at.Account.S3.Profile, at.UserKey()}, "/")
+	account := strings.Join([]string{at.Account.Remote, at.Account.S3.Profile, cmp.Or(at.UserKey(), tokenKey(at.Headers))}, "/")
 	return gateAccess{
-		gates:  r.Gates,
-		user:   hostgate.Login{Namespace: r.Namespace, Account: account},
-		side:   at.Side,
-		limits: hostlimit.Limits(at.HostLimits),
+		gates:    r.Gates,
+		user:     hostgate.Login{Namespace: r.Namespace, Account: account},
+		side:     at.Side,
+		patience: at.Patience,
+		limits:   hostlimit.Limits(at.HostLimits),
 	}
+}
+
+// tokenKey tells the credentials in headers apart, so that the pause for one token does not hold the others. Other
+// nodes get the key, which is therefore too short to identify a secret.
+func tokenKey(headers []place.Header) string {
+	var values []byte
+	for _, h := range headers {
+		if place.IsCredential(h.Name) {
+			values = append(values, h.Value...)
+		}
+	}
+	if values == nil {
+		return ""
+	}
+	sum := sha256.Sum256(values)
+	return hex.EncodeToString(sum[:2])
+}
+
+// patienceOf returns how long the requests for an end wait for the end of a ban.
+func patienceOf(spec *request.Spec, end place.End) time.Duration {
+	if len(spec.Mirrors) > 0 && end.URL() != spec.Destination.URL() {
+		return time.Second // another source may work
+	}
+	return hostlimit.Patience(spec.Retries)
 }
 
 // sideOf tells the ends of a copy within one host apart.
@@ -51,7 +81,7 @@ func (g Guard) gated(ctx context.Context, use Use, url string, r *remote.Remote)
 		return ctx
 	}
 	host := hostlimit.KeyOf(place.Of(url))
-	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read}
+	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, Patience: g.patience}
 	if c.Writes && !host.IsBucket() { // the transport of a bucket checks each request behind the gate
 		c.Recheck = mayChange
 	}

@@ -32,6 +32,9 @@ func (s Status) Cause() Cause {
 
 // IsStricterThan reports whether some work waits for its own limits, which s describes, and not for those of its host.
 func (s Status) IsStricterThan(host Status) bool {
+	if !host.PausedUntil.IsZero() {
+		return false
+	}
 	if s.isFull() {
 		return true
 	}

@@ -30,8 +30,6 @@ const (
 	cautiousRate = 5
 	leastRate    = 0.2
 
-	// maxPause bounds how long one Retry-After stops other requests. The refused request waits for all of it.
-	maxPause = 10 * time.Second
 	// stuckInterval is the time between the connections that are added while long requests hold all others.
 	stuckInterval = 5 * time.Second
 	// A limit on connections that a server has shown is first tested after firstHold, then ever more rarely.
@@ -48,7 +46,7 @@ type Outcome int
 const (
 	// Served is any response that is no refusal.
 	Served Outcome = iota
-	// TooManyRequests is the status 429.
+	// TooManyRequests is the status 429, or 403 with a time to come back.
 	TooManyRequests
 	// Unavailable is the status 503, which may also be due to one file or to an outage.
 	Unavailable
@@ -70,7 +68,8 @@ type Event struct {
 	// Subject is a hash of what was requested, and never 0.
 	Subject uint64
 	// InUse is the number of requests in progress, including this one.
-	InUse      int
+	InUse int
+	// RetryAfter is how long the host has asked all requests to wait.
 	RetryAfter time.Duration
 	// Limits are those of the node that has Warned.
 	Limits Limits
@@ -78,8 +77,8 @@ type Event struct {
 
 // Learner finds the limits that a host sets for one login on one node.
 type Learner struct {
-	// Lowered is when a refusal last lowered the limits. No request may begin before PausedUntil.
-	Lowered, PausedUntil time.Time
+	// Lowered is when a refusal last lowered the limits.
+	Lowered time.Time
 
 	connections float64
 	// rate is 0 unless it was lowered. It grows quickly up to threshold, and slowly beyond.
@@ -186,6 +185,9 @@ func (l *Learner) setRate(rate float64) {
 	l.rate = min(rate, maxRequestRate)
 }
 
+// WasRefused reports whether the last request for a subject is remembered as refused.
+func (l *Learner) WasRefused(subject uint64) bool { return *l.slot(subject) == subject }
+
 func (l *Learner) slot(subject uint64) *uint64 { return &l.earlier[subject%uint64(len(l.earlier))] }
 
 func (l *Learner) onRefused(e Event) {
@@ -214,7 +216,7 @@ func (l *Learner) counts(e Event) bool {
 	}
 	served := l.served.Rate(e.Now)
 	firstInBurst := l.rate == 0 && served >= burstRate
-	lockedOut := l.rate > 0 && served < 1 && *l.slot(e.Subject) == e.Subject
+	lockedOut := l.rate > 0 && served < 1 && l.WasRefused(e.Subject)
 	return l.IsRefusal(e.Outcome) || firstInBurst || lockedOut
 }
 
@@ -227,7 +229,7 @@ func (l *Learner) lower(e Event) {
 		l.threshold = maxRequestRate
 		l.connections = min(l.connections, float64(e.InUse)) * decrease
 	case !l.progressed:
-		// The host is down, or a quota is used up. The rate returns quickly once that is over.
+		// The host is down, or a quota is used up. Once the [Pause] is over, the rate returns quickly from here.
 		l.setRate(max(l.rate/2, min(l.rate, cautiousRate)))
 	default:
 		used := min(l.rate, max(2*served, cautiousRate))
@@ -236,7 +238,6 @@ func (l *Learner) lower(e Event) {
 		l.connections = min(l.connections, float64(2*e.InUse))
 	}
 	l.Lowered = e.Now
-	l.PausedUntil = e.Now.Add(min(e.RetryAfter, maxPause))
 	l.progressed = false
 	clear(l.pending[:])
 }

@@ -46,13 +46,10 @@ func TestRefusalsThatLowerLimits(t *testing.T) {
 	}
 }
 
-func TestPauseAndRateEnd(t *testing.T) {
+func TestLoweredRateEnds(t *testing.T) {
 	h := afterBurst()
 	for i := range uint64(20) {
-		h.add(0, Event{Outcome: TooManyRequests, Subject: 1 + i, InUse: 8, RetryAfter: time.Hour})
-	}
-	if got := h.PausedUntil.Sub(h.now); got != maxPause {
-		t.Errorf("the pause is %v, want %v", got, maxPause)
+		h.add(0, Event{Outcome: TooManyRequests, Subject: 1 + i, InUse: 8})
 	}
 	h.add(Memory, Event{Outcome: Served, Subject: 1})
 	if h.Throttled() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Status describes a host that is in use.
@@ -12,8 +13,10 @@ type Status struct {
 	// Stated has the limits of the settings. Allowed has those that apply now, which include the defaults
 	// and the effect of refusals. An allowed rate of 0 means no limit.
 	Stated, Allowed Limits
-	// Throttled means that refusals have lowered Allowed.
+	// Throttled means that refusals have lowered Allowed, or that a [Pause] holds requests.
 	Throttled bool
+	// PausedUntil is the end of that pause on this node, or zero.
+	PausedUntil time.Time
 	// Connections is the number of requests in progress, and RequestRate how many have recently begun per
 	// second.
 	Connections int
@@ -36,6 +39,8 @@ func (s Status) Bottleneck() string {
 	switch cause := s.Cause(); {
 	case cause == "":
 		return ""
+	case !s.PausedUntil.IsZero():
+		return fmt.Sprintf("%s, which refuses requests for now; the next one is sent at %s", s.Host, s.PausedUntil.UTC().Format(time.RFC3339))
 	case cause == ByRefusals:
 		return fmt.Sprintf("%s, which has refused requests; a lower --request-rate or --host-connections avoids that", s.Host)
 	case cause == ByRequestRate:

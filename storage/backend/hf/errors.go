@@ -43,7 +43,7 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 			private = "the token may not read it"
 		}
 		set(errcode.HubNotFound, "%s is not among the %s of the hub, or %s", p.ID, p.Type, private)
-	case e.Status == http.StatusForbidden:
+	case e.Status == http.StatusForbidden && e.RetryAfter == 0:
 		set(errcode.HubDenied, "the hub denies access to %s; check the permissions of the token", p.ID)
 	}
 	return &e

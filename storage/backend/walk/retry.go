@@ -38,6 +38,8 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 			switch {
 			case !errors.As(err, &last):
 				return false
+			case dir == "" && last.RetryAfter > maxRetryAfter:
+				return false // the caller shows its wait, and the gate would wait in silence
 			case last.Code == errcode.StatusRetry && early:
 				return true
 			case last.Code == errcode.StatusRetry && dir != "" && mayBeThrottling(last):
@@ -111,7 +113,7 @@ func (w *walker) isLockedOut(ctx context.Context) bool {
 
 func isForbidden(err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
-	return ok && e.Status == http.StatusForbidden
+	return ok && e.Status == http.StatusForbidden && e.RetryAfter == 0
 }
 
 // mayBeThrottling reports whether an error has a status from which the gate of the host learns by itself.

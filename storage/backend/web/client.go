@@ -202,7 +202,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 	}
 }
 
-// send sends the request of a hop, and repeats a read whose 403 may be due to the load. Its error may be
+// send sends the request of a hop, and repeats a read whose refusal may be due to the load. Its error may be
 // of any type.
 func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (x *network.Exchange, err error) {
 	if !readsOneFile(h.method, req.Headers) {
@@ -212,7 +212,8 @@ func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (x *net
 		if x, err = c.sendWithLogin(ctx, req, h); err != nil {
 			return nil, 0
 		}
-		if x.Response.StatusCode == http.StatusForbidden {
+		switch x.Response.StatusCode {
+		case http.StatusForbidden, http.StatusTooManyRequests, http.StatusServiceUnavailable:
 			x.Discard() // only the header is needed
 		}
 		return x.Result()

@@ -54,7 +54,7 @@ func FileError(err error) *errcode.Error {
 // ListError is [FileError] for a request that lists a folder.
 func ListError(err error) *errcode.Error {
 	e := FileError(err)
-	if e.Status == http.StatusForbidden {
+	if e.Status == http.StatusForbidden && e.RetryAfter == 0 {
 		e.Code = errcode.ListDenied
 	}
 	return e

@@ -358,7 +358,7 @@ func TestStatusSaysWhenToComeBack(t *testing.T) {
 		408: errcode.StatusRetry, 421: errcode.StatusRetry, 425: errcode.StatusRetry, 429: errcode.StatusRetry,
 		500: errcode.StatusRetry, 502: errcode.StatusRetry, 503: errcode.StatusRetry, 504: errcode.StatusRetry,
 		202: errcode.StatusRetry, 507: errcode.StatusRetry, 520: errcode.StatusRetry, 529: errcode.StatusRetry, 599: errcode.StatusRetry,
-		400: errcode.Status, 401: errcode.Status, 403: errcode.Status, 404: errcode.Status, 410: errcode.Status,
+		400: errcode.Status, 401: errcode.Status, 403: errcode.StatusRetry, 404: errcode.Status, 410: errcode.Status,
 		451: errcode.Status, 501: errcode.Status, 204: errcode.Status, 300: errcode.Status, 499: errcode.Status,
 		505: errcode.Status,
 	} {

@@ -167,6 +167,9 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 	firstByte := req
 	firstByte.Length = 1
 	c, err = in.describeSource(ctx, spec, firstByte)
+	if errcode.IsMissing(err) {
+		return c, err
+	}
 	if e := (*errcode.Error)(nil); errors.As(err, &e) && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
 		req.Whole = true // the server may refuse ranges
 		return in.describeSource(ctx, spec, req)

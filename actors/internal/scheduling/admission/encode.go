@@ -1,6 +1,8 @@
 package admission
 
 import (
+	"time"
+
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/internal/hostgate"
@@ -127,7 +129,12 @@ func decodeLimits(l *clusterpb.HostLimits) hostlimit.Limits {
 
 func encodeWarnings(warnings []warning) (out []*clusterpb.HostWarning) {
 	for _, w := range warnings {
-		out = append(out, &clusterpb.HostWarning{Namespace: w.login.Namespace, Account: w.login.Account, Learned: encodeLimits(w.learned)})
+		out = append(out, &clusterpb.HostWarning{
+			Namespace: w.login.Namespace,
+			Account:   w.login.Account,
+			Learned:   encodeLimits(w.learned),
+			PauseMs:   w.pause.Milliseconds(),
+		})
 	}
 	return out
 }
@@ -135,7 +142,7 @@ func encodeWarnings(warnings []warning) (out []*clusterpb.HostWarning) {
 func decodeWarnings(warnings []*clusterpb.HostWarning) (out []warning) {
 	for _, w := range warnings {
 		login := hostgate.Login{Namespace: w.GetNamespace(), Account: w.GetAccount()}
-		out = append(out, warning{login: login, learned: decodeLimits(w.GetLearned())})
+		out = append(out, warning{login: login, learned: decodeLimits(w.GetLearned()), pause: time.Duration(w.GetPauseMs()) * time.Millisecond})
 	}
 	return out
 }

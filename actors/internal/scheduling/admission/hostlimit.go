@@ -83,7 +83,7 @@ func (l *hostLimit) lease(node string, d demand, terms terms, now time.Time) lea
 	if d.claims == nil {
 		use.claims = []claim{{name: namespace.Default, weight: 1, demand: d.jobs, inUse: min(d.jobs, d.connections)}}
 	}
-	out := lease{host: d.host, stated: d.stated, busy: maps.Clone(l.busy), warnings: l.warningsFor(node)}
+	out := lease{host: d.host, stated: d.stated, busy: maps.Clone(l.busy), warnings: l.warningsFor(node, now)}
 	out.connections, out.surplus = l.leaseConnections(node, d, terms, now)
 	if d.stated.RequestRate > 0 {
 		out.rate = l.leaseRate(node, d, terms, now)
@@ -228,7 +228,7 @@ func (l *hostLimit) remove(node string, now time.Time) {
 func (l *hostLimit) expire(now time.Time) {
 	l.busy.expire(now)
 	l.spent = slices.DeleteFunc(l.spent, func(s spentRate) bool { return !s.until.After(now) })
-	l.warnings = slices.DeleteFunc(l.warnings, func(w postedWarning) bool { return !w.expires.After(now) })
+	l.warnings = slices.DeleteFunc(l.warnings, func(w postedWarning) bool { return now.Sub(w.posted) >= max(leaseTTL, w.pause) })
 	maps.DeleteFunc(l.nodes, func(_ string, use *nodeUse) bool { return !use.expires.After(now) })
 }
 

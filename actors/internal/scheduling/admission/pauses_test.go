@@ -2,10 +2,14 @@ package admission
 
 import (
 	"encoding/hex"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"godwit/internal/hostgate"
 	"godwit/transfer/request"
 )
 
@@ -53,4 +57,29 @@ func TestWhomAPauseHoldsOnAllNodes(t *testing.T) {
 			t.Errorf("the coordinator keeps %v", c.limits)
 		}
 	}
+}
+
+func TestPauseReachesTheGateOfAnotherNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		send := func(node *scheduler, retryAfter time.Duration) time.Duration {
+			pass, _ := hostgate.Enter(node.gates.Context(t.Context(), hostgate.Call{Host: "h"}), hostgate.Request{})
+			pass.Respond(t.Context(), &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, retryAfter)
+			return pass.Waited()
+		}
+		first := newScheduler(10, 10)
+		first.clustered = true
+		second := newScheduler(10, 10)
+		send(first, time.Minute)
+		send(second, 0)
+
+		c := &coordinator{hostConnections: 10, limits: map[string]*hostLimit{}}
+		first.examineGates(time.Now())
+		c.lease("first", decodeDemands(encodeDemands(first.takeUrgent(time.Now()))), time.Now())
+		time.Sleep(10 * time.Second)
+		result := encodeLeases(c.lease("second", []demand{{host: "h", jobs: 1}}, time.Now()))
+		second.leased(decodeLeases(result)[0], time.Now())
+		if got := send(second, 0); got != 50*time.Second {
+			t.Errorf("10s into a pause of 1m, a request of another node has waited for %v, want 50s", got)
+		}
+	})
 }

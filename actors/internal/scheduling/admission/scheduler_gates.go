@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"slices"
 	"time"
 
 	"godwit/internal/hostgate"
@@ -28,7 +29,7 @@ func (s *scheduler) needs(host string) bool {
 	return s.perHost[host] > 0 || s.queued[host] > 0 || (s.clustered && isActive(s.gate(host)))
 }
 
-// examineGates makes the demands urgent whose gates lack a lease, or have lowered their limits since the last
+// examineGates makes the demands urgent whose gates lack a lease, or have a new warning since the last
 // call. It reports whether any gate is in use.
 func (s *scheduler) examineGates(now time.Time) bool {
 	gates := s.gates.Usage()
@@ -37,7 +38,7 @@ func (s *scheduler) examineGates(now time.Time) bool {
 		if isActive(gate) {
 			s.mustAsk(host, now)
 		}
-		if len(warningsOf(gate, s.examined)) > 0 {
+		if slices.ContainsFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Alarmed.After(s.examined) }) {
 			s.toAsk = append(s.toAsk, host)
 		}
 	}
@@ -79,7 +80,7 @@ func (s *scheduler) addGate(d *demand, now time.Time) {
 	}
 	d.rate = s.enforced[d.host].rate
 	d.wantedRate = 2*gate.RequestRate + float64(gate.Waiting) // a node that uses all of its rate gets more
-	d.warnings = warningsOf(gate, now.Add(-renewInterval))
+	d.warnings = warningsOf(gate, now.Add(-renewInterval), now)
 	for _, login := range gate.Logins {
 		requests := login.InUse + login.Waiting
 		if requests > 0 && indexOf(d.claims, login.Namespace) < 0 {

@@ -117,10 +117,10 @@ func (s *scheduler) leased(l lease, now time.Time) {
 		s.toAsk = append(s.toAsk, l.host) // other nodes wait for the confirmation
 	}
 	s.leases[l.host] = next
-	s.updateGate(l.host, now)
 	for _, w := range l.warnings {
-		s.gates.Warn(hostlimit.Key(l.host), w.login, w.learned)
+		s.gates.Warn(hostlimit.Key(l.host), w.login, w.learned, w.pause)
 	}
+	s.updateGate(l.host, now)
 	s.unblock(l.host, now)
 	s.pause(l.host, l.busy)
 	s.unneeded = append(s.unneeded, l.host)

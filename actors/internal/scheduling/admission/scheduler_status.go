@@ -64,7 +64,9 @@ func withWorks(host hostlimit.Status, gates []hostgate.Usage) []hostlimit.Status
 // statusOf describes a gate that has a share of its host, except for who waits there.
 func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Status {
 	allowed := share
+	var pausedUntil time.Time
 	for _, login := range gate.Logins {
+		pausedUntil = cmp.Or(pausedUntil, login.PausedUntil)
 		if share.Connections > 0 {
 			allowed = allowed.Lower(login.Learned)
 		}
@@ -73,7 +75,8 @@ func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Sta
 		Host:        gate.Host,
 		Stated:      stated,
 		Allowed:     allowed,
-		Throttled:   allowed != share,
+		Throttled:   allowed != share || !pausedUntil.IsZero(),
+		PausedUntil: pausedUntil,
 		Connections: gate.InUse,
 		RequestRate: gate.RequestRate,
 		Refusals:    gate.Refusals,

@@ -2233,10 +2233,12 @@ func (x *HostLimits) GetRequestRate() float64 {
 
 // HostWarning says that a host has refused a login, and to which limits the refused node keeps.
 type HostWarning struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	Account       string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
-	Learned       *HostLimits            `protobuf:"bytes,3,opt,name=learned,proto3" json:"learned,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Namespace string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Account   string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
+	Learned   *HostLimits            `protobuf:"bytes,3,opt,name=learned,proto3" json:"learned,omitempty"`
+	// How much longer the host has asked the login to send no requests, in milliseconds.
+	PauseMs       int64 `protobuf:"varint,4,opt,name=pause_ms,json=pauseMs,proto3" json:"pause_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2290,6 +2292,13 @@ func (x *HostWarning) GetLearned() *HostLimits {
 		return x.Learned
 	}
 	return nil
+}
+
+func (x *HostWarning) GetPauseMs() int64 {
+	if x != nil {
+		return x.PauseMs
+	}
+	return 0
 }
 
 type HostLimitResult struct {
@@ -4281,11 +4290,12 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"HostLimits\x12 \n" +
 	"\vconnections\x18\x01 \x01(\x03R\vconnections\x12!\n" +
-	"\frequest_rate\x18\x02 \x01(\x01R\vrequestRate\"~\n" +
+	"\frequest_rate\x18\x02 \x01(\x01R\vrequestRate\"\x99\x01\n" +
 	"\vHostWarning\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x127\n" +
-	"\alearned\x18\x03 \x01(\v2\x1d.godwit.cluster.v1.HostLimitsR\alearned\"G\n" +
+	"\alearned\x18\x03 \x01(\v2\x1d.godwit.cluster.v1.HostLimitsR\alearned\x12\x19\n" +
+	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\"G\n" +
 	"\x0fHostLimitResult\x124\n" +
 	"\x06leases\x18\x01 \x03(\v2\x1c.godwit.cluster.v1.HostLeaseR\x06leases\"\xeb\x03\n" +
 	"\tHostLease\x12\x12\n" +
