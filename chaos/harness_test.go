@@ -21,6 +21,7 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/node/fileroot"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 )
@@ -312,12 +313,12 @@ func records(t testing.TB, data string) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// files lists all entries below root that are not folders.
+// files lists all entries below root that are not folders, without the markers of file roots.
 func files(t testing.TB, root string) []string {
 	t.Helper()
 	var found []string
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() {
+		if err == nil && !d.IsDir() && !strings.HasPrefix(d.Name(), fileroot.MarkerPrefix) {
 			found = append(found, path)
 		}
 		return err

@@ -345,7 +345,6 @@ func TestCommandsThatDoNotFit(t *testing.T) {
 	}
 	// A store may need some time to remove the data of a canceled transfer.
 	b.until("TransferService/GetTransfer", `{"id":"failed"}`, func(answer) bool {
-		entries, err := filepath.Glob(filepath.Join(b.root, "*"))
-		return err == nil && slices.Equal(entries, []string{filepath.Join(b.root, "done")})
+		return slices.Equal(namesIn(t, b.root), []string{"done"})
 	})
 }

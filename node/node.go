@@ -252,7 +252,6 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 		if err != nil {
 			return err
 		}
-		n.access.RootsRespond = func(ctx context.Context) error { return n.roots.Responds(ctx) }
 		n.access.Policy = network.ServerPolicy(allow, self)
 		n.access.Private = append(n.access.Private, credentialFiles()...) // a command may copy those of its user
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -232,11 +231,7 @@ func (p *parity) eventually(what string, is func() bool) {
 // results are the names of all files at the destination, partial ones included.
 func (p *parity) results() []string {
 	p.Helper()
-	var names []string
-	for _, e := range must(os.ReadDir(p.root))(p) {
-		names = append(names, e.Name())
-	}
-	return names
+	return namesIn(p, p.root)
 }
 
 // json calls the API as a program without the godwit client does.

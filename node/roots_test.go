@@ -84,6 +84,16 @@ func (c *trio) startOnAllShards() (wantDone func()) {
 	}
 }
 
+// wantFailover checks that a client which asks the last node first can create a copy of a local file.
+func (c *trio) wantFailover() {
+	c.Helper()
+	req := &pb.CreateTransfersRequest{Transfers: []*pb.Transfer{between("copy", "file://"+c.shared.root+"/source/f", "s3://results/f")}}
+	results, err := c.client(ip3+":7480", ip1+":7480").CreateMany(c.Context(), req)
+	if err != nil || results[0].GetError() != nil {
+		c.Errorf("creating a copy: %v, %v; want it accepted by some node", results, err)
+	}
+}
+
 func (s *simulation) runSync(api *client.Client, m *pb.Sync) {
 	s.Helper()
 	if _, err := api.CreateSync(s.Context(), &pb.CreateSyncRequest{Sync: m, Run: true}); err != nil {
@@ -110,6 +120,21 @@ func (s *simulation) wantFault(ip, fault string) {
 	}
 }
 
+// namesIn returns the names in a file root, without its marker.
+func namesIn(t testing.TB, root string) (names []string) {
+	t.Helper()
+	entries, err := os.ReadDir(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), fileroot.MarkerPrefix) {
+			names = append(names, e.Name())
+		}
+	}
+	return names
+}
+
 func (s *simulation) writeInRoot(name string) {
 	s.Helper()
 	path := filepath.Join(s.shared.root, name)
@@ -129,6 +154,7 @@ func TestNodeWithAFaultyRootLosesItsWork(t *testing.T) {
 				wantDone()
 				c.wantFault(ip3, fault)
 				c.wantShards(false)
+				c.wantFailover()
 
 				c.mounts[ip3].fault.Store(mounted)
 				time.Sleep(20 * time.Second)

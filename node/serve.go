@@ -31,6 +31,7 @@ func (n *Node) openAPI() error {
 		Syncs:         &n.engine.syncs,
 		Places:        n.backendsOf,
 		Roots:         func(ns string) []string { return n.scopes.of(ns).rules.Roots },
+		RootsRespond:  n.roots.Responds,
 		Remotes:       n.remotes,
 		Spooler:       n.engine,
 		Streams:       n.engine,

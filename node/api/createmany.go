@@ -15,6 +15,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/panics"
 	"godwit/node/auth"
+	"godwit/node/fileroot"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -39,7 +40,10 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 			Message: fmt.Sprintf("one call creates at most %d transfers", maxCreated),
 		}
 	}
-	all, results := s.allWanted(ctx, req.Msg, req.Header())
+	all, results, err := s.allWanted(ctx, req.Msg, req.Header())
+	if err != nil {
+		return nil, err
+	}
 	if req.Msg.GetNewDestinations() {
 		if err := s.refuseKnown(ctx, all, results); err != nil {
 			return nil, err
@@ -76,10 +80,15 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 		return &pb.CreateTransferResult{Transfer: w.show(snap)}, nil
 	}
 	var e *errcode.Error
-	if !errors.As(err, &e) || e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner {
+	if !errors.As(err, &e) || needsOtherNode(e) {
 		return nil, err
 	}
 	return refused(ctx, translate.WithField(e, "transfer.")), nil
+}
+
+// needsOtherNode reports whether the cause of an error is this node, and not the transfer.
+func needsOtherNode(e *errcode.Error) bool {
+	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || errors.As(e, new(fileroot.Error))
 }
 
 func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
@@ -87,19 +96,22 @@ func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
 }
 
 // allWanted validates all transfers. Each invalid transfer gets a result with its error.
-func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest, header http.Header) ([]*wanted, []*pb.CreateTransferResult) {
+func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest, header http.Header) ([]*wanted, []*pb.CreateTransferResult, error) {
 	asked := req.GetTransfers()
 	all := make([]*wanted, len(asked))
 	results := make([]*pb.CreateTransferResult, len(asked))
 	for i, t := range asked {
 		var e *errcode.Error
 		if all[i], e = s.wanted(ctx, t, header); e != nil {
+			if needsOtherNode(e) {
+				return nil, nil, e
+			}
 			results[i] = refused(ctx, e)
 			continue
 		}
 		all[i].brief = req.GetBrief()
 	}
-	return all, results
+	return all, results, nil
 }
 
 // refuseKnown refuses the downloads whose destination is or was the destination of another

@@ -32,6 +32,8 @@ type Config struct {
 	Spooler Spooler
 	Streams Streams
 	Places  Places
+	// RootsRespond returns an error if a look at the file roots would hang. It may be nil.
+	RootsRespond func(context.Context) error
 	// Roots returns the file roots of a namespace. It is required with Teams.
 	Roots func(namespace string) []string
 	// Remotes is nil for a node that has none.
@@ -105,6 +107,7 @@ func New(cfg Config) http.Handler {
 		streams: cfg.Streams,
 		places:  cfg.Places,
 		remotes: cfg.Remotes,
+		mounts:  cfg.RootsRespond,
 		pages:   pageTokens{keys: cfg.SigningKeys},
 		secrets: webhookSecrets{keys: cfg.WebhookKeys, ofTransfer: cfg.SecretsOf},
 		names:   translate.Names{Commands: cfg.Commands, Channels: cfg.Channels},

@@ -103,6 +103,11 @@ func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool,
 	if e := remote.RefuseSignature(m.GetUrl(), field); e != nil {
 		return nil, e
 	}
+	if s.mounts != nil && place.SchemeOf(m.GetUrl()).IsLocal() {
+		if err := s.mounts(ctx); err != nil { // the access rules would hang in a frozen root
+			return nil, backend.AsError(err)
+		}
+	}
 	name, _, short := remote.Cut(m.GetUrl())
 	if m.GetRemote() != "" {
 		name = m.GetRemote()

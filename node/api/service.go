@@ -23,6 +23,8 @@ type service struct {
 	spooler Spooler
 	streams Streams
 	places  Places
+	// mounts is [Config.RootsRespond].
+	mounts  func(context.Context) error
 	remotes Remotes
 	pages   pageTokens
 	secrets webhookSecrets

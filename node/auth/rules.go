@@ -13,7 +13,6 @@ import (
 
 	"godwit/internal/network"
 	"godwit/node/config"
-	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -29,8 +28,6 @@ type Rules struct {
 	// below the roots, and the AWS profiles may be used.
 	Personal bool
 	Roots    []string
-	// RootsRespond returns an error of a store if a look at the roots would hang. It may be nil.
-	RootsRespond func(context.Context) error
 	// Spool is the URL, ending in a slash, where the node stores spooled sources, or "" if there is
 	// no spool.
 	Spool string
@@ -55,11 +52,6 @@ type Rules struct {
 
 // Check checks a normalized specification.
 func (r Rules) Check(ctx context.Context, spec *request.Spec) *errcode.Error {
-	if r.RootsRespond != nil && (spec.Source.Scheme().IsLocal() || spec.Destination.Scheme().IsLocal()) {
-		if err := r.RootsRespond(ctx); err != nil {
-			return backend.AsError(err)
-		}
-	}
 	r.lookups = lookupsOf(ctx)
 	return r.check(spec)
 }

@@ -50,7 +50,7 @@ func (w *Watcher) check(r *root, path string, test writeTest) error {
 }
 
 func unavailable(path string, f fault) error {
-	return &storage.Error{Op: "open", Name: path, Kind: storage.ErrUnavailable, Err: errors.New(f.text)}
+	return &storage.Error{Op: "open", Name: path, Kind: storage.ErrUnavailable, Err: Error(f.text)}
 }
 
 // Check implements file.Mounts.

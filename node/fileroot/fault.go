@@ -6,6 +6,11 @@ import (
 	"syscall"
 )
 
+// Error is the cause of the errors for a root with a fault. It describes the fault.
+type Error string
+
+func (e Error) Error() string { return string(e) }
+
 // condition is what is known about a root.
 type condition int
 

@@ -81,8 +81,12 @@ func (w *Watcher) Report(ctx context.Context, report func(Verdict)) {
 	panics.Go(ctx, func() {
 		for w.pause(ctx) == nil {
 			next := w.judge(ctx)
-			if next != current && retry.Sleep(ctx, confirmAfter) == nil && w.judge(ctx) == next {
-				adopt(next)
+			for next != current && retry.Sleep(ctx, confirmAfter) == nil {
+				again := w.judge(ctx)
+				if again == next {
+					adopt(next)
+				}
+				next = again
 			}
 		}
 	})

@@ -1,0 +1,40 @@
+package fileroot
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"testing"
+
+	"godwit/node/config"
+)
+
+func TestRootWithoutAMarkerIsKnownByItsInode(t *testing.T) {
+	root := folder(t.TempDir())
+	other := folder(t.TempDir())
+	id, err := root.inodeID()
+	if err := errors.Join(err, root.verify(id)); err != nil {
+		t.Fatalf("verifying the root itself: %v", err)
+	}
+	if err := other.verify(id); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("verifying another empty folder: %v, want it refused", err)
+	}
+	if err := errors.Join(os.WriteFile(other.marker(id), nil, 0o600), other.verify(id)); err != nil {
+		t.Errorf("verifying a folder that was given the marker: %v, want it accepted", err)
+	}
+}
+
+func TestOnlyAHealthyNodeRefusesANodeOfTheLastRelease(t *testing.T) {
+	path := t.TempDir()
+	w := New(config.Config{FileRoots: []string{path}, Logger: slog.New(slog.DiscardHandler)}, func() {})
+	for c, want := range map[condition]bool{usable: false, readOnly: false, lost: true, frozen: true} {
+		w.setFault(w.roots[0], fault{condition: c})
+		if got := w.Sees(path, ".godwit-hello-1"); got != want {
+			t.Errorf("in condition %d, the node confirms a missing marker of a starting node: %v, want %v", c, got, want)
+		}
+		if w.Sees(path, MarkerPrefix+"1") {
+			t.Errorf("in condition %d, the node confirms an identity that its root lacks", c)
+		}
+	}
+}
