@@ -90,6 +90,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onPartGrown(ev)
 	case Lingered:
 		m.onLingered()
+	case Overran:
+		m.onOverran(ev)
 	case Copied:
 		m.Gen.Copied = true
 	case Ended:

@@ -31,7 +31,8 @@ func (m *machine) onStart() *errcode.Error {
 
 func (m *machine) onPause(ev Pause) *errcode.Error {
 	switch {
-	case m.Phase == PhaseIdle:
+	case m.Phase == PhaseIdle && (!ev.Unattended || m.AwaitsContent()):
+		// An interrupted command may pause an idle transfer, to record the rest of its list without starting it.
 		return m.conflict("pause", "it has not been started")
 	case m.Phase == PhaseCompleting:
 		return m.conflict("pause", "its file is being finalized")

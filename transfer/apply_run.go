@@ -274,11 +274,18 @@ func (m *machine) onOtherContent(ev Opened) {
 func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
 	switch {
 	case m.Spec.Size < 0 || size < 0 || size == m.Spec.Size:
-		return nil
+		return m.Spec.CheckMaxSize(size)
 	case size > m.Spec.Size:
 		return errcode.Errorf(errcode.SizeExceeded, "the source has %d bytes, but %d were expected", size, m.Spec.Size)
 	default:
 		return errcode.Errorf(errcode.SizeShort, "the source has %d bytes, but %d were expected", size, m.Spec.Size)
+	}
+}
+
+// onOverran continues with the next mirror, or fails. A retry would exceed the limit again.
+func (m *machine) onOverran(ev Overran) {
+	if m.running() {
+		m.onRefused(ev.Err)
 	}
 }
 

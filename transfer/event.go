@@ -154,6 +154,8 @@ type (
 	PartGrown struct{ Part parts.Part }
 	// Lingered reports that [State.FirstCheckpointDue] has become true.
 	Lingered struct{}
+	// Overran reports that a running download has exceeded its maximum size or time.
+	Overran struct{ Err *errcode.Error }
 	// Copied reports that the following bytes are copied from another transfer.
 	Copied struct{}
 	// Ended reports the end and the size of a stream of unknown length.
@@ -328,6 +330,7 @@ func (Begun) event()             {}
 func (PartsFound) event()        {}
 func (PartStored) event()        {}
 func (PartGrown) event()         {}
+func (Overran) event()           {}
 func (Lingered) event()          {}
 func (Copied) event()            {}
 func (Ended) event()             {}

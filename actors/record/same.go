@@ -21,8 +21,9 @@ func SameSpec(a, b *request.Spec) bool {
 	there.Start = a.Start
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare
-	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
-	there.Previous = a.Previous   // earlier versions do not set it
+	there.CreatedBy = a.CreatedBy   // a colleague may repeat the request
+	there.Previous = a.Previous     // earlier versions do not set it
+	there.RefusePage = a.RefusePage // a list may join a download of another command or version
 	if !usesFileServer(a) {
 		// Ignore these proxies: commands add them from the environment, but commands of earlier
 		// versions did not.

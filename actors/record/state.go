@@ -138,6 +138,9 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.DestinationAccount = encodeAccount(s.Destination.Account)
 	b.LocalSettings = s.Settings.Local
 	b.IdentitySettings = s.Settings.Identity
+	b.MaxSize = s.MaxSize
+	b.MaxTimeMs = s.MaxTime.Milliseconds()
+	b.RefusePage = s.RefusePage
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications = encodeNotifications(s.Notifications)
 	b.Stream = s.Stream
@@ -341,6 +344,9 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		ReplaceETag:   b.GetReplaceEtag(),
 		OfMove:        b.GetOfMove(),
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),
+		MaxSize:       b.GetMaxSize(),
+		MaxTime:       time.Duration(b.GetMaxTimeMs()) * time.Millisecond,
+		RefusePage:    b.GetRefusePage(),
 		AttentionTTL:  time.Duration(b.GetAttentionTtlMs()) * time.Millisecond,
 		Notifications: decodeNotifications(b.GetNotifications()),
 		Stream:        b.GetStream(),

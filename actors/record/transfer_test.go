@@ -88,6 +88,9 @@ var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 		Settings:     request.Fingerprint{Local: anyWord.Draw(t, "local"), Identity: anyWord.Draw(t, "identity")},
 		Site:         anyWord.Draw(t, "site"), ObjectHeaders: anyHeaders.Draw(t, "object headers"),
 		BodyPin:      request.Pin{ETag: anyWord.Draw(t, "pin"), Size: rapid.Int64().Draw(t, "pin size"), Modified: anyTime.Draw(t, "pin time")},
+		MaxSize:      rapid.Int64().Draw(t, "max size"),
+		MaxTime:      anyWait.Draw(t, "max time"),
+		RefusePage:   rapid.Bool().Draw(t, "refuse page"),
 		AttentionTTL: anyWait.Draw(t, "attention"),
 		Notifications: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) request.Notification {
 			return request.Notification{

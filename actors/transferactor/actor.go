@@ -61,6 +61,8 @@ type transferActor struct {
 
 	// run is the running work; it ends with every Halt.
 	run *fetch.Run
+	// overdue is the last run that has exceeded the maximum time, or nil.
+	overdue atomic.Pointer[fetch.Run]
 	// path is the network path, nil before the first request.
 	path *admission.Path
 	// source is the source of the last Open and of the requests that follow.

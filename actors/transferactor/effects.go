@@ -138,7 +138,9 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	page := t.pageCheck(e.URL)
 	source := t.share(ctx)
 	check := t.writeCheck()
+	maxTime := t.state.Spec.MaxTime
 	t.runWork(ctx, func(c context.Context) transfer.Event {
+		c = t.timeRun(c, run, maxTime)
 		body.sendWith(c, &req)
 		if ev := first.confirm(c, &req); ev != nil {
 			return ev

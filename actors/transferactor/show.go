@@ -97,6 +97,7 @@ func (t *transferActor) onTick(ctx actor.Context) {
 		t.checkLinks(ctx)
 		t.reportProgress(ctx, false)
 		t.publish(ctx)
+		t.checkOverrun(ctx)
 	}
 }
 

@@ -6447,6 +6447,18 @@ components:
         limitRateSchedule:
           description: Rates by time of day in place of limit_rate, such as "08:00,1M 19:00,off", in the time zone of the node. The rate 0 pauses the transfer.
           type: string
+        line:
+          description: 'Only in the output of godwit get -i: the line of the list, counted from 1.'
+          format: int32
+          type: integer
+        maxSize:
+          description: A download of more bytes fails with size.exceeded; 0 is no limit.
+          format: int64
+          type: string
+        maxTime:
+          description: A download fails with net.timeout, and is not retried, if an attempt takes longer. The wait for the limits of its host does not count. Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
         method:
           description: The HTTP method. The default is GET for a download and PUT for an upload, or POST for a form and for the protocol post.
           type: string
@@ -6521,6 +6533,9 @@ components:
             format: int32
             type: integer
           type: array
+        refusePage:
+          description: A download fails with source.web_page instead of saving an unexpected web page with a warning. Servers up to 0.5.0 ignore this field.
+          type: boolean
         remoteTime:
           description: Sets the modification time of the result to the time that the server reports, if the destination supports that.
           type: boolean

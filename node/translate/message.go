@@ -75,6 +75,13 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	m.AcknowledgeTime = moment(st.Acknowledged)
 	retries := int32(spec.Retries)
 	m.Retries = &retries
+	m.MaxTime = span(spec.MaxTime)
+	if spec.MaxSize > 0 {
+		m.MaxSize = new(spec.MaxSize)
+	}
+	if spec.RefusePage {
+		m.RefusePage = new(true)
+	}
 	if spec.Size >= 0 {
 		m.ExpectedSize = new(spec.Size)
 	}

@@ -158,7 +158,7 @@ var codeTable = [...]Info{
 	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser to see what the page requires, then renew the link, the login or the cookies."},
 	{WrongSize, Restart, "UNKNOWN", exitFailed, 502, "Retry, and pass --checksum to verify the file."},
 	{Mismatch, Permanent, "UNKNOWN", exitMismatch, 502, "Check that the checksum belongs to this version of the file."},
-	{SizeExceeded, Permanent, "UNKNOWN", exitFailed, 502, "Check that the expected size belongs to this version of the file."},
+	{SizeExceeded, Permanent, "UNKNOWN", exitFailed, 502, "Check that the expected size belongs to this version of the file, or raise the maximum size."},
 	{SizeShort, Transient, "DISCONNECTED", exitFailed, 502, "Check that the expected size belongs to this version of the file."},
 	{TooManyParts, Refused, "BAD_REQUEST", exitUsage, 400, "Choose a larger part size, or omit it."},
 

@@ -21,3 +21,11 @@ func (s *Spec) CheckSize(op string, size int64) *errcode.Error {
 	}
 	return nil
 }
+
+// CheckMaxSize returns an error if a download may not have so many bytes.
+func (s *Spec) CheckMaxSize(size int64) *errcode.Error {
+	if s.MaxSize == 0 || size <= s.MaxSize {
+		return nil
+	}
+	return errcode.Errorf(errcode.SizeExceeded, "the source is larger than the maximum size of %d bytes", s.MaxSize)
+}

@@ -115,6 +115,11 @@ type Spec struct {
 	IfExists IfExists
 	Priority Priority
 	Cost     CostPolicy
+	// MaxSize bounds a download in bytes, and MaxTime each of its attempts; 0 means no limit.
+	MaxSize int64
+	MaxTime time.Duration
+	// RefusePage makes a download fail that would save an unexpected web page with a warning.
+	RefusePage bool
 	// PartSize is the wanted part size in bytes, 0 for the planner's choice.
 	PartSize int64 `option:"part_size"`
 	// Connections bounds the connections of this transfer, 0 for automatic.

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/net/http/httpguts"
+	"time"
 
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
@@ -181,6 +182,12 @@ func checkNumbers(s *Spec) *errcode.Error {
 	switch {
 	case s.Size < content.UnknownSize:
 		return errcode.Invalid(errcode.SizeInvalid, "size", "a size is 0 or more bytes, not %d", s.Size)
+	case s.MaxSize < 0:
+		return errcode.Invalid(errcode.SizeInvalid, "maxSize", "a size is 0 or more bytes, not %d", s.MaxSize)
+	case s.MaxTime != 0 && s.MaxTime < time.Millisecond:
+		return errcode.Invalid(errcode.Duration, "maxTime", "a time limit is 0 or at least 1ms, not %s", s.MaxTime)
+	case s.Direction == Upload && (s.MaxSize > 0 || s.MaxTime > 0):
+		return errcode.Invalid(errcode.Field, "direction", "only a download can have a maximum size or time")
 	case s.PartSize != 0 && (s.PartSize < least || s.PartSize > mostPartSize):
 		return errcode.Invalid(errcode.PartSize, "part_size", "a part has %d to %d bytes here, not %d",
 			least, int64(mostPartSize), s.PartSize)

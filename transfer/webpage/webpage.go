@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"mime"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -128,7 +130,7 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 	case previous.Exists && (previous.Unreadable || len(previous.Head) > 0):
 		verdict = Refuse
 		outcome = "the existing file was kept"
-	case response.Listing != Unlisted:
+	case response.Listing != Unlisted, spec.RefusePage:
 		verdict = Refuse
 		outcome = "the page was not saved"
 	}
@@ -149,6 +151,9 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 			return fmt.Sprintf("the name %q is not that of a web page", name)
 		}
 	}
+	if spec.RefusePage && labeled && !sourceIsPage && fileURL().MatchString(spec.Source.URL()) {
+		return "the URL is that of a file"
+	}
 	switch {
 	case isBinary(previous.Head):
 	case sourceIsPage:
@@ -160,6 +165,12 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	}
 	return "the previous version was not HTML"
 }
+
+// fileURL matches URLs that ask for a file although they lack its extension, such as /pdf/2101.00001,
+// /download.php?id=7 and /export?format=csv.
+var fileURL = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)/pdf/\d[^/]*$|/(pdf|download)(\.\w+)?\?\w*id=|[?&]format=(pdf|csv|zip)(&|$)`)
+})
 
 // kind is the kind of content that a name or a declared type indicates.
 type kind int

@@ -640,7 +640,17 @@ type Transfer struct {
 	// Output only, and only in a list of all namespaces.
 	Namespace *string `protobuf:"bytes,72,opt,name=namespace,proto3,oneof" json:"namespace,omitempty"`
 	// Receives the event godwit.transfer.finished when the transfer has ended, with any outcome.
-	Webhook       *Webhook `protobuf:"bytes,140,opt,name=webhook,proto3" json:"webhook,omitempty"`
+	Webhook *Webhook `protobuf:"bytes,140,opt,name=webhook,proto3" json:"webhook,omitempty"`
+	// A download of more bytes fails with size.exceeded; 0 is no limit.
+	MaxSize *int64 `protobuf:"varint,160,opt,name=max_size,json=maxSize,proto3,oneof" json:"max_size,omitempty"`
+	// A download fails with net.timeout, and is not retried, if an attempt takes longer. The wait for
+	// the limits of its host does not count.
+	MaxTime *durationpb.Duration `protobuf:"bytes,161,opt,name=max_time,json=maxTime,proto3" json:"max_time,omitempty"`
+	// A download fails with source.web_page instead of saving an unexpected web page with a warning.
+	// Servers up to 0.5.0 ignore this field.
+	RefusePage *bool `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3,oneof" json:"refuse_page,omitempty"`
+	// Only in the output of godwit get -i: the line of the list, counted from 1.
+	Line          *int32 `protobuf:"varint,163,opt,name=line,proto3,oneof" json:"line,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1149,6 +1159,34 @@ func (x *Transfer) GetWebhook() *Webhook {
 		return x.Webhook
 	}
 	return nil
+}
+
+func (x *Transfer) GetMaxSize() int64 {
+	if x != nil && x.MaxSize != nil {
+		return *x.MaxSize
+	}
+	return 0
+}
+
+func (x *Transfer) GetMaxTime() *durationpb.Duration {
+	if x != nil {
+		return x.MaxTime
+	}
+	return nil
+}
+
+func (x *Transfer) GetRefusePage() bool {
+	if x != nil && x.RefusePage != nil {
+		return *x.RefusePage
+	}
+	return false
+}
+
+func (x *Transfer) GetLine() int32 {
+	if x != nil && x.Line != nil {
+		return *x.Line
+	}
+	return 0
 }
 
 // Network specifies how the server is reached.
@@ -5127,7 +5165,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xab\x1b\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xea\x1c\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5212,7 +5250,12 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rremove_source\x18n \x01(\bR\fremoveSource\x12+\n" +
 	"\x0fsource_user_key\x18f \x01(\tH\x05R\rsourceUserKey\x88\x01\x01\x12!\n" +
 	"\tnamespace\x18H \x01(\tH\x06R\tnamespace\x88\x01\x01\x12-\n" +
-	"\awebhook\x18\x8c\x01 \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x1a9\n" +
+	"\awebhook\x18\x8c\x01 \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x12\x1f\n" +
+	"\bmax_size\x18\xa0\x01 \x01(\x03H\aR\amaxSize\x88\x01\x01\x125\n" +
+	"\bmax_time\x18\xa1\x01 \x01(\v2\x19.google.protobuf.DurationR\amaxTime\x12%\n" +
+	"\vrefuse_page\x18\xa2\x01 \x01(\bH\bR\n" +
+	"refusePage\x88\x01\x01\x12\x18\n" +
+	"\x04line\x18\xa3\x01 \x01(\x05H\tR\x04line\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5249,7 +5292,10 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x0e_expected_sizeB\x12\n" +
 	"\x10_source_user_keyB\f\n" +
 	"\n" +
-	"_namespace\"\xb8\x04\n" +
+	"_namespaceB\v\n" +
+	"\t_max_sizeB\x0e\n" +
+	"\f_refuse_pageB\a\n" +
+	"\x05_line\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5786,107 +5832,108 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	70,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
 	28,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
 	15,  // 33: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
-	71,  // 34: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	11,  // 35: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	13,  // 36: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	70,  // 37: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	70,  // 38: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	12,  // 39: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	23,  // 40: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	20,  // 41: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	70,  // 42: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	70,  // 43: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	28,  // 44: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	23,  // 45: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,   // 46: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	71,  // 47: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	71,  // 48: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23,  // 49: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
-	9,   // 50: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	22,  // 51: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	21,  // 52: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
-	25,  // 53: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	23,  // 54: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	71,  // 55: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	8,   // 56: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 57: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	33,  // 58: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 59: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	28,  // 60: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 61: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	65,  // 62: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 63: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	22,  // 64: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 65: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	66,  // 66: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	67,  // 67: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	68,  // 68: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	23,  // 69: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 70: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 71: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	23,  // 72: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 73: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	70,  // 74: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 75: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	35,  // 76: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	69,  // 77: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 78: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	25,  // 79: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	71,  // 80: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	70,  // 81: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 82: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	27,  // 83: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 84: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 85: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 86: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	28,  // 87: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	30,  // 88: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	31,  // 89: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	34,  // 90: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	35,  // 91: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	37,  // 92: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	39,  // 93: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	40,  // 94: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	41,  // 95: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	42,  // 96: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	43,  // 97: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	44,  // 98: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	45,  // 99: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	48,  // 100: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	46,  // 101: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	50,  // 102: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	52,  // 103: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	54,  // 104: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	56,  // 105: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	58,  // 106: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	60,  // 107: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	62,  // 108: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 109: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	32,  // 110: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 111: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	36,  // 112: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	38,  // 113: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 114: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 115: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 116: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 117: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 118: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 119: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 120: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	49,  // 121: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	47,  // 122: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	51,  // 123: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	53,  // 124: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	55,  // 125: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	57,  // 126: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	59,  // 127: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	61,  // 128: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	63,  // 129: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	109, // [109:130] is the sub-list for method output_type
-	88,  // [88:109] is the sub-list for method input_type
-	88,  // [88:88] is the sub-list for extension type_name
-	88,  // [88:88] is the sub-list for extension extendee
-	0,   // [0:88] is the sub-list for field type_name
+	71,  // 34: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
+	71,  // 35: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	11,  // 36: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	13,  // 37: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	70,  // 38: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	70,  // 39: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	12,  // 40: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	23,  // 41: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	20,  // 42: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	70,  // 43: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	70,  // 44: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	28,  // 45: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	23,  // 46: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,   // 47: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	71,  // 48: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	71,  // 49: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23,  // 50: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	9,   // 51: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	22,  // 52: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	21,  // 53: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	25,  // 54: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	23,  // 55: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	71,  // 56: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	8,   // 57: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 58: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	33,  // 59: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 60: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	28,  // 61: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 62: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	65,  // 63: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 64: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	22,  // 65: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 66: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	66,  // 67: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	67,  // 68: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	68,  // 69: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	23,  // 70: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 71: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 72: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	23,  // 73: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 74: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	70,  // 75: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 76: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	35,  // 77: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	69,  // 78: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 79: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	25,  // 80: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	71,  // 81: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	70,  // 82: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 83: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	27,  // 84: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 85: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 86: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 87: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	28,  // 88: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	30,  // 89: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	31,  // 90: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	34,  // 91: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	35,  // 92: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	37,  // 93: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	39,  // 94: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	40,  // 95: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	41,  // 96: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	42,  // 97: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	43,  // 98: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	44,  // 99: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	45,  // 100: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	48,  // 101: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	46,  // 102: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	50,  // 103: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	52,  // 104: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	54,  // 105: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	56,  // 106: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	58,  // 107: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	60,  // 108: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	62,  // 109: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 110: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	32,  // 111: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 112: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	36,  // 113: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	38,  // 114: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 115: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 116: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 117: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 118: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 119: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 120: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 121: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	49,  // 122: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	47,  // 123: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	51,  // 124: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	53,  // 125: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	55,  // 126: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	57,  // 127: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	59,  // 128: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	61,  // 129: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	63,  // 130: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	110, // [110:131] is the sub-list for method output_type
+	89,  // [89:110] is the sub-list for method input_type
+	89,  // [89:89] is the sub-list for extension type_name
+	89,  // [89:89] is the sub-list for extension extendee
+	0,   // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }

@@ -1651,7 +1651,10 @@ type Spec struct {
 	SourceLimits       *HostLimits `protobuf:"bytes,120,opt,name=source_limits,json=sourceLimits,proto3" json:"source_limits,omitempty"`
 	DestinationLimits  *HostLimits `protobuf:"bytes,121,opt,name=destination_limits,json=destinationLimits,proto3" json:"destination_limits,omitempty"`
 	// A client sends the content after it has created the transfer.
-	Stream        bool `protobuf:"varint,140,opt,name=stream,proto3" json:"stream,omitempty"`
+	Stream        bool  `protobuf:"varint,140,opt,name=stream,proto3" json:"stream,omitempty"`
+	MaxSize       int64 `protobuf:"varint,160,opt,name=max_size,json=maxSize,proto3" json:"max_size,omitempty"`
+	MaxTimeMs     int64 `protobuf:"varint,161,opt,name=max_time_ms,json=maxTimeMs,proto3" json:"max_time_ms,omitempty"`
+	RefusePage    bool  `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3" json:"refuse_page,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2032,6 +2035,27 @@ func (x *Spec) GetDestinationLimits() *HostLimits {
 func (x *Spec) GetStream() bool {
 	if x != nil {
 		return x.Stream
+	}
+	return false
+}
+
+func (x *Spec) GetMaxSize() int64 {
+	if x != nil {
+		return x.MaxSize
+	}
+	return 0
+}
+
+func (x *Spec) GetMaxTimeMs() int64 {
+	if x != nil {
+		return x.MaxTimeMs
+	}
+	return 0
+}
+
+func (x *Spec) GetRefusePage() bool {
+	if x != nil {
+		return x.RefusePage
 	}
 	return false
 }
@@ -5857,7 +5881,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xb5\x0f\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\x94\x10\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5919,7 +5943,11 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x13destination_account\x18= \x01(\v2\x19.godwit.record.v1.AccountR\x12destinationAccount\x12A\n" +
 	"\rsource_limits\x18x \x01(\v2\x1c.godwit.record.v1.HostLimitsR\fsourceLimits\x12K\n" +
 	"\x12destination_limits\x18y \x01(\v2\x1c.godwit.record.v1.HostLimitsR\x11destinationLimits\x12\x17\n" +
-	"\x06stream\x18\x8c\x01 \x01(\bR\x06stream\x1a9\n" +
+	"\x06stream\x18\x8c\x01 \x01(\bR\x06stream\x12\x1a\n" +
+	"\bmax_size\x18\xa0\x01 \x01(\x03R\amaxSize\x12\x1f\n" +
+	"\vmax_time_ms\x18\xa1\x01 \x01(\x03R\tmaxTimeMs\x12 \n" +
+	"\vrefuse_page\x18\xa2\x01 \x01(\bR\n" +
+	"refusePage\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +

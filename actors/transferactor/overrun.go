@@ -1,0 +1,40 @@
+package transferactor
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/internal/hostgate"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// timeRun marks a run as overdue after limit, unless that is 0. It returns the context for the first request, whose
+// wait at the gate does not count. Otherwise a request rate or a Retry-After would fail files that were never requested.
+// It may be called from any goroutine.
+func (t *transferActor) timeRun(ctx context.Context, run *fetch.Run, limit time.Duration) context.Context {
+	if limit == 0 {
+		return ctx
+	}
+	ctx, timer := hostgate.AfterFunc(ctx, limit, func() { t.overdue.Store(run) })
+	context.AfterFunc(run.Context(), timer.Stop)
+	return ctx
+}
+
+// checkOverrun stops a download that has exceeded its maximum size or time.
+func (t *transferActor) checkOverrun(ctx actor.Context) {
+	spec := &t.state.Spec
+	var err *errcode.Error
+	switch {
+	case t.overdue.Load() == t.run:
+		err = errcode.Errorf(errcode.Timeout, "the download took longer than the maximum time of %s", spec.MaxTime)
+	case t.state.Gen.Plan.Size < 0: // a known size was checked with the response
+		err = spec.CheckMaxSize(t.state.Done() + t.run.InFlight())
+	}
+	if err != nil {
+		_ = t.apply(ctx, transfer.Overran{Err: err})
+	}
+}
