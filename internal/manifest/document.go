@@ -94,8 +94,12 @@ func (b *builder) parseJSON(text []byte) error {
 			entry = map[string]any{"url": url}
 		}
 		objects := 0
-		if err := b.add(i+1, append(b.flatten(nil, "", entry, &objects), algorithm...)); err != nil {
-			return locate(err, "entry", i+1)
+		invalid := b.add(i+1, append(b.flatten(nil, "", entry, &objects), algorithm...))
+		if invalid == nil {
+			continue
+		}
+		if err := b.reject(i+1, locate(invalid, "entry", i+1)); err != nil {
+			return err
 		}
 	}
 	return nil

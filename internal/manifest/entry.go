@@ -52,7 +52,9 @@ type file struct {
 // add adds the entries of a line or JSON object. Tables of archives may have several files in a row,
 // each with its own columns.
 func (b *builder) add(n int, fields []field) error {
-	if hasNoFiles(fields) {
+	if b.options.URLColumn != "" {
+		fields = slices.DeleteFunc(fields, func(f field) bool { return isSource(f.value) && !b.isURLColumn(f.label) })
+	} else if hasNoFiles(fields) {
 		b.warn("rows without a URL in any column are skipped; the first is line %d", cmp.Or(b.firstEmptyRow, n))
 		b.firstEmptyRow = cmp.Or(b.firstEmptyRow, n)
 		return nil
@@ -140,6 +142,12 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 // findSources returns the indexes of the fields that name files. A field called "url" or the like
 // excludes all others.
 func (b *builder) findSources(fields []field) []int {
+	if b.options.URLColumn != "" {
+		if i := slices.IndexFunc(fields, func(f field) bool { return b.isURLColumn(f.label) && f.value != "" }); i >= 0 {
+			return []int{i}
+		}
+		return nil
+	}
 	// Each rule applies only if those before it match no field.
 	for _, rule := range []func(f field) bool{
 		func(f field) bool { return strings.EqualFold(f.label, "url") && isSource(f.value) },

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -18,19 +19,43 @@ type lineParser struct {
 	separator rune
 	// columns are the cells of the heading, empty without a heading.
 	columns []string
+	// row is the line of the last row, to which options apply.
+	row int
+	// session is set if aria2 has saved the list.
+	session bool
 }
 
 func (b *builder) parseLines(text string) error {
 	p := lineParser{builder: b, separator: '\t'}
 	lines := strings.Split(text, "\n")
-	for i := p.findHeading(lines); i < len(lines); {
+	i := p.findHeading(lines)
+	if name := b.options.URLColumn; name != "" && !slices.ContainsFunc(p.columns, b.isURLColumn) {
+		return fmt.Errorf("the list has no column %.60q", name)
+	}
+	for i < len(lines) {
 		n := p.rowLength(lines[i:])
-		if err := p.line(i+1, strings.Join(lines[i:i+n], "\n")); err != nil {
-			return locate(err, "line", i+1)
+		if invalid := p.line(i+1, strings.Join(lines[i:i+n], "\n")); invalid != nil {
+			if err := p.rejectRow(i+1, invalid); err != nil {
+				return err
+			}
 		}
 		i += n
 	}
 	return nil
+}
+
+// rejectRow rejects the current row because of line n. If that line is an option, the entries of the row are removed,
+// because they would be downloaded without their checksum or under the wrong name.
+func (p *lineParser) rejectRow(n int, err error) error {
+	for p.rowIsValid() {
+		p.Entries = p.Entries[:len(p.Entries)-1]
+	}
+	return p.reject(cmp.Or(p.row, n), locate(err, "line", n))
+}
+
+// rowIsValid reports whether the last entry comes from the current row.
+func (p *lineParser) rowIsValid() bool {
+	return len(p.Entries) > 0 && p.Entries[len(p.Entries)-1].Line == p.row
 }
 
 // maxRowLines is how many lines are searched for the end of a quoted cell.
@@ -72,9 +97,11 @@ func (p *lineParser) line(n int, text string) error {
 		return nil
 	}
 	if len(p.columns) > 0 && p.separator == '\t' && !isOption(trimmed) && strings.Count(text, "\t") == len(p.columns)-1 {
+		p.row = n
 		return p.add(n, p.fields(p.cells(text))) // a leading tab follows an empty cell
 	}
 	if indented := !strings.HasPrefix(text, trimmed); !indented || startsWithURL(trimmed) {
+		p.row = n
 		return p.add(n, p.fields(p.cells(trimmed)))
 	}
 	return p.option(trimmed)
@@ -147,7 +174,7 @@ func (p *lineParser) heading(text string) bool {
 
 // namesColumns reports whether cells are the names of columns and not paths.
 func (p *lineParser) namesColumns(cells []string) bool {
-	return slices.ContainsFunc(cells, func(cell string) bool {
+	return slices.ContainsFunc(cells, p.isURLColumn) || slices.ContainsFunc(cells, func(cell string) bool {
 		name := p.nameOf(cell)
 		if strings.ContainsAny(cell, "/.") || (name.role != roleURL && name.role != roleDigest) {
 			return false
@@ -200,12 +227,20 @@ func (p *lineParser) cells(text string) []string {
 	for _, mark := range []string{"- ", "* ", "• "} {
 		text = strings.TrimPrefix(text, mark)
 	}
-	// Accept the format of sha256sum with a URL in place of the file name, with the two words in
-	// either order.
-	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && slices.ContainsFunc(words, onServer) && slices.ContainsFunc(words, LooksLikeDigest) {
+	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && areCells(words) {
+		words[1] = unquote(words[1])
 		return words
 	}
 	return splitCells(text, p.separator)
+}
+
+// areCells reports whether a space separates two cells: a URL and a digest in either order, or a URL and a name.
+// Only the URL of a web server may have a name, because other URLs can contain spaces.
+func areCells(words []string) bool {
+	if slices.ContainsFunc(words, onServer) && slices.ContainsFunc(words, LooksLikeDigest) {
+		return true
+	}
+	return isWeb(words[0]) && !isSource(words[1]) && !strings.HasPrefix(words[1], "#")
 }
 
 // fields names the cells of a line by the heading or, where there is none, by their values.
@@ -241,8 +276,11 @@ func isOption(text string) bool {
 
 // option applies an option in the syntax of aria2 to the last entry.
 func (p *lineParser) option(text string) error {
-	if len(p.Entries) == 0 {
+	if p.row == 0 {
 		return errors.New("an option comes before the first URL")
+	}
+	if !p.rowIsValid() {
+		return nil
 	}
 	e := &p.Entries[len(p.Entries)-1]
 	key, value, found := strings.Cut(text, "=")
@@ -262,8 +300,15 @@ func (p *lineParser) option(text string) error {
 		e.Headers = append(e.Headers, "Referer: "+value)
 	case "user-agent":
 		e.Headers = append(e.Headers, "User-Agent: "+value)
+	case "size":
+		p.addSize(e, field{label: key, value: value, member: true})
+	case "gid":
+		p.session = true
 	default:
-		return fmt.Errorf("there is no option %.40q here; known are out, dir, checksum, header, referer and user-agent", key)
+		if !p.session {
+			return fmt.Errorf("there is no option %.40q here; known are out, dir, checksum, size, header, referer and user-agent", key)
+		}
+		p.warn("the option %.40q of aria2 is not used", key) // aria2 saves each option that it was given
 	}
 	return nil
 }

@@ -41,6 +41,14 @@ type List struct {
 	Warnings []string
 	// Metalink reports whether the list is a Metalink document.
 	Metalink bool
+	// Invalid has the lines that were skipped because of [Options.SkipInvalid].
+	Invalid []InvalidLine
+}
+
+// InvalidLine is an entry that cannot be read. Err names the line with the mistake.
+type InvalidLine struct {
+	Line int
+	Err  error
 }
 
 // Options say how a list is read.
@@ -49,6 +57,10 @@ type Options struct {
 	Base string
 	// MaxBytes bounds a compressed list after decompression.
 	MaxBytes int64
+	// URLColumn is the only column or JSON member that has URLs, in any case. If it is "", the names and values decide.
+	URLColumn string
+	// SkipInvalid continues after a line or a JSON entry that cannot be read.
+	SkipInvalid bool
 }
 
 // Parse reads a list in UTF-8 or UTF-16, which may be compressed with gzip. Documents are recognized
@@ -64,7 +76,7 @@ func Parse(saved []byte, o Options) (List, error) {
 	if err != nil {
 		return List{}, err
 	}
-	b := &builder{names: map[string]fieldName{}}
+	b := &builder{options: o, names: map[string]fieldName{}}
 	if o.Base != "" {
 		if b.base, err = url.Parse(o.Base); err != nil || !isSource(o.Base) {
 			return List{}, errors.New("the base is not a URL")
@@ -113,7 +125,8 @@ func decode(saved []byte, maxBytes int64) ([]byte, error) {
 // builder collects the entries and warnings of a list.
 type builder struct {
 	List
-	base *url.URL
+	options Options
+	base    *url.URL
 	// names caches [parseName].
 	names map[string]fieldName
 	// unreadableSize is set if a size in the list is not a plain number of bytes. The other sizes
@@ -138,6 +151,15 @@ func (b *builder) warn(format string, args ...any) {
 	default:
 		b.Warnings = append(b.Warnings, text)
 	}
+}
+
+// reject records the error of an entry if such entries are skipped, and otherwise returns it.
+func (b *builder) reject(line int, err error) error {
+	if !b.options.SkipInvalid {
+		return err
+	}
+	b.Invalid = append(b.Invalid, InvalidLine{line, err})
+	return nil
 }
 
 // locate prefixes an error with the line or entry that it concerns.

@@ -120,6 +120,10 @@ func FuzzParse(f *testing.F) {
 	f.Add(expand(`<metalink><file name="a"><hash type="md5">MD5HEX</hash><url>ftp://h/a</url></file></metalink>`))
 	f.Fuzz(func(t *testing.T, text string) {
 		entries, err := parse(text)
+		lenient, fatal := Parse([]byte(text), Options{SkipInvalid: true})
+		if fatal == nil && (err == nil) != (len(lenient.Invalid) == 0) {
+			t.Fatalf("%q: the error is %v, but the skipped lines are %v", text, err, lenient.Invalid)
+		}
 		for _, e := range entries {
 			if err != nil || e.URL == "" || e.Line < 1 {
 				t.Fatalf("%q: %+v, %v", text, e, err)

@@ -98,9 +98,16 @@ func (b *builder) nameOf(label string) fieldName {
 	name, known := b.names[label]
 	if !known {
 		name = parseName(label)
+		if b.isURLColumn(label) {
+			name.role = roleURL
+		}
 		b.names[label] = name
 	}
 	return name
+}
+
+func (b *builder) isURLColumn(label string) bool {
+	return label != "" && strings.EqualFold(label, b.options.URLColumn)
 }
 
 // parseName returns the meaning of the name of a column or the path of a JSON member.

@@ -62,7 +62,7 @@ var flagHints = []flagHint{
 	{"create-dirs mkpath", copying, "omit it: missing folders are created"},
 	{"A", "get", "for a user agent, use --header 'User-Agent: NAME'; to select files, use 'godwit get -r --include PATTERN'"},
 	{"R", "get", "for the server's time, use 'godwit get --remote-time'; to skip files, use 'godwit get -r --exclude PATTERN'"},
-	{"m", "get", "for a time limit, use --timeout 10m; for a mirror, use 'godwit sync URL FOLDER'"},
+	{"m", "get", "for a time limit, use --max-time 10m; for a mirror, use 'godwit sync URL FOLDER'"},
 	{"accept", "", "use --include PATTERN"},
 	{"reject", "", "use --exclude PATTERN"},
 	{"filter", "", "use --include PATTERN and --exclude PATTERN"},

@@ -57,7 +57,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 	if err := cmp.Or(c.checkSide(&c.source, from), c.checkSide(&c.destination, to)); err != nil {
 		return err
 	}
-	ends, err := c.requests.build(folders, &file{from: from, to: to})
+	ends, err := c.requests.build(folders, &file{operands: &operands{from: from, to: to}})
 	if err != nil {
 		return err
 	}

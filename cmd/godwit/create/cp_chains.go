@@ -114,7 +114,7 @@ func (at spot) nameOnServer() string {
 
 // identify returns a value that all names of a folder have in common, or "" if there is none.
 func (sf *sourceFinder) identify(ctx context.Context, s *session.Session, folder spot) (string, error) {
-	template, err := sf.requests.build(folders, &file{from: folder.of.from, to: folder.of.to})
+	template, err := sf.requests.build(folders, &file{operands: &operands{from: folder.of.from, to: folder.of.to}})
 	if err != nil {
 		return "", err
 	}

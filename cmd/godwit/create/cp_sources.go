@@ -60,7 +60,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	}
 	w := sf.locator.wildcardOf(arg)
 	if from.isStream() || (w == nil && !sf.recursive) {
-		all.files = append(all.files, &file{from: from, to: all.to})
+		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
 		return nil
 	}
 	s, err := sf.Target.Session(ctx, sf.App)
@@ -88,7 +88,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	}
 	switch {
 	case !isFolder:
-		all.files = append(all.files, &file{from: from, to: all.to})
+		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
 		return nil
 	case all.several && !from.IsFolder() && !strings.HasSuffix("/"+arg, "/."):
 		// The shell may have expanded *, and nobody expects that to merge folders.
@@ -181,7 +181,7 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 		case len(all.files) >= maxMatches:
 			return cli.Usagef("more than %d files match; add -r", maxMatches)
 		default:
-			match := &file{from: folder.at(urlIn(folder.URL(), name)), to: all.to, nameInFolder: name}
+			match := &file{operands: &operands{from: folder.at(urlIn(folder.URL(), name)), to: all.to, nameInFolder: name}}
 			all.files = append(all.files, match)
 			if entry.Size != nil && entry.GetSize() == 0 {
 				markers.addEmpty(match, marker{listing.GetPlace(), entry})

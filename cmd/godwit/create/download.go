@@ -6,6 +6,7 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
@@ -26,6 +27,8 @@ type downloader struct {
 	// body is the content of --body, and checksum the digest of --checksum.
 	body     []byte
 	checksum content.Checksums
+	// rejected has the invalid entries.
+	rejected []*submit.Request
 }
 
 // loadFlags checks the flags that depend on each other, and reads what all downloads share.
@@ -133,14 +136,14 @@ func (dl *downloader) distinct(all []*file) ([]*file, error) {
 			writers[key] = f
 			kept = append(kept, f)
 		case first.request.ID != f.request.ID:
-			return nil, dl.errSameDestination(first, f)
+			dl.reject(f.entry, dl.errSameDestination(first, f))
 		default:
 			if err := dl.merge(first, f); err != nil {
-				return nil, err
+				dl.reject(f.entry, err)
 			}
 		}
 	}
-	return kept, dl.checkLinkedFolders(kept)
+	return kept, cmp.Or(dl.checkRejected(), dl.checkLinkedFolders(kept))
 }
 
 func (dl *downloader) errSameDestination(first, second *file) error {
@@ -150,19 +153,23 @@ func (dl *downloader) errSameDestination(first, second *file) error {
 		what = "URLs"
 		how = "get them one by one, with a DEST"
 	}
+	if !second.named && !dl.forceDirectories && dl.has("force-directories") {
+		how += ", or keep the folders of the URLs with --force-directories"
+	}
 	return cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, second.entry.Line, cli.ShownPlace(second.request.Destination), how)
 }
 
 // merge adds the checks of a repeated entry to the first one.
 func (dl *downloader) merge(first, again *file) error {
-	first.required = slices.Concat(first.required, again.required)
-	first.listed = slices.Concat(first.listed, again.listed)
 	if size := again.request.ExpectedSize; size != nil {
 		if own := first.request.ExpectedSize; own != nil && *own != *size {
 			return cli.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
 		}
 		first.request.ExpectedSize = size
 	}
+	first.required = slices.Concat(first.required, again.required)
+	first.listed = slices.Concat(first.listed, again.listed)
+	first.note().Repeats = append(first.note().Repeats, again.entry.Line)
 	a := first.entry
 	b := again.entry
 	if (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -31,10 +29,7 @@ func (dl *downloader) warnOfIndex(ctx context.Context, s *session.Session, t *pb
 		return
 	}
 	done, err := s.Get(ctx, t.GetId())
-	isPage := slices.ContainsFunc(done.GetResponse().GetHeaders(), func(h *pb.Header) bool {
-		return strings.EqualFold(h.GetName(), "Content-Type") && content.IsPage(h.GetValue())
-	})
-	if err != nil || !isPage || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
+	if err != nil || !isPage(done.GetResponse()) || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
 		return
 	}
 	if listsFiles(ctx, s, t) {

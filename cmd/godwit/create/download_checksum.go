@@ -53,6 +53,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 	for _, f := range all {
 		sums, e := file.Find(f.request.Source, place.Literal(f.request.Destination))
 		switch {
+		case f.failed():
 		case e != nil:
 			return e
 		case len(sums) > 0:

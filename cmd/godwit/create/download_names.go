@@ -66,7 +66,7 @@ func colliding(all []*file) []*file {
 // extension, such as /1/archive and /2/archive. It returns its argument.
 func askOnCollision(all []*file) []*file {
 	for _, f := range colliding(all) {
-		if !f.named && path.Ext(f.name()) == "" && f.from.Scheme().TakesHTTPOptions() {
+		if !f.named && path.Ext(f.name()) == "" && place.SchemeOf(f.request.Source).TakesHTTPOptions() {
 			f.nameless = true
 			f.askedName = true
 		}
@@ -79,10 +79,10 @@ func askOnCollision(all []*file) []*file {
 // same in the next run.
 func (dl *downloader) separateNameless(all []*file) error {
 	for _, f := range all {
-		f.nameless = false
+		f.nameless = f.failed()
 	}
-	for _, f := range colliding(all) {
-		if !f.askedName || !dl.asksServerForName(operandAt(f.request.Source)) {
+	for _, f := range colliding(slices.DeleteFunc(slices.Clone(all), (*file).failed)) {
+		if !f.askedName || f.recalled || !dl.asksServerForName(operandAt(f.request.Source)) {
 			continue
 		}
 		name := f.name()

@@ -11,14 +11,19 @@ import (
 	"godwit/transfer/content"
 )
 
-// file is one copy that a command asks for.
-type file struct {
+// operands are the ends of a file as the user has given them.
+type operands struct {
 	from, to operand
-	// request is nil until the file is prepared.
-	request *submit.Request
-
 	// nameInFolder is the path that the file gets if the destination is a folder; see targetName.
 	nameInFolder string
+}
+
+// file is one copy that a command asks for.
+type file struct {
+	// operands is nil once get has prepared the file, because they would take a quarter of the memory of a list.
+	*operands
+	// request is nil until the file is prepared.
+	request *submit.Request
 
 	// entry has what a list says about a download. On the command line, its Line is the position among
 	// the URLs.
@@ -26,16 +31,31 @@ type file struct {
 	// required are the checksums that the user has given, all of which are checked. listed are the
 	// checksums from lists and documents, of which the strongest is checked.
 	required, listed []content.Checksum
+	// notes is nil for most files.
+	notes *submit.Notes
 	// keepsName reports that in a folder the file has the exact name of its source.
 	keepsName bool
 	// named reports that the destination has an explicit name. nameless reports that the server has
 	// yet to supply the name. askedName reports that the name is left to the server, and stays set
 	// after the server has supplied it.
 	named, nameless, askedName bool
+	// recalled reports that the name is that of an earlier download of the URL.
+	recalled bool
 	// absolute reports that the destination does not depend on --directory-prefix.
 	absolute     bool
 	fromMetalink bool
 }
+
+// note returns the notes of the file, which it creates if necessary.
+func (f *file) note() *submit.Notes {
+	if f.notes == nil {
+		f.notes = &submit.Notes{}
+	}
+	return f.notes
+}
+
+// failed reports whether the file gets no transfer, because its name is unknown.
+func (f *file) failed() bool { return f.notes != nil && f.notes.Err != nil }
 
 // targetName returns the path that the file gets in a destination folder.
 func (f *file) targetName() (string, error) {
@@ -57,7 +77,7 @@ type fileCopier struct {
 func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all []*file) (err error) {
 	if c.sync.GetDryRun() {
 		sends := r == downloads && (c.transfer.GetMethod() != "" || c.bodyFile != "")
-		if sends || c.stdout.chosen || len(c.form) > 0 || (len(all) > 0 && all[0].from.isStream()) {
+		if sends || c.stdout.chosen || len(c.form) > 0 || (r == uploads && len(all) > 0 && all[0].from.isStream()) {
 			return cli.Usagef("--dry-run lists files; it does not apply to forms, requests with a body, or standard input and output")
 		}
 	}
@@ -74,7 +94,12 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		return err
 	}
 
-	isList := len(all) != 1 || (r == downloads && c.input != "")
+	isList := len(all) != 1
+	requests := requestsOf
+	if r == downloads && c.input != "" {
+		isList = true
+		requests = c.downloader.lineRequests
+	}
 	switch {
 	case c.webhook != "" && c.stdout.chosen:
 		return cli.Usagef("--webhook needs a destination other than standard output")
@@ -82,14 +107,14 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		return cli.Usagef("--webhook sends an event for each file, so several files need --webhook-secret-file; " +
 			"for one event, use --completion-group")
 	case c.sync.GetDryRun():
-		return c.Preview(requestsOf(all))
+		return c.Preview(requests(all))
 	case c.stdout.chosen:
 		return c.ToStdout(ctx, s, all[0].request.Message())
 	case isList:
 		if err := c.newSpellingCheck(s).addFiles(ctx, all); err != nil {
 			return err
 		}
-		return c.RunAll(ctx, s, requestsOf(all))
+		return c.RunAll(ctx, s, requests(all))
 	}
 	t := all[0].request.Message()
 	if r == downloads {
@@ -122,6 +147,7 @@ func requestsOf(all []*file) []*submit.Request {
 	requests := make([]*submit.Request, len(all))
 	for i, f := range all {
 		requests[i] = f.request
+		requests[i].Notes = f.notes
 	}
 	return requests
 }

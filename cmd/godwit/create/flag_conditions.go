@@ -65,6 +65,11 @@ var (
 		holds:     func(u use) bool { return u.server || !u.flags.Changed("cacert") },
 		otherwise: "with --cacert and without --server",
 	}
+	waitsForResults = condition{
+		holds:     func(u use) bool { return !u.isOn("detach") && !u.isOn("no-start") },
+		otherwise: "while the command does not wait; to get the results later, repeat the command without --detach and --no-start",
+		essential: true,
+	}
 	// A file that --if-exists skip keeps is verified by the command, not by the node, so the
 	// command must wait.
 	waitsToVerify = condition{

@@ -64,7 +64,7 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	if err := cmp.Or(b.checkSide(&b.source, from), b.checkSide(&b.destination, to)); err != nil {
 		return nil, err
 	}
-	if m.Template, err = b.requests.build(folders, &file{from: from, to: to}); err != nil {
+	if m.Template, err = b.requests.build(folders, &file{operands: &operands{from: from, to: to}}); err != nil {
 		return nil, err
 	}
 	if err := b.safeguard.checkFolderReadings(ctx, source, destination, m.GetTemplate()); err != nil {

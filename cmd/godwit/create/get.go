@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
@@ -119,6 +120,9 @@ func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 			return cli.Usagef("--%s applies to -r and to wildcards, not to single files", f.name)
 		}
 	}
+	if err := c.limitFiles(); err != nil {
+		return err
+	}
 	if err := c.downloader.loadFlags(); err != nil {
 		return err
 	}
@@ -140,6 +144,26 @@ func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 		all = nil // a running list needs only the requests
 		return c.files.copy(ctx, s, downloads, files)
 	})
+}
+
+// limitFiles sets the options that make the download of a single file fail.
+func (c *getCommand) limitFiles() error {
+	if c.isTyped("max-size") { // the variable is a default for folders
+		if c.maxSize == 0 {
+			return cli.Usagef("--max-size must be more than 0")
+		}
+		c.transfer.MaxSize = new(int64(c.maxSize))
+	}
+	if c.maxTime > 0 {
+		c.transfer.MaxTime = durationpb.New(c.maxTime)
+	}
+	if c.input != "" {
+		c.transfer.RefusePage = new(true)
+	} else { // variables for lists
+		c.ReportFile = ""
+		c.FailedFile = ""
+	}
+	return nil
 }
 
 // localRequests returns the downloads that are known without asking a server.
@@ -209,7 +233,9 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		return nil, cli.Usagef("an argument is missing: godwit get URL... [DEST]")
 	case len(args) > 1 && forOne:
 		return nil, cli.Usagef("--id, --out, --checksum and --mirror apply to a single download; there are %d URLs", len(args))
-	case len(args) > 1 && dest != "" && !strings.HasSuffix(dest, "/"):
+	case c.forceDirectories && (c.out != "" || c.stdout.chosen):
+		return nil, cli.Usagef("--force-directories needs a folder as the destination")
+	case (len(args) > 1 || c.forceDirectories) && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"
 	}
 	var entries []manifest.Entry

@@ -3,11 +3,9 @@ package create
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"os"
+	"path"
 	"runtime/debug"
-	"slices"
 	"strings"
 
 	"godwit/cmd/godwit/address"
@@ -15,7 +13,6 @@ import (
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/session"
 	"godwit/internal/manifest"
-	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
@@ -38,6 +35,10 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 		return nil, cli.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")
 	case len(r.mirrors) > 0:
 		return nil, cli.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
+	case isSameFile(r.ReportFile, r.input), isSameFile(r.ReportFile, r.FailedFile):
+		return nil, cli.Usagef("--report would overwrite the list %s", cli.Printable(r.ReportFile))
+	case r.ReportFile == standardStream, r.FailedFile == standardStream:
+		return nil, cli.Usagef("--report and --save-failed need a file; for standard output, use /dev/stdout with --quiet")
 	}
 	if len(args) == 1 {
 		r.folder = args[0]
@@ -54,23 +55,24 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.checkDestinations(list); err != nil {
-		return nil, err
+	if !list.Metalink { // its destinations are never remotes
+		r.keepValid(&list, func(e *manifest.Entry) error { return cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest)) })
 	}
 	return r.listRequests(list)
 }
 
-// checkDestinations checks the destinations of a local list. Those of a Metalink are never remotes.
-func (r *listReader) checkDestinations(list manifest.List) error {
-	if list.Metalink {
-		return nil
-	}
-	for _, e := range list.Entries {
-		if err := cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest)); err != nil {
-			return cli.WithLocation(err, fmt.Sprintf("line %d", e.Line))
+// keepValid rejects the entries for which check returns an error. The function may change an entry.
+func (r *listReader) keepValid(list *manifest.List, check func(*manifest.Entry) error) {
+	valid := list.Entries[:0]
+	for i := range list.Entries {
+		e := &list.Entries[i]
+		if err := check(e); err != nil {
+			r.downloader.reject(*e, atLine(err, e.Line))
+		} else {
+			valid = append(valid, *e)
 		}
 	}
-	return nil
+	list.Entries = valid
 }
 
 // fetchList returns the downloads of a list on a server. Such a list cannot write outside the folder
@@ -80,7 +82,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	if err != nil {
 		return nil, err
 	}
-	template, err := r.downloader.request(&file{from: input, to: operandAt(place.FileURL("/list"))})
+	template, err := r.downloader.request(&file{operands: &operands{from: input, to: operandAt(place.FileURL("/list"))}})
 	if err != nil {
 		return nil, err
 	}
@@ -92,17 +94,17 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	if err != nil {
 		return nil, err
 	}
-	for i := range list.Entries {
-		e := &list.Entries[i]
+	r.keepValid(&list, func(e *manifest.Entry) error {
 		// A list that is stored on a remote may name files of the same remote.
 		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).IsRemote() && (!short || name != input.remote) {
-			return nil, cli.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
+			return cli.Usagef("the list has no URL of a server here; relative URLs need --base")
 		}
 		if e.Dest != "" || e.Dir != "" {
 			e.Dest = r.plainName(place.SafePath(e.Dir+"/"+e.Dest, e.URL))
 			e.Dir = ""
 		}
-	}
+		return nil
+	})
 	all, err := r.listRequests(list)
 	for _, f := range all {
 		r.dropDocumentLogin(f, r.input)
@@ -112,15 +114,12 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 
 // parseList reads a list and prints its warnings.
 func (r *listReader) parseList(saved []byte, base string) (manifest.List, error) {
-	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: cli.MaxList})
-	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
-		return list, &cli.Error{
-			Code:    string(coded.Code),
-			Message: cli.Printable(coded.Message),
-			Advice:  "Correct the list.",
-		}
-	} else if err != nil {
-		return list, cli.Usagef("%s", cli.Printable(err.Error()))
+	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: cli.MaxList, URLColumn: r.urlColumn, SkipInvalid: true})
+	if err != nil {
+		return list, listError(err)
+	}
+	for _, invalid := range list.Invalid {
+		r.downloader.reject(manifest.Entry{Line: invalid.Line}, listError(invalid.Err))
 	}
 	for _, warning := range list.Warnings {
 		r.warn("%s", warning)
@@ -147,10 +146,13 @@ func (r *listReader) plainName(name string) string {
 
 // listRequests makes the downloads of the input file.
 func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
-	if i := slices.IndexFunc(list.Entries, func(e manifest.Entry) bool { return e.Dest == "-" }); i >= 0 {
-		return nil, cli.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
-	}
-	if len(list.Entries) == 0 {
+	r.keepValid(&list, func(e *manifest.Entry) error {
+		if e.Dest == standardStream {
+			return cli.Usagef("a download of a list cannot go to standard output")
+		}
+		return nil
+	})
+	if len(list.Entries)+len(r.downloader.rejected) == 0 {
 		r.warn("the list contains no URLs")
 	}
 	r.PipedList = isPipe(r.input)
@@ -163,6 +165,13 @@ func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 		f.fromMetalink = list.Metalink
 	}
 	return r.downloader.distinct(askOnCollision(all))
+}
+
+// isSameFile reports whether two paths, which may be "", name one file.
+func isSameFile(a, b string) bool {
+	first, _ := os.Stat(a)
+	second, _ := os.Stat(b)
+	return a != "" && (a == b || os.SameFile(first, second))
 }
 
 // isPipe reports whether an input file is standard input, or cannot be read twice for another reason.
@@ -202,8 +211,35 @@ func destinationOf(e manifest.Entry, folder string) string {
 	if folder = strings.TrimSuffix(folder, "/") + "/"; place.SchemeOf(folder).Known() {
 		return place.BelowURL(folder, strings.TrimPrefix(e.Dest, "./"))
 	}
-	return folder + e.Dest
+	return folder + strings.TrimPrefix(e.Dest, "./")
 }
+
+// lacksName reports whether an entry has at most a folder as its destination.
+func lacksName(e manifest.Entry) bool { return e.Dest == "" || strings.HasSuffix(e.Dest, "/") }
+
+// pathOfURL returns the relative destination for --force-directories. That is a folder, in which the file is named
+// as usual, unless the URL is that of an index page.
+func pathOfURL(from place.Place, base string) string {
+	bare, _ := place.CutLogin(from.URL())
+	from = place.Of(bare)
+	folder, name := path.Split(from.Path())
+	bareBase, _ := place.CutLogin(base)
+	root := place.Of(bareBase)
+	rootFolder, _ := path.Split(root.Path())
+	if root.Scheme().HasBuckets() && !root.IsFolder() { // such a base is always a prefix
+		rootFolder = root.Path() + "/"
+	}
+	folder = strings.TrimPrefix(from.Host()+"/"+folder, root.Host()+"/"+rootFolder)
+	// With "./", HOST:PORT is not taken for a remote.
+	index := "./" + place.SafePath(folder+indexPage, "")
+	if name == "" && !strings.Contains(bare, "?") {
+		return index
+	}
+	return strings.TrimSuffix(index, indexPage)
+}
+
+// indexPage is the file name for a URL that ends in a slash, as in wget.
+const indexPage = "index.html"
 
 // entryRequests makes a transfer of each entry.
 func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
@@ -214,31 +250,37 @@ func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 	var all []*file
 	for _, e := range entries {
 		f, err := r.entryRequest(e, folder)
-		if err != nil && r.input != "" {
-			err = cli.WithLocation(err, fmt.Sprintf("line %d", e.Line))
-		}
-		if err != nil {
+		switch {
+		case err == nil:
+			all = append(all, f)
+		case r.input == "":
 			return nil, err
+		default:
+			r.downloader.reject(e, atLine(err, e.Line))
 		}
-		all = append(all, f)
 	}
 	return all, nil
 }
 
 // entryRequest makes the download of an entry.
 func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
-	f = &file{entry: e, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}
-	dest := e.Dest
-	if dest != standardStream && !r.places.Names(dest) {
-		dest = destinationOf(e, r.folder)
-	}
+	f = &file{operands: &operands{}, entry: e, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}
 	if f.from, err = r.locator.resolve(e.URL); err != nil {
 		return nil, err
+	}
+	if r.forceDirectories && lacksName(e) {
+		f.entry.Dest = destinationOf(manifest.Entry{Dest: pathOfURL(f.from.Place, r.base)}, e.Dest)
+	}
+	dest := f.entry.Dest
+	if dest != standardStream && !r.places.Names(dest) {
+		dest = destinationOf(f.entry, r.folder)
 	}
 	if f.to, err = r.locator.resolve(dest); err != nil {
 		return nil, err
 	}
-	return f, r.downloader.prepare(f, folder)
+	err = r.downloader.prepare(f, folder)
+	f.operands = nil
+	return f, err
 }
 
 // dropDocumentLogin removes the credentials meant for the server of a document, such as a list or a

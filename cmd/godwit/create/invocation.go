@@ -110,6 +110,10 @@ type options struct {
 	partial, bodyFile  string
 	mirrors            []string
 	contentDisposition bool
+	forceDirectories   bool
+	skipInvalid        bool
+	urlColumn          string
+	maxTime            time.Duration
 
 	// Uploads.
 	form      []string

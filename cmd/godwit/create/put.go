@@ -118,7 +118,7 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 		if repeated {
 			continue
 		}
-		f := &file{to: to, nameInFolder: s.name}
+		f := &file{operands: &operands{to: to, nameInFolder: s.name}}
 		if f.from, err = c.locator.resolveChecked(s.source); err != nil {
 			return nil, err
 		}

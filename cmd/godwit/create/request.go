@@ -137,7 +137,7 @@ func declareChecksum(t *pb.Transfer, text string) error {
 // listing returns the request that lists a source. The destination, which may be the zero operand, decides
 // which flags are meant for the source.
 func (b *requestBuilder) listing(from, to operand, recursive bool) (*pb.ListEntriesRequest, error) {
-	template, err := b.build(folders, &file{from: from, to: to})
+	template, err := b.build(folders, &file{operands: &operands{from: from, to: to}})
 	if err != nil {
 		return nil, err
 	}

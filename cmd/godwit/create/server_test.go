@@ -33,7 +33,7 @@ func TestLoginBecomesAHeader(t *testing.T) {
 	} {
 		for _, r := range []route{downloads, uploads} {
 			c := parse(t, cpCmd)
-			f := &file{from: operandAt(tc.url), to: operandAt("file:///x")}
+			f := &file{operands: &operands{from: operandAt(tc.url), to: operandAt("file:///x")}}
 			own := &c.source
 			if r == uploads {
 				f.from, f.to = f.to, f.from

@@ -86,7 +86,7 @@ func (c *syncCommand) newValues(ctx context.Context, old *pb.Sync) (*pb.Sync, er
 	m.Name = old.GetName()
 	m.Every = optionalDuration(c.every)
 	m.Cron = c.cron
-	if m.Template, err = c.requests.build(folders, &file{from: from, to: to}); err != nil {
+	if m.Template, err = c.requests.build(folders, &file{operands: &operands{from: from, to: to}}); err != nil {
 		return nil, err
 	}
 	if m.Filter, err = c.selector.filter(ctx, source); err != nil {

@@ -8,7 +8,7 @@ import (
 
 func TestARepeatedCommandSharesItsTotalRate(t *testing.T) {
 	transferOf := func(args ...string) *pb.Transfer {
-		m, err := parse(t, getCmd, args...).requests.build(folders, &file{})
+		m, err := parse(t, getCmd, args...).requests.build(folders, &file{operands: &operands{}})
 		if err != nil {
 			t.Fatal(err)
 		}

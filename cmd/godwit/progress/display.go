@@ -34,3 +34,12 @@ func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
 		return newLines(a.Stderr, expected, LineInterval, time.Now)
 	}
 }
+
+// NewListDisplay is like [NewDisplay] for a command that prints each failure itself.
+func NewListDisplay(a *cli.App, q Verbosity, expected int) Display {
+	d := NewDisplay(a, q, expected)
+	if lines, ok := d.(*Lines); ok {
+		lines.omitsFailures = true
+	}
+	return d
+}

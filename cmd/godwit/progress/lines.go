@@ -27,6 +27,8 @@ type Lines struct {
 	// single reports that there is only one transfer. totalOnly reports that there are too many
 	// transfers to print a line for each.
 	single, totalOnly bool
+	// omitsFailures reports that the command prints the failures.
+	omitsFailures bool
 
 	mu    sync.Mutex // guards the fields below
 	seen  map[string]*line
@@ -62,9 +64,11 @@ func (l *Lines) Show(t *pb.Transfer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.sum.update(t)
-	if l.totalOnly {
+	switch {
+	case l.omitsFailures && t.GetStatus() == pb.Transfer_FAILED:
+	case l.totalOnly:
 		l.showFailure(t)
-	} else {
+	default:
 		l.showOne(t)
 	}
 	if l.sum.expected > 1 {

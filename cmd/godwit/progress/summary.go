@@ -55,13 +55,15 @@ type ListSummary struct {
 	// place.
 	Moved, Kept, Failed   int
 	MovedBytes, KeptBytes int64
+	// Unfinished counts the files that an interruption has left.
+	Unfinished int
 	// ResumedBytes is the part of MovedBytes that earlier commands have transferred.
 	ResumedBytes int64
 }
 
 // String returns a line like "5/6 files, 1 failed, 3.1 GiB: 2 downloaded (1.0 GiB), 3 kept".
 func (s ListSummary) String() string {
-	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed)
+	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed+s.Unfinished)
 	moved := fmt.Sprintf("%d %s", s.Moved, s.Verb)
 	switch {
 	case s.ResumedBytes > 0:
@@ -69,7 +71,8 @@ func (s ListSummary) String() string {
 	case s.Moved > 0 && s.Kept > 0:
 		moved += " (" + cli.HumanBytes(s.MovedBytes) + ")"
 	}
-	return fmt.Sprintf("%s: %s, %d kept", cli.JoinParts(files, cli.CountedIf(s.Failed, "failed"), cli.HumanBytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
+	files = cli.JoinParts(files, cli.CountedIf(s.Failed, "failed"), cli.CountedIf(s.Unfinished, "unfinished"))
+	return fmt.Sprintf("%s: %s, %d kept", cli.JoinParts(files, cli.HumanBytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
 }
 
 // answerText is the status of the last response to an upload, with its URL if that is not the

@@ -90,7 +90,12 @@ func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map
 
 // PauseAll pauses the transfers of an interrupted command. Other commands that work on the
 // transfers resume them. On a server or in the background the transfers keep running.
-func (s *Session) PauseAll(ids ...string) {
+func (s *Session) PauseAll(ids ...string) { s.pauseAll(ids, s.Hosting()) }
+
+// PauseNow is like PauseAll for a command that does not end right afterwards.
+func (s *Session) PauseNow(ids ...string) { s.pauseAll(ids, false) }
+
+func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	if !s.Embedded() {
 		return
 	}
@@ -98,7 +103,7 @@ func (s *Session) PauseAll(ids ...string) {
 	s.keepPaused(ids, "")
 	kept := s.InBackground().Transfers
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return kept[id] })
-	if s.Hosting() && len(ids) > MaxCalls {
+	if nodeStops && len(ids) > MaxCalls {
 		return // they stop with the node, which is faster than a write for each
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), s.stopBy)

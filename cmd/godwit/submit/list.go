@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -23,15 +24,25 @@ const (
 	watchedChunkSize = 256
 )
 
+// maxListedDownloads bounds the earlier downloads that are kept in memory, at about 3 KiB each.
+const maxListedDownloads = 20_000
+
 // RunAll runs a list of transfers, many at a time. It clears the list, so that finished requests can be freed.
 func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
+	log, err := r.openLog()
+	if err != nil {
+		return err
+	}
 	results := newResults(all)
 	clear(all)
 	started := time.Now()
-	display := progress.NewDisplay(r.App, r.Quiet, len(all))
+	display := progress.NewListDisplay(r.App, r.Quiet, len(all))
 	l := &listRun{
 		session:   s,
 		results:   results,
+		log:       log,
+		mayRevise: r.Revise != nil,
+		printsIDs: r.Detached() || r.NoStart,
 		display:   display,
 		completed: r.fileLister(display),
 		acquirer: acquirer{
@@ -52,27 +63,59 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 		backlog:   newBacklog(),
 		brief:     len(all) > progress.ManyTransfers && !r.Verbose && !r.App.Structured(),
 	}
-	if r.InOrder {
-		l.runInOrder(ctx, results.kept())
-	} else {
-		rounds := linksFirst(results.kept())
-		for i, round := range rounds {
-			if r.Detached() && s.Embedded() {
-				round = l.runBeforeLeaving(ctx, round, i == len(rounds)-1)
-			}
-			if ctx.Err() == nil {
-				l.run(ctx, round)
-			}
-		}
+	switch {
+	case results.isSingle():
+		log.printLine = func(string) {}
+	case !r.Quiet.Quiet:
+		log.printLine = display.Note
 	}
+	l.settleAll(results.kept())
+	rest := r.runRounds(ctx, l)
 	l.revise(ctx, results.kept(), r.Revise)
+	if ctx.Err() != nil {
+		l.stop(ctx, rest)
+	}
+	l.settleAll(results.kept())
 	display.Close()
 	for _, o := range results.kept() {
 		if !o.done && ctx.Err() == nil {
 			r.AwaitWebhook(ctx, s, o.last)
 		}
 	}
-	return r.report(ctx, s, results, time.Since(started))
+	left := pb.Transfer_QUEUED
+	if s.Embedded() {
+		left = pb.Transfer_PAUSED
+	}
+	logErr := log.close(results.kept(), left, context.Cause(ctx))
+	err = r.report(ctx, s, results, time.Since(started))
+	if ctx.Err() != nil {
+		l.saveRest(ctx, rest, r.note)
+		r.printHowToContinue(s, results.kept(), context.Cause(ctx))
+	}
+	return cmp.Or(logErr, err)
+}
+
+// runRounds runs the transfers of a list. After an interruption it returns those that were not submitted, unless
+// they depend on the command for their order or their names.
+func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
+	if ctx.Err() != nil {
+		return nil
+	}
+	if r.InOrder {
+		l.runInOrder(ctx, l.results.unsubmitted())
+		return nil
+	}
+	rounds := linksFirst(l.results.unsubmitted())
+	for i, round := range rounds {
+		if r.Detached() && l.session.Embedded() {
+			round = l.runBeforeLeaving(ctx, round, i == len(rounds)-1)
+		}
+		if ctx.Err() != nil {
+			return nil
+		}
+		l.run(ctx, round)
+	}
+	return l.results.unsubmitted()
 }
 
 // isReported reports whether the command needs the whole state of a transfer after the list has ended.
@@ -87,12 +130,15 @@ type listRun struct {
 	// reported selects the states that outcomes keep.
 	reported func(*pb.Transfer) bool
 	results  *results
+	log      *resultLog
 	backlog  *backlog
 	session  *session.Session
 	display  progress.Display
 	acquirer acquirer
 	wait     bool
 	piped    bool
+	// mayRevise means that a failed transfer may run again, and printsIDs that the report has all ids.
+	mayRevise, printsIDs bool
 	// brief means that uneventful transfers are only counted.
 	brief bool
 	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
@@ -127,6 +173,7 @@ func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome, last b
 // revise calls change for each failed transfer. If change modifies the request, revise runs the
 // transfer again. Transfers are rerun one at a time.
 func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
+	l.mayRevise = false
 	// the list is out of date
 	l.listed = true
 	l.acquirer.last = nil
@@ -135,14 +182,16 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 			continue
 		}
 		if want := o.want.Message(); change(want, o.last.GetError()) {
-			*o = outcome{want: new(Packer).Pack(want), index: o.index}
+			revised := new(Packer).Pack(want)
+			revised.Line = o.want.Line
+			revised.Notes = o.want.Notes
+			*o = outcome{want: revised, index: o.index}
 			l.run(ctx, all[i:i+1])
 		}
 	}
 }
 
 // run submits the transfers in chunks, and follows each chunk as soon as it is submitted.
-// After an interruption it still submits the rest, so that resuming the transfers completes the list.
 // It clears the slice, so that released outcomes can be freed.
 func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
@@ -150,15 +199,12 @@ func (l *listRun) run(ctx context.Context, all []*outcome) {
 	if l.wait {
 		size = watchedChunkSize
 	}
-	announce := sync.OnceFunc(func() {
-		l.display.Note("Saving the rest of the list. If you interrupt that too, only the same command resumes it.")
-	})
 	for chunk := range slices.Chunk(all, size) {
 		if l.isPaced(chunk[0].want) {
 			l.backlog.awaitRoom(ctx)
 		}
-		if ctx.Err() != nil && len(all) > size {
-			announce()
+		if ctx.Err() != nil {
+			break
 		}
 		l.submit(ctx, chunk)
 		open := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.err != nil || o.done })
@@ -180,13 +226,24 @@ func (l *listRun) isPaced(want *Request) bool {
 	return l.wait && l.session.Embedded() && want.isDownload() && !grouped && !l.piped
 }
 
-// submit finds or creates the transfers of a chunk.
+// submit finds or creates the transfers of a chunk, and logs those that need not be followed.
 func (l *listRun) submit(ctx context.Context, chunk []*outcome) {
+	l.acquireAll(ctx, chunk)
+	for _, o := range chunk {
+		if o.err != nil || o.done {
+			l.settle(o)
+		}
+	}
+}
+
+func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 	completed := l.createNew(ctx, chunk)
 	var g errgroup.Group
 	g.SetLimit(session.MaxCalls)
 	for _, o := range chunk {
-		if o.id != "" {
+		// After an interruption, acquire would keep asking sources and starting downloads.
+		stopped := ctx.Err() != nil && l.session.Embedded() && l.acquirer.start
+		if o.id != "" || stopped {
 			continue
 		}
 		q := l.acquirerFor(ctx, o.want, completed[o])
@@ -217,7 +274,7 @@ func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Trans
 	case want.Options.GetDirection() == pb.Transfer_UPLOAD:
 		l.acquirer.lastUploads, _ = listUploads(l.session, ctx, l.maxListed)
 	default:
-		l.acquirer.last, _ = listDownloads(l.session, ctx, l.maxListed)
+		l.acquirer.last, _ = listDownloads(l.session, ctx, min(l.maxListed, maxListedDownloads))
 	}
 	l.listed = true
 	return l.acquirer
@@ -288,21 +345,48 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 		}
 		if o := incomplete[t.GetId()]; o != nil {
 			l.observe(o, t)
-			if o.status == pb.Transfer_COMPLETED {
+			if client.Terminal(o.status) {
 				delete(incomplete, o.id)
 				left--
 				l.backlog.add(-1)
-				l.completed(t)
-				l.results.release(o)
+				l.end(ctx, o, t)
 			}
 		}
 		l.display.Show(t)
 	}
+}
+
+// end handles the last state of a transfer that the command has followed.
+func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
+	if keptWhatExisted(t) {
+		o.err = verifyKept(ctx, l.session, t, o.want.Message())
+		l.trim(o)
+	}
+	if o.failure() == nil {
+		l.completed(t)
+	}
+	l.settle(o)
+}
+
+// settle logs an outcome once if its result is final, and frees what the report does not need.
+func (l *listRun) settle(o *outcome) {
+	if o.logged || !o.ended() || (l.mayRevise && o.failure() != nil) {
+		return
+	}
+	o.logged = true
+	l.log.add(o)
+	if l.brief && o.failure() != nil && o.last.GetWebhook() == nil {
+		o.err = o.failure()
+		o.last = nil
+	}
+	if !l.printsIDs {
+		l.results.release(o)
+	}
+}
+
+func (l *listRun) settleAll(all []*outcome) {
 	for _, o := range all {
-		if keptWhatExisted(o.last) {
-			o.err = verifyKept(ctx, l.session, o.last, o.want.Message())
-			l.trim(o)
-		}
+		l.settle(o)
 	}
 }
 

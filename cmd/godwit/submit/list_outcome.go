@@ -1,9 +1,16 @@
 package submit
 
 import (
+	"cmp"
+
+	"google.golang.org/protobuf/proto"
+
 	"godwit/client"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // outcome is the result of one transfer of a list.
@@ -18,6 +25,8 @@ type outcome struct {
 	// done reports that the transfer had already completed and its result still exists. skipped
 	// reports that the transfer has kept its destination.
 	done, skipped bool
+	// logged reports that the result is final, and was passed to the [resultLog].
+	logged bool
 	// resumed is the number of bytes that earlier commands have transferred.
 	resumed int64
 	// last is the last state. It is nil if the other fields have all that the command needs.
@@ -55,5 +64,44 @@ func (o *outcome) failure() error {
 	if o.err != nil {
 		return o.err
 	}
+	if o.want.Options.GetRefusePage() && isSavedPage(o.last) { // a node of version 0.5.0 only warns
+		return errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of the file; the same command replaces it")
+	}
 	return client.ErrorOf(o.last)
+}
+
+// ended reports whether the request has completed or failed. An interruption is no failure.
+func (o *outcome) ended() bool {
+	if o.err != nil {
+		return !cli.StoppedWaiting(o.err)
+	}
+	return client.Terminal(o.status)
+}
+
+// path returns the destination, or "" if the request was not submitted for lack of a name.
+func (o *outcome) path() string {
+	if o.want.notes().Err != nil {
+		return ""
+	}
+	if path, isFile := place.FilePath(o.want.Destination); isFile {
+		return path
+	}
+	return place.ShownLocation(o.want.Destination) + o.want.Options.GetUpload().GetName()
+}
+
+// message returns the transfer for -o json, or nil. A line of an input file that has failed always has one.
+func (o *outcome) message() *pb.Transfer {
+	t := o.last
+	if o.want.Line == 0 {
+		return t
+	}
+	if o.ended() && o.failure() != nil && client.ErrorOf(t) == nil {
+		t = cmp.Or(proto.CloneOf(t), &pb.Transfer{Source: &pb.Endpoint{Url: place.ShownLocation(o.want.Source)}})
+		t.Status = pb.Transfer_FAILED
+		t.Error = cli.Describe(o.failure())
+	}
+	if t != nil {
+		t.Line = new(int32(o.want.Line))
+	}
+	return t
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
@@ -20,40 +19,26 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	all := results.kept()
 	total := len(results.outcomes)
 	list := &pb.ListTransfersResponse{}
-	var failed []*outcome
 	for _, o := range all {
-		if o.last != nil {
-			list.Transfers = append(list.Transfers, o.last)
-		}
-		if o.failure() != nil {
-			failed = append(failed, o)
+		if o.last != nil || r.App.Structured() {
+			if t := o.message(); t != nil {
+				list.Transfers = append(list.Transfers, t)
+			}
 		}
 		if o.id != "" && r.Detached() {
 			s.Keep(o.id, o.status, o.want.Message())
 		}
 	}
 	r.printAllWarnings(list.GetTransfers())
-	if ctx.Err() != nil {
-		r.leaveList(s, unfinishedIDs(all), context.Cause(ctx), unfinished(list.GetTransfers()))
-		for _, o := range all {
-			if o.why != "" {
-				return withReason(context.Cause(ctx), o.last, o.why)
-			} else if o.err != nil && cli.Describe(o.err).GetCode() == cli.CodeTimedOut {
-				return o.err
-			}
-		}
-		return context.Cause(ctx)
+	if ctx.Err() == nil {
+		r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
 	}
-	r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
-	if total > 1 {
-		r.reportFailures(failed)
-	}
+	sum := results.summary()
 	err := r.App.Print(list, func(w io.Writer) {
 		switch {
 		case r.Detached() || r.NoStart:
 			printIDs(w, all)
 		case !r.Quiet.Quiet:
-			sum := results.summary()
 			fmt.Fprintf(w, "%s  %s", sum, progress.TimeAndRate(elapsed, sum.MovedBytes-sum.ResumedBytes))
 			if sum.Kept > 0 {
 				fmt.Fprint(w, r.notAsked(results.first.Message()))
@@ -61,26 +46,54 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 			fmt.Fprintln(w)
 		}
 	})
-	if err != nil || len(failed) == 0 {
-		return err
+	switch {
+	case ctx.Err() != nil:
+		return stopError(context.Cause(ctx), all)
+	case err == nil && sum.Failed > 0 && results.isSingle():
+		return r.explain(cmp.Or(all[0].last, all[0].want.Message()), all[0].failure())
+	case r.Detached() || r.NoStart:
+		return cmp.Or(err, someFailed(sum.Failed, total))
 	}
-	if total == 1 {
-		return r.explain(cmp.Or(failed[0].last, failed[0].want.Message()), failed[0].failure())
-	}
-	return &cli.Error{
-		Code:    cli.CodeSomeFailed,
-		Message: fmt.Sprintf("%d of %d transfers failed", len(failed), total),
-	}
+	return cmp.Or(err, someFailed(sum.Failed+sum.Unfinished, total))
 }
 
-// leaveList pauses the unfinished transfers of an interrupted command, and says how to continue. The argument
-// known has the states of some of them.
-func (r *Runner) leaveList(s *session.Session, ids []string, cause error, known []*pb.Transfer) {
-	s.PauseAll(ids...)
+// someFailed returns the error of a list, or nil if nothing has failed.
+func someFailed(failed, total int) error {
+	if failed == 0 {
+		return nil
+	}
+	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", failed, total)}
+}
+
+// stopError adds to the cause of an interruption what an unfinished transfer was waiting for.
+func stopError(cause error, all []*outcome) error {
+	for _, o := range all {
+		switch {
+		case o.ended():
+		case o.why != "":
+			return withReason(cause, o.last, o.why)
+		case o.status == pb.Transfer_RUNNING:
+			return withReason(cause, o.last, "still running")
+		case o.id == "" && o.err != nil && cli.Describe(o.err).GetCode() == cli.CodeTimedOut:
+			return o.err
+		}
+	}
+	return cause
+}
+
+// printHowToContinue prints the next step after an interruption.
+func (r *Runner) printHowToContinue(s *session.Session, all []*outcome, cause error) {
+	ids := unfinishedIDs(all)
 	kept := s.InBackground().Transfers
 	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !kept[id] }) {
 		r.note("The transfers continue in the background. To see them: " + cli.QuoteAll(append([]string{"godwit", "status"}, r.Target.Flags()...)))
 		return
+	}
+	var known []*pb.Transfer
+	for _, o := range all {
+		if o.last != nil && o.unfinished() {
+			known = append(known, o.last)
+		}
 	}
 	r.printNextSteps(s, nil, cause, known...)
 }
@@ -100,27 +113,4 @@ func unfinishedIDs(all []*outcome) (ids []string) {
 		}
 	}
 	return ids
-}
-
-func unfinished(all []*pb.Transfer) []*pb.Transfer {
-	return slices.DeleteFunc(slices.Clone(all), func(t *pb.Transfer) bool { return client.Terminal(t.GetStatus()) })
-}
-
-func (r *Runner) reportFailures(failed []*outcome) {
-	if r.App.Format != cli.Table {
-		return
-	}
-	for _, o := range failed {
-		want := o.want.Message()
-		m := cli.Describe(o.failure())
-		destination := shownPlace(want.GetDestination()) + cli.Printable(want.GetUpload().GetName())
-		text := cli.Printable(m.GetMessage())
-		if subject := subjectOf(cmp.Or(o.last, want), m); subject == shownPlace(want.GetSource()) {
-			text = withSubject(subject, text)
-		}
-		if !progress.CodeMisleads(o.last) {
-			text += " [" + m.GetCode() + "]"
-		}
-		fmt.Fprintln(r.App.Stderr, withSubject(destination, text))
-	}
 }

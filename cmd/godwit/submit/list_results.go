@@ -1,7 +1,6 @@
 package submit
 
 import (
-	"cmp"
 	"slices"
 	"sync"
 
@@ -21,11 +20,16 @@ type results struct {
 func newResults(all []*Request) *results {
 	r := &results{outcomes: make([]*outcome, len(all)), counted: progress.ListSummary{Verb: "downloaded"}}
 	for i, want := range all {
-		r.outcomes[i] = &outcome{want: want, index: i}
-		r.first = cmp.Or(r.first, want)
+		r.outcomes[i] = &outcome{want: want, index: i, err: want.notes().Err}
+		if r.first == nil && want.Source != "" {
+			r.first = want
+		}
 	}
 	return r
 }
+
+// isSingle reports whether the list is one valid request, whose error is then that of the command.
+func (r *results) isSingle() bool { return len(r.outcomes) == 1 && r.first != nil }
 
 // release counts and drops the outcome of a completed transfer, unless the report needs it.
 func (r *results) release(o *outcome) {
@@ -45,9 +49,17 @@ func (r *results) kept() []*outcome {
 	return slices.DeleteFunc(slices.Clone(r.outcomes), func(o *outcome) bool { return o == nil })
 }
 
+// unsubmitted is like kept, but returns only the outcomes that still need a transfer.
+func (r *results) unsubmitted() []*outcome {
+	return slices.DeleteFunc(r.kept(), func(o *outcome) bool { return o.id != "" || o.ended() })
+}
+
 // summary counts all outcomes. No transfer may be followed meanwhile.
 func (r *results) summary() progress.ListSummary {
 	sum := r.counted
+	if sum.Kept+sum.Moved == 0 && r.first != nil {
+		sum.Verb = progress.Verb(r.first.Message())
+	}
 	for _, o := range r.kept() {
 		o.addTo(&sum)
 	}
@@ -55,10 +67,15 @@ func (r *results) summary() progress.ListSummary {
 }
 
 func (o *outcome) addTo(sum *progress.ListSummary) {
-	verb := progress.Verb(o.want.Message())
-	if sum.Failed+sum.Kept+sum.Moved == 0 {
+	if !o.ended() {
+		sum.Unfinished++
+		return
+	}
+	switch verb := progress.Verb(o.want.Message()); {
+	case o.want.Source == "", verb == sum.Verb:
+	case sum.Failed+sum.Kept+sum.Moved == 0:
 		sum.Verb = verb
-	} else if verb != sum.Verb {
+	default:
 		sum.Verb = "transferred"
 	}
 	switch {

@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -11,7 +12,13 @@ import (
 // Preview prints the two ends of each transfer, and creates none.
 func (r *Runner) Preview(all []*Request) error {
 	list := &pb.ListTransfersResponse{}
+	failed := 0
 	for _, want := range all {
+		if err := want.notes().Err; err != nil {
+			failed++
+			fmt.Fprintln(r.App.Stderr, failureLine(&outcome{want: want, err: err}))
+			continue
+		}
 		t := want.Message()
 		list.Transfers = append(list.Transfers, &pb.Transfer{
 			Source:       &pb.Endpoint{Url: place.ShownLocation(t.GetSource().GetUrl())},
@@ -19,7 +26,7 @@ func (r *Runner) Preview(all []*Request) error {
 			RemoveSource: t.GetRemoveSource(),
 		})
 	}
-	return r.App.Print(list, func(w io.Writer) {
+	err := r.App.Print(list, func(w io.Writer) {
 		if r.Quiet.Quiet {
 			return
 		}
@@ -32,6 +39,7 @@ func (r *Runner) Preview(all []*Request) error {
 		}
 		fmt.Fprintln(w, "dry run; single files are not compared with their destinations")
 	})
+	return cmp.Or(err, someFailed(failed, len(all)))
 }
 
 // uploadedURL returns the URL of the file that an upload writes.

@@ -17,9 +17,32 @@ type Request struct {
 	ExpectedSize *int64
 	// Options has the remaining fields, and must not be changed.
 	Options *pb.Transfer
+	// Line is the line in the input file of get, or 0.
+	Line int
+	// Notes may be nil.
+	Notes *Notes
 
 	checksums *pb.Checksums
 	body      []byte
+}
+
+// Notes has what only some requests of a list need.
+type Notes struct {
+	// Err is why the request cannot be submitted. If the request has no source, Err names the line.
+	Err error
+	// Text is the entry for [Runner.FailedFile].
+	Text string
+	// Repeats are further lines with the same download.
+	Repeats []int
+	// UnnamedID is the id that the request had before its server named the file; see [EarlierNames].
+	UnnamedID string
+}
+
+func (r *Request) notes() Notes {
+	if r.Notes == nil {
+		return Notes{}
+	}
+	return *r.Notes
 }
 
 // isDownload reports whether the request fetches a file from a server, and leaves it there.
@@ -42,6 +65,9 @@ func (r *Request) Message() *pb.Transfer {
 	}
 	t.Checksums = proto.CloneOf(r.checksums)
 	t.Body = r.body
+	if id := r.notes().UnnamedID; id != "" {
+		proto.Merge(t, &pb.Transfer{Labels: map[string]string{unnamedLabel: id}})
+	}
 	return t
 }
 

@@ -17,19 +17,25 @@ import (
 	"godwit/transfer/request"
 )
 
-// withRetries repeats a request about a place after the errors that retries selects, as often as the transfer would.
-func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, ask func() error) error {
-	tries := request.DefaultRetries
+// retryPolicy repeats a request about a place after the errors that retries selects, as often as the transfer would.
+func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Policy {
+	policy := retry.Policy{Retries: request.DefaultRetries}
 	if want.Retries != nil {
-		tries = int(want.GetRetries())
+		policy.Retries = int(want.GetRetries())
 	}
-	why := ""
 	var refusal *client.Error
-	policy := retry.Policy{Retries: tries}
 	policy.Retryable = func(err error) bool { return errors.As(err, &refusal) && retries(refusal) }
 	policy.Backoff = func(failures int) time.Duration { return max(retry.LikeTransfer(failures), refusal.RetryAfter) }
-	policy.Waiting = func(_ error, delay time.Duration) {
-		why = cli.Printable(refusal.Message) + " [" + refusal.Code + "]"
+	return policy
+}
+
+// withRetries repeats a request according to [retryPolicy], and prints the waits.
+func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, ask func() error) error {
+	why := ""
+	policy := retryPolicy(want, retries)
+	policy.Waiting = func(cause error, delay time.Duration) {
+		refusal := cli.Describe(cause)
+		why = cli.Printable(refusal.GetMessage()) + " [" + refusal.GetCode() + "]"
 		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, cli.ShortDuration(delay)))
 	}
 	err := retry.Do(ctx, policy, ask)

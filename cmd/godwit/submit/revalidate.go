@@ -29,6 +29,9 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	if last.GetRemoveSource() { // whatever has the name of its source now is another file
 		return acquired{}, nil
 	}
+	if want.GetRefusePage() && isSavedPage(last) {
+		return acquired{}, nil
+	}
 	if overwrites(want) {
 		return q.findResult(ctx, last, want)
 	}
@@ -103,6 +106,12 @@ func sourceUserKey(want *pb.Transfer) string {
 		source.Headers = append(source.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
 	}
 	return source.UserKey()
+}
+
+// isSavedPage reports whether a download has saved a web page in place of its file.
+func isSavedPage(t *pb.Transfer) bool {
+	isPage := func(warning *pb.Error) bool { return warning.GetCode() == string(errcode.WebPage) }
+	return t.GetStatus() == pb.Transfer_COMPLETED && slices.ContainsFunc(t.GetWarnings(), isPage)
 }
 
 func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }

@@ -46,6 +46,8 @@ type Runner struct {
 	NoStart bool
 	// InOrder means that each transfer of a list starts only when the previous one has ended.
 	InOrder bool
+	// ReportFile and FailedFile are the paths of --report and --save-failed, or "".
+	ReportFile, FailedFile string
 	// Revise, if not nil, is called for each failed transfer of a list after all transfers have
 	// ended. If Revise changes the request and returns true, the transfer runs once more.
 	Revise func(want *pb.Transfer, failed *pb.Error) bool

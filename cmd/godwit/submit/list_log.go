@@ -1,0 +1,134 @@
+package submit
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	pb "godwit/protos/godwit/v1"
+)
+
+// resultLog prints the failures of a list as they happen, and writes the files of --report and --save-failed.
+// Its method add is safe for concurrent use.
+type resultLog struct {
+	printLine func(string)
+	// report and failed may be nil.
+	report, failed *os.File
+
+	mu sync.Mutex // guards err and the output
+	// err is the first error of a write.
+	err error
+}
+
+// reportLine is a line of --report.
+type reportLine struct {
+	Line   int    `json:"line"`
+	Status string `json:"status"`
+	Path   string `json:"path"`
+	Size   int64  `json:"size"`
+	Code   string `json:"code"`
+}
+
+// openLog opens the files before any download, so that a wrong path does not cost the results.
+func (r *Runner) openLog() (_ *resultLog, err error) {
+	g := &resultLog{printLine: func(line string) { fmt.Fprintln(r.App.Stderr, line) }}
+	if r.FailedFile != "" {
+		// The file may be the input file, so it keeps its content until the end. Its entries may have secrets.
+		if g.failed, err = os.OpenFile(r.FailedFile, os.O_WRONLY|os.O_CREATE, 0o600); err != nil {
+			return nil, unwritable(err)
+		}
+	}
+	if r.ReportFile != "" {
+		if g.report, err = os.OpenFile(r.ReportFile, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666); err != nil {
+			_ = g.failed.Close() // nothing was written
+			return nil, unwritable(err)
+		}
+	}
+	return g, nil
+}
+
+func unwritable(err error) error {
+	return &cli.Error{
+		Code:    cli.CodeUnreadable,
+		Message: "the results cannot be written: " + cli.Printable(err.Error()),
+		Advice:  "Check the paths of --report and --save-failed.",
+	}
+}
+
+// add logs an outcome that has ended.
+func (g *resultLog) add(o *outcome) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	status := pb.Transfer_COMPLETED
+	if o.failure() != nil {
+		status = pb.Transfer_FAILED
+		g.printLine(failureLine(o))
+	}
+	if g.report != nil {
+		g.writeReport(g.report, o, status, o.failure())
+	}
+}
+
+func (g *resultLog) writeReport(w io.Writer, o *outcome, status pb.Transfer_Status, cause error) {
+	line := reportLine{Status: status.String(), Path: o.path(), Size: o.position}
+	if cause != nil {
+		line.Code = cli.Describe(cause).GetCode()
+	}
+	for _, line.Line = range append([]int{o.want.Line}, o.want.notes().Repeats...) {
+		g.err = cmp.Or(g.err, json.NewEncoder(w).Encode(line))
+	}
+}
+
+// close completes the files. The outcomes that have not ended are reported with a status and a cause.
+func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error) error {
+	if g.report != nil {
+		w := bufio.NewWriter(g.report)
+		for _, o := range all {
+			if !o.logged {
+				g.writeReport(w, o, status, cause)
+			}
+		}
+		g.err = cmp.Or(g.err, w.Flush(), g.report.Close())
+	}
+	if g.failed != nil {
+		_ = g.failed.Truncate(0) // a pipe cannot be truncated
+		w := bufio.NewWriter(g.failed)
+		for _, o := range all {
+			if !o.logged || o.failure() != nil {
+				fmt.Fprint(w, o.want.notes().Text)
+			}
+		}
+		g.err = cmp.Or(g.err, w.Flush(), g.failed.Close())
+	}
+	if g.err != nil {
+		return unwritable(g.err)
+	}
+	return nil
+}
+
+// failureLine describes a failed outcome.
+func failureLine(o *outcome) string {
+	m := cli.Describe(o.failure())
+	text := cli.Printable(m.GetMessage())
+	if !progress.CodeMisleads(o.last) {
+		text += " [" + m.GetCode() + "]"
+	}
+	if o.want.Source == "" && o.path() == "" {
+		return text
+	}
+	want := o.want.Message()
+	if source := shownPlace(want.GetSource()); o.path() == "" || subjectOf(cmp.Or(o.last, want), m) == source {
+		text = withSubject(source, text)
+	}
+	text = withSubject(cli.Printable(o.path()), text)
+	if o.want.Line > 0 {
+		text = fmt.Sprintf("line %d: %s", o.want.Line, text)
+	}
+	return text
+}

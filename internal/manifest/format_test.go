@@ -1,0 +1,33 @@
+package manifest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestEntriesOfUnevenLists(t *testing.T) {
+	whole := "http://h/a\thttp://m/a\n  dir=d\n  out=x y\n  size=3\n  checksum=md5:" + strings.Repeat("a", 32) + "\n  header=A: b\n"
+	for _, c := range []struct{ name, text, column, want string }{
+		{"all options", whole, "", whole},
+		{"name after a space", "http://h/a x.bin\ns3://b/a key\n", "", "http://h/a\n  out=x.bin\ns3://b/a key\n"},
+		{"session", "http://h/a\thttp://m/a\t\n gid=2089b05ecca3d829\n split=5\n out=x\n", "", "http://h/a\thttp://m/a\n  out=x\n"},
+		{"bad option", "http://h/a\nhttp://h/b\n checksum=md5:1\n out=x\nhttp://h/c\n", "", "http://h/a\nhttp://h/c\n!2"},
+		{"option of a bad row", "http://h/a\nhttp://h/b\tx\ty\n out=z\n", "", "http://h/a\n!2"},
+		{"column", "id,Big,url\n1,http://h/a,http://h/page\n2,,http://h/page\n", "big", "http://h/a\n!3"},
+		{"member", `[{"big": "http://h/a", "url": "http://h/page"}, {}]`, "big", "http://h/a\n!2"},
+		{"line break in a URL", `["http://h/a\n out=/x"]`, "", "http://h/a%0A out=/x\n"},
+	} {
+		list, err := Parse([]byte(c.text), Options{URLColumn: c.column, SkipInvalid: true})
+		got := ""
+		for _, e := range list.Entries {
+			got += Format(e)
+		}
+		for _, invalid := range list.Invalid {
+			got += fmt.Sprint("!", invalid.Line)
+		}
+		if err != nil || got != c.want {
+			t.Errorf("%s: parsing and formatting gives %q, %v; want %q", c.name, got, err, c.want)
+		}
+	}
+}
