@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"sync"
 
@@ -79,6 +80,23 @@ func (m *embeddedNode) hosting() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.at != nil && m.at.Hosting()
+}
+
+// stopIfAlone stops the node if it runs in this process and has no guests, and reports whether it has done so.
+func (m *embeddedNode) stopIfAlone() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.at == nil || !m.at.Hosting() || m.at.Guests() > 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	m.at.HTTPClient().CloseIdleConnections()
+	if err := m.at.Close(ctx); err != nil {
+		m.failure = errors.Join(err, http.ErrServerClosed) // calls are not repeated after that error
+	}
+	m.at = nil
+	return true
 }
 
 // Do sends a request to the process that runs the node.

@@ -95,6 +95,12 @@ func (s *Session) PauseAll(ids ...string) { s.pauseAll(ids, s.Hosting()) }
 // PauseNow is like PauseAll for a command that does not end right afterwards.
 func (s *Session) PauseNow(ids ...string) { s.pauseAll(ids, false) }
 
+// Halt is like PauseNow, but stops the node if only this command uses it. Pausing thousands of transfers one by one
+// would let the others send requests for seconds. The next call starts a node in which the transfers are paused.
+func (s *Session) Halt(ids ...string) {
+	s.pauseAll(ids, len(ids) > MaxCalls && s.Embedded() && s.node.stopIfAlone())
+}
+
 func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	if !s.Embedded() {
 		return

@@ -10,20 +10,16 @@ import (
 )
 
 // maxSavedRest is the largest rest of a paced list that is recorded after an interruption. More would take too long.
-const maxSavedRest = 20_000
+const maxSavedRest = 5000
 
 // stop ends the work of an interrupted command. The outcomes in rest have no transfers yet.
 func (l *listRun) stop(ctx context.Context, rest []*outcome) {
-	ids := unfinishedIDs(l.results.kept())
-	switch {
-	case !l.session.Embedded(): // a server continues the whole list
-		for chunk := range slices.Chunk(rest, watchedChunkSize) {
-			l.submit(ctx, chunk)
-		}
-	case len(rest) > 0:
-		l.session.PauseNow(ids...) // the node keeps running for saveRest
-	default:
-		l.session.PauseAll(ids...)
+	if l.session.Embedded() {
+		l.session.Halt(unfinishedIDs(l.results.kept())...)
+		return
+	}
+	for chunk := range slices.Chunk(rest, watchedChunkSize) { // a server continues the whole list
+		l.submit(ctx, chunk)
 	}
 }
 
