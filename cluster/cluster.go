@@ -52,8 +52,8 @@ type Cluster struct {
 // background, as it does after every partition.
 //
 // It fails with *ForeignError or *KeyMismatchError if a reachable seed is incompatible with this
-// node, with *NameTakenError if another running node has the same name, with ErrMetaTooLong, or
-// with an error about the configuration or the address.
+// node and no other seed accepts it, with *NameTakenError if another running node has the same name,
+// with ErrMetaTooLong, or with an error about the configuration or the address.
 func Start(cfg Config) (*Cluster, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {

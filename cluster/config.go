@@ -172,7 +172,8 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 const retransmitMult = 20
 
 // suspicionMaxMult is how many times longer an unconfirmed suspicion lasts than a confirmed one.
-// With a higher value, a death that few nodes see could go unnoticed for longer than a lease lasts.
+// It applies only with a SuspicionMult of 3 or more. Below that, as by default, memberlist expects no
+// confirmations and always uses the shortest timeout.
 const suspicionMaxMult = 3
 
 // splitAddr returns the IP address and port of host:port. A host name is resolved, preferring IPv4;

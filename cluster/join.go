@@ -70,8 +70,9 @@ type joinResult struct {
 	err    error
 }
 
-// firstJoin tries all seeds once. It fails if a reachable seed and this node are incompatible.
-// Reaching no seed is not an error, because the whole cluster may be starting.
+// firstJoin tries all seeds once. It fails if a reachable seed and this node are incompatible,
+// and no other node has accepted this one. Reaching no seed is not an error, because the whole cluster
+// may be starting.
 func (c *Cluster) firstJoin() error {
 	ctx, stop := context.WithTimeout(c.ctx, c.cfg.JoinTimeout)
 	defer stop()
@@ -97,18 +98,25 @@ func (c *Cluster) firstJoin() error {
 			})
 		}
 	}
-	for ; attempts > 0; attempts-- {
+	var refusals []error
+	for ; attempts > 0 && ctx.Err() == nil; attempts-- {
 		select {
 		case v := <-verdicts:
 			if v.err != nil {
-				return v.err
+				refusals = append(refusals, v.err)
 			}
 			if v.joined {
 				time.AfterFunc(otherSeedsTimeout, stop)
 			}
 		case <-ctx.Done():
-			return nil
 		}
+	}
+	// A successful join is no proof of acceptance, because a seed may be this node behind a proxy.
+	if len(refusals) > 0 && len(c.instances.others(c.id)) == 0 {
+		return refusals[0]
+	}
+	for _, err := range refusals {
+		c.log.Warn("a seed is not a node of this cluster, which was joined through another seed", slog.Any("error", err))
 	}
 	return nil
 }

@@ -185,6 +185,26 @@ func TestSeedThatIsEnding(t *testing.T) {
 	})
 }
 
+func TestOneGoodSeedIsEnough(t *testing.T) {
+	for name, change := range map[string]func(*cluster.Config){
+		"another cluster":     func(c *cluster.Config) { c.Meta.ClusterID = "c2" },
+		"another key":         secured(strings.Repeat("k", 32)),
+		"a closed connection": func(c *cluster.Config) { c.Label = "other" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 29, func(t *testing.T, w *world) {
+				alone := func(c *cluster.Config) { c.Seeds = nil }
+				w.start("n1", 1, alone, change)
+				w.start("n2", 1, alone)
+				n3 := w.start("n3", 1, func(c *cluster.Config) { c.Seeds = []string{"10.0.0.1:7482", "10.0.0.2:7482"} })
+				if got := view(n3.Topology()); got != "n2 n3" || n3.log.count("a seed is not a node of this cluster") != 1 {
+					t.Errorf("n3 sees %s, want n2 n3 and one warning in:\n%s", got, n3.log)
+				}
+			})
+		})
+	}
+}
+
 func TestSeedThatSaysNothing(t *testing.T) {
 	inBubble(t, 25, func(t *testing.T, w *world) {
 		listener, err := w.network.Listen("10.0.0.1:7482")
