@@ -25,7 +25,7 @@ func (n *Node) checkFormat(ctx context.Context) error {
 	if format := n.formats.Known(); format > record.NewestFormat {
 		return errcode.Errorf(errcode.NodeOutdated,
 			"the state store has records of format %d, and this version of godwit knows up to %d: upgrade this node. "+
-				"To downgrade, first remove those records and run 'godwit state fsck --repair' with the newer version",
+				"To downgrade, remove the records that 'godwit state fsck' of the newer version lists, and repeat it with --repair",
 			format, record.NewestFormat)
 	}
 	return nil

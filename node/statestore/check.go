@@ -18,6 +18,7 @@ import (
 	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/completion"
+	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -61,6 +62,21 @@ func unreadable(key string, cause error) Finding {
 	return f
 }
 
+// DescribeKey returns the kind and the name by which commands know a record, such as "sync nightly -n ml".
+func DescribeKey(key string) string {
+	at := record.AddressOf(key)
+	ns, name := namespace.Split(at.ID)
+	switch {
+	case key == record.TeamsKey:
+		return "the namespaces other than default"
+	case at.Kind.Noun() == "":
+		return key
+	case ns != namespace.Default:
+		name += " -n " + ns
+	}
+	return at.Kind.Noun() + " " + name
+}
+
 // Report is the result of Check.
 type Report struct {
 	// Records are counted by kind: transfers, completion groups, groups, tasks, syncs and
@@ -69,6 +85,8 @@ type Report struct {
 	Findings []Finding      `json:"findings"`
 	// Keys counts the secrets by the id of their key.
 	Keys map[string]int `json:"keys,omitempty"`
+	// Formats has the keys of the records that some earlier version cannot run, by the format that they need.
+	Formats map[uint32][]string `json:"formats,omitempty"`
 }
 
 // Damaged reports whether a finding is an error.
@@ -131,7 +149,7 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 		return Report{}, err
 	}
 	c := &checker{CheckConfig: cfg, buckets: map[string]bool{}, references: newReferences()}
-	c.report = Report{Records: map[string]int{}, Findings: []Finding{}, Keys: map[string]int{}}
+	c.report = Report{Records: map[string]int{}, Findings: []Finding{}, Keys: map[string]int{}, Formats: map[uint32][]string{}}
 	for _, name := range kindNames {
 		c.report.Records[name] = 0
 	}
@@ -172,8 +190,8 @@ func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, ve
 	case err != nil:
 		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
 	}
-	c.addFinding(SeverityWarning, record.ClusterKey, "no record needs format %d any more; versions that know format %d can open the state",
-		before, max(c.format, record.OldestFormat))
+	c.addFinding(SeverityWarning, record.ClusterKey, "no record needs format %d any more; versions that know format %d may now join, "+
+		"but those before %s only after all newer nodes have stopped", before, max(c.format, record.OldestFormat), record.LastRelease)
 	return nil
 }
 
@@ -199,7 +217,10 @@ func (c *checker) checkRecord(one stored) error {
 		return fmt.Errorf("the record's data is lost: %w", one.readErr)
 	}
 	m, wrong := checkStored(one.Key, one.Body)
-	c.format = max(c.format, record.FormatNeeded(one.Key, one.Body))
+	if format := record.FormatNeeded(one.Key, one.Body); format > 0 {
+		c.format = max(c.format, format)
+		c.report.Formats[format] = append(c.report.Formats[format], one.Key)
+	}
 	switch {
 	case wrong != nil:
 		return wrong

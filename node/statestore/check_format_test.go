@@ -30,7 +30,10 @@ func TestRepairLowersTheFormat(t *testing.T) {
 		if tt.damaged {
 			w.raw(recordKey(kindTask, "k2"), []byte{0xff})
 		}
-		check(t, CheckConfig{Records: w.records, Repair: tt.repair})
+		report := check(t, CheckConfig{Records: w.records, Repair: tt.repair})
+		if keys := report.Formats[record.FormatSyncs]; len(keys) != 1 || DescribeKey(keys[0]) != "task k1" {
+			t.Errorf("%s: the records by format are %v, want the task k1 for format %d", name, report.Formats, record.FormatSyncs)
+		}
 		if _, cluster, err = readCluster(t.Context(), w.records); err != nil || cluster.GetFormat() != tt.want {
 			t.Errorf("%s: format %d, want %d; %v", name, cluster.GetFormat(), tt.want, err)
 		}

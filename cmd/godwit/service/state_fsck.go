@@ -21,7 +21,7 @@ func newStateFsck(a *cli.App) *cobra.Command {
 		Use:   "fsck",
 		Short: "Check all records, and find leftovers of transfers",
 		Long: `Check all records of a state store, and report those that are damaged or refer to a missing record.
-Nodes may keep running.
+Nodes may keep running. The records that block a downgrade are listed by their format.
 
 The command also reports leftovers that are older than 24 hours: partial files, multipart uploads and
 temporary upload data that no record refers to. It searches the file roots and the buckets that records
@@ -74,11 +74,29 @@ func printCheck(a *cli.App, r statestore.Report) error {
 
 func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
 	writeFindings(a, w, r.Findings)
+	writeFormats(w, r.Formats)
 	var counts []string
 	for _, kind := range slices.Sorted(maps.Keys(r.Records)) {
 		counts = append(counts, fmt.Sprintf("%s %d", kind, r.Records[kind]))
 	}
 	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), cli.Counted(len(r.Findings), "finding", "findings"))
+}
+
+// maxNamedByFormat is how many records of each format are named in text output.
+const maxNamedByFormat = 20
+
+// writeFormats lists the records that block a downgrade, beginning with the newest format.
+func writeFormats(w io.Writer, formats map[uint32][]string) {
+	for _, format := range slices.Backward(slices.Sorted(maps.Keys(formats))) {
+		keys := formats[format]
+		fmt.Fprintf(w, "A downgrade to a version without format %d is blocked by %s:\n", format, cli.Counted(len(keys), "record", "records"))
+		for _, key := range keys[:min(len(keys), maxNamedByFormat)] {
+			fmt.Fprintf(w, "  %s\n", cli.Printable(statestore.DescribeKey(key)))
+		}
+		if more := len(keys) - maxNamedByFormat; more > 0 {
+			fmt.Fprintf(w, "  and %d more, which -o json lists\n", more)
+		}
+	}
 }
 
 func writeFindings(a *cli.App, w io.Writer, findings []statestore.Finding) {
