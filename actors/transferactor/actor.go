@@ -132,6 +132,8 @@ type (
 		theirs bool
 		// died means that the record's owner has ended abnormally.
 		died bool
+		// reason is why the record has come from another owner, if it has.
+		reason takeover
 	}
 	recordSaved struct {
 		env   *recordpb.Envelope

@@ -41,6 +41,7 @@ func (t *transferActor) Load(ctx actor.Context) {
 		return
 	}
 	rec := t.Read
+	gained := t.Gained
 	priority := storage.PriorityNormal
 	t.Read = nil
 	if t.Interrupted {
@@ -54,11 +55,13 @@ func (t *transferActor) Load(ctx actor.Context) {
 				return &recordLoaded{err: err}
 			}
 		}
+		state := rec.State()
 		return &recordLoaded{
 			rec:    rec,
-			state:  rec.State(),
+			state:  state,
 			theirs: t.cfg.HasOtherOwner(c, rec),
 			died:   t.cfg.ownerDied(c, rec),
+			reason: t.cfg.takeoverOf(c, rec.Envelope, state, gained),
 		}
 	})
 }
@@ -101,7 +104,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	// An ended transfer needs no owner until it changes.
 	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.Recovered || abandoned) {
 		if !mine {
-			t.takeoverReason = takeoverFrom(owner, t.cfg.Self.Node)
+			t.takeoverReason = msg.reason
 			t.cfg.Logger.Info("transfer claimed", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch),
 				slog.String("from", owner.GetNode()), slog.String("reason", string(t.takeoverReason)),
 				slog.String("host", t.state.Server().Host()), slog.Int64("bytes", t.state.Done()))

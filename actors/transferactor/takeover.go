@@ -81,14 +81,17 @@ const (
 	afterDeath takeover = "death"
 )
 
-func takeoverFrom(owner *recordpb.Owner, node string) takeover {
-	switch {
-	case owner.GetNode() == node:
+// takeoverOf returns why a record of another owner has come to this node at the time gained.
+func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, state *transfer.State, gained time.Time) takeover {
+	switch owner := written.GetOwner(); {
+	case state.Phase.Terminal() && state.Dormant(): // an ended transfer is not claimed
+		return ""
+	case owner.GetNode() == c.Self.Node && owner.GetIncarnation() != c.Self.Incarnation:
 		return afterRestart
-	case owner.GetReleased():
-		return afterRelease
+	case c.Claims.WriterDied(ctx, written, !state.Dormant(), gained):
+		return afterDeath
 	}
-	return afterDeath
+	return afterRelease
 }
 
 // runs reports whether the event shows that the server has responded.

@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"context"
+	"time"
 
 	recordpb "godwit/protos/godwit/record/v1"
 )
@@ -43,4 +44,25 @@ func (c *Claims) OtherOwner(ctx context.Context, written *recordpb.Envelope) Own
 		return writer
 	}
 	return Nobody
+}
+
+// WriterDied reports whether a record has come to this node because its last writer, another node, has
+// died. active means that the record shows work in progress. gained is when this node acquired the shard.
+//
+// A node that hands over a shard releases only the records of active work. Without this check, each
+// queued transfer of a drained node would count as a death.
+func (c *Claims) WriterDied(ctx context.Context, written *recordpb.Envelope, active bool, gained time.Time) bool {
+	writer := c.Writer(written)
+	if writer == Nobody {
+		return false
+	}
+	serves := !c.Alone && c.Serves(writer)
+	switch {
+	case serves && !active:
+		return false
+	case !serves && active:
+		return true
+	}
+	// The writer may have stopped cleanly, or have lost its lease while gossip still reports it.
+	return c.Nodes.wasRevoked(ctx, writer, gained)
 }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cluster/placement"
+	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )
@@ -202,4 +203,35 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 	}
 	n.ended[o] = true
 	return true
+}
+
+// wasRevoked reports whether the lease of an incarnation is revoked. It reads the lease unless it has
+// done so since the given time, or knows that the incarnation has ended.
+func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
+	e := evidence{Known: since}
+	verdict, seen := n.judge(o, e)
+	if verdict != Ended && (seen == nil || seen.readAt.Before(since)) {
+		_, _, _ = n.checks.Do(o.Node, func() (any, error) {
+			n.read(ctx, o.Node)
+			return nil, nil
+		})
+		_, seen = n.judge(o, e)
+	}
+	return seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && seen.Lease.GetRevokedBy() != ""
+}
+
+// IsHeld reports whether a running process holds a lease that was just read. It watches the lease until
+// its owner renews it, or until it has expired and is revoked. It fails only if ctx ends.
+func IsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb.Lease) (bool, error) {
+	o := Owner{lease.GetNode(), lease.GetIncarnation()}
+	n := &Nodes{Self: o.Node, Records: store, Prefix: LeasePrefix}
+	for !n.Resolve(ctx, o, evidence{}) {
+		if _, seen := n.judge(o, evidence{}); seen != nil && PositionOf(lease).Before(PositionOf(seen.Lease)) {
+			return true, nil
+		}
+		if err := retry.Sleep(ctx, leaseCheckInterval); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
 }
