@@ -127,10 +127,15 @@ const (
 // NewLinks returns Links without any link.
 func NewLinks() *Links { return admission.NewLinks() }
 
-// StoredLease returns the position of a node's lease in the store, or the zero value if there is none.
-func StoredLease(ctx context.Context, store storage.RecordStore, node string) (LeasePosition, error) {
+// StoredLease returns a node's lease in the store and its position, or zero values if there is none.
+func StoredLease(ctx context.Context, store storage.RecordStore, node string) (*recordpb.Lease, LeasePosition, error) {
 	lease, _, err := ownership.ReadLeaseRecord(ctx, store, node)
-	return ownership.PositionOf(lease), err
+	return lease, ownership.PositionOf(lease), err
+}
+
+// LeaseIsHeld reports whether a running process renews a lease. It may take as long as a takeover.
+func LeaseIsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb.Lease) (bool, error) {
+	return ownership.IsHeld(ctx, store, lease)
 }
 
 // WokenLease returns a copy of an idle lease that prompts a live node to renew the lease.

@@ -107,6 +107,8 @@ func (l instance) member(s connState) Member {
 		Cause:         l.meta.Cause,
 		Format:        l.meta.Format,
 		ClusterFormat: l.meta.ClusterFormat,
+		Warnings:      l.meta.Warnings,
+		HostLimits:    l.meta.HostLimits,
 		State:         state,
 		Gone:          gone,
 	}

@@ -33,6 +33,8 @@ type Meta struct {
 	Impairment               placement.Impairment
 	Cause                    string
 	Format, ClusterFormat    uint32
+	Warnings                 string
+	HostLimits               uint32
 
 	// ClusterID is the identity of the state store, and Shards is its number of shards. Protocol
 	// distinguishes incompatible versions. Nodes that differ in any of these fields reject each
@@ -61,6 +63,8 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 		Impairment:    string(m.Impairment),
 		Format:        m.Format,
 		ClusterFormat: m.ClusterFormat,
+		Warnings:      m.Warnings,
+		HostLimits:    m.HostLimits,
 	}
 	room := min(maxCause, max(0, maxMeta-proto.Size(wire)-causeOverhead))
 	wire.Cause = strings.ToValidUTF8(m.Cause[:min(len(m.Cause), room)], "")
@@ -97,6 +101,8 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 		Cause:         wire.GetCause(),
 		Format:        wire.GetFormat(),
 		ClusterFormat: wire.GetClusterFormat(),
+		Warnings:      wire.GetWarnings(),
+		HostLimits:    wire.GetHostLimits(),
 	}, wire.GetJoining(), nil
 }
 

@@ -71,8 +71,7 @@ start() {
 	done
 	if ((tls)); then
 		keys=$home/certs/$name
-		options=(--tls-ca "$keys/ca.pem" --tls-cert "$keys/node.pem" --tls-key "$keys/node.key"
-			--gossip-key-file "$keys/gossip.key" --api-token-file "$keys/token")
+		options=(--keys-dir "$keys")
 	fi
 	mkdir -p "$home/$name"
 	nohup "$godwit" serve --name "$name" --data-dir "$home/$name" \
@@ -92,8 +91,7 @@ environment() {
 	done
 	printf 'export GODWIT_SERVER=%s\n' "$(IFS=,; echo "${servers[*]}")"
 	((tls)) || return 0
-	printf 'export GODWIT_TLS_CA=%q GODWIT_TLS_CERT=%q GODWIT_TLS_KEY=%q GODWIT_API_TOKEN_FILE=%q\n' \
-		"$home/certs/me/ca.pem" "$home/certs/me/client.pem" "$home/certs/me/client.key" "$home/certs/me/token"
+	printf 'export GODWIT_KEYS_DIR=%q\n' "$home/certs/me"
 }
 
 # call is a command of a client.

@@ -13,6 +13,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"godwit/actors/record"
 	"godwit/node/config"
@@ -97,6 +98,8 @@ type doctor struct {
 	ctx    context.Context
 	report Report
 	roots  *fileroot.Watcher
+	// cert is nil unless the node has a readable certificate.
+	cert *config.Certificate
 }
 
 func (d *doctor) add(area, check string, severity Severity, detail string) {
@@ -128,6 +131,7 @@ func (d *doctor) probed(area string, report probe.Report) {
 // machine checks the parts of the machine that a node needs when it starts.
 func (d *doctor) machine(cfg config.Config) {
 	d.files(cfg)
+	d.certificate()
 	d.addresses(cfg)
 	d.dataDir(cfg)
 	d.secretsKey(cfg)
@@ -151,6 +155,7 @@ func (d *doctor) dataDir(cfg config.Config) {
 	default:
 		d.add(area, "permissions", SeverityOK, "only the owner has access")
 	}
+	d.note(area, "space", checkDataSpace(cfg), "the disk is not full")
 }
 
 func (d *doctor) secretsKey(cfg config.Config) {
@@ -167,13 +172,24 @@ func (d *doctor) secretsKey(cfg config.Config) {
 func (d *doctor) files(cfg config.Config) {
 	n := &Node{cfg: cfg}
 	err := n.openCredentials()
-	if err == nil && n.cert != nil {
-		_, err = n.cert.ForCallers()
-	}
 	if err == nil {
+		d.cert = n.cert
 		_, err = cfg.LoadChannels()
 	}
 	d.note("configuration", "files", err, "certificates, tokens and keys can be read")
+}
+
+func (d *doctor) certificate() {
+	const area, check = "configuration", "certificate"
+	if d.cert == nil {
+		return
+	}
+	err := d.cert.Check()
+	if warning := d.cert.Warning(); warning != nil && err == nil {
+		d.add(area, check, SeverityWarning, warning.Error())
+		return
+	}
+	d.note(area, check, err, "the certificate is valid until "+d.cert.Expiry().UTC().Format(time.DateOnly))
 }
 
 // addresses attempts to listen on the node's addresses, unless a node is already running.
@@ -235,6 +251,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	if err == nil { // otherwise another finding reports the key
 		records = statestore.WithClient(records)
 		d.records(state, records, sealer)
+		d.members(&Node{cfg: cfg, cert: d.cert, sealer: sealer}, records)
 		d.remotes(cfg, state, &record.Store{Records: records, Sealer: sealer})
 	}
 	d.teams(cfg, records)

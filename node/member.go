@@ -87,10 +87,7 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	if n.role.foreground {
 		return nil, nil
 	}
-	config, err := n.cert.ForNodes()
-	if err != nil {
-		return nil, err
-	}
+	config := n.cert.ForNodes()
 	listener, err := n.cfg.Listen(n.cfg.RemoteAddr)
 	switch {
 	case err == nil:
@@ -211,6 +208,8 @@ func (m *member) meta() cluster.Meta {
 		Cause:         cause,
 		Format:        record.NewestFormat,
 		ClusterFormat: m.clusterFormat(),
+		Warnings:      m.node.warnings.names(),
+		HostLimits:    m.node.hostLimits.Load(),
 		ClusterID:     m.clusterID,
 		Shards:        record.Shards,
 		Protocol:      wireVersion,
@@ -249,12 +248,33 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	switch {
 	case err == nil:
 		m.loops.Go(m.keepAnnouncing)
+		if err := m.checkCertificate(); err != nil {
+			return err
+		}
 		return m.checkMembers(ctx)
 	case cfg.Standalone() && errors.As(err, &listenErr):
 		cfg.Logger.WarnContext(ctx, "other nodes cannot join this one: its port is taken", slog.String("gossip_addr", cfg.GossipAddr))
 		return nil
 	}
 	return joinError(err)
+}
+
+// checkCertificate returns an error if there are other members and they cannot call this node. A node that
+// is alone runs with any certificate, because its transfers do not depend on it.
+func (m *member) checkCertificate() error {
+	if m.node.cfg.TLSCA == "" || len(m.others()) == 0 {
+		return nil
+	}
+	return m.node.cert.Check()
+}
+
+// others returns the other members that serve requests. m may be nil.
+func (m *member) others() []actors.Member {
+	if m == nil || m.gossip == nil {
+		return nil
+	}
+	t := m.gossip.Topology()
+	return t.Others(m.node.cfg.Name)
 }
 
 // listenError returns the error for an address on which the node cannot listen.

@@ -107,6 +107,8 @@ func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 		return nil, errors.New("the request is not readable")
 	}
 	res := &clusterpb.HelloResult{SameKey: n.sharesKeys(&hello), Keys: n.sealer.KeyIDs(), Roots: n.cfg.FileRoots}
+	res.Warnings = n.warnings.get()
+	res.HostLimits = n.hostLimits.Load()
 	if !strings.HasPrefix(hello.GetMarker(), markerPrefix) || filepath.Base(hello.GetMarker()) != hello.GetMarker() {
 		return nil, fmt.Errorf("%q is not a valid marker name", hello.GetMarker())
 	}

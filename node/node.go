@@ -86,6 +86,9 @@ type Node struct {
 	links       *actors.Links
 	metered     *metered.Watcher
 	hostRules   atomic.Pointer[hostlimit.Rules]
+	// hostLimits is the hash of hostRules that nodes compare.
+	hostLimits atomic.Uint32
+	warnings   warnings
 	// callers are the commands that share the node; nil for a service.
 	callers   *attach.Registry
 	remotes   *remoteRegistry
@@ -356,6 +359,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Add(func() error { return n.metered.Watch(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.checkRemotes(aux) }, func(error) { cancelAux() })
 	if !n.role.foreground {
+		g.Add(func() error { return n.watchWarnings(aux) }, func(error) { cancelAux() })
 		g.Add(func() error { return n.restoreRevocations(aux) }, func(error) { cancelAux() })
 		g.Add(func() error { return n.lastSeen.keepSaving(aux, n.cfg.Logger) }, func(error) { cancelAux() })
 	}
@@ -404,6 +408,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 			failure = config.Errorf("name", "another process runs under the name %s: give each node its own", n.cfg.Name)
 		}
 	case failure = <-n.member.failed():
+		failure = joinError(failure)
 	}
 	n.readiness.stopping()
 	n.notify(daemon.SdNotifyStopping)

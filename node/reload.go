@@ -3,10 +3,11 @@ package node
 import (
 	"context"
 	"errors"
-	"log/slog"
+	"fmt"
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -48,7 +49,6 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 		// failed reload is repeated too, because a file may become readable without changing.
 		now := n.files()
 		if err := n.Reload(); err != nil {
-			n.cfg.Logger.WarnContext(ctx, "reload failed, what could not be read stays as it was", slog.Any("error", err))
 			seen = nil
 			continue
 		}
@@ -95,11 +95,18 @@ func (n *Node) Reload() error {
 	}
 	if n.cert != nil {
 		failures = append(failures, n.cert.Reload())
+		n.warnOfCertificate()
 	}
 	if n.cfg.Reload != nil {
 		failures = append(failures, n.reloadLimits())
 	}
-	return errors.Join(append(failures, n.reloadKeys())...)
+	err := errors.Join(append(failures, n.reloadKeys())...)
+	if err != nil {
+		err = fmt.Errorf("reload failed, what could not be read stays as it was: %w", err)
+	}
+	n.metrics.Reloaded(err == nil)
+	n.warn(warnReload, err)
+	return err
 }
 
 func (n *Node) reloadLimits() error {
@@ -107,7 +114,13 @@ func (n *Node) reloadLimits() error {
 	if err != nil {
 		return err
 	}
-	return n.setLimits(&cfg)
+	ignored, err := n.cfg.NeedRestart(cfg)
+	if len(ignored) > 0 {
+		n.warn(warnRestart, fmt.Errorf("these settings have changed, and are ignored until a restart: %s", strings.Join(ignored, ", ")))
+	} else if err == nil {
+		n.warn(warnRestart, nil)
+	}
+	return errors.Join(err, n.setLimits(&cfg))
 }
 
 // setLimits applies the limits of links and those of hosts. A mistake in one does not hold back the other.
@@ -119,6 +132,8 @@ func (n *Node) setLimits(cfg *config.Config) error {
 	rules, hostsErr := cfg.HostRules()
 	if hostsErr == nil {
 		n.hostRules.Store(rules)
+		n.hostLimits.Store(cfg.HostLimitsHash())
+		n.tell()
 	}
 	return errors.Join(linksErr, hostsErr)
 }

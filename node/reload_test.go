@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"godwit/node/config"
+	"godwit/node/telemetry"
 )
 
 // TestChangedFilesAreReadAgain replaces a mounted certificate as an orchestrator does, through a
@@ -33,7 +34,7 @@ func TestChangedFilesAreReadAgain(t *testing.T) {
 	}
 	link(certificates[0])
 	cert, key := writeCertificate(t, t.TempDir())
-	n := &Node{cfg: config.Config{
+	n := &Node{metrics: telemetry.NewMeter(""), cfg: config.Config{
 		TLSCert: filepath.Join(mount, "current", filepath.Base(cert)), TLSKey: filepath.Join(mount, "current", filepath.Base(key)),
 		Logger: slog.New(slog.DiscardHandler),
 	}}
@@ -69,7 +70,7 @@ func TestChangedFilesAreReadAgain(t *testing.T) {
 // many files are open.
 func TestFailedReloadsAreRepeated(t *testing.T) {
 	cert, key := writeCertificate(t, t.TempDir())
-	n := &Node{cfg: config.Config{TLSCert: cert, TLSKey: key, Logger: slog.New(slog.DiscardHandler)}}
+	n := &Node{metrics: telemetry.NewMeter(""), cfg: config.Config{TLSCert: cert, TLSKey: key, Logger: slog.New(slog.DiscardHandler)}}
 	var err error
 	if n.cert, err = config.LoadCertificate(n.cfg); err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"godwit/actors"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 )
 
@@ -42,14 +43,22 @@ func (n *Node) restoreRevocations(ctx context.Context) error {
 
 // continueLease gives cfg an epoch that no earlier process of this node has had, and reports a state store that
 // has gone back in time while the node was stopped. A missing lease is not reported: an import removes leases.
+// It fails if another process holds the lease.
 func (n *Node) continueLease(ctx context.Context, cfg *actors.Config) error {
+	var lease *recordpb.Lease
 	var stored actors.LeasePosition
 	err := n.awaitStore(ctx, func() (err error) {
-		if stored, err = actors.StoredLease(ctx, n.records, n.cfg.Name); err != nil {
+		if lease, stored, err = actors.StoredLease(ctx, n.records, n.cfg.Name); err != nil {
 			return backend.StoreError(err)
 		}
 		return nil
 	})
+	if err == nil {
+		err = n.checkName(ctx, lease)
+	}
+	if err != nil {
+		return err
+	}
 	written := n.lastSeen.get().Lease
 	cfg.MinEpoch = max(stored.Epoch, written.Epoch) + 1
 	cfg.RolledBack = stored.Before(written)
@@ -57,5 +66,5 @@ func (n *Node) continueLease(ctx context.Context, cfg *actors.Config) error {
 		n.onRollback("nodes/" + n.cfg.Name)
 		n.cfg.Logger.WarnContext(ctx, "an inbox may have files that no event names if it runs before all nodes have started with their data folders")
 	}
-	return err
+	return nil
 }

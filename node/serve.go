@@ -87,9 +87,8 @@ func (n *Node) openAPI() error {
 		return nil
 	}
 	n.server.Protocols.SetHTTP2(true)
-	config, err := n.cert.ForCallers()
-	n.server.TLSConfig = config
-	return err
+	n.server.TLSConfig = n.cert.ForCallers()
+	return nil
 }
 
 // secretsOf reads the record, because other nodes show a transfer without its secrets.

@@ -37,6 +37,10 @@ type Member struct {
 	Impairment Impairment
 	// Cause, if not "", tells operators what has impaired the member, or why calls to it fail.
 	Cause string
+	// Warnings has the names of the member's warnings, separated by spaces. They move no shards.
+	Warnings string
+	// HostLimits is a hash of the member's limits of hosts, or 0 if it is unknown.
+	HostLimits uint32
 	// State is the member's state. SUSPECT and DEAD take precedence over DRAINING.
 	State State
 	// Gone is set if the member's port once accepted connections and now refuses them. Its process

@@ -192,6 +192,24 @@ tests:
           - {labels: '{alertname="GodwitVersionsDiffer"}', value: 1}
           - {labels: '{alertname="GodwitFilesRunOut"}', value: 1}
 
+  - name: only the first node has faults of its configuration
+    interval: 1m
+    input_series:
+      - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n1"}', values: 2500000x20}
+      - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n2"}', values: 2700000x20}
+      - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n3"}', values: 0x20}
+      - {series: 'godwit_config_reload_success{job="godwit",instance="n1"}', values: 0x20}
+      - {series: 'godwit_config_reload_success{job="godwit",instance="n2"}', values: 1x20}
+      - {series: 'godwit_config_hosts_differ{job="godwit",instance="n1"}', values: 1x20}
+      - {series: 'godwit_config_hosts_differ{job="godwit",instance="n2"}', values: 0x17 1x2}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="GodwitCertificateExpires",instance="n1"}', value: 1}
+          - {labels: '{alertname="GodwitReloadFailed",instance="n1"}', value: 1}
+          - {labels: '{alertname="GodwitHostLimitsDiffer",instance="n1"}', value: 1}
+
   - name: an unreadable record is named once, until it is removed
     interval: 1m
     input_series:

@@ -9,8 +9,8 @@ import (
 
 func (c *Config) checkAddresses() error {
 	c.APIAddr = cmp.Or(c.APIAddr, DefaultAPIAddr)
-	c.RemoteAddr = cmp.Or(c.RemoteAddr, DefaultRemoteAddr)
-	c.GossipAddr = cmp.Or(c.GossipAddr, DefaultGossipAddr)
+	c.RemoteAddr = cmp.Or(c.RemoteAddr, c.peerAddr(DefaultRemoteAddr))
+	c.GossipAddr = cmp.Or(c.GossipAddr, c.peerAddr(DefaultGossipAddr))
 	for _, addr := range []struct{ key, value string }{
 		{"api-addr", c.APIAddr}, {"remote-addr", c.RemoteAddr}, {"gossip-addr", c.GossipAddr},
 	} {
@@ -30,6 +30,19 @@ func (c *Config) checkAddresses() error {
 		return Errorf("advertise", "must be a host name or an address, without a port")
 	}
 	return nil
+}
+
+// peerAddr returns the default of an address for other nodes. A node that has the keys of a cluster listens
+// where the advertised host can be reached. Any other node listens on the given loopback address.
+func (c *Config) peerAddr(loopback string) string {
+	if c.KeysDir == "" {
+		return loopback
+	}
+	if advertised := c.AdvertisedAddr(loopback); IsLoopback(advertised) {
+		return advertised
+	}
+	_, port, _ := net.SplitHostPort(loopback)
+	return net.JoinHostPort("0.0.0.0", port)
 }
 
 // checkExposure returns an error if other machines can reach the API without authentication or

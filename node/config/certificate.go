@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"godwit/internal/textfile"
 	"godwit/node/secret"
@@ -17,6 +18,9 @@ import (
 type Certificate struct {
 	cfg     Config
 	current atomic.Pointer[tls.Certificate]
+	// authorities has the certificates of tls-ca, or is nil.
+	authorities *x509.CertPool
+	expiry      atomic.Pointer[time.Time]
 }
 
 // LoadCertificate loads the certificate of a configuration. It returns nil if the configuration has none.
@@ -25,6 +29,12 @@ func LoadCertificate(cfg Config) (*Certificate, error) {
 		return nil, nil
 	}
 	c := &Certificate{cfg: cfg}
+	if cfg.TLSCA != "" {
+		var err error
+		if c.authorities, err = c.authority(); err != nil {
+			return nil, err
+		}
+	}
 	return c, c.Reload()
 }
 
@@ -40,6 +50,7 @@ func (c *Certificate) Reload() error {
 	if err != nil {
 		return &Error{Key: "tls-cert", Message: "cannot be used", Err: err}
 	}
+	c.expiry.Store(new(c.expiryOf(&pair)))
 	c.current.Store(&pair)
 	return nil
 }
@@ -48,22 +59,18 @@ func (c *Certificate) Reload() error {
 // a CA for clients, any certificate that a client presents must come from that CA. The handshake
 // also succeeds without a certificate, because health probes have none; the API rejects calls that
 // lack one.
-func (c *Certificate) ForCallers() (*tls.Config, error) {
+func (c *Certificate) ForCallers() *tls.Config {
 	out := &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			return c.Current(), nil
 		},
 	}
-	if c.cfg.TLSCA == "" {
-		return out, nil
+	if c.authorities != nil {
+		out.ClientCAs = c.authorities
+		out.ClientAuth = tls.VerifyClientCertIfGiven
 	}
-	var err error
-	if out.ClientCAs, err = c.authority(); err != nil {
-		return nil, err
-	}
-	out.ClientAuth = tls.VerifyClientCertIfGiven
-	return out, nil
+	return out
 }
 
 func (c *Certificate) authority() (*x509.CertPool, error) {
@@ -81,17 +88,13 @@ func (c *Certificate) authority() (*x509.CertPool, error) {
 // ForNodes returns the TLS configuration for both sides of a connection between nodes, each of
 // which presents a certificate from the CA. Without a CA it returns nil, and connections are not
 // encrypted.
-func (c *Certificate) ForNodes() (*tls.Config, error) {
+func (c *Certificate) ForNodes() *tls.Config {
 	if c == nil || c.cfg.TLSCA == "" {
-		return nil, nil
-	}
-	pool, err := c.authority()
-	if err != nil {
-		return nil, err
+		return nil
 	}
 	return &tls.Config{
-		RootCAs:              pool,
-		ClientCAs:            pool,
+		RootCAs:              c.authorities,
+		ClientCAs:            c.authorities,
 		ClientAuth:           tls.RequireAndVerifyClientCert,
 		MinVersion:           tls.VersionTLS13,
 		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.Current(), nil },
@@ -102,7 +105,7 @@ func (c *Certificate) ForNodes() (*tls.Config, error) {
 			}
 			return nil
 		},
-	}, nil
+	}
 }
 
 // isNode reports whether a certificate belongs to a node, not to an API client. Both come from the

@@ -20,10 +20,7 @@ func peerConfigOf(t *testing.T, made secret.Bundle, cert, key string) *tls.Confi
 	if err != nil {
 		t.Fatal(err)
 	}
-	config, err := c.ForNodes()
-	if err != nil {
-		t.Fatal(err)
-	}
+	config := c.ForNodes()
 	return config
 }
 

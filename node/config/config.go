@@ -73,6 +73,9 @@ type Config struct {
 	// KnownHosts is the file with the host keys of SFTP servers, [SystemKnownHosts] by
 	// default.
 	KnownHosts string `yaml:"known-hosts"`
+	// KeysDir is a folder as `godwit certs node` writes it. It has the defaults of the token file, the
+	// certificates and the keys. With Advertise, it also makes the node listen for other machines.
+	KeysDir string `yaml:"keys-dir"`
 	// APITokenFile has the bearer tokens of the API, one per line. Without the file no token is
 	// needed.
 	APITokenFile string `yaml:"api-token-file"`
@@ -213,15 +216,34 @@ func DefaultDataDir(lookup func(string) (string, bool)) (string, error) {
 // invalid setting. It reads no files, but checks the permissions of secret files and programs.
 func (c Config) Validate() (Config, error) {
 	for _, step := range []func(*Config) error{
-		(*Config).fillNames, (*Config).fillLimits, (*Config).checkAddresses,
+		(*Config).fillDefaults,
 		(*Config).checkRoots, (*Config).checkEgress, (*Config).checkCommands, (*Config).checkChannels, (*Config).checkLinks,
-		(*Config).checkHosts, (*Config).checkIssuers, (*Config).checkSecrets, (*Config).checkExposure,
+		(*Config).checkHosts, (*Config).checkSecrets, (*Config).checkExposure,
 	} {
 		if err := step(&c); err != nil {
 			return Config{}, err
 		}
 	}
 	return c, nil
+}
+
+// fillDefaults runs the steps of Validate that change the configuration.
+func (c *Config) fillDefaults() error {
+	c.fillKeys()
+	return cmp.Or(c.fillNames(), c.fillLimits(), c.checkAddresses(), c.checkIssuers())
+}
+
+// fillKeys takes the files that are not set from KeysDir.
+func (c *Config) fillKeys() {
+	if c.KeysDir == "" {
+		return
+	}
+	c.TLSCA = cmp.Or(c.TLSCA, filepath.Join(c.KeysDir, secret.AuthorityCert))
+	c.TLSCert = cmp.Or(c.TLSCert, filepath.Join(c.KeysDir, secret.NodeCert))
+	c.TLSKey = cmp.Or(c.TLSKey, filepath.Join(c.KeysDir, secret.NodeKey))
+	c.GossipKeyFile = cmp.Or(c.GossipKeyFile, filepath.Join(c.KeysDir, secret.GossipKey))
+	c.SecretsKeyFile = cmp.Or(c.SecretsKeyFile, filepath.Join(c.KeysDir, secret.SecretsKey))
+	c.APITokenFile = cmp.Or(c.APITokenFile, filepath.Join(c.KeysDir, secret.TokenFile))
 }
 
 func (c *Config) fillNames() error {
@@ -274,9 +296,10 @@ func (c *Config) fillLimits() error {
 	c.Slots = cmp.Or(c.Slots, DefaultSlots)
 	c.MemoryBudget = cmp.Or(c.MemoryBudget, DefaultMemoryBudget)
 	c.Retention = cmp.Or(c.Retention, DefaultRetention)
+	c.LogLevel = cmp.Or(c.LogLevel, "info")
 	c.KnownHosts = cmp.Or(c.KnownHosts, SystemKnownHosts)
 	switch {
-	case !slices.Contains([]string{"", "debug", "info", "warn", "error"}, c.LogLevel):
+	case !slices.Contains([]string{"debug", "info", "warn", "error"}, c.LogLevel):
 		return Errorf("log-level", "use debug, info, warn or error")
 	case c.Retention < minRetention:
 		return Errorf("retention", "must be at least %s", minRetention)
@@ -378,7 +401,11 @@ func (c *Config) checkSecrets() error {
 		if file.path == "" {
 			continue
 		}
-		if err := secret.Check(file.path, file.forbidden); err != nil {
+		err := secret.Check(file.path, file.forbidden)
+		if errors.Is(err, os.ErrNotExist) && c.KeysDir != "" && filepath.Dir(file.path) == filepath.Clean(c.KeysDir) {
+			return &Error{Key: "keys-dir", Message: "must be a folder that 'godwit certs node' has created", Err: err}
+		}
+		if err != nil {
 			return &Error{Key: file.key, Message: "cannot be used", Err: err}
 		}
 	}

@@ -103,7 +103,7 @@ func TestParseConfigRefuses(t *testing.T) {
 func TestConfigKeysAreTheServeFlags(t *testing.T) {
 	want := []string{
 		"name", "data-dir", "api-addr", "remote-addr", "gossip-addr", "advertise", "join",
-		"state-store", "slots", "memory-budget", "file-root", "egress-allow", "api-token-file",
+		"state-store", "slots", "memory-budget", "file-root", "egress-allow", "keys-dir", "api-token-file",
 		"tls-cert", "tls-key", "tls-ca", "gossip-key-file", "secrets-key-file", "insecure",
 		"gossip-probe-interval", "gossip-probe-timeout", "gossip-suspicion", "retention", "proxy", "no-proxy", "known-hosts", "log-level", "no-ui", "limit-rate", "min-free-disk", "min-free-memory", "audit-log",
 		"host-connections", "request-rate",

@@ -1,6 +1,13 @@
 package config
 
-import "godwit/transfer/hostlimit"
+import (
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"slices"
+
+	"godwit/transfer/hostlimit"
+)
 
 // HostLimits are [hostlimit.Limits] in the file.
 type HostLimits struct {
@@ -32,4 +39,14 @@ func (c *Config) HostRules() (*hostlimit.Rules, error) {
 		return nil, Errorf("hosts", "%s", err)
 	}
 	return rules, nil
+}
+
+// HostLimitsHash returns a hash of the settings of HostRules. Nodes of different versions compare it.
+func (c *Config) HostLimitsHash() uint32 {
+	h := fnv.New32a()
+	fmt.Fprintln(h, c.HostConnections, c.RequestRate)
+	for _, pattern := range slices.Sorted(maps.Keys(c.Hosts)) {
+		fmt.Fprintln(h, pattern, c.Hosts[pattern].Connections, c.Hosts[pattern].RequestRate)
+	}
+	return h.Sum32()
 }

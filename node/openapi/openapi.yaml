@@ -4991,6 +4991,11 @@ components:
           $ref: '#/components/schemas/NodeTransfers'
         version:
           type: string
+        warnings:
+          description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ" or "data-dir-full". The node''s log has the details.'
+          items:
+            type: string
+          type: array
       type: object
     NodeLoad:
       description: NodeLoad is the load that a node has last reported to the others.

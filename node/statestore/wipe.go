@@ -103,13 +103,6 @@ func wakeLeases(ctx context.Context, records storage.RecordStore) error {
 // heldLeases returns the versions of all leases that are not released.
 func heldLeases(ctx context.Context, records storage.RecordStore) (map[string]storage.Version, error) {
 	held := map[string]storage.Version{}
-	all := func(string) bool { return true }
-	err := eachRecord(ctx, records, actors.LeasePrefix, all, func(one stored) error {
-		lease := &recordpb.Lease{}
-		if one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil && !lease.GetReleased() {
-			held[one.Key] = one.Version
-		}
-		return nil
-	})
+	err := eachHeldLease(ctx, records, func(one stored, _ *recordpb.Lease) { held[one.Key] = one.Version })
 	return held, err
 }

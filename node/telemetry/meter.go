@@ -37,6 +37,9 @@ type Meter struct {
 	takeover    prometheus.Observer
 	fenced      prometheus.Counter
 	rolledBack  prometheus.Gauge
+	expiry      prometheus.Gauge
+	reloaded    prometheus.Gauge
+	hostsDiffer prometheus.Gauge
 	stateWrites *prometheus.CounterVec
 	members     *prometheus.GaugeVec
 	impaired    *prometheus.GaugeVec
@@ -59,7 +62,7 @@ var shortTimes = []float64{.001, .005, .02, .1, .5, 1, 3, 10, 60}
 
 var _ actors.Meter = (*Meter)(nil)
 
-// NewMeter returns a meter whose series all begin at 0.
+// NewMeter returns a meter whose counters all begin at 0.
 func NewMeter(version string) *Meter {
 	m := &Meter{registry: prometheus.NewRegistry()}
 	m.transfers = m.gauge("godwit_transfers", "Transfers by state and direction.", "state", "direction")
@@ -79,6 +82,10 @@ func NewMeter(version string) *Meter {
 		[]float64{.1, .25, .5, 1, 2, 3, 5, 10, 15, 22, 30, 60}).WithLabelValues()
 	m.fenced = m.counter("godwit_fenced_writes_total", "Writes refused because another owner has the record.").WithLabelValues()
 	m.rolledBack = m.gauge("godwit_state_rollback_timestamp_seconds", "When the node last found that the state store had gone back in time, or 0.").WithLabelValues()
+	m.expiry = m.gauge("godwit_certificate_expiry_timestamp_seconds", "When the node's certificate or its CA expires, or 0 without TLS.").WithLabelValues()
+	m.reloaded = m.gauge("godwit_config_reload_success", "0 if the last reload has failed, otherwise 1.").WithLabelValues()
+	m.reloaded.Set(1)
+	m.hostsDiffer = m.gauge("godwit_config_hosts_differ", "1 unless most members have the same limits of hosts as this node.").WithLabelValues()
 	m.stateWrites = m.counter("godwit_state_writes_total", "Writes to the state store, by operation and result.", "op", "result")
 	m.storeTimes = m.histogram("godwit_state_write_seconds", "Duration of writes to the state store, by operation.", shortTimes, "op")
 	m.calls = m.histogram("godwit_api_seconds", "Duration of API calls, by method.", shortTimes, "method")
@@ -221,6 +228,15 @@ func (m *Meter) Fenced() { m.fenced.Inc() }
 // RolledBack notes that the state store has gone back in time. A counter would hide a rollback that a node finds
 // before its first scrape.
 func (m *Meter) RolledBack() { m.rolledBack.SetToCurrentTime() }
+
+// CertificateExpiry sets when the node's certificate expires.
+func (m *Meter) CertificateExpiry(at time.Time) { m.expiry.Set(float64(at.Unix())) }
+
+// Reloaded sets whether the last reload has succeeded.
+func (m *Meter) Reloaded(ok bool) { m.reloaded.Set(oneIf(ok)) }
+
+// HostsDiffer sets whether the node's limits of hosts differ from those of its cluster.
+func (m *Meter) HostsDiffer(differ bool) { m.hostsDiffer.Set(oneIf(differ)) }
 
 // StateWrite implements [actors.Meter].
 func (m *Meter) StateWrite(op, result string, took time.Duration) {

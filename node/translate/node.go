@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"strings"
+
 	"godwit/actors"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/link"
@@ -35,6 +37,9 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	}
 	if trouble := n.Trouble(); trouble != "" {
 		m.Cause = &trouble
+	}
+	if n.Serves() {
+		m.Warnings = strings.Fields(n.Warnings)
 	}
 	return m
 }

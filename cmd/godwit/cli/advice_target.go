@@ -10,7 +10,7 @@ import (
 )
 
 // targetFlags say where a command finds its state.
-var targetFlags = []string{"server", "namespace", "data-dir", "api-token-file", "tls-ca", "tls-cert", "tls-key"}
+var targetFlags = []string{"server", "namespace", "data-dir", "keys-dir", "api-token-file", "tls-ca", "tls-cert", "tls-key"}
 
 // advisedCommand matches a subcommand in quotes or after a colon, up to the punctuation that follows it.
 var advisedCommand = sync.OnceValue(func() *regexp.Regexp {

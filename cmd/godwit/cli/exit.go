@@ -100,13 +100,24 @@ func adviceOf(err error, m *pb.Error) string {
 	if better := (*adviceError)(nil); errors.As(err, &better) {
 		return better.advice
 	}
-	if m.GetCode() == client.CodeUnreachable && strings.Contains(m.GetMessage(), "certificate required") {
-		return "The service requires a client certificate: pass it with --tls-cert and --tls-key."
-	}
-	if m.GetCode() == client.CodeUnreachable && strings.Contains(m.GetMessage(), "certificate") {
-		return "Pass the CA that signed the service's certificate with --tls-ca."
+	if m.GetCode() == client.CodeUnreachable {
+		for _, c := range certificateAdvice {
+			if strings.Contains(m.GetMessage(), c.sign) {
+				return c.advice
+			}
+		}
 	}
 	return outcomeOf(m.GetCode(), m.GetMessage()).advice
+}
+
+// certificateAdvice has the advice for a failed handshake with the service; the first match applies. The signs
+// are texts because crypto/tls exports no type for the alerts of a server.
+var certificateAdvice = []struct{ sign, advice string }{
+	{"certificate required", "The service requires a client certificate: pass it with --keys-dir, or with --tls-cert and --tls-key."},
+	{"expired certificate", "Your client certificate has expired or is not valid yet: create a new one with 'godwit certs client'."},
+	{"certificate has expired", "Renew the certificate of the service, or correct the clock of this machine."},
+	{"certificate is valid for", "Use a host in --server that the certificate names, or give the service a certificate for this host."},
+	{"certificate", "Pass the CA that signed the service's certificate with --keys-dir or --tls-ca."},
 }
 
 // Describe converts any error of a command to an error of the API.

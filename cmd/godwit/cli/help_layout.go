@@ -43,11 +43,11 @@ var defaultLayout = HelpLayout{Groups: []HelpGroup{
 	{"Flags", ""},
 	{"Output", "quiet no-progress output"},
 	{"Background", "detach then"},
-	{"godwit service", "server namespace api-token-file tls-ca tls-cert tls-key data-dir log-level"},
+	{"godwit service", "server namespace keys-dir api-token-file tls-ca tls-cert tls-key data-dir log-level"},
 }}
 
 // rareFlags are left off the short page of a command with the default layout.
-const rareFlags = "data-dir log-level tls-ca tls-cert tls-key version"
+const rareFlags = "data-dir log-level keys-dir tls-ca tls-cert tls-key version"
 
 func (l HelpLayout) isCommon(f *pflag.Flag) bool {
 	if len(l.Common) == 0 {

@@ -1165,6 +1165,7 @@ func (inv *invocation) flagTable() []flagGroup {
 		{"godwit service", []flag{
 			{name: "server", in: allCmds, common: allCmds},
 			{name: "namespace", in: allCmds, needs: []condition{withServer}},
+			{name: "keys-dir", in: allCmds, needs: []condition{withServer}},
 			{name: "api-token-file", in: allCmds, needs: []condition{withServer}},
 			{name: "tls-ca", in: allCmds, needs: []condition{mayTrustTLSCA}},
 			{name: "tls-cert", in: allCmds}, // loadServer warns, and names --cert

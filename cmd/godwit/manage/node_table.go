@@ -3,6 +3,8 @@ package manage
 import (
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
@@ -10,11 +12,19 @@ import (
 
 func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
 	tb := a.NewTable(w, 1, nodeColors)
-	tb.AddTitles("NAME", "STATE", "SHARDS", "RUNNING", "QUEUED", "API", "VERSION", "EPOCH", "FREE")
+	titles := []string{"NAME", "STATE", "SHARDS", "RUNNING", "QUEUED", "API", "VERSION", "EPOCH", "FREE"}
+	if slices.ContainsFunc(nodes, func(n *pb.Node) bool { return len(n.GetWarnings()) > 0 }) {
+		titles = append(titles, "WARNINGS")
+	}
+	tb.AddTitles(titles...)
 	for _, n := range nodes {
-		tb.Add(n.GetName(), nodeStateText(n),
+		row := []string{
+			n.GetName(), nodeStateText(n),
 			fmt.Sprint(n.GetShards()), fmt.Sprint(n.GetTransfers().GetRunning()), fmt.Sprint(n.GetTransfers().GetQueued()),
-			cli.OrDash(n.GetApiAddr()), cli.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), cli.OrDash(freeSlots(n)))
+			cli.OrDash(n.GetApiAddr()), cli.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), cli.OrDash(freeSlots(n)),
+			cli.OrDash(strings.Join(n.GetWarnings(), ",")),
+		}
+		tb.Add(row[:len(titles)]...)
 	}
 	tb.Print(w)
 	for _, n := range nodes {
@@ -53,6 +63,7 @@ func nodeDetails(w io.Writer, n *pb.Node) {
 		{"name", n.GetName()},
 		{"state", nodeStateText(n)},
 		{"cause", n.GetCause()},
+		{"warnings", strings.Join(n.GetWarnings(), ", ")},
 		{"epoch", fmt.Sprint(n.GetEpoch())},
 		{"shards", fmt.Sprint(n.GetShards())},
 		{"transfers", fmt.Sprintf("%d running, %d queued", n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())},

@@ -163,19 +163,13 @@ func wildcardAddr(addr string) string {
 func serveCommand(m secret.Bundle) []string {
 	return []string{
 		"godwit", "serve", "--name", m.Name, "--advertise", m.Hosts[0],
-		"--api-addr", wildcardAddr(config.DefaultAPIAddr), "--remote-addr", wildcardAddr(config.DefaultRemoteAddr), "--gossip-addr", wildcardAddr(config.DefaultGossipAddr),
-		"--tls-ca", m.Path(secret.AuthorityCert), "--tls-cert", m.Path(secret.NodeCert), "--tls-key", m.Path(secret.NodeKey),
-		"--gossip-key-file", m.Path(secret.GossipKey), "--secrets-key-file", m.Path(secret.SecretsKey), "--api-token-file", m.Path(secret.TokenFile),
+		"--api-addr", wildcardAddr(config.DefaultAPIAddr), "--keys-dir", m.Folder,
 	}
 }
 
 // clientCommand returns a command that calls a node with the files of a folder.
 func clientCommand(m secret.Bundle) string {
-	return "  " + cli.QuoteAll([]string{
-		"godwit", "node", "ls", "--server", "https://HOST:7480",
-		"--tls-ca", m.Path(secret.AuthorityCert), "--tls-cert", m.Path(secret.ClientCert), "--tls-key", m.Path(secret.ClientKey),
-		"--api-token-file", m.Path(secret.TokenFile),
-	})
+	return "  " + cli.QuoteAll([]string{"godwit", "node", "ls", "--server", "https://HOST:7480", "--keys-dir", m.Folder})
 }
 
 // certsError gives an error its stable code.

@@ -23,6 +23,9 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.APIAddr, "api-addr", config.DefaultAPIAddr, "listen for API requests on this `host:port`")
 	fs.StringVar(&c.RemoteAddr, "remote-addr", config.DefaultRemoteAddr, "listen for requests from other nodes on this `host:port`")
 	fs.StringVar(&c.GossipAddr, "gossip-addr", config.DefaultGossipAddr, "listen for gossip on this `host:port`, TCP and UDP")
+	// The defaults of these two depend on other settings, and are filled in later.
+	c.RemoteAddr = ""
+	c.GossipAddr = ""
 	fs.StringVar(&c.Advertise, "advertise", "", "`host` at which other nodes reach this node (default: the listen address)")
 	fs.StringSliceVar(&c.Join, "join", nil, "join the nodes at these gossip addresses, `host:port,…`; one reachable node is enough")
 	fs.StringVar(&c.GossipKeyFile, "gossip-key-file", "", "`file` with the 32-byte key that encrypts gossip, the same on all nodes")
@@ -44,6 +47,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.Proxy, "proxy", "", "use the proxy at this `URL` for downloads, uploads and webhooks: http://, https:// or socks5://, with an optional USER:PASSWORD@")
 	fs.StringSliceVar(&c.NoProxy, "no-proxy", nil, "comma-separated `hosts`, domains and networks to reach without the proxy")
 	fs.StringVar(&c.KnownHosts, "known-hosts", config.SystemKnownHosts, "`file` with the host keys of SFTP servers, in the format of known_hosts")
+	fs.StringVar(&c.KeysDir, "keys-dir", "", "`folder` from 'godwit certs node' with the token, certificates and keys; with --advertise, listen for other nodes on all interfaces")
 	fs.StringVar(&c.APITokenFile, "api-token-file", "", "`file` with the API bearer tokens, one per line")
 	fs.StringVar(&c.AuditLog, "audit-log", "", "append a JSON line for each change, read of content and refusal to this `file`; - is standard output")
 	fs.StringVar(&c.TLSCert, "tls-cert", "", "PEM `file` with the TLS certificate of the API")

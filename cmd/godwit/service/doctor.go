@@ -16,8 +16,9 @@ func NewDoctor(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check a node's configuration and stores for problems",
-		Long: `Check the setup that a node with the same flags would use: file permissions, the guarantees of the
-state store, and the destinations. The check writes small test records and objects and removes them.`,
+		Long: `Check the setup that a node with the same flags would use: file permissions, the certificate, the
+guarantees of the state store, and the destinations. Running nodes are asked for their warnings.
+The check writes small test records and objects and removes them.`,
 		Example: `  godwit doctor --file-root /srv/files
   godwit doctor --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' --bucket results`,
 		Args: cli.Arguments(0, 0),

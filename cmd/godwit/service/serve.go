@@ -36,7 +36,7 @@ others resume its transfers. All nodes need the same --state-store and --secrets
 same shared folders as --file-root.`,
 		Example: `  godwit serve --file-root /srv/files
   godwit serve --name n2 --join 10.0.0.1:7482 --advertise 10.0.0.2 \
-    --state-store 's3://state/godwit?endpoint=http://10.0.0.9:7070' --secrets-key-file key …
+    --state-store 's3://state/godwit?endpoint=http://10.0.0.9:7070' --keys-dir certs/n2
   godwit serve --config /etc/godwit.yaml --api-addr 0.0.0.0:7480 \
     --api-token-file /etc/godwit.tokens --tls-cert cert.pem --tls-key key.pem`,
 		Args: cli.Arguments(0, 0),
@@ -55,7 +55,7 @@ same shared folders as --file-root.`,
 				return err
 			}
 			scheme := "http"
-			if cfg.TLSCert != "" {
+			if cfg.TLSCert != "" || cfg.KeysDir != "" {
 				scheme = "https"
 			}
 			fmt.Fprintf(a.Stdout, "%s://%s\n", scheme, n.Addr())
@@ -67,7 +67,7 @@ same shared folders as --file-root.`,
 		},
 	}
 	flags.add(cmd)
-	a.SetHelpLayout(cmd, nodeLayout("config data-dir file-root state-store api-addr api-token-file tls-cert tls-key "+
+	a.SetHelpLayout(cmd, nodeLayout("config data-dir file-root state-store api-addr keys-dir api-token-file tls-cert tls-key "+
 		"name join advertise slots host-connections limit-rate egress-allow"))
 	return cmd
 }

@@ -72,6 +72,9 @@ func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
 	if len(t.Servers) == 0 {
 		return t.openEmbedded(ctx, a)
 	}
+	if err := t.fillKeys(); err != nil {
+		return nil, err
+	}
 	cfg := client.Config{Servers: t.Servers, Namespace: t.namespace}
 	var err error
 	if cfg.TokenFunc, err = tokenSource(t.tokenFile); err != nil {

@@ -5,8 +5,11 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +17,7 @@ import (
 	"godwit/cmd/godwit/login"
 	"godwit/node"
 	"godwit/node/config"
+	"godwit/node/secret"
 	"godwit/transfer/namespace"
 )
 
@@ -21,6 +25,7 @@ import (
 type Target struct {
 	Servers   []string
 	DataDir   string
+	keysDir   string
 	tokenFile string
 	namespace string
 	// CAFile and CertFile are for connections to the servers.
@@ -56,6 +61,7 @@ func (t *Target) AddDataDir(cmd *cobra.Command) {
 func (t *Target) AddServers(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringSliceVar(&t.Servers, "server", nil, "use the godwit service at this `URL`; repeat for failover")
+	fs.StringVar(&t.keysDir, "keys-dir", "", "`folder` from 'godwit certs client' with the token and certificates for the godwit service")
 	fs.StringVar(&t.tokenFile, "api-token-file", "", "`file` with the API token for the godwit service")
 	fs.StringVarP(&t.namespace, "namespace", "n", "", "`name` of the namespace on the server (default: that of the token, or default)")
 	fs.StringVar(&t.CAFile, "tls-ca", "", "PEM `file` with the CA certificates of the godwit service")
@@ -100,6 +106,28 @@ func (t *Target) DataFolder(lookup func(string) (string, bool)) (string, error) 
 	return filepath.Abs(t.DataDir)
 }
 
+// fillKeys takes the files that no flag names from --keys-dir, which is the folder of a client or of a node.
+func (t *Target) fillKeys() error {
+	if t.keysDir == "" {
+		return nil
+	}
+	find := func(name string) string {
+		path := filepath.Join(t.keysDir, name)
+		if _, err := os.Stat(path); os.IsNotExist(err) {
+			return ""
+		}
+		return path
+	}
+	t.CAFile = cmp.Or(t.CAFile, find(secret.AuthorityCert))
+	t.tokenFile = cmp.Or(t.tokenFile, find(secret.TokenFile))
+	t.CertFile = cmp.Or(t.CertFile, find(secret.ClientCert), find(secret.NodeCert))
+	t.keyFile = cmp.Or(t.keyFile, find(secret.ClientKey), find(secret.NodeKey))
+	if t.CertFile == "" || t.keyFile == "" {
+		return cli.Usagef("--keys-dir: %s lacks %s or %s; name a folder that 'godwit certs client' has created", t.keysDir, secret.ClientCert, secret.ClientKey)
+	}
+	return nil
+}
+
 // tlsConfig returns nil for the defaults, which are the system's CAs and no client certificate.
 func (t *Target) tlsConfig() (*tls.Config, error) {
 	if t.CAFile == "" && t.CertFile == "" && t.keyFile == "" {
@@ -119,7 +147,16 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		return cfg, err
 	}
 	pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
-	cfg.Certificates = []tls.Certificate{pair}
+	cfg.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		if request.SupportsCertificate(&pair) != nil {
+			return &tls.Certificate{}, nil
+		}
+		// With TLS 1.3, the server's refusal comes after the handshake, and often shows only as a broken pipe.
+		if end := pair.Leaf.NotAfter; time.Now().After(end) {
+			return nil, fmt.Errorf("%s is an expired certificate: it was valid until %s", t.CertFile, end.UTC().Format(time.RFC3339))
+		}
+		return &pair, nil
+	}
 	return cfg, err
 }
 

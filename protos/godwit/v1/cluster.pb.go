@@ -107,7 +107,10 @@ type Node struct {
 	// use a file root) or "no-route" (it cannot reach a server that others reach). Absent otherwise.
 	Impairment *string `protobuf:"bytes,12,opt,name=impairment,proto3,oneof" json:"impairment,omitempty"`
 	// Why the node is impaired, or why calls to it fail, in a sentence for people. Absent otherwise.
-	Cause         *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`
+	Cause *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`
+	// What an operator should fix although the node keeps its work: "certificate", "reload-failed",
+	// "restart-needed", "hosts-differ" or "data-dir-full". The node's log has the details.
+	Warnings      []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -231,6 +234,13 @@ func (x *Node) GetCause() string {
 		return *x.Cause
 	}
 	return ""
+}
+
+func (x *Node) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // NodeLoad is the load that a node has last reported to the others.
@@ -1272,7 +1282,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xa4\x04\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc0\x04\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -1291,7 +1301,8 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"impairment\x18\f \x01(\tH\x01R\n" +
 	"impairment\x88\x01\x01\x12\x19\n" +
-	"\x05cause\x18\r \x01(\tH\x02R\x05cause\x88\x01\x01\"N\n" +
+	"\x05cause\x18\r \x01(\tH\x02R\x05cause\x88\x01\x01\x12\x1a\n" +
+	"\bwarnings\x18\x14 \x03(\tR\bwarnings\"N\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ALIVE\x10\x01\x12\f\n" +

@@ -226,6 +226,32 @@ groups:
           description: "They were due twice since their last success."
           runbook: docs/alerts.md#godwitsyncoverdue
 
+      - alert: GodwitCertificateExpires
+        expr: (godwit_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within 30 days"
+          description: "Clients and other nodes refuse an expired certificate. Time left: {{ $value | humanizeDuration }}."
+          runbook: docs/alerts.md#godwitcertificateexpires
+
+      - alert: GodwitReloadFailed
+        expr: godwit_config_reload_success == 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reload its configuration"
+          description: "The node keeps its old values, and may not start again."
+          runbook: docs/alerts.md#godwitreloadfailed
+
+      - alert: GodwitHostLimitsDiffer
+        expr: godwit_config_hosts_differ == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has other limits of hosts than its cluster"
+          description: "A server may get more connections or requests than its limit allows."
+          runbook: docs/alerts.md#godwithostlimitsdiffer
+
       - alert: GodwitVersionsDiffer
         expr: count by (job) (count by (job, version) (godwit_build_info)) > 1
         for: 2h

@@ -124,7 +124,11 @@ type HelloResult struct {
 	// How serious the faults of the member's file roots are; 0 if it can read and write all.
 	RootSeverity uint32 `protobuf:"varint,40,opt,name=root_severity,json=rootSeverity,proto3" json:"root_severity,omitempty"`
 	// The member's secrets keys, as in Hello.
-	Keys          []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
+	Keys []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
+	// The descriptions of the member's warnings, by name.
+	Warnings map[string]string `protobuf:"bytes,30,rep,name=warnings,proto3" json:"warnings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// As in Meta.
+	HostLimits    uint32 `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,6 +198,20 @@ func (x *HelloResult) GetKeys() []string {
 	return nil
 }
 
+func (x *HelloResult) GetWarnings() map[string]string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *HelloResult) GetHostLimits() uint32 {
+	if x != nil {
+		return x.HostLimits
+	}
+	return 0
+}
+
 var File_godwit_cluster_v1_hello_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
@@ -206,14 +224,20 @@ const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
 	"\x04keys\x18\n" +
 	" \x03(\tR\x04keys\x12\x16\n" +
 	"\x06format\x18\x14 \x01(\rR\x06format\x12#\n" +
-	"\rroots_changed\x18( \x01(\bR\frootsChanged\"\x8f\x01\n" +
+	"\rroots_changed\x18( \x01(\bR\frootsChanged\"\xb7\x02\n" +
 	"\vHelloResult\x12\x19\n" +
 	"\bsame_key\x18\x01 \x01(\bR\asameKey\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +
 	"\x06shared\x18\x03 \x03(\tR\x06shared\x12#\n" +
 	"\rroot_severity\x18( \x01(\rR\frootSeverity\x12\x12\n" +
 	"\x04keys\x18\n" +
-	" \x03(\tR\x04keysB+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
+	" \x03(\tR\x04keys\x12H\n" +
+	"\bwarnings\x18\x1e \x03(\v2,.godwit.cluster.v1.HelloResult.WarningsEntryR\bwarnings\x12\x1f\n" +
+	"\vhost_limits\x18\x1f \x01(\aR\n" +
+	"hostLimits\x1a;\n" +
+	"\rWarningsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_godwit_cluster_v1_hello_proto_rawDescOnce sync.Once
@@ -227,17 +251,19 @@ func file_godwit_cluster_v1_hello_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_hello_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_hello_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_godwit_cluster_v1_hello_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_godwit_cluster_v1_hello_proto_goTypes = []any{
 	(*Hello)(nil),       // 0: godwit.cluster.v1.Hello
 	(*HelloResult)(nil), // 1: godwit.cluster.v1.HelloResult
+	nil,                 // 2: godwit.cluster.v1.HelloResult.WarningsEntry
 }
 var file_godwit_cluster_v1_hello_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	2, // 0: godwit.cluster.v1.HelloResult.warnings:type_name -> godwit.cluster.v1.HelloResult.WarningsEntry
+	1, // [1:1] is the sub-list for method output_type
+	1, // [1:1] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_hello_proto_init() }
@@ -251,7 +277,7 @@ func file_godwit_cluster_v1_hello_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_hello_proto_rawDesc), len(file_godwit_cluster_v1_hello_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

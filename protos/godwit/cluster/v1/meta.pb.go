@@ -58,7 +58,11 @@ type Meta struct {
 	// Cluster.format, as the node has last read or written it.
 	ClusterFormat uint32 `protobuf:"varint,16,opt,name=cluster_format,json=clusterFormat,proto3" json:"cluster_format,omitempty"`
 	// The cause of the impairment, for operators.
-	Cause         string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
+	Cause string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The names of the node's warnings, separated by spaces.
+	Warnings string `protobuf:"bytes,30,opt,name=warnings,proto3" json:"warnings,omitempty"`
+	// A hash of the node's limits of hosts; absent in versions up to 0.5.0.
+	HostLimits    uint32 `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +214,20 @@ func (x *Meta) GetCause() string {
 		return x.Cause
 	}
 	return ""
+}
+
+func (x *Meta) GetWarnings() string {
+	if x != nil {
+		return x.Warnings
+	}
+	return ""
+}
+
+func (x *Meta) GetHostLimits() uint32 {
+	if x != nil {
+		return x.HostLimits
+	}
+	return 0
 }
 
 // Note is a direct message from one node to another.
@@ -605,7 +623,7 @@ var File_godwit_cluster_v1_meta_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\xda\x03\n" +
+	"\x1cgodwit/cluster/v1/meta.proto\x12\x11godwit.cluster.v1\"\x97\x04\n" +
 	"\x04Meta\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x19\n" +
@@ -628,7 +646,10 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"impairment\x12\x16\n" +
 	"\x06format\x18\x0f \x01(\rR\x06format\x12%\n" +
 	"\x0ecluster_format\x18\x10 \x01(\rR\rclusterFormat\x12\x14\n" +
-	"\x05cause\x18\x14 \x01(\tR\x05cause\"Y\n" +
+	"\x05cause\x18\x14 \x01(\tR\x05cause\x12\x1a\n" +
+	"\bwarnings\x18\x1e \x01(\tR\bwarnings\x12\x1f\n" +
+	"\vhost_limits\x18\x1f \x01(\aR\n" +
+	"hostLimits\"Y\n" +
 	"\x04Note\x12\x1a\n" +
 	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +

@@ -1,0 +1,44 @@
+package node
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"syscall"
+
+	"godwit/internal/panics"
+	"godwit/node/statestore"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage"
+)
+
+// members asks the running nodes of a state store for their warnings, and compares their limits of hosts
+// with those of self.
+func (d *doctor) members(self *Node, records storage.RecordStore) {
+	leases, _ := statestore.MemberLeases(d.ctx, records) // another finding reports a store that cannot be read
+	results := make([]*clusterpb.HelloResult, len(leases))
+	failures := make([]error, len(leases))
+	var all sync.WaitGroup
+	for i, lease := range leases {
+		all.Go(panics.Guard(d.ctx, func() { results[i], failures[i] = self.askHolder(d.ctx, lease) }))
+	}
+	all.Wait()
+	var different []string
+	for i, lease := range leases {
+		if err := failures[i]; err != nil && !errors.Is(err, syscall.ECONNREFUSED) { // a crashed node leaves its lease behind
+			d.add("nodes", lease.GetNode(), SeverityWarning, "the node cannot be called: "+err.Error())
+		}
+		warnings := results[i].GetWarnings()
+		for _, name := range slices.Sorted(maps.Keys(warnings)) {
+			d.add("nodes", lease.GetNode(), SeverityWarning, warnings[name])
+		}
+		theirs := results[i].GetHostLimits()
+		if theirs != 0 && theirs != self.cfg.HostLimitsHash() && lease.GetNode() != self.cfg.Name {
+			different = append(different, lease.GetNode())
+		}
+	}
+	if len(different) > 0 {
+		d.add("configuration", "hosts", SeverityWarning, hostsDiffer(different).Error())
+	}
+}

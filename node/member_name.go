@@ -1,0 +1,62 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"syscall"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors"
+	"godwit/cluster"
+	"godwit/node/peers"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
+)
+
+// checkName returns an error if a running process holds the lease of this node's name. lease may be nil.
+//
+// A starting node replaces that lease, and its holder then exits. Gossip also refuses a second node of one
+// name, but not if a firewall keeps the two apart.
+func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
+	addr := lease.GetRemoteAddr()
+	if addr == "" || lease.GetReleased() {
+		return nil
+	}
+	// Watching the lease of a dead process takes seconds, which would delay each restart after a crash.
+	_, err := n.askHolder(ctx, lease)
+	ownAddr := addr == n.cfg.AdvertisedAddr(n.cfg.RemoteAddr)
+	if errors.Is(err, syscall.ECONNREFUSED) || (err != nil && ownAddr) {
+		return nil
+	}
+	// A response is no proof, because this node may run on a copy of the other node's state store.
+	n.cfg.Logger.InfoContext(ctx, "checking whether the last process with this name still runs", slog.String("addr", addr))
+	held, err := actors.LeaseIsHeld(ctx, n.records, lease)
+	if held {
+		return joinError(&cluster.NameTakenError{Name: n.cfg.Name, Addr: lease.GetGossipAddr()})
+	}
+	return err
+}
+
+// askHolder sends a hello to the holder of a lease. This node need not be a member.
+func (n *Node) askHolder(ctx context.Context, lease *recordpb.Lease) (*clusterpb.HelloResult, error) {
+	hello, err := keyHello(n.sealer)
+	if err != nil {
+		return nil, err
+	}
+	body, err := proto.Marshal(hello)
+	if err != nil {
+		return nil, err
+	}
+	client := peers.NewClient(n.cfg.Name, n.cert.ForNodes(), n.cfg.Dialer())
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
+	defer cancel()
+	answer, err := client.Call(ctx, lease.GetRemoteAddr(), lease.GetIncarnation(), kindHello, body)
+	if err != nil {
+		return nil, err
+	}
+	res := &clusterpb.HelloResult{}
+	return res, proto.Unmarshal(answer, res)
+}

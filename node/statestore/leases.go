@@ -1,0 +1,33 @@
+package statestore
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// MemberLeases returns the leases that are not released and have an address for other nodes.
+func MemberLeases(ctx context.Context, records storage.RecordStore) (leases []*recordpb.Lease, err error) {
+	err = eachHeldLease(ctx, records, func(_ stored, lease *recordpb.Lease) {
+		if lease.GetRemoteAddr() != "" {
+			leases = append(leases, lease)
+		}
+	})
+	return leases, err
+}
+
+// eachHeldLease calls visit for each readable lease that is not released.
+func eachHeldLease(ctx context.Context, records storage.RecordStore, visit func(stored, *recordpb.Lease)) error {
+	all := func(string) bool { return true }
+	return eachRecord(ctx, records, actors.LeasePrefix, all, func(one stored) error {
+		lease := &recordpb.Lease{}
+		if one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil && !lease.GetReleased() {
+			visit(one, lease)
+		}
+		return nil
+	})
+}

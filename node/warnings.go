@@ -1,0 +1,139 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/node/config"
+	"godwit/node/shortage"
+)
+
+// A warning names something that an operator should fix. Unlike an impairment, it moves no work. The node
+// logs it, announces its name to the other nodes, and describes it in the response to a hello.
+const (
+	warnCertificate = "certificate"
+	warnReload      = "reload-failed"
+	warnRestart     = "restart-needed"
+	warnHosts       = "hosts-differ"
+	warnDataDir     = "data-dir-full"
+)
+
+const (
+	// warningInterval is how often a node checks itself.
+	warningInterval = 15 * time.Second
+	// minDataSpace is the free space below which a data folder counts as full.
+	minDataSpace config.ByteSize = 1 << 20
+)
+
+// warnings has the descriptions of a node's warnings by name. It is safe for concurrent use.
+type warnings struct {
+	mu     sync.Mutex
+	byName map[string]string
+}
+
+// set stores a warning, or removes it if cause is nil. It reports whether that is a change.
+func (w *warnings) set(name string, cause error) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.byName == nil {
+		w.byName = map[string]string{}
+	}
+	before := w.byName[name]
+	delete(w.byName, name)
+	if cause != nil {
+		w.byName[name] = strings.ToValidUTF8(cause.Error(), "")
+	}
+	return w.byName[name] != before
+}
+
+func (w *warnings) get() map[string]string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.byName)
+}
+
+// names returns the names of the warnings, separated by spaces.
+func (w *warnings) names() string { return strings.Join(slices.Sorted(maps.Keys(w.get())), " ") }
+
+// warn raises a warning, or ends it if cause is nil.
+func (n *Node) warn(name string, cause error) {
+	if !n.warnings.set(name, cause) {
+		return
+	}
+	n.tell()
+	if cause == nil {
+		n.cfg.Logger.Info("warning has ended", slog.String("warning", name))
+		return
+	}
+	n.cfg.Logger.Warn("node needs attention", slog.String("warning", name), slog.Any("error", cause))
+}
+
+// watchWarnings checks what can go wrong without a reload, until ctx ends.
+func (n *Node) watchWarnings(ctx context.Context) error {
+	ticker := time.NewTicker(warningInterval)
+	defer ticker.Stop()
+	for {
+		n.warnOfCertificate()
+		n.warn(warnDataDir, checkDataSpace(n.cfg))
+		if n.readiness.started() == nil {
+			err := n.compareHostLimits()
+			n.metrics.HostsDiffer(err != nil)
+			n.warn(warnHosts, err)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+	}
+}
+
+func (n *Node) warnOfCertificate() {
+	if n.cert != nil {
+		n.metrics.CertificateExpiry(n.cert.Expiry())
+		n.warn(warnCertificate, n.cert.Warning())
+	}
+}
+
+// checkDataSpace returns an error if the disk of the data folder is known to be full.
+func checkDataSpace(cfg config.Config) error {
+	freeSpace := shortage.FreeSpace
+	if cfg.Host != nil {
+		freeSpace = cfg.Host.FreeSpace
+	}
+	if free, err := freeSpace(cfg.DataDir); err == nil && free < float64(minDataSpace) {
+		return fmt.Errorf("the disk of the data folder %s is full (less than %s is left): free up space", cfg.DataDir, minDataSpace)
+	}
+	return nil
+}
+
+// compareHostLimits returns an error unless most members have the same limits of hosts as this node.
+func (n *Node) compareHostLimits() error {
+	same := 1
+	var different []string
+	for _, other := range n.member.others() {
+		switch other.HostLimits {
+		case 0: // the last release announces no limits
+		case n.hostLimits.Load():
+			same++
+		default:
+			different = append(different, other.Name)
+		}
+	}
+	if same > len(different) {
+		return nil
+	}
+	return hostsDiffer(different)
+}
+
+func hostsDiffer(nodes []string) error {
+	return errors.New("hosts, host-connections or request-rate differ from those of " + strings.Join(nodes, ", ") +
+		", so a limit may be exceeded: give all nodes the same values")
+}

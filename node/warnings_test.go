@@ -1,0 +1,144 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/node/config"
+	"godwit/node/secret"
+)
+
+// sample returns the value of a series of a node.
+func (s *simulation) sample(ip, series string) float64 {
+	s.Helper()
+	w := httptest.NewRecorder()
+	s.nodes[ip].metrics.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	_, rest, _ := strings.Cut(w.Body.String(), "\n"+series+" ")
+	text, _, _ := strings.Cut(rest, "\n")
+	value, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		s.Fatalf("read %s: %v", series, err)
+	}
+	return value
+}
+
+func TestWarningsReachOtherNodes(t *testing.T) {
+	simulate(t, func(s *simulation) {
+		var file config.Config
+		var unreadable error
+		api := s.client(s.start(ip1))
+		s.start(ip2)
+		s.start(ip3, func(c *config.Config) {
+			file = *c
+			c.Reload = func() (config.Config, error) { return file, unreadable }
+		})
+		want := func(warning, detail string, reloaded, differ float64) {
+			s.Helper()
+			_ = s.nodes[ip3].Reload()
+			time.Sleep(30 * time.Second)
+			nodes, err := api.Nodes(s.Context())
+			if err != nil {
+				s.Fatal(err)
+			}
+			if got := fmt.Sprint(nodes[0].GetWarnings(), nodes[2].GetWarnings()); got != "[] ["+warning+"]" {
+				s.Errorf("the first and the last node have the warnings %s, want none and %q", got, warning)
+			}
+			d := &doctor{ctx: s.Context()}
+			d.members(s.nodes[ip1], s.nodes[ip1].records)
+			if got := fmt.Sprint(d.report.Findings); !strings.Contains(got, detail) {
+				s.Errorf("doctor finds %s, want %q", got, detail)
+			}
+			for series, value := range map[string]float64{"godwit_config_reload_success": reloaded, "godwit_config_hosts_differ": differ} {
+				if got := s.sample(ip3, series); got != value {
+					s.Errorf("with the warning %q, %s is %v, want %v", warning, series, got, value)
+				}
+			}
+		}
+		unreadable = errors.New("line 3 is wrong")
+		want(warnReload, "line 3 is wrong", 0, 0)
+		unreadable = nil
+		file.Slots = 7
+		want(warnRestart, "until a restart: slots}", 1, 0)
+		file.Slots = config.DefaultSlots
+		file.Hosts = map[string]config.HostLimits{"example.org": {Connections: 2}}
+		want(warnHosts, "differ from those of "+ip3, 1, 1)
+		file.Hosts = nil
+		s.network.SetFreeSpace(ip3, 0)
+		want(warnDataDir, "is full", 1, 0)
+		d := &doctor{}
+		d.dataDir(s.nodes[ip3].cfg)
+		if d.report.Safe() {
+			s.Errorf("doctor finds %v in a full data folder, want an error", d.report)
+		}
+		s.network.SetFreeSpace(ip3, 1<<30)
+		want("", "[]", 1, 0)
+	})
+}
+
+func TestCertificatesAreChecked(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, tc := range map[string]struct {
+		host     string
+		age      time.Duration
+		severity Severity
+		detail   string
+	}{
+		"31 days left": {ip2, 699 * day, SeverityOK, "valid until"},
+		"29 days left": {ip2, 701 * day, SeverityWarning, "expires at"},
+		"expired":      {ip2, 731 * day, SeverityError, "expired at"},
+		"another host": {ip3, 0, SeverityError, "reach this one at " + ip2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(s *simulation) {
+				ca, err := secret.InitAuthority(s.TempDir())
+				if err != nil {
+					s.Fatal(err)
+				}
+				issue := func(host string) func(*config.Config) {
+					keys, err := secret.IssueNode(ca.Folder, host, nil)
+					if err != nil {
+						s.Fatal(err)
+					}
+					return func(c *config.Config) {
+						c.KeysDir = keys.Folder
+						c.Advertise = c.Name
+						c.RemoteAddr = ""
+						c.GossipAddr = ""
+						c.Insecure = false
+					}
+				}
+				keys := issue(tc.host)
+				expiry := time.Now().Add(730 * day).Unix()
+				time.Sleep(tc.age)
+
+				s.start(ip2, keys) // a node that is alone always starts
+				n := s.nodes[ip2]
+				if got := s.sample(ip2, "godwit_certificate_expiry_timestamp_seconds"); int64(got) != expiry {
+					s.Errorf("the metric of the expiry is %v, want %d", got, expiry)
+				}
+				if got := n.warnings.names(); (got == warnCertificate) == (tc.severity == SeverityOK) {
+					s.Errorf("the node has the warnings %q, want one unless the certificate is good", got)
+				}
+				d := &doctor{}
+				d.files(n.cfg)
+				d.certificate()
+				if f := find(s.T, d.report, "configuration", "certificate"); f.Severity != tc.severity || !strings.Contains(f.Detail, tc.detail) {
+					s.Errorf("doctor finds %v, want %s with %q", f, tc.severity, tc.detail)
+				}
+				s.kills[ip2]()
+
+				s.start(ip1, issue(ip1))
+				_, err = s.try(ip2, keys)
+				if (err != nil) != (tc.severity == SeverityError) || (err != nil && !strings.Contains(err.Error(), tc.detail)) {
+					s.Errorf("start beside another node: %v, want the errors of doctor and no other", err)
+				}
+			})
+		})
+	}
+}
