@@ -190,7 +190,7 @@ func TestInterruptedListReportsWhatIsKnown(t *testing.T) {
 	ctx, interrupt := context.WithCancelCause(t.Context())
 	defer interrupt(nil)
 	var out strings.Builder
-	if exit := run(ctx, w.args("list", "-o", "json"), http.NoBody, &out, interrupter(interrupt)); exit != 130 {
+	if exit := run(ctx, w.args("list", "-o", "json", "--timeout", "1m"), http.NoBody, &out, interrupter(interrupt)); exit != 130 {
 		t.Fatalf("the exit code is %d, want 130", exit)
 	}
 	w.wantIn(out.String(), `"FAILED"`, `"line": 2`)

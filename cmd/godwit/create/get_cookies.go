@@ -15,7 +15,9 @@ func (c *getCommand) withCookies(run func() error) error {
 	cookies := c.Target.Cookies
 	switch {
 	case file == "":
-		c.Revise = c.carryCookies
+		if c.local() { // a service does not return cookies
+			c.Revise = c.carryCookies
+		}
 		return run()
 	case !c.local():
 		return cli.Usagef("--save-cookies does not work with --server, because a service does not return cookies")
@@ -36,10 +38,9 @@ func (c *getCommand) withCookies(run func() error) error {
 // carryCookies prepares the retry of a download that the server refused: it adds the cookies that
 // other responses have set, and reports whether any are new. Concurrent downloads do not share
 // cookies from the start, because a server may store the selected file in its session.
-func (c *getCommand) carryCookies(want *pb.Transfer, failed *pb.Error) bool {
+func (c *getCommand) carryCookies(want *pb.Transfer) bool {
 	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
-	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) ||
-		!slices.Contains([]string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}, failed.GetWebErrorStatus()) {
+	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) {
 		return false
 	}
 	headers, added := c.Target.Cookies.AddReceived(want.GetHeaders(), want.GetSource().GetUrl())

@@ -137,7 +137,7 @@ type listRun struct {
 	acquirer acquirer
 	wait     bool
 	piped    bool
-	// mayRevise means that a failed transfer may run again, and printsIDs that the report has all ids.
+	// mayRevise means that a refused transfer may run again, and printsIDs that the report has all ids.
 	mayRevise, printsIDs bool
 	// brief means that uneventful transfers are only counted.
 	brief bool
@@ -170,18 +170,18 @@ func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome, last b
 	return rest
 }
 
-// revise calls change for each failed transfer. If change modifies the request, revise runs the
+// revise calls change for each refused transfer. If change modifies the request, revise runs the
 // transfer again. Transfers are rerun one at a time.
-func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
+func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer) bool) {
 	l.mayRevise = false
 	// the list is out of date
 	l.listed = true
 	l.acquirer.last = nil
 	for i, o := range all {
-		if change == nil || ctx.Err() != nil || o.err != nil || o.last.GetError() == nil {
+		if change == nil || ctx.Err() != nil || !o.refused() {
 			continue
 		}
-		if want := o.want.Message(); change(want, o.last.GetError()) {
+		if want := o.want.Message(); change(want) {
 			revised := new(Packer).Pack(want)
 			revised.Line = o.want.Line
 			revised.Notes = o.want.Notes
@@ -370,7 +370,14 @@ func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
 
 // settle logs an outcome once if its result is final, and frees what the report does not need.
 func (l *listRun) settle(o *outcome) {
-	if o.logged || !o.ended() || (l.mayRevise && o.failure() != nil) {
+	if o.logged || !o.ended() {
+		return
+	}
+	if o.failure() != nil && !o.printed {
+		o.printed = true
+		l.log.printFailure(o)
+	}
+	if l.mayRevise && o.refused() {
 		return
 	}
 	o.logged = true

@@ -15,7 +15,7 @@ import (
 )
 
 // resultLog prints the failures of a list as they happen, and writes the files of --report and --save-failed.
-// Its method add is safe for concurrent use.
+// Its methods printFailure and add are safe for concurrent use.
 type resultLog struct {
 	printLine func(string)
 	// report and failed may be nil.
@@ -61,14 +61,19 @@ func unwritable(err error) error {
 	}
 }
 
-// add logs an outcome that has ended.
+func (g *resultLog) printFailure(o *outcome) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.printLine(failureLine(o))
+}
+
+// add reports an outcome that has ended.
 func (g *resultLog) add(o *outcome) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	status := pb.Transfer_COMPLETED
 	if o.failure() != nil {
 		status = pb.Transfer_FAILED
-		g.printLine(failureLine(o))
 	}
 	if g.report != nil {
 		g.writeReport(g.report, o, status, o.failure())

@@ -2,6 +2,7 @@ package submit
 
 import (
 	"cmp"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,7 +27,8 @@ type outcome struct {
 	// reports that the transfer has kept its destination.
 	done, skipped bool
 	// logged reports that the result is final, and was passed to the [resultLog].
-	logged bool
+	// printed reports that the failure was printed.
+	logged, printed bool
 	// resumed is the number of bytes that earlier commands have transferred.
 	resumed int64
 	// last is the last state. It is nil if the other fields have all that the command needs.
@@ -76,6 +78,12 @@ func (o *outcome) ended() bool {
 		return !cli.StoppedWaiting(o.err)
 	}
 	return client.Terminal(o.status)
+}
+
+// refused reports whether the transfer has failed with a status that a missing cookie may cause.
+func (o *outcome) refused() bool {
+	statuses := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}
+	return o.err == nil && slices.Contains(statuses, o.last.GetError().GetWebErrorStatus())
 }
 
 // path returns the destination, or "" if the request was not submitted for lack of a name.

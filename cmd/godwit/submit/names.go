@@ -46,7 +46,8 @@ func (a *NameAsker) Ask(ctx context.Context, want *pb.Transfer) (*pb.InspectSour
 	policy := retryPolicy(want, func(e *client.Error) bool {
 		wasBusy, failing := a.failing.Load(host)
 		givenUp := failing && wasBusy == e.Busy
-		mayRecover := isTemporary(e) && want.GetMethod() == "" && a.ForList && attempts <= nameRetries
+		isBrief := isTemporary(e) && e.Code != string(errcode.Timeout)
+		mayRecover := isBrief && want.GetMethod() == "" && a.ForList && attempts <= nameRetries
 		return !givenUp && (e.Busy || mayRecover)
 	})
 	policy.Waiting = a.Waiting

@@ -48,9 +48,9 @@ type Runner struct {
 	InOrder bool
 	// ReportFile and FailedFile are the paths of --report and --save-failed, or "".
 	ReportFile, FailedFile string
-	// Revise, if not nil, is called for each failed transfer of a list after all transfers have
-	// ended. If Revise changes the request and returns true, the transfer runs once more.
-	Revise func(want *pb.Transfer, failed *pb.Error) bool
+	// Revise, if not nil, is called for each transfer of a list that got status 400, 401 or 403, after all
+	// transfers have ended. If Revise changes the request and returns true, the transfer runs once more.
+	Revise func(want *pb.Transfer) bool
 	// Hint, if not nil, returns a hint about a completed transfer, or "". Only the first is printed.
 	// It must be safe for concurrent use.
 	Hint func(*pb.Transfer) string
