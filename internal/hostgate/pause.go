@@ -2,6 +2,7 @@ package hostgate
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -44,11 +45,15 @@ func (p *Pass) pauseError(now time.Time) error {
 	if !staleCheck && (named > 0 || p.isPatient()) {
 		return nil
 	}
+	status := http.StatusTooManyRequests
+	if pause.Refusal == hostlimit.Unavailable {
+		status = http.StatusServiceUnavailable
+	}
 	return &errcode.Error{
 		Code:       errcode.StatusRetry,
-		Status:     http.StatusTooManyRequests,
+		Status:     status,
 		RetryAfter: named,
-		Message:    "the server refuses all requests for now, so this one was not sent",
+		Message:    fmt.Sprintf("the request was not sent, because the server refuses all requests (%d %s)", status, http.StatusText(status)),
 	}
 }
 

@@ -26,6 +26,8 @@ type Pause struct {
 	Asked, told time.Time
 	// Lasted is the sum of the intervals before the probes that were refused.
 	Lasted time.Duration
+	// Refusal is the outcome of the last request that was refused.
+	Refusal Outcome
 
 	// refused has the last different subjects that were refused in a row.
 	refused [refusalsToLower]uint64
@@ -84,6 +86,7 @@ func (p *Pause) Observe(e Event) {
 }
 
 func (p *Pause) onRefused(e Event) {
+	p.Refusal = e.Outcome
 	if p.IsBan() {
 		p.Lasted += p.previous
 		p.previous = 0

@@ -118,7 +118,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	r, err := c.web.Open(ctx, req)
 	if err != nil {
 		e := web.FileError(err)
-		if mayBeFolder(e.Status) && c.isFolder(ctx, at, home) {
+		if mayBeFolder(e.Status) && e.RetryAfter == 0 && c.isFolder(ctx, at, home) {
 			e = backend.IsFolder()
 		}
 		return nil, e

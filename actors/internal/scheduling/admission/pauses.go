@@ -96,3 +96,13 @@ func (s *scheduler) pausedUntil(e *waiter) time.Time {
 	}
 	return p[everyone]
 }
+
+// unstartedJobs counts the jobs of a namespace for a host, including those that a pause has postponed.
+func (s *scheduler) unstartedJobs(namespace, host string) (jobs int) {
+	for _, e := range s.byID {
+		if e.request.Host == host && e.tenant.name == namespace {
+			jobs++
+		}
+	}
+	return jobs
+}

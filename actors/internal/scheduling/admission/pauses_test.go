@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"godwit/internal/hostgate"
+	"godwit/transfer/hostlimit"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -62,7 +64,8 @@ func TestWhomAPauseHoldsOnAllNodes(t *testing.T) {
 func TestPauseReachesTheGateOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		send := func(node *scheduler, retryAfter time.Duration) time.Duration {
-			pass, _ := hostgate.Enter(node.gates.Context(t.Context(), hostgate.Call{Host: "h"}), hostgate.Request{})
+			call := hostgate.Call{Host: "h", Login: hostgate.Login{Namespace: namespace.Default}}
+			pass, _ := hostgate.Enter(node.gates.Context(t.Context(), call), hostgate.Request{})
 			pass.Respond(t.Context(), &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, retryAfter)
 			return pass.Waited()
 		}
@@ -78,6 +81,10 @@ func TestPauseReachesTheGateOfAnotherNode(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		result := encodeLeases(c.lease("second", []demand{{host: "h", jobs: 1}}, time.Now()))
 		second.leased(decodeLeases(result)[0], time.Now())
+		second.add(newRequest("postponed", func(r *Request) { r.NotBefore = time.Now().Add(time.Minute) }))
+		if got := second.hosts("second", time.Now())[0]; got.Cause() != hostlimit.ByRefusals {
+			t.Errorf("during the pause the host is %+v, want it limited by refusals", got)
+		}
 		if got := send(second, 0); got != 50*time.Second {
 			t.Errorf("10s into a pause of 1m, a request of another node has waited for %v, want 50s", got)
 		}

@@ -94,6 +94,9 @@ func (s *scheduler) waitingFor(node, host string, gate hostgate.Usage, now time.
 	for _, login := range gate.Logins {
 		w := byNamespace[login.Namespace]
 		w.Requests += login.Waiting
+		if !login.PausedUntil.IsZero() {
+			w.Jobs = s.unstartedJobs(login.Namespace, host)
+		}
 		byNamespace[login.Namespace] = w
 	}
 	for name, w := range byNamespace {

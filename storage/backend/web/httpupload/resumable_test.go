@@ -322,7 +322,7 @@ func TestResumableUploadIsRefused(t *testing.T) {
 			{"POST", 413, errcode.UploadTooLarge},
 			{"POST", 503, errcode.StatusRetry},
 			{"PATCH", 400, errcode.Status},
-			{"PATCH", 403, errcode.Status},
+			{"PATCH", 403, errcode.StatusRetry}, // because of Retry-After
 			{"PATCH", 413, errcode.UploadTooLarge},
 			{"PATCH", 415, errcode.Status},
 			{"PATCH", 423, errcode.UploadLocked},

@@ -205,9 +205,9 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 		return 0, nil, f
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return 0, nil, r.Forgotten()
-	case r.Status == http.StatusForbidden && r.Header.Get("Tus-Resumable") != "":
+	case r.Status == http.StatusForbidden && r.Header.Get("Tus-Resumable") != "" && r.Header.Get("Retry-After") == "":
 		// A 403 from the tus server itself means that the upload is gone. Any other 403 concerns
-		// the credentials.
+		// the credentials or the load.
 		return 0, nil, r.Forgotten()
 	case !r.OK():
 		return 0, nil, tusRefused(r)
