@@ -5,7 +5,6 @@ import (
 	"context"
 	"os"
 	"path"
-	"runtime/debug"
 	"strings"
 
 	"godwit/cmd/godwit/address"
@@ -156,7 +155,7 @@ func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
 		r.warn("the list contains no URLs")
 	}
 	r.PipedList = isPipe(r.input)
-	boundGarbage(len(list.Entries))
+	tuneCollector(len(list.Entries))
 	all, err := r.entryRequests(list.Entries)
 	if err != nil {
 		return nil, err
@@ -181,22 +180,6 @@ func isPipe(name string) bool {
 	}
 	info, err := os.Stat(name)
 	return err == nil && !info.Mode().IsRegular()
-}
-
-// boundGarbage limits the growth of the heap between two collections for a long list. That saves a
-// fifth of the memory or more, and at least doubles the work of the collector. GOGC takes precedence.
-func boundGarbage(entries int) {
-	const (
-		longList = 5000
-		hugeList = 50_000
-	)
-	switch {
-	case os.Getenv("GOGC") != "":
-	case entries >= hugeList:
-		debug.SetGCPercent(25)
-	case entries >= longList:
-		debug.SetGCPercent(40)
-	}
 }
 
 // destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"slices"
 	"sync"
 	"time"
 
@@ -192,29 +191,31 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 }
 
 // run submits the transfers in chunks, and follows each chunk as soon as it is submitted.
-// It clears the slice, so that released outcomes can be freed.
+// It returns early if ctx ends. It clears the slice, so that released outcomes can be freed.
 func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
-	size := chunkSize
-	if l.wait {
-		size = watchedChunkSize
-	}
-	for chunk := range slices.Chunk(all, size) {
-		if l.isPaced(chunk[0].want) {
-			l.backlog.awaitRoom(ctx)
-		}
+	defer watchers.Wait()
+	for chunk := range l.chunks(ctx, all) {
 		if ctx.Err() != nil {
-			break
+			return
 		}
 		l.submit(ctx, chunk)
-		open := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.err != nil || o.done })
-		clear(chunk)
-		if l.wait && len(open) > 0 {
-			l.backlog.add(len(open))
-			watchers.Go(func() { l.follow(ctx, open) })
+		var open []*outcome
+		for _, o := range chunk {
+			if l.wait && o.err == nil && !o.done {
+				open = append(open, o)
+			} else {
+				l.backlog.remove(o)
+			}
 		}
+		clear(chunk)
+		watchers.Go(func() {
+			defer l.backlog.finish(open)
+			if len(open) > 0 {
+				l.follow(ctx, open)
+			}
+		})
 	}
-	watchers.Wait()
 }
 
 // isPaced reports whether the creation of a transfer may be postponed. A server continues a list without the
@@ -336,8 +337,6 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 	for _, o := range all {
 		incomplete[o.id] = o
 	}
-	left := len(all)
-	defer func() { l.backlog.add(-left) }()
 	for t, err := range l.watch(ctx, all) {
 		if err != nil {
 			failUnfinished(all, err)
@@ -347,8 +346,7 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 			l.observe(o, t)
 			if client.Terminal(o.status) {
 				delete(incomplete, o.id)
-				left--
-				l.backlog.add(-1)
+				l.backlog.remove(o)
 				l.end(ctx, o, t)
 			}
 		}

@@ -2,45 +2,165 @@ package submit
 
 import (
 	"context"
-	"sync/atomic"
+	"iter"
+	"slices"
+	"sync"
 	"time"
+
+	"godwit/transfer/place"
 )
 
-// A paced list gets its next chunk when at most paceBacklog transfers are unfinished, so that the node
-// does not hold the whole list as queued transfers. It gets one after paceDelay in any case, because the
-// unfinished transfers may wait for something, such as their host, that later ones do not need.
+// A queued transfer takes ten times the memory of its line, so the transfers of a paced list are created as others end.
+
 const (
-	paceBacklog = 768
-	paceDelay   = 500 * time.Millisecond
+	// A host may have an eighth of what all hosts leave of sharedBacklog, so that stuck hosts leave room for the
+	// others. It may have minHostBacklog in any case, until all hosts together have maxBacklog.
+	sharedBacklog  = 8192
+	minHostBacklog = 16
+	maxBacklog     = 12288
+	// Each chunk needs a watch of its own. A chunk that is not full therefore waits for paceDelay, and for
+	// delayPerWatch for each earlier chunk that is still watched.
+	paceDelay     = 100 * time.Millisecond
+	delayPerWatch = 10 * time.Millisecond
 )
 
-// backlog counts the transfers that a command follows. It is safe for concurrent use.
+// backlog has the unfinished transfers of a paced list. It is safe for concurrent use.
 type backlog struct {
-	count   atomic.Int64
+	// hasRoom receives when enough transfers have ended to fill a chunk.
 	hasRoom chan struct{}
+
+	mu sync.Mutex // guards what follows
+	// hostOf has the transfers, and perHost counts them.
+	hostOf  map[*outcome]string
+	perHost map[string]int
+	// ended counts the transfers that have ended since the last chunk, and watches the unfinished chunks.
+	ended, watches int
+	// unread is the rest of the list. postponed has the lines before it whose hosts had no room.
+	unread    []*outcome
+	postponed map[string][]*outcome
 }
 
-func newBacklog() *backlog { return &backlog{hasRoom: make(chan struct{}, 1)} }
+func newBacklog() *backlog {
+	return &backlog{
+		hasRoom:   make(chan struct{}, 1),
+		hostOf:    map[*outcome]string{},
+		perHost:   map[string]int{},
+		postponed: map[string][]*outcome{},
+	}
+}
 
-// add changes the count by n, which may be negative.
-func (b *backlog) add(n int) {
-	if b.count.Add(int64(n)) > paceBacklog {
+// chunks yields the lines of a list as their hosts get room, until ctx ends. The lines of one host keep their order.
+// The caller must pass each chunk to [backlog.finish]. chunks clears the list.
+func (b *backlog) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcome] {
+	return func(yield func([]*outcome) bool) {
+		b.unread = all
+		for ctx.Err() == nil {
+			chunk, more := b.take()
+			if (len(chunk) > 0 && !yield(chunk)) || !more {
+				return
+			}
+			if len(chunk) < watchedChunkSize {
+				b.awaitRoom(ctx)
+			}
+		}
+	}
+}
+
+// take returns the next chunk, which may be empty, and whether lines are left.
+func (b *backlog) take() (chunk []*outcome, more bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.ended = 0
+	isOpen := func() bool { return len(chunk) < watchedChunkSize && len(b.hostOf) < maxBacklog }
+	for host, lines := range b.postponed {
+		for len(lines) > 0 && isOpen() && b.add(lines[0], host) {
+			chunk = append(chunk, shift(&lines))
+		}
+		b.postponed[host] = lines
+		if len(lines) == 0 {
+			delete(b.postponed, host)
+		}
+	}
+	for len(b.unread) > 0 && isOpen() {
+		o := shift(&b.unread)
+		host := place.Of(o.want.Source).Host()
+		if b.add(o, host) {
+			chunk = append(chunk, o)
+		} else {
+			b.postponed[host] = append(b.postponed[host], o)
+		}
+	}
+	if len(chunk) > 0 {
+		b.watches++
+	}
+	return chunk, len(b.unread)+len(b.postponed) > 0
+}
+
+// shift removes the first of some lines, so that it can be freed later, and returns it.
+func shift(lines *[]*outcome) *outcome {
+	first := take(&(*lines)[0])
+	*lines = (*lines)[1:]
+	return first
+}
+
+// add reports whether a host has room for a line, and adds the line if so.
+func (b *backlog) add(o *outcome, host string) bool {
+	if b.perHost[host] >= max(minHostBacklog, (sharedBacklog-len(b.hostOf))/8) {
+		return false
+	}
+	b.hostOf[o] = host
+	b.perHost[host]++
+	return true
+}
+
+// remove makes room for another line, unless the transfer is not in the backlog.
+func (b *backlog) remove(o *outcome) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	host, found := b.hostOf[o]
+	if !found {
 		return
 	}
-	select {
-	case b.hasRoom <- struct{}{}:
-	default:
+	delete(b.hostOf, o)
+	b.perHost[host]--
+	if b.perHost[host] == 0 {
+		delete(b.perHost, host)
 	}
+	b.ended++
+	if b.ended == watchedChunkSize && len(b.hasRoom) == 0 {
+		b.hasRoom <- struct{}{}
+	}
+}
+
+// finish removes what is left of a chunk that is no longer watched.
+func (b *backlog) finish(chunk []*outcome) {
+	for _, o := range chunk {
+		b.remove(o)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.watches = max(0, b.watches-1)
 }
 
 // awaitRoom waits until the next chunk is due, or ctx has ended.
 func (b *backlog) awaitRoom(ctx context.Context) {
-	delay, cancel := context.WithTimeout(ctx, paceDelay)
-	defer cancel()
-	for b.count.Load() > paceBacklog && delay.Err() == nil {
-		select {
-		case <-b.hasRoom:
-		case <-delay.Done():
-		}
+	b.mu.Lock()
+	delay := paceDelay + time.Duration(b.watches)*delayPerWatch
+	b.mu.Unlock()
+	select {
+	case <-b.hasRoom:
+	case <-time.After(delay):
+	case <-ctx.Done():
 	}
+}
+
+// chunks divides a list into the parts that are submitted together.
+func (l *listRun) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcome] {
+	switch {
+	case !l.wait:
+		return slices.Chunk(all, chunkSize)
+	case slices.ContainsFunc(all, func(o *outcome) bool { return l.isPaced(o.want) }):
+		return l.backlog.chunks(ctx, all)
+	}
+	return slices.Chunk(all, watchedChunkSize)
 }
