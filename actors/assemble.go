@@ -261,6 +261,8 @@ func (s *System) admissionConfig() admission.Config {
 	return admission.Config{
 		Node:            s.cfg.Node,
 		Slots:           s.cfg.Slots,
+		Elastic:         s.cfg.elastic(),
+		GivesUpHosts:    s.cfg.OnDemand,
 		HostRules:       s.cfg.HostRules,
 		Gates:           s.cfg.Gates,
 		NodeConnections: admission.NodeConnections(s.cfg.Buffers.Budget(), s.cfg.OpenFiles),

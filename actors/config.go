@@ -87,6 +87,8 @@ type Config struct {
 	Tracer trace.Tracer
 	// Slots is how many transfers run at a time; 32 by default.
 	Slots int
+	// FixedSlots means that small files need a slot too. That is always so with fewer than 32 slots.
+	FixedSlots bool
 	// Links have the limits that transfers share; nil for none.
 	Links *admission.Links
 	// Shortage returns the resource that this node lacks for a transfer, or "". It may be nil.
@@ -338,6 +340,9 @@ func (c *Config) gateLimit(t *request.Spec) string {
 	}
 	return ""
 }
+
+// elastic reports whether small files may run without a slot. The purpose of fewer slots is to limit the load.
+func (c *Config) elastic() bool { return !c.FixedSlots && c.Slots >= defaultSlots }
 
 // maxSyncing returns how many small files may wait for the disk without a slot. It returns 0 if the
 // number of slots was reduced, because the purpose of fewer slots is to limit the load.

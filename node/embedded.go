@@ -151,7 +151,8 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 		}
 		if lock != nil {
 			silence.Stop()
-			return host(ctx, full, role{foreground: true, keeper: cfg.Keeper != "", lock: lock}, settings, secrets, socket)
+			r := role{foreground: true, keeper: cfg.Keeper != "", fixedSlots: cfg.Slots > 0, lock: lock}
+			return host(ctx, full, r, settings, secrets, socket)
 		}
 		if a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets); err == nil {
 			return a, nil

@@ -134,6 +134,8 @@ type role struct {
 	library bool
 	// keeper marks a foreground node in a process that follows background work; see [EmbedConfig.Keeper].
 	keeper bool
+	// fixedSlots marks the node of a command whose user has said how many files run at a time.
+	fixedSlots bool
 	// lock is released after everything else has ended, so that its next holder finds all records
 	// released.
 	lock io.Closer
@@ -456,6 +458,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Logger:        n.cfg.Logger,
 		Tracer:        n.traces.Tracer(),
 		Slots:         n.cfg.Slots,
+		FixedSlots:    n.role.fixedSlots,
 		Links:         n.links,
 		HostRules:     n.hostRules.Load,
 		Shortage:      n.whyWait,

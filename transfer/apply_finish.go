@@ -134,12 +134,22 @@ func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	}
 }
 
+// FailsWithHost reports whether the transfer fails before its retries are used up if its host is found to be dead.
+// That applies to a download from one server that has stored nothing, unless the user has said how long to try.
+func (s *State) FailsWithHost() bool {
+	spec := &s.Spec
+	plain := spec.Direction != request.Upload && spec.Source.Scheme().HasHost() && len(spec.Mirrors) == 0 && s.Gen.Ledger.Bytes() == 0
+	return plain && spec.Retries == request.DefaultRetries && spec.Source.Network.FirstByteTimeout == 0
+}
+
 func (m *machine) onOpenFailed(ev OpenFailed) {
 	if !m.running() {
 		return
 	}
 	m.recordAttempt(ev.Err.Status, ev.Err)
 	switch {
+	case ev.Final:
+		m.end(PhaseFailed, ev.Err)
 	case m.uploads():
 		m.onSourceOpenFailed(ev.Err)
 	case m.partRefused(ev.Err):

@@ -119,8 +119,11 @@ type (
 		Page    webpage.Verdict
 		PageErr *errcode.Error
 	}
-	// OpenFailed reports that Open failed.
-	OpenFailed struct{ Err *errcode.Error }
+	// OpenFailed reports that Open failed. Final means that the host is dead; see [State.FailsWithHost].
+	OpenFailed struct {
+		Err   *errcode.Error
+		Final bool
+	}
 	// SourceChecked answers CheckSource. Err is nil if the source has the same version.
 	SourceChecked struct{ Err *errcode.Error }
 	// BodyLost reports that the stored body of the request has changed, so that no more requests

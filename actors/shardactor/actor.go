@@ -161,6 +161,8 @@ func (s *shard) Receive(ctx actor.Context) {
 		s.toRunning(ctx, msg.ID, msg)
 	case *admission.Preempt:
 		s.toRunning(ctx, msg.ID, msg)
+	case *admission.HostDead:
+		s.toRunning(ctx, msg.ID, msg)
 	case *MayMove:
 		ctx.Respond(s.mayMove(msg.Resumable))
 	case *transferactor.Changed:

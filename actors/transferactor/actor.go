@@ -89,6 +89,8 @@ type transferActor struct {
 	preferredPut int64
 	// connections is how many connections the transfer may open.
 	connections int
+	// verdict is nil unless the host was dead when the transfer got its slot.
+	verdict *errcode.Error
 	// partsKnown means that this actor has created the destination's multipart upload or listed its
 	// parts. Until then, recorded parts may be missing because of a power loss, so the parts must
 	// not be synced.
@@ -98,8 +100,9 @@ type transferActor struct {
 	takeoverReason takeover
 	// reported is the last reported outline.
 	reported outline
-	// nextTick is set while progress will be published soon.
+	// nextTick is set while progress will be published soon, and ticks counts those times.
 	nextTick *time.Timer
+	ticks    int
 	// recorded is the phase in the stored record. It is needed because the end of a transfer is not
 	// published before it is recorded.
 	recorded transfer.Phase
@@ -254,6 +257,7 @@ func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 	}
 	raisePanic(msg.event)
 	t.reportBusyHost(ctx, msg.event)
+	t.reportFailedRequest(ctx, msg.event)
 	_ = t.apply(ctx, msg.event)
 	if runs(msg.event) {
 		t.reportProgress(ctx, true)

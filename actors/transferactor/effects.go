@@ -30,7 +30,7 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 	case transfer.Persist:
 		t.persist(ctx, false)
 	case transfer.Open:
-		if !t.describeSource(ctx, e) {
+		if !t.failWithHost(ctx, t.verdict) && !t.describeSource(ctx, e) {
 			t.open(ctx, e)
 		}
 	case transfer.CheckSource:

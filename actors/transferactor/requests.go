@@ -42,6 +42,8 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 		t.onShare(ctx, msg)
 	case *admission.Preempt:
 		t.onPreempt(ctx, msg)
+	case *admission.HostDead:
+		t.onHostDead(ctx, msg)
 	case *TurnRevoked:
 		t.onTurnRevoked(ctx)
 	}
@@ -53,6 +55,7 @@ func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
 		return
 	}
 	t.connections = msg.Connections
+	t.verdict = msg.Verdict
 	t.run.Share(msg.Connections, nil)
 	if !t.awaitTrial(ctx) {
 		t.useSlot(ctx)

@@ -96,8 +96,21 @@ func (t *transferActor) onTick(ctx actor.Context) {
 		t.run.Sample()
 		t.checkLinks(ctx)
 		t.reportProgress(ctx, false)
-		t.publish(ctx)
+		t.publishProgress(ctx)
 		t.checkOverrun(ctx)
+	}
+}
+
+// publishProgress publishes the state at a tick. Hundreds of transfers may be waiting for their first response, and
+// those publish only once in quietTicks.
+func (t *transferActor) publishProgress(ctx actor.Context) {
+	const quietTicks = 5
+	t.ticks++
+	waits := t.state.Phase == transfer.PhaseRunning && t.response.run != t.run
+	if !waits || t.ticks%quietTicks == 0 || t.changed() {
+		t.publish(ctx)
+	} else if t.nextTick == nil {
+		t.nextTick = t.Later(ctx, publishInterval, &tick{})
 	}
 }
 

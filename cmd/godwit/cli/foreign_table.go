@@ -107,7 +107,8 @@ var flagHints = []flagHint{
 	{"tpslimit", "", "use --request-rate 10, in requests per second to each server or bucket"},
 	{"tpslimit-burst", anyPlaces, "omit it: under a limit, requests are evenly spaced"},
 	{"transfers checkers max-connections", "", "use --host-connections 4 for a limit; the default is automatic"},
-	{"j max-concurrent-downloads Z parallel", copying, "omit it: several files are copied at a time"},
+	{"j max-concurrent-downloads parallel-max", "get put cp", "use --slots 8 for a limit; the default is automatic"},
+	{"j max-concurrent-downloads parallel-max Z parallel", copying, "omit it: several files are copied at a time"},
 	{"split max-connection-per-server multi-thread-streams", "get put cp mv", connectionsAdvice},
 
 	// S3.

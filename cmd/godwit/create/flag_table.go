@@ -862,6 +862,13 @@ func (inv *invocation) flagTable() []flagGroup {
 				usage: "maximum number of files to copy, and of folders to read, at a time (default automatic)",
 			},
 			{
+				name:  "slots",
+				value: &inv.Target.Slots,
+				in:    getCmd | putCmd | cpCmd,
+				needs: []condition{withoutServer},
+				usage: "maximum number of files to copy at a time (default automatic)",
+			},
+			{
 				name:  "host-connections",
 				value: &inv.hostLimits.Connections,
 				in:    allCmds,

@@ -17,6 +17,9 @@ import (
 	"godwit/transfer/syncs"
 )
 
+// maxFolderConnections is the highest value of --connections.
+const maxFolderConnections = 64
+
 // syncBuilder makes the syncs that copy folders.
 type syncBuilder struct {
 	*invocation
@@ -66,6 +69,9 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 	}
 	if m.Template, err = b.requests.build(folders, &file{operands: &operands{from: from, to: to}}); err != nil {
 		return nil, err
+	}
+	if b.Target.Slots > 0 && b.local() { // a batch copies many files in one slot
+		m.Template.Connections = min(b.Target.Slots, cmp.Or(m.Template.GetConnections(), maxFolderConnections))
 	}
 	if err := b.safeguard.checkFolderReadings(ctx, source, destination, m.GetTemplate()); err != nil {
 		return nil, err

@@ -105,9 +105,13 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 		dataDir: dir,
 		join:    func(ctx context.Context) (attachment, error) { return b.attach(ctx, t.embedConfig(a, dir)) },
 	}
-	if _, err := m.current(ctx); err != nil {
+	joined, err := m.current(ctx)
+	if err != nil {
 		b.close()
 		return nil, err
+	}
+	if t.Slots > 0 && !joined.Hosting() && !t.Detach.On {
+		a.Warn("--slots has no effect while another command works in this data folder; use --host-connections, or another --data-dir")
 	}
 	// The process that runs the node may be killed during a call. This process then takes over the
 	// node, and the call is repeated.
@@ -162,6 +166,7 @@ func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 	cfg := node.EmbedConfig{
 		DataDir: dataDir,
 		Version: a.Version,
+		Slots:   int(t.Slots),
 		Logger:  cli.NewLogger(a.Stderr, t.logLevel),
 		SSH:     node.UserSSH(a.Lookup),
 		Netrc:   login.NetrcPath(a),

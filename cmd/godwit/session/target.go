@@ -33,6 +33,8 @@ type Target struct {
 	CertFile string
 	keyFile  string
 	logLevel string
+	// Slots is how many files an embedded node in this process copies at a time; 0 means automatic.
+	Slots int32
 	// Cookies are passed to an embedded node; nil for none.
 	Cookies *login.Cookies
 	// Role and Detach say how the command relates to background work. Quiet suppresses the notes about that work.

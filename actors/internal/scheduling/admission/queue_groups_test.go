@@ -94,11 +94,11 @@ func TestSlotsOfSilentHostsAreLent(t *testing.T) {
 	addMany(s, 50, "", "silent", request.PriorityHigh, at(0))
 	wantAdmitted(t, s, at(0), map[string]int{"/silent": 8})
 	addMany(s, 50, "", "mute", request.PriorityDefault, at(0))
-	s.markSilent(at(2))
+	s.lendSlots(at(2))
 	wantAdmitted(t, s, at(2), nil)
-	s.markSilent(at(3))
+	s.lendSlots(at(3))
 	wantAdmitted(t, s, at(3), map[string]int{"/mute": maxPending})
-	s.markSilent(at(6))
+	s.lendSlots(at(6))
 	addMany(s, 50, "", "good", request.PriorityLow, at(6))
 	var good []Request
 	for range 2 {

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"container/heap"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 // provides both.
 type scheduler struct {
 	slots int
+	// elastic is [Config.Elastic].
+	elastic bool
 	policy
 	// namespaces has the settings of all namespaces, tenants the state of those with jobs here.
 	namespaces namespace.Directory
@@ -46,6 +49,8 @@ type scheduler struct {
 	held    map[int]*waiters
 	byID    map[string]*waiter
 	running map[string]*grant
+	// sharing has the running jobs that are not narrow.
+	sharing map[string]*grant
 	// These maps are keyed by host. perHost counts the running jobs, queued counts the jobs that
 	// wait for a slot or a connection, and connections counts the connections that running jobs may
 	// have open.
@@ -57,19 +62,18 @@ type scheduler struct {
 	// busy has the pauses that each host has asked for, and loginKey is the key of their pseudonyms.
 	busy     map[string]pauses
 	loginKey func() []byte
-	// pending counts, by host, the running jobs that have no response yet. silent has the slots of those
-	// that have waited so long that their slots are lent to other jobs, in parts. overdrawn has the
-	// hosts whose jobs are blocked because they may not borrow such a slot.
-	pending   map[string]int
-	silent    int
-	overdrawn map[string]bool
-	freed     freedSlots
-	// taken has the slots of all running jobs, in parts; see slotParts.
-	taken int
-	// quick counts, by bucket, the transfers in a row that were small and quick, and light its light jobs.
-	quick, light map[string]int
-	// ceilings counts the running jobs that cannot use any number of connections.
-	ceilings map[ceiling]int
+	outages  outages
+	// inClass counts the running jobs, and lightLimit is the current limit for the light ones.
+	inClass    [classes]int
+	lightLimit int
+	// These maps are keyed by host too. slotsOf counts the jobs with a slot, pending those without a response, and
+	// large the large transfers. quick is the credit for the small transfers that have ended lately.
+	slotsOf, pending, large, quick map[string]int
+	// noRoom has the hosts whose jobs are blocked by [scheduler.mayStart], each with the first such job.
+	noRoom map[string]*Request
+	freed  freedSlots
+	// ceilings counts, by host, the running jobs that cannot use any number of connections.
+	ceilings map[string]map[ceiling]int
 	// meanSize is the average size of recent jobs in bytes, and sized is the number of those jobs.
 	meanSize, sized int64
 }
@@ -85,6 +89,8 @@ type waiter struct {
 	shard   int
 	// login is the pseudonym of the request's login.
 	login string
+	// retryAt is the NotBefore with which the request came, which is zero unless an attempt has failed.
+	retryAt time.Time
 	// since is when the job began to wait for a slot.
 	since time.Time
 	index int
@@ -124,9 +130,11 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		queuedSizes: map[*waiter]int{},
 		pending:     map[string]int{},
 		quick:       map[string]int{},
-		light:       map[string]int{},
-		ceilings:    map[ceiling]int{},
-		overdrawn:   map[string]bool{},
+		large:       map[string]int{},
+		slotsOf:     map[string]int{},
+		sharing:     map[string]*grant{},
+		ceilings:    map[string]map[ceiling]int{},
+		noRoom:      map[string]*Request{},
 		leases:      map[string]hostLease{},
 		asked:       map[string]time.Time{},
 		waiting:     newQueue(),
@@ -144,6 +152,7 @@ func (s *scheduler) add(w Request) {
 	}
 	s.remove(w.ID)
 	e := &waiter{request: w, tenant: s.join(w.ID), shard: record.ShardOf(w.ID), login: pseudonym(s.loginKey, w.Login)}
+	e.retryAt = w.NotBefore
 	s.byID[w.ID] = e
 	s.postpone(e)
 }
@@ -172,7 +181,7 @@ func (s *scheduler) remove(id string) bool {
 		return false
 	}
 	delete(s.running, id)
-	s.endPending(w)
+	delete(s.sharing, id)
 	s.countSlot(w, -1)
 	s.leaveHost(w)
 	s.noteEnd(w, time.Now())
@@ -190,7 +199,7 @@ func (s *scheduler) remove(id string) bool {
 func (s *scheduler) countSlot(g *grant, n int) {
 	t := g.tenant
 	t.running += n
-	s.countParts(g, n)
+	s.countClass(g, n)
 	if g.high() {
 		t.runningHigh += n
 	}
@@ -244,7 +253,7 @@ func (s *scheduler) block(e *waiter) {
 // connection. The other jobs stay blocked, because their order depends on the slots in use.
 func (s *scheduler) unblock(host string, now time.Time) {
 	q := s.blocked[host]
-	if q == nil || s.connections[host] >= s.limit(host, now) {
+	if q == nil || s.noRoom[host] != nil || s.connections[host] >= s.limit(host, now) {
 		return
 	}
 	t := q.choose(func(t *tenant) (int, bool) { return t.hosts[host].open, !t.capped() && s.hasConnection(t, host, now) })
@@ -284,31 +293,35 @@ func (s *scheduler) admit(now time.Time) []Request {
 		s.countQueued(e, 1)
 		s.waiting.push(e)
 	}
-	for host := range s.overdrawn {
-		if s.mayUseSlot(host) {
-			delete(s.overdrawn, host)
+	for host, r := range s.noRoom {
+		if s.mayStart(r) {
+			delete(s.noRoom, host)
 			s.unblock(host, now)
 		}
 	}
 	s.refreshTenants(now)
 	var out []Request
 	asked := s.unanswered(now)
-	for s.hasSlot() && asked+len(s.toAsk) < s.slots {
+	for asked+len(s.toAsk) < s.slots {
 		t := s.waiting.choose(func(t *tenant) (int, bool) { return t.running, !t.capped() })
 		if t == nil {
 			break
 		}
-		e := s.waiting.pop(t, s.highDominates(t))
+		e := s.waiting.of[t].next(s.highDominates(t))
+		if !s.hasSlot() && !s.hasLightRoom() && !s.deservesSlot(e.request.Host) {
+			break
+		}
+		s.waiting.remove(e)
 		switch host := e.request.Host; {
 		case s.held[e.shard] != nil:
 			heap.Push(s.held[e.shard], e)
-		case s.pausedUntil(e).After(now):
-			e.request.NotBefore = s.pausedUntil(e)
+		case s.notBefore(e).After(now):
+			e.request.NotBefore = s.notBefore(e)
 			s.countQueued(e, -1)
 			s.unneeded = append(s.unneeded, host)
 			s.postpone(e)
-		case !s.mayUseSlot(host):
-			s.overdrawn[host] = true
+		case !s.mayStart(&e.request):
+			s.noRoom[host] = cmp.Or(s.noRoom[host], &e.request)
 			s.block(e)
 			continue
 		case s.mustAsk(host, now) || !s.hasConnection(t, host, now):
@@ -326,7 +339,16 @@ func (s *scheduler) admit(now time.Time) []Request {
 	return out
 }
 
-// start gives a slot to a job that has left the queue.
+// notBefore returns the time until which a job must leave its host alone.
+func (s *scheduler) notBefore(e *waiter) time.Time {
+	paused := s.pausedUntil(e)
+	if held := s.outages.heldUntil(e); held.After(paused) {
+		return held
+	}
+	return paused
+}
+
+// start runs a job that has left the queue.
 func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
 	s.expirePauses(e.request.Host, now)
@@ -338,8 +360,15 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 		since:     now,
 		announced: &ConnectionsChanged{},
 		wanted:    1,
-		light:     s.isLight(&e.request),
+		narrow:    s.crowded() && s.mayBeLight(&e.request),
 	}
+	if !s.hasSlot() && s.mayStartLight(&g.Request) {
+		g.class = light
+	}
+	if !g.narrow {
+		s.sharing[g.ID] = g
+	}
+	s.outages.started(g.Host, now)
 	s.running[g.ID] = g
 	s.countHost(g, 1)
 	s.pending[g.Host]++
@@ -368,13 +397,15 @@ func (s *scheduler) explain(id string, now time.Time) string {
 			why += " from this login or remote"
 		}
 		return why
+	case s.outages.heldUntil(e).After(now):
+		return "the host " + e.request.Host + " does not respond, so its transfers try one at a time"
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)
 	case s.held[e.shard] != nil:
 		return "the transfer is moving to another node"
 	case e.tenant.capped():
 		return e.tenant.whyCapped()
-	case !s.hasSlot() || !s.mayUseSlot(e.request.Host):
+	case !s.mayStart(&e.request):
 		return "all slots of this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
 	case !s.hasConnection(e.tenant, e.request.Host, now):
 		return s.whyNoConnection(e.tenant, e.request.Host, now)

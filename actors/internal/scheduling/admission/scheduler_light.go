@@ -1,79 +1,74 @@
 package admission
 
 import (
+	"cmp"
+	"slices"
 	"time"
-
-	"godwit/transfer/hostlimit"
 )
 
-// A small file of a distant bucket spends its time waiting for a response, so several share a slot. Such a job is
-// called light. Sizes are unknown until then, so each small and quick transfer allows one more light job.
+// A small file of a distant host spends its time waiting for a response, so it may run without a slot. Such a job is
+// called light. Sizes are unknown until the response. Each small transfer therefore allows one more light job, and each
+// large one two fewer.
 
 const (
-	// slotParts light jobs take one slot, so that sharedFrom slots can use all connections to a bucket. A node with
-	// fewer slots has no light jobs, because the purpose of fewer slots is to limit the load.
-	sharedFrom = 32
-	slotParts  = hostlimit.BucketConnections / sharedFrom
-	// maxLightSize is in bytes.
-	maxLightSize = 256 << 10
-	// Below minLightTime there is no latency to hide. Above maxLightTime something else limits the transfers.
+	// maxLight is how many light jobs may run.
+	maxLight = 384
+	// A transfer is large if it has largeSize bytes, or is unfinished largeTime after its response. The time
+	// keeps hundreds of small files from sharing a slow link.
+	largeSize = 1 << 20
+	largeTime = 2 * time.Second
+	// A transfer that takes less than minLightTime has no latency to hide.
 	minLightTime = 20 * time.Millisecond
-	maxLightTime = 2 * time.Second
+	// lightAfter is how long a transfer with a slot waits for its response before it becomes light.
+	lightAfter = 500 * time.Millisecond
 )
 
-// parts returns how many parts of a slot a job takes.
-func (g *grant) parts() int {
-	if g.light {
-		return 1
+// isRemoteTransfer reports whether the job is neither a batch nor a copy between local folders.
+func (r *Request) isRemoteTransfer() bool { return r.MaxConnections == 0 && r.Host != localDisks }
+
+// mayBeLight reports whether nothing suggests that a job is large.
+func (s *scheduler) mayBeLight(r *Request) bool {
+	return s.elastic && r.isRemoteTransfer() && !r.Started && s.large[r.Host] <= s.quick[r.Host]
+}
+
+// hasLightRoom reports whether one more light job may run. A light job that turns out to be large takes a slot
+// even if none is free, and may be unable to give it back. So none starts while twice the slots are in use.
+func (s *scheduler) hasLightRoom() bool {
+	return s.inClass[light] < s.lightLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
+}
+
+func (s *scheduler) mayStartLight(r *Request) bool { return s.hasLightRoom() && s.mayBeLight(r) }
+
+// noteSize reports whether a transfer has just turned out to be large, and gives it a slot in that case.
+func (s *scheduler) noteSize(g *grant, now time.Time) bool {
+	small := g.progress.Size < largeSize && now.Sub(g.responded) < largeTime
+	if small || g.large || !s.elastic || !g.isRemoteTransfer() {
+		return false
 	}
-	return slotParts
+	g.large = true
+	addCount(s.large, g.Host, 1)
+	s.lightLimit = max(0, s.lightLimit-2)
+	s.distrust(g.Host)
+	s.setClass(g, slotted)
+	s.widen(g)
+	return true
 }
 
-// usedSlots returns the number of slots that are full.
-func (s *scheduler) usedSlots() int { return s.taken / slotParts }
-
-// countParts counts the parts of a slot that a job takes (1) or frees (-1).
-func (s *scheduler) countParts(g *grant, n int) {
-	s.taken += n * g.parts()
-	if g.light {
-		addCount(s.light, g.Host, n)
-	}
-}
-
-func (r *Request) isBucketTransfer() bool {
-	return r.MaxConnections == 0 && hostlimit.Key(r.Host).IsBucket()
-}
-
-func (p *Progress) isSmall() bool { return 0 <= p.Size && p.Size <= maxLightSize }
-
-// isLight reports whether a job that starts now is light.
-func (s *scheduler) isLight(r *Request) bool {
-	return s.slots >= sharedFrom && r.isBucketTransfer() && s.light[r.Host] < s.quick[r.Host]
-}
-
-// noteSize gives a whole slot to a light job that turns out to be large, even if none is free.
-func (s *scheduler) noteSize(g *grant) {
-	if !g.light || g.progress.isSmall() {
-		return
-	}
-	delete(s.quick, g.Host)
-	if !g.idle {
-		s.countHost(g, -1)
-		defer s.countHost(g, 1)
-	}
-	s.countParts(g, -1)
-	g.light = false
-	s.countParts(g, 1)
-}
+// distrust halves the credit that a host has for its small files.
+func (s *scheduler) distrust(host string) { addCount(s.quick, host, s.quick[host]/2-s.quick[host]) }
 
 // noteEnd learns from a job that has left its host.
 func (s *scheduler) noteEnd(g *grant, now time.Time) {
 	switch took := now.Sub(g.since); {
-	case !g.isBucketTransfer():
-	case took > maxLightTime, !g.progress.isSmall():
-		delete(s.quick, g.Host)
-	case took >= minLightTime && g.progress.ID != "":
-		s.quick[g.Host]++
+	case !g.hasResponse():
+		addCount(s.pending, g.Host, -1)
+	case g.large:
+		addCount(s.large, g.Host, -1)
+	case s.elastic && g.isRemoteTransfer() && took < silentAfter:
+		s.quick[g.Host] = min(s.quick[g.Host]+1, maxLight)
+		if took >= minLightTime {
+			s.lightLimit = min(s.lightLimit+1, maxLight)
+		}
 	}
 	s.forgetIfUnused(g.Host)
 }
@@ -82,4 +77,42 @@ func (s *scheduler) forgetIfUnused(host string) {
 	if s.perHost[host] == 0 && s.queued[host] == 0 {
 		delete(s.quick, host)
 	}
+}
+
+// trimLightLimit takes back an unused limit, with which a later list could start hundreds of large files.
+func (s *scheduler) trimLightLimit() { s.lightLimit = min(s.lightLimit, 2*len(s.running)) }
+
+// surplus returns the transfers that must queue again because more large ones run than the node has slots. It
+// prefers low priorities, and then the latest transfers of the hosts that have the most.
+func (s *scheduler) surplus(now time.Time) []*grant {
+	var large []*grant
+	for _, g := range s.running {
+		if g.large && now.Sub(g.preempted) >= releaseTime {
+			large = append(large, g)
+		}
+	}
+	excess := len(large) - s.slots
+	if excess <= 0 {
+		return nil
+	}
+	slices.SortFunc(large, func(a, b *grant) int { return a.since.Compare(b.since) })
+	perHost := map[string]int{}
+	position := map[*grant]int{}
+	for _, g := range large {
+		perHost[g.Host]++
+		position[g] = perHost[g.Host]
+	}
+	large = slices.DeleteFunc(large, func(g *grant) bool {
+		// A host that lost its only slot would get it back at once; see deservesSlot.
+		return !g.interruptible() || (position[g] == 1 && len(perHost) <= s.slots)
+	})
+	slices.SortFunc(large, func(a, b *grant) int {
+		return cmp.Or(cmp.Compare(a.urgency(), b.urgency()), cmp.Compare(position[b], position[a]), b.since.Compare(a.since))
+	})
+	victims := large[:min(excess, len(large))]
+	s.lightLimit = max(0, s.lightLimit-2*len(victims)) // or their places would go to more large files
+	for _, g := range victims {
+		g.markPreempted(now)
+	}
+	return victims
 }

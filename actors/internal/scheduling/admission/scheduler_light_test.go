@@ -24,28 +24,42 @@ func runRound(s *scheduler, size int64, took time.Duration) []string {
 	return ids
 }
 
-func TestSmallFilesOfADistantBucketShareSlots(t *testing.T) {
+// elasticScheduler returns a scheduler with the defaults of a node, and with jobs for a number of hosts.
+func elasticScheduler(hosts, jobs int) *scheduler {
+	s := newScheduler(32, 32)
+	s.elastic = true
+	s.nodeConnections = 1024
+	for i := range jobs {
+		s.add(newRequest(fmt.Sprint(i), func(r *Request) { r.Host = fmt.Sprint("h", i%hosts) }))
+	}
+	return s
+}
+
+func TestSmallFilesOfDistantHostsNeedNoSlots(t *testing.T) {
 	const trip = 100 * time.Millisecond
 	for name, tc := range map[string]struct {
-		host  string
-		slots int
+		hosts int
 		size  int64
 		took  time.Duration
+		setup func(*scheduler)
 		want  int
 	}{
-		"small files": {"s3://lake", 32, 4096, trip, 256},
-		"large files": {"s3://lake", 32, 1 << 20, trip, 32},
-		"near":        {"s3://lake", 32, 4096, time.Millisecond, 32},
-		"slow link":   {"s3://lake", 32, 4096, time.Minute, 32},
-		"few slots":   {"s3://lake", 4, 4096, trip, 4},
-		"web server":  {"example.org", 32, 4096, trip, 32},
+		"small files":    {100, 4096, trip, nil, 32 + maxLight},
+		"unknown sizes":  {100, -1, trip, nil, 32 + maxLight},
+		"large files":    {100, 1 << 20, trip, nil, 32},
+		"near":           {100, 4096, time.Millisecond, nil, 32},
+		"slow link":      {100, 4096, time.Minute, nil, 32},
+		"one server":     {1, 4096, trip, nil, 32},
+		"like a bucket":  {1, 4096, trip, func(s *scheduler) { s.hostConnections = 256 }, 256},
+		"fixed slots":    {100, 4096, trip, func(s *scheduler) { s.elastic = false }, 32},
+		"few open files": {100, 4096, trip, func(s *scheduler) { s.nodeConnections = 128 }, 128},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := newScheduler(tc.slots, 1000)
-			for i := range 1000 {
-				s.add(newRequest(fmt.Sprint(i), func(r *Request) { r.Host = tc.host }))
+			s := elasticScheduler(tc.hosts, 2000)
+			if tc.setup != nil {
+				tc.setup(s)
 			}
-			for range 4 {
+			for range 5 {
 				for _, id := range runRound(s, tc.size, tc.took) {
 					s.remove(id)
 				}
@@ -54,14 +68,50 @@ func TestSmallFilesOfADistantBucketShareSlots(t *testing.T) {
 			if len(large) != tc.want {
 				t.Errorf("%s: %d jobs run, want %d", name, len(large), tc.want)
 			}
-			for _, id := range large[1:] {
-				s.remove(id)
+			for _, id := range large {
+				s.setProgress(&Progress{ID: id, Size: 1 << 30, Resumable: true, Left: time.Hour})
 			}
-			if got := len(runRound(s, 1<<30, tc.took)); got != tc.slots || len(s.ceilings) > 0 {
-				t.Errorf("%s: after large files %d jobs run with the ceilings %v, want %d without any", name, got, s.ceilings, tc.slots)
+			for _, g := range s.surplus(time.Now()) {
+				s.remove(g.ID)
+			}
+			if got := len(runRound(s, 1<<30, tc.took)); got != s.slots || len(s.ceilings) > 0 {
+				t.Errorf("%s: after large files %d jobs run with the ceilings %v, want %d without any", name, got, s.ceilings, s.slots)
 			}
 		})
 	}
+}
+
+func TestSlowHostLeavesASlotToAnother(t *testing.T) {
+	for _, elastic := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := elasticScheduler(1, 300)
+			s.elastic = elastic
+			for _, id := range runRound(s, 1<<30, time.Second) {
+				s.setProgress(&Progress{ID: id, Size: 1 << 30, Resumable: !elastic, Left: time.Hour})
+			}
+			addMany(s, 10, "", "fast", "", at(1))
+			for range 10 {
+				s.admit(time.Now())
+				time.Sleep(shareAfter)
+				for _, g := range s.shareAmongHosts(time.Now()) {
+					s.remove(g.ID)
+				}
+			}
+			if s.perHost["fast"] != 1 || s.perHost["h0"] < 31 {
+				t.Errorf("elastic %v: the running jobs are %v, want one of the fast host and at least 31 others", elastic, s.perHost)
+			}
+		})
+	}
+}
+
+func TestSilentHostsLeaveRoomForASoundOne(t *testing.T) {
+	s := elasticScheduler(200, 4000)
+	for second := range 120 {
+		s.lendSlots(at(second))
+		s.admit(at(second))
+	}
+	addMany(s, 10, "", "sound", "", at(1))
+	wantAdmitted(t, s, at(120), map[string]int{"/sound": maxPending})
 }
 
 func TestConnectionsThatABatchCannotUseGoToOthers(t *testing.T) {

@@ -20,7 +20,7 @@ const (
 // in the movable shards. A shard is movable if all its running jobs can resume and mayMove returns
 // true for it.
 func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
-	l := placement.Load{Slots: s.slots, Running: s.usedSlots()}
+	l := placement.Load{Slots: s.slots, Running: max(s.inClass[slotted], min(len(s.running), s.slots))}
 	work := map[int]placement.Work{}
 	pinned := map[int]bool{}
 	for _, t := range s.tenants {

@@ -8,14 +8,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// A running job that can resume is stopped in two cases: it has low priority and a high-priority
-// job in its namespace is waiting, or its namespace has borrowed another namespace's share.
+// A running job that can resume is stopped if it has low priority and a high-priority job in its namespace is
+// waiting, if its namespace has borrowed another namespace's share, or if its host keeps another from getting any slot.
 
 const (
 	// preemptAfter is how long a job of high priority waits for a slot to become free.
 	preemptAfter = time.Second
 	// reclaimAfter is how long a namespace below its share waits for other jobs to end.
 	reclaimAfter = 30 * time.Second
+	// shareAfter is how long a host without a slot waits for other jobs to end.
+	shareAfter = 5 * time.Second
 	// releaseTime is how long a preempted job may take to release its slot before another is chosen.
 	releaseTime = 2 * time.Second
 )
@@ -42,10 +44,14 @@ func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
 	if best == nil {
 		return nil
 	}
-	// Resumable until its next report
-	best.progress.Resumable = false
-	best.preempted = now
+	best.markPreempted(now)
 	return []*grant{best}
+}
+
+// markPreempted keeps a job from being chosen again before its next report.
+func (g *grant) markPreempted(now time.Time) {
+	g.progress.Resumable = false
+	g.preempted = now
 }
 
 func (g *grant) urgency() int {
@@ -85,6 +91,29 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 		}
 	}
 	return victims
+}
+
+// shareAmongHosts returns a job that must free one of its host's slots for a host that has none. An elastic node
+// has started that host's job already, unless each slot has a different host.
+func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
+	if s.elastic || s.hasSlot() || s.stopping("", now) {
+		return nil
+	}
+	for t, q := range s.waiting.of {
+		e := q.next(false)
+		r := &e.request
+		if now.Sub(e.since) < shareAfter || s.perHost[r.Host] > 0 || s.notBefore(e).After(now) || !s.hasConnection(t, r.Host, now) {
+			continue
+		}
+		found := s.victim(now, func(g *grant) bool {
+			isPeer := g.tenant == t && g.Group == r.Group && g.progress.Priority == r.Priority
+			return isPeer && t.usage.slots[g.path().account(hostLevel)] > 1 && g.interruptible()
+		})
+		if found != nil {
+			return found
+		}
+	}
+	return nil
 }
 
 // fullHost returns the host of a job if that host has no free connection, and "" otherwise.

@@ -2,42 +2,93 @@ package admission
 
 import "time"
 
-// If the host of a running job does not respond, the job keeps waiting and its slot is lent to other
-// hosts.
+// Slots limit the jobs that move bytes. A job that mostly waits for its host runs without a slot.
 
 const (
 	// silentAfter is how long a job may wait for its first response before its slot is lent.
 	silentAfter = 3 * time.Second
-	// A host borrows no slot while maxPending of its jobs have no response, so that a second
-	// unresponsive host takes only a few slots.
+	// On a crowded node, a host starts no job while maxPending of its jobs have no response. Each small file
+	// that the host has delivered allows one more. Otherwise a few silent hosts would use up the open files.
 	maxPending = 4
-	// minLendable is the lower bound of the limit on lent slots: a node may lend as many slots as
-	// it has, or minLendable if that is more.
+	// minLendable is how many jobs may run without a slot even if the node can afford few connections.
 	minLendable = 32
 )
 
-// hasSlot reports whether a slot is free or can be borrowed.
-func (s *scheduler) hasSlot() bool {
-	return s.freeSlots() > 0 && s.usedSlots() < s.slots+max(s.slots, minLendable)
+// class says which limit a running job counts against.
+type class int
+
+const (
+	// slotted jobs have a slot.
+	slotted class = iota
+	// light jobs are expected to be small; see scheduler_light.go.
+	light
+	// silent jobs have had no response for silentAfter. Only [scheduler.maxJobs] limits them.
+	silent
+	classes
+)
+
+// countClass counts a job that enters (1) or leaves (-1) its class.
+func (s *scheduler) countClass(g *grant, n int) {
+	s.inClass[g.class] += n
+	if g.class == slotted {
+		addCount(s.slotsOf, g.Host, n)
+	}
 }
 
-// mayUseSlot reports whether a job for a host may use the slot that hasSlot has found. No host ever
-// has more slots than the node.
-func (s *scheduler) mayUseSlot(host string) bool {
-	return s.usedSlots() < s.slots || (s.perHost[host] < s.slots && s.pending[host] < maxPending)
+func (s *scheduler) setClass(g *grant, c class) {
+	s.countClass(g, -1)
+	g.class = c
+	s.countClass(g, 1)
 }
 
-// markSilent lends the slots of jobs that have waited too long for a response.
-func (s *scheduler) markSilent(now time.Time) {
+// maxJobs returns how many jobs may run, with or without a slot.
+func (s *scheduler) maxJobs() int { return max(s.nodeConnections, s.slots+max(s.slots, minLendable)) }
+
+// freeSlots returns how many more jobs may get a slot.
+func (s *scheduler) freeSlots() int {
+	return max(0, min(s.slots-s.inClass[slotted], s.maxJobs()-len(s.running)))
+}
+
+func (s *scheduler) hasSlot() bool { return s.freeSlots() > 0 }
+
+// crowded reports whether at least as many jobs run as the node has slots.
+func (s *scheduler) crowded() bool { return len(s.running) >= s.slots }
+
+// deservesSlot reports whether a host gets a slot although none is free. That is the case if the host has no running
+// job while another host has several slots. Otherwise the large files of one slow host would stop all other hosts.
+func (s *scheduler) deservesSlot(host string) bool {
+	unserved := s.perHost[host] == 0 && s.slotsOf[host] == 0
+	return s.elastic && unserved && len(s.slotsOf) < s.slots && len(s.running) < s.maxJobs()
+}
+
+// mayStart reports whether the node has room for a job. The job also needs a connection to its host.
+func (s *scheduler) mayStart(r *Request) bool {
+	if s.crowded() && s.pending[r.Host] >= min(maxPending, s.slots)+s.quick[r.Host] {
+		return false
+	}
+	return s.hasSlot() || s.mayStartLight(r) || s.deservesSlot(r.Host)
+}
+
+// lendSlots frees the slots of jobs that have waited too long for a response.
+func (s *scheduler) lendSlots(now time.Time) {
 	for _, g := range s.running {
-		if !g.responded && !g.silent && now.Sub(g.since) >= silentAfter {
-			g.silent = true
-			s.silent += g.parts()
+		switch waited := now.Sub(g.since); {
+		case g.hasResponse():
+		case waited >= silentAfter:
+			if g.class != silent {
+				s.distrust(g.Host)
+			}
+			s.setClass(g, silent)
+		case waited >= lightAfter && s.mayBeLight(&g.Request) && s.inClass[light] < maxLight:
+			s.setClass(g, light)
 		}
 	}
 }
 
-// setProgress stores the report of a job, and reports whether it is the first.
+func (g *grant) hasResponse() bool { return !g.responded.IsZero() }
+
+// setProgress stores the report of a job. It reports whether another job may start as a result, or this one may open
+// more connections.
 func (s *scheduler) setProgress(p *Progress) bool {
 	g := s.running[p.ID]
 	if g == nil {
@@ -49,20 +100,23 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	}
 	g.progress = *p
 	g.setWanted(max(1, p.Connections))
-	first := !g.responded
-	s.endPending(g)
-	s.noteSize(g)
-	return first
+	now := time.Now()
+	first := !g.hasResponse()
+	if first {
+		g.responded = now
+		addCount(s.pending, g.Host, -1)
+		s.outages.responded(g.Host, now)
+	}
+	if g.class == silent {
+		s.setClass(g, slotted)
+	}
+	return s.noteSize(g, now) || (first && s.noRoom[g.Host] != nil)
 }
 
-// endPending stops counting a job as one that waits for a response.
-func (s *scheduler) endPending(g *grant) {
-	if !g.responded {
-		addCount(s.pending, g.Host, -1)
+// reconsider lets the hosts for which the node had no room wait for a slot again, so that preemption sees their jobs.
+func (s *scheduler) reconsider(now time.Time) {
+	for host := range s.noRoom {
+		delete(s.noRoom, host)
+		s.unblock(host, now)
 	}
-	if g.silent {
-		s.silent -= g.parts()
-	}
-	g.responded = true
-	g.silent = false
 }

@@ -15,10 +15,10 @@ type grant struct {
 	shard  int
 	// since is when the job got its slot.
 	since time.Time
-	// responded means that the job's host has responded; progress is then the job's last report.
-	// silent means that the job's slot is lent.
-	responded, silent bool
-	progress          Progress
+	class class
+	// responded is when the job's host responded, or zero. progress is the job's last report since then.
+	responded time.Time
+	progress  Progress
 	// announced is the last message that told the job how many connections it may open. open is how
 	// many connections the job may still have open.
 	announced *ConnectionsChanged
@@ -29,13 +29,14 @@ type grant struct {
 	preempted time.Time
 	// idle means that the job has a slot, but needs no connection to its host at the moment.
 	idle bool
-	// light means that the job takes only a part of a slot, and one connection.
-	light bool
+	// narrow means that the job gets one connection, because it is expected to be small. large means that it has
+	// turned out not to be.
+	narrow, large bool
 }
 
 // maxConnections returns how many connections a job can use, 0 for any number.
 func (g *grant) maxConnections() int {
-	if g.light {
+	if g.narrow {
 		return 1
 	}
 	return g.MaxConnections
@@ -44,8 +45,17 @@ func (g *grant) maxConnections() int {
 // ceiling stands for the jobs of a namespace that can use only so many connections to a host.
 type ceiling struct {
 	tenant      *tenant
-	host        string
 	connections int
+}
+
+// widen lets a job share the connections to its host.
+func (s *scheduler) widen(g *grant) {
+	if g.narrow {
+		s.countHost(g, -1)
+		g.narrow = false
+		s.countHost(g, 1)
+		s.sharing[g.ID] = g
+	}
 }
 
 // setIdle sets whether a running job needs connections. A job that needs a connection again gets
@@ -56,6 +66,7 @@ func (s *scheduler) setIdle(id string, idle bool) {
 		return
 	}
 	if idle {
+		s.widen(g)
 		s.leaveHost(g)
 		g.idle = true
 		return
@@ -80,9 +91,19 @@ func (s *scheduler) setMaxConnections(id string, n int) {
 func (s *scheduler) countHost(g *grant, n int) {
 	addCount(s.perHost, g.Host, n)
 	if most := g.maxConnections(); most > 0 {
-		addCount(s.ceilings, ceiling{g.tenant, g.Host, most}, n)
+		s.countCeiling(g.Host, ceiling{g.tenant, most}, n)
 	}
 	g.tenant.countHost(g.Host, hostUse{jobs: n, wanted: n * g.wanted})
+}
+
+func (s *scheduler) countCeiling(host string, c ceiling, n int) {
+	if s.ceilings[host] == nil {
+		s.ceilings[host] = map[ceiling]int{}
+	}
+	addCount(s.ceilings[host], c, n)
+	if len(s.ceilings[host]) == 0 {
+		delete(s.ceilings, host)
+	}
 }
 
 // setWanted sets how many connections a running job could use.
@@ -116,9 +137,6 @@ func (s *scheduler) usable(host string, now time.Time) int {
 	return limit
 }
 
-// freeSlots returns how many more jobs may get a slot.
-func (s *scheduler) freeSlots() int { return max(0, s.slots-(s.taken-s.silent)/slotParts) }
-
 // share returns how many connections each job of a namespace may open to a host. The namespace's
 // part of the connections is divided among its running jobs and its jobs that wait only for a
 // connection.
@@ -126,12 +144,20 @@ func (s *scheduler) share(t *tenant, host string, now time.Time) int {
 	jobs := t.hosts[host].jobs
 	part := s.usable(host, now)
 	if q := s.blocked[host]; q != nil {
-		jobs += min(q.of[t].Len(), s.freeSlots(), t.room())
+		jobs += min(q.of[t].Len(), s.vacancies(host), t.room())
 	}
 	if s.contested(t, host) {
 		part = s.partOf(t, host, part)
 	}
 	return s.level(t, host, part, jobs)
+}
+
+// vacancies returns how many more jobs of a host the node has room for.
+func (s *scheduler) vacancies(host string) int {
+	if s.large[host] > s.quick[host] {
+		return s.freeSlots()
+	}
+	return s.freeSlots() + max(0, s.lightLimit-s.inClass[light])
 }
 
 // level divides connections equally among a number of jobs, and gives what some cannot use to the others.
@@ -140,8 +166,8 @@ func (s *scheduler) level(t *tenant, host string, connections, jobs int) int {
 	for {
 		rest := connections
 		others := jobs
-		for c, n := range s.ceilings {
-			if c.tenant == t && c.host == host && c.connections <= level {
+		for c, n := range s.ceilings[host] {
+			if c.tenant == t && c.connections <= level {
 				rest -= n * c.connections
 				others -= n
 			}

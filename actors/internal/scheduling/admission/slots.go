@@ -2,6 +2,7 @@ package admission
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -10,6 +11,7 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/hostgate"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -19,8 +21,12 @@ import (
 type Config struct {
 	// Node is the name of this node.
 	Node string
-	// Slots is how many jobs run at a time.
+	// Slots is how many jobs move bytes at a time.
 	Slots int
+	// Elastic lets small files run without a slot, and gives a slot to a host that has none.
+	Elastic bool
+	// GivesUpHosts makes the downloads from a dead host fail together; see outages.go.
+	GivesUpHosts bool
 	// HostRules returns the current limits of hosts. It may be nil.
 	HostRules func() *hostlimit.Rules
 	// Gates enforce the limits of hosts for each request. It may be nil.
@@ -97,6 +103,19 @@ type (
 	Granted struct {
 		ID          string
 		Connections int
+		// Verdict is nil unless the host is dead.
+		Verdict *errcode.Error
+	}
+	// HostDead tells a job that waits for its first response that the host is dead.
+	HostDead struct {
+		ID  string
+		Err *errcode.Error
+	}
+	// RequestFailed reports that the first request of a running job has failed, with or without a response.
+	RequestFailed struct {
+		ID        string
+		Err       *errcode.Error
+		Responded bool
 	}
 	// ConnectionsChanged tells a running job how many connections it may open from now on. The
 	// response is ConnectionsClosed.
@@ -134,7 +153,7 @@ type (
 	// Preempt asks a running job to release its slot and to request one again.
 	Preempt struct {
 		ID string
-		// AnyPriority means that the slot is needed for a different namespace. Otherwise the
+		// AnyPriority means that the slot is needed for a different namespace or host. Otherwise the
 		// request applies only if the job still has low priority.
 		AnyPriority bool
 	}
@@ -196,6 +215,10 @@ func NewSlots(cfg Config) actor.Producer {
 func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, hostlimit.ServerConnections)
 	s.refreshPolicy()
+	s.scheduler.elastic = s.cfg.Elastic
+	if s.cfg.GivesUpHosts {
+		s.scheduler.outages = newOutages()
+	}
 	s.scheduler.loginKey = s.cfg.LoginKey
 	s.scheduler.namespaces = s.cfg.Namespaces
 	s.scheduler.gates = s.cfg.Gates
@@ -234,10 +257,12 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.announceShares(ctx)
 	case *HostBusy:
 		s.scheduler.hostBusy(msg, time.Now())
+	case *RequestFailed:
+		s.scheduler.requestFailed(msg, time.Now())
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:
-		if s.scheduler.setProgress(msg) && len(s.scheduler.overdrawn) > 0 {
+		if s.scheduler.setProgress(msg) {
 			s.admit(ctx)
 		}
 	case *tickDue:
@@ -300,11 +325,16 @@ func (s *slots) onTick(ctx actor.Context) {
 	stop(&s.tick)
 	s.tickSoon = false
 	now := time.Now()
-	s.scheduler.markSilent(now)
+	s.scheduler.lendSlots(now)
+	s.scheduler.trimLightLimit()
+	s.scheduler.reconsider(now)
+	for _, g := range s.scheduler.reviewOutages(now) {
+		ctx.Send(g.ReplyTo, &HostDead{ID: g.ID, Err: s.scheduler.outages.verdict(g.Host)})
+	}
 	for _, g := range s.scheduler.preempt(now) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID})
 	}
-	for _, g := range s.scheduler.reclaim(now) {
+	for _, g := range slices.Concat(s.scheduler.reclaim(now), s.scheduler.surplus(now), s.scheduler.shareAmongHosts(now)) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID, AnyPriority: true})
 	}
 	if len(s.scheduler.tenants) > 1 {
@@ -318,7 +348,7 @@ func (s *slots) onTick(ctx actor.Context) {
 
 // scheduleTick sets the timer for onTick. An idle node without peers needs none.
 func (s *slots) scheduleTick(ctx actor.Context) {
-	switch busy := len(s.scheduler.running)+len(s.scheduler.queued) > 0; {
+	switch busy := len(s.scheduler.running)+len(s.scheduler.queued)+len(s.scheduler.outages.of) > 0; {
 	case s.tickSoon:
 	case busy || s.balancer.active(time.Now()):
 		stop(&s.tick)
@@ -334,7 +364,8 @@ func (s *slots) admit(ctx actor.Context) {
 	for again := true; again; {
 		now := time.Now()
 		for _, w := range s.scheduler.admit(now) {
-			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: s.scheduler.connectionsChanged(w.ID, now).Connections})
+			share := s.scheduler.connectionsChanged(w.ID, now)
+			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, Verdict: s.scheduler.outages.verdict(w.Host)})
 		}
 		again = s.demand(ctx, s.scheduler.takeUrgent(now))
 	}
@@ -350,7 +381,7 @@ func (s *slots) admit(ctx actor.Context) {
 func (s *slots) announceShares(ctx actor.Context) {
 	now := time.Now()
 	var unchanged *grant // the jobs of a list are alike, so one answer holds for all
-	for id, g := range s.scheduler.running {
+	for id, g := range s.scheduler.sharing {
 		if unchanged != nil && g.sharesLike(unchanged) {
 			continue
 		}

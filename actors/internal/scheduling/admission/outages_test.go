@@ -1,0 +1,42 @@
+package admission
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"godwit/internal/hostgate"
+	"godwit/transfer/request"
+)
+
+func TestOnlyASilentHostOfAListIsGivenUp(t *testing.T) {
+	for name, tc := range map[string]struct {
+		responder string
+		sent      bool
+		after     time.Duration
+		want      int
+	}{
+		"in a list":            {"other", true, 4 * time.Minute, 2},
+		"too early":            {"other", true, 3 * time.Minute, 0},
+		"alone":                {localDisks, true, time.Hour, 0},
+		"has responded before": {"h", true, time.Hour, 0},
+		"not asked yet":        {"other", false, time.Hour, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newScheduler(32, 32)
+			s.outages = newOutages()
+			for range minResponses {
+				s.outages.responded(tc.responder, time.Now())
+			}
+			addMany(s, 2, "", "h", request.PriorityDefault, at(0))
+			s.admit(time.Now())
+			if tc.sent {
+				pass, _ := hostgate.Enter(s.gates.Context(t.Context(), hostgate.Call{Host: "h"}), hostgate.Request{})
+				defer pass.Leave()
+			}
+			if got := len(s.reviewOutages(time.Now().Add(tc.after))); got != tc.want {
+				t.Errorf("%s: after %v, %d jobs were given up, want %d", name, tc.after, got, tc.want)
+			}
+		})
+	}
+}
