@@ -34,6 +34,9 @@ type Pool struct {
 	Unshared bool
 	// LoggedIn is set once the servers have accepted their logins. Until then one file is attempted at a time.
 	LoggedIn atomic.Bool
+
+	// packsUploads is set by [Pool.PrepareUploads].
+	packsUploads atomic.Bool
 }
 
 // Concurrency returns the default number of files that use connections at a time. The user's limit only lowers it.

@@ -43,7 +43,7 @@ type Work struct {
 	Backoff func(failures int) time.Duration
 	// Waiting is called before such a delay, with one of the failed files.
 	Waiting func(path string, err *errcode.Error)
-	// Unshared is called once if small files cannot share connections, because an SFTP server is not recognized.
+	// Unshared is called concurrently for small files that cannot share connections, because an SFTP server is not recognized.
 	Unshared func()
 }
 
@@ -54,8 +54,8 @@ type run struct {
 	slots chan struct{}
 	// shares divides slots among small files.
 	shares shares
-	// packs is set by [Item.SourceKeepsFiles], and unshared by [backend.NoteUnshared].
-	packs, unshared atomic.Bool
+	// packs is set by [Item.SourceKeepsFiles].
+	packs atomic.Bool
 	// waiters bounds the files that wait for a disk, apart from spareWaiters.
 	waiters *semaphore.Weighted
 	// streak counts the files in a row that have failed with a temporary error.

@@ -3,6 +3,7 @@ package filework
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"godwit/storage/backend"
 	"godwit/storage/disk"
@@ -45,18 +46,30 @@ func (p *Pool) sharing() int {
 
 // mayPack reports whether the files go between shared connections and a local folder.
 func (p *Pool) mayPack() bool {
-	downloads := p.Trees[len(p.Trees)-1].Local != nil
-	uploads := p.Trees[0].Local != nil && disk.OpenFileLimit() >= packedOpenFiles
-	return p.sharing() > 1 && (downloads || uploads)
+	return p.packsUploads.Load() || (p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil)
 }
 
-// SourceKeepsFiles records that the source is no mailbox. Further files then take a part of a connection
+// PrepareUploads lets many files from a local folder begin together, if their server accepts the login and shares
+// connections. It finds that out by looking up one of them. Copying the first file alone takes at least five round trips.
+func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
+	if files <= filesPerConnection || p.sharing() == 1 || p.Trees[0].Local == nil || disk.OpenFileLimit() < packedOpenFiles {
+		return
+	}
+	var unshared atomic.Bool
+	ctx = backend.OnUnshared(ctx, func(bool) { unshared.Store(true) })
+	if _, err := p.Trees[len(p.Trees)-1].Stat(ctx, path); err == nil && !unshared.Load() {
+		p.LoggedIn.Store(true)
+		p.packsUploads.Store(true)
+	}
+}
+
+// SourceKeepsFiles records that the source is no mailbox. Further downloads then take a part of a connection
 // that fits their size, so that more of them share each round trip.
 func (it *Item) SourceKeepsFiles() { it.run.packs.Store(it.run.pool.mayPack()) }
 
 // weight returns the bytes that a small file takes of a connection.
 func (r *run) weight(size int64) int64 {
-	if r.packs.Load() && !r.unshared.Load() {
+	if r.packs.Load() || r.pool.packsUploads.Load() {
 		return max(size, backend.SmallFile/packing)
 	}
 	return backend.SmallFile
@@ -73,7 +86,7 @@ func (it *Item) Share(ctx context.Context, e *syncs.Entry) context.Context {
 }
 
 func (r *run) noteUnshared(stated bool) {
-	if !r.unshared.Swap(true) && !stated && r.Unshared != nil {
+	if !stated && r.Unshared != nil {
 		r.Unshared()
 	}
 }

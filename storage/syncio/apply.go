@@ -15,6 +15,9 @@ import (
 // error concerns the whole run, and the entries that have not ended are still pending.
 func (s *Syncer) Apply(ctx context.Context, entries []syncs.Entry, hooks Hooks) error {
 	pending := func(e *syncs.Entry) bool { return e.Action != syncs.NoAction && e.Action != syncs.Delete }
+	if len(entries) > 0 && !s.rules.Outbox { // after a crash, an outbox may deliver the files in flight again
+		s.pool.PrepareUploads(ctx, len(entries), entries[0].Path)
+	}
 	return s.applyEach(ctx, entries, hooks, false, pending, (*applier).apply)
 }
 

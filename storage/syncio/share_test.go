@@ -62,7 +62,7 @@ func TestCostOfATree(t *testing.T) {
 		trips, requests int
 		unshared        bool
 	}{
-		"to OpenSSH":             {software: "OpenSSH_9.2", upload: true, trips: 40, requests: 20},
+		"to OpenSSH":             {software: "OpenSSH_9.2", upload: true, trips: 28, requests: 20},
 		"to rclone":              {software: "rclone/v1.60.1", upload: true, trips: 85, requests: 16},
 		"from rclone":            {software: "rclone/v1.60.1", trips: 35, requests: 7},
 		"from SFTPGo":            {software: "SFTPGo_2.6.4", trips: 60, requests: 8},
@@ -87,13 +87,13 @@ func TestCostOfATree(t *testing.T) {
 				entries := p.plan()
 				requests.Store(0)
 				began := time.Now()
-				unshared := false
-				p.finish(entries, syncio.Hooks{Unshared: func() { unshared = true }}, want...)
+				var unshared atomic.Bool
+				p.finish(entries, syncio.Hooks{Unshared: func() { unshared.Store(true) }}, want...)
 				if trips := int(time.Since(began) / rtt); trips > c.trips || int(requests.Load()) > c.requests*files {
 					t.Errorf("the copy took %d round trips and %d requests, want at most %d and %d", trips, requests.Load(), c.trips, c.requests*files)
 				}
-				if unshared != c.unshared {
-					t.Errorf("the hook Unshared was called: %v, want %v", unshared, c.unshared)
+				if unshared.Load() != c.unshared {
+					t.Errorf("the hook Unshared was called: %v, want %v", unshared.Load(), c.unshared)
 				}
 				p.to.expect(p.from.files())
 			})
