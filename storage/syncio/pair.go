@@ -32,6 +32,8 @@ type side struct {
 	spelled, prepared perFolder
 	// firstSpellings has the first of those checked folders for each parent and folded name.
 	firstSpellings sync.Map
+	// writing has the locks of [side.lockSpellings].
+	writing sync.Map
 	// writable has the folders that have passed [filecopy.CheckWritable].
 	writable perFolder
 	// clonesFolders gives new folders the owners and modes of their sources. cloned has those folders.

@@ -101,21 +101,22 @@ func TestCostOfATree(t *testing.T) {
 	}
 }
 
-func TestFolderSpellingsOnSFTP(t *testing.T) {
+func TestSpellingsOnSFTP(t *testing.T) {
 	for name, c := range map[string]struct {
 		ignoresCase bool
 		existing    string
 		collisions  int
 	}{
 		"case matters":           {},
-		"two new folders":        {ignoresCase: true, collisions: 1},
-		"a folder that is there": {ignoresCase: true, existing: "docs/old", collisions: 1},
+		"only new names":         {ignoresCase: true, collisions: 2},
+		"a folder that is there": {ignoresCase: true, existing: "docs/old", collisions: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p, server := newDistantPair(t, true)
 				server.IgnoresCase.Store(c.ignoresCase)
-				for _, name := range []string{"0", "Docs/sub/a", "docs/sub/b"} { // the first is copied alone
+				server.Software.Store(new("rclone/v1.60.1"))
+				for _, name := range []string{"0", "Docs/sub/a", "docs/sub/b", "Name", "name"} { // the first is copied alone
 					p.from.put(name, name)
 				}
 				if c.existing != "" {

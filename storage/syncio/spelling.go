@@ -67,6 +67,27 @@ func (x *side) spellings(ctx context.Context, file string) (exact, other bool, e
 	return exact, other, nil
 }
 
+// lockSpellings waits until no file with another spelling of a path is being written to a file server. Many servers
+// replace a file in a rename, so "A" and "a" could both find their name free, and one would replace the other.
+func (x *side) lockSpellings(path string) (unlock func()) {
+	if !x.Scheme.ServesFiles() {
+		return func() {}
+	}
+	folded := syncs.Fold(path)
+	done := make(chan struct{})
+	for {
+		other, taken := x.writing.LoadOrStore(folded, done)
+		if !taken {
+			break
+		}
+		<-other.(chan struct{}) // that write ends with the run at the latest
+	}
+	return func() {
+		x.writing.Delete(folded)
+		close(done)
+	}
+}
+
 func errOtherSpelling(what string) error {
 	return syncs.InTheWay(errcode.NameCollision, "the destination has a "+what+" that differs only in case or Unicode normalization, and cannot have both")
 }

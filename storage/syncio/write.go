@@ -29,6 +29,7 @@ func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File,
 		return err
 	}
 	x := c.destination
+	defer x.lockSpellings(e.Path)()
 	to := c.target(e, c.attempt.maybeWritten)
 	to.Metadata = metadata
 	if err := c.inherit(ctx, e, &to); err != nil {
