@@ -145,6 +145,8 @@ func (w *Watcher) setFault(r *root, f fault) {
 	switch {
 	case before.fault == f:
 		return
+	case f.condition == readOnly && !hasMarker(before.ID):
+		w.logger.Info("file root is read-only", slog.String("root", r.path))
 	case f.condition != usable:
 		w.logger.Warn("file root has a fault", slog.String("reason", f.text))
 	case before.condition != unchecked:
