@@ -32,7 +32,7 @@ func (m *member) Witnesses() []string {
 	for _, i := range rand.Perm(len(others)) {
 		switch other := others[i]; {
 		case other.State != placement.Alive || other.Cordoned:
-		case other.Impairment == "":
+		case other.Impairment == "" || other.Impairment == placement.NoRootAnywhere:
 			healthy = append(healthy, other.Name)
 		case other.Impairment == placement.NoRoute:
 			limited = append(limited, other.Name)

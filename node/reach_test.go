@@ -16,8 +16,10 @@ import (
 	"time"
 
 	"godwit/cluster/placement"
+	"godwit/internal/network"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
+	"godwit/node/reach"
 	"godwit/node/secret"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
@@ -100,6 +102,7 @@ func (c *trio) createMany(source string, webhook *pb.Webhook) (ids []string) {
 		t := between(id, source+id, "file://"+c.shared.root+"/"+id)
 		t.Retries = new(int32(0))
 		t.Webhook = webhook
+		t.Headers = []*pb.Header{{Name: "Authorization", Value: "Basic dTpw"}}
 		c.after(c.client(ip1+":7480"), 0, t)
 		ids = append(ids, id)
 	}
@@ -284,6 +287,37 @@ func TestServersThatAreDownForAllMoveNothing(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		if n := c.tableWrites.Load(); n > 0 {
 			c.Errorf("the table of owners was written %d times, want 0", n)
+		}
+	})
+}
+
+// The server speaks none of these protocols, but a node that reaches it is still better off.
+func TestConnectionsOfAllProtocolsAreCompared(t *testing.T) {
+	speedtest.Full(t)
+	var f faults
+	inTrio(t, func(c *trio) {
+		for _, scheme := range []string{"https", "webdav", "ftp", "sftp"} {
+			c.Log(scheme)
+			f.noRoute.Store(true)
+			c.createMany(scheme+"://"+serversIP+":9000/", nil)
+			time.Sleep(15 * time.Second)
+			c.wantImpaired(placement.NoRoute, serversIP+":9000")
+			f.noRoute.Store(false)
+			c.wantRecovered()
+			c.tableWrites.Store(0)
+		}
+	}, f.install)
+}
+
+func TestConnectionForAnotherNodeObeysEgressRules(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		s.start(ip1)
+		server := network.Target{Scheme: "http", Address: serversIP + ":9000"}
+		for ns, want := range map[string]bool{"default": true, "other": false} {
+			if err := s.nodes[ip1].member.ConnectFrom(s.Context(), ip1, reach.Target{Namespace: ns, Target: server}); (err == nil) != want {
+				s.Errorf("a connection for the namespace %s gives %v, want success: %v", ns, err, want)
+			}
 		}
 	})
 }
