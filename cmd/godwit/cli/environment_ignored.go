@@ -11,9 +11,9 @@ const selectionFlags = "include exclude include-from exclude-from files-from min
 // withoutVariable lists, by command, the flags that have no environment variable. Other commands had these
 // flags first, and a variable that a script sets for those must not change what this command does.
 var withoutVariable = map[string]string{
-	"get":         selectionFlags + " dry-run sort-first webhook webhook-secret-file",
-	"put":         "dry-run s3-header webhook webhook-secret-file",
-	"cp":          selectionFlags + " dry-run sort-first recursive backup-dir compare links perms webhook webhook-secret-file",
+	"get":         selectionFlags + " dry-run sort-first slots webhook webhook-secret-file",
+	"put":         "dry-run s3-header slots webhook webhook-secret-file",
+	"cp":          selectionFlags + " dry-run sort-first recursive backup-dir compare links perms slots webhook webhook-secret-file",
 	"mv":          "recursive webhook webhook-secret-file",
 	"rm":          "recursive glob retries",
 	"check":       "retries",
