@@ -35,11 +35,15 @@ func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
 	}
 }
 
-// NewListDisplay is like [NewDisplay] for a command that prints each failure itself.
+// NewListDisplay is like [NewDisplay] for a command that prints each failure itself, and shows each completed transfer once.
 func NewListDisplay(a *cli.App, q Verbosity, expected int) Display {
 	d := NewDisplay(a, q, expected)
-	if lines, ok := d.(*Lines); ok {
-		lines.omitsFailures = true
+	switch d := d.(type) {
+	case *Lines:
+		d.omitsFailures = true
+		d.sum.forgets = true
+	case *Bars:
+		d.sum.forgets = true
 	}
 	return d
 }

@@ -15,6 +15,8 @@ type tally struct {
 	sum      share
 	// moved counts only the bytes that arrived while the transfers were shown.
 	moved int64
+	// forgets means that no state follows a completed one, so that its share need not be kept.
+	forgets bool
 }
 
 // share is the contribution of one transfer to a tally.
@@ -65,6 +67,9 @@ func (s *tally) update(t *pb.Transfer) {
 	}
 	s.shares[t.GetId()] = now
 	s.sum.add(now, 1)
+	if s.forgets && now.completed > 0 {
+		delete(s.shares, t.GetId())
+	}
 }
 
 // text returns a line like "120/1000 files, 2 failed, 3.1 GiB/~25.0 GiB, 10.0 MiB/s, ETA 37m22s".

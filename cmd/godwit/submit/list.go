@@ -320,7 +320,9 @@ func (l *listRun) begin(o *outcome, t *pb.Transfer) {
 		o.id = t.GetId()
 	}
 	o.resumed = t.GetProgress().GetBytesDone()
-	l.display.Show(t)
+	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow shows it
+		l.display.Show(t)
+	}
 	l.trim(o)
 }
 
@@ -349,8 +351,8 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 				l.backlog.remove(o)
 				l.end(ctx, o, t)
 			}
+			l.display.Show(t)
 		}
-		l.display.Show(t)
 	}
 }
 
