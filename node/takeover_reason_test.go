@@ -28,7 +28,8 @@ func TestOnlyDeathsCountAsDeaths(t *testing.T) {
 					s.after(api, 0, between(id, origin.URL("/"+id), "file://"+s.shared.root+"/"+id))
 				}
 				var err error
-				switch n := s.nodes[ip2]; event {
+				n := s.nodes[ip2]
+				switch event {
 				case "drain":
 					_, err = api.Drain(s.Context(), ip2)
 				case "stop":

@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/internal/copying/fetch"
 	"godwit/internal/hostgate"
+	"godwit/internal/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -20,7 +21,7 @@ func (t *transferActor) timeRun(ctx context.Context, run *fetch.Run, limit time.
 		return ctx
 	}
 	ctx, timer := hostgate.AfterFunc(ctx, limit, func() { t.overdue.Store(run) })
-	context.AfterFunc(run.Context(), timer.Stop)
+	context.AfterFunc(run.Context(), panics.Guard(ctx, timer.Stop))
 	return ctx
 }
 

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"golang.org/x/net/http/httpguts"
-	"time"
 
 	"godwit/transfer/chars"
 	"godwit/transfer/content"

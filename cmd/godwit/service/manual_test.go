@@ -61,7 +61,8 @@ func TestClusterOfTheManual(t *testing.T) {
 			must(err)
 			running.Go(func() {
 				defer host.Kill()
-				if err := n.Run(ctx); ctx.Err() == nil {
+				err := n.Run(ctx)
+				if ctx.Err() == nil {
 					t.Errorf("%s has ended early: %v", keys.Name, err)
 				}
 			})
