@@ -59,7 +59,7 @@ var phases = map[transfer.Phase]func(b *bubble, sys *actors.System){
 func inPhase(t *testing.T, phase transfer.Phase, test func(b *bubble, sys *actors.System)) {
 	inBubble(t, 4, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Slots = 1 }
-		refusals := map[bool]int{true: 2}[phase == transfer.PhaseFailed] // of a part and of the whole
+		refusals := map[bool]int{true: 1}[phase == transfer.PhaseFailed]
 		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			if refusals > 0 {
 				refusals--

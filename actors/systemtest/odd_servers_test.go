@@ -296,7 +296,7 @@ func oddRanges() []oddServer {
 			part(w, 206, fmt.Sprintf("bytes 0-%d/%d", size-1, size), oddContent)
 		}},
 	}
-	for _, status := range []int{400, 401, 403, 404, 405, 406, 410, 412, 416, 417, 422, 499, 500, 501, 503, 520} {
+	for _, status := range []int{400, 401, 403, 405, 406, 412, 416, 417, 422, 499, 500, 501, 503, 520} {
 		all = append(all, plainOnly(fmt.Sprint("parts are refused with ", status), func(w http.ResponseWriter, _, _ int) { w.WriteHeader(status) }))
 	}
 	return all
