@@ -295,8 +295,8 @@ func parityRetrySet(t *testing.T) {
 	h := newHook(t, accept)
 	sick := newOrigin(t, func(b *webtest.Behavior) {
 		b.Status = http.StatusNotFound
-		b.StatusTimes = 2
-	}) // a part and the whole
+		b.StatusTimes = 1
+	})
 	p := newParity(t)
 	p.set("s", h)
 	p.member("ok", o.URL("/f"))

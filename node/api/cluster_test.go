@@ -111,19 +111,20 @@ func (a *testAPI) nodes(opts ...connect.ClientOption) godwitv1connect.ClusterSer
 
 const (
 	n1JSON = `{"name":"n1","state":"ALIVE","apiAddr":"10.0.0.1:7480","remoteAddr":"10.0.0.1:7481","gossipAddr":"10.0.0.1:7482",` +
-		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3"}`
+		`"epoch":"1152921504606846976","shards":341,"transfers":{"running":2,"queued":9},"version":"1.2.3","warnings":[]}`
 	n2JSON = `{"name":"n2","state":"SUSPECT","apiAddr":"","remoteAddr":"","gossipAddr":"","epoch":"3","shards":0,` +
-		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true}`
+		`"transfers":{"running":0,"queued":0},"version":"","cordoned":true,"warnings":[]}`
 )
 
 func TestNodesAsJSON(t *testing.T) {
 	a := startAPI(t, nil)
+	cordoned := strings.Replace(n1JSON, `"warnings"`, `"cordoned":true,"warnings"`, 1)
 	for _, row := range []struct{ method, body, want string }{
 		{"ListHosts", `{}`, `{"hosts":[` + lakeJSON + `]}`},
 		{"ListNodes", `{}`, `{"nodes":[` + n1JSON + `,` + n2JSON + `]}`},
 		{"GetNode", `{"name":"n2"}`, n2JSON},
-		{"CordonNode", `{"name":"n1"}`, strings.TrimSuffix(n1JSON, "}") + `,"cordoned":true}`},
-		{"CordonNode", `{"name":"n1"}`, strings.TrimSuffix(n1JSON, "}") + `,"cordoned":true}`},
+		{"CordonNode", `{"name":"n1"}`, cordoned},
+		{"CordonNode", `{"name":"n1"}`, cordoned},
 		{"UncordonNode", `{"name":"n1"}`, n1JSON},
 	} {
 		if status, body := a.post(t, "ClusterService/"+row.method, row.body); status != http.StatusOK || body != row.want {
