@@ -93,6 +93,8 @@ func (w *world) node(faults *storagetest.Faults) *actors.System {
 		Node: "n1", Incarnation: fmt.Sprint("life-", w.lives), Records: records,
 		Backends: actorstest.Backends(w.client, stores), Sealer: actorstest.Sealer{}, Random: func() float64 { return 0 },
 		Logger: slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
+		// Some servers wait for a second connection, which a small file without a slot does not open.
+		FixedSlots: true,
 		// These tests do not cover the lease, whose renewal may fail for a while under faults.
 		LeaseTimeout: time.Hour,
 	})
