@@ -17,6 +17,8 @@ const (
 	OverdueGrace = 12 * time.Hour
 	// maxWait is longer than any backoff of a transfer or task.
 	maxWait = 25 * time.Hour
+	// clockTolerance is by how much the clock of another node may lengthen a backoff.
+	clockTolerance = 10 * time.Second
 )
 
 // Retention is how long ended transfers, groups and tasks are kept. Overdue applies instead of
@@ -60,17 +62,21 @@ func monotonic(at, now time.Time) time.Time {
 	return now.Add(at.Sub(now))
 }
 
-// MonotonicWait is like monotonic, for the end of a backoff. A time beyond the longest backoff was
-// written with a wrong clock, and is treated as past.
-func MonotonicWait(at, now time.Time) time.Time {
+// MonotonicWait is like monotonic, for the end of a backoff in a record that was written at a time. An end
+// beyond the longest backoff was written with a wrong clock, and is treated as past.
+func MonotonicWait(at, written, now time.Time) time.Time {
 	if at.Sub(now) > maxWait {
 		return time.Time{}
+	}
+	// If the clock of the previous owner is an hour ahead, its backoff of a second would last an hour here.
+	if at.After(now) && written.Sub(now) > clockTolerance {
+		return now
 	}
 	return monotonic(at, now)
 }
 
 // UseMonotonicClock converts the future times of a recorded state to the monotonic clock.
 func UseMonotonicClock(s *transfer.State, now time.Time) {
-	s.NotBefore = MonotonicWait(s.NotBefore, now)
+	s.NotBefore = MonotonicWait(s.NotBefore, s.Updated, now)
 	s.AttentionDeadline = monotonic(s.AttentionDeadline, now)
 }

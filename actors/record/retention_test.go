@@ -74,8 +74,18 @@ func TestSteady(t *testing.T) {
 		if got := monotonic(at, now); !got.Equal(at) || (tc.in > 0 && !strings.Contains(got.String(), " m=")) {
 			t.Errorf("%v: %v, want %v by the monotonic clock", tc.in, got, at)
 		}
-		if got := MonotonicWait(at, now); (tc.wait == 0 && !got.IsZero()) || (tc.wait != 0 && !got.Equal(at)) {
+		if got := MonotonicWait(at, now, now); (tc.wait == 0 && !got.IsZero()) || (tc.wait != 0 && !got.Equal(at)) {
 			t.Errorf("%v: waits until %v", tc.in, got)
+		}
+	}
+}
+
+func TestBackoffOfAnotherClock(t *testing.T) {
+	now := time.Now()
+	for ahead, want := range map[time.Duration]time.Duration{time.Second: 6 * time.Second, time.Hour: 0} {
+		written := now.Add(ahead)
+		if got := MonotonicWait(written.Add(5*time.Second), written, now).Sub(now); got != want {
+			t.Errorf("a backoff of 5s from a clock that is %v ahead lasts %v, want %v", ahead, got, want)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 		return err
 	}
 	l.state = state
-	l.state.NotBefore = record.MonotonicWait(l.state.NotBefore, time.Now())
+	l.state.NotBefore = record.MonotonicWait(l.state.NotBefore, l.state.Updated, time.Now())
 	if l.state.Phase.Ended() && time.Now().After(l.ExpiresAt(l.state.Finished)) {
 		l.exists = false
 		l.Queue(entity.Forget{})
