@@ -83,7 +83,12 @@ type MixOptions struct {
 	Without []string
 	// Permanent is the kind of a last fault that never heals, [AnyPermanent], or "" for none.
 	Permanent string
-	Logf      func(format string, args ...any) `json:"-"`
+	// Everywhere is the kind of a fault that all nodes have for ten minutes after the other faults, or "".
+	Everywhere string
+	// Secured gives each node a certificate and an HTTP proxy. It is implied if another option names a fault
+	// that needs them.
+	Secured bool
+	Logf    func(format string, args ...any) `json:"-"`
 }
 
 func (o MixOptions) withDefaults() MixOptions {
@@ -99,6 +104,12 @@ func (o MixOptions) withDefaults() MixOptions {
 	o.PartSize = cmp.Or(o.PartSize, mixPart)
 	o.Objects = cmp.Or(o.Objects, 50)
 	o.Latency = cmp.Or(o.Latency, storeLatency)
+	for _, n := range brokenNemeses {
+		named := n.Kind == o.Permanent || n.Kind == o.Everywhere || (len(o.Scenario.Kinds) > 0 && o.Scenario.has(n.Kind))
+		if named && n.Needs&needSecured != 0 {
+			o.Secured = true
+		}
+	}
 	if o.Logf == nil {
 		o.Logf = func(string, ...any) {}
 	}
@@ -117,6 +128,7 @@ type mix struct {
 	http       *http.Client
 	s3         string
 	links      nodes.Links       // nil where nodes cannot be held apart
+	machines   nodes.Machines    // nil where their parts cannot be broken
 	simulation *nodes.Simulation // nil where nodes are processes
 	proxy      *proxy.Proxy      // nil where there is no S3
 	database   *mixDatabase      // nil unless the state is in PostgreSQL
@@ -128,6 +140,11 @@ type mix struct {
 	load       *mixLoad
 	closers    []func()
 	began      time.Time
+	// sides has origin, far and hooks by host:port. forwards has the HTTP proxy of each node, by number.
+	sides    map[string]http.Handler
+	forwards map[int]*servers.ForwardProxy
+	// direct has the addresses of S3, which nodes reach without those proxies.
+	direct []string
 
 	// guest is an extra node that joins the cluster and leaves it again. calls is the number of the
 	// store call at which a node was last killed. Only the goroutine that chooses faults uses these
@@ -137,8 +154,9 @@ type mix struct {
 	// rollingOut is the binary that nodes are being upgraded to. Only the goroutine that chooses
 	// faults uses it.
 	rollingOut string
-	// crippled is set before the permanent fault begins.
+	// crippled is set before the permanent fault begins. That fault strikes target, unless it is nil.
 	crippled bool
+	target   *nodes.Node
 
 	mu    sync.Mutex // guards what follows
 	rules []*proxy.Rule
@@ -179,6 +197,9 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	if err = m.strikes(ctx); err == nil {
 		err = m.settle(ctx)
 	}
+	if err == nil && opts.Everywhere != "" {
+		err = m.breakAll(ctx)
+	}
 	heal := func() {}
 	if err == nil && len(permanent) > 0 {
 		heal = m.cripple(ctx, permanent)
@@ -190,6 +211,11 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 		waiting, cancel := context.WithTimeout(ctx, settleTimeout)
 		defer cancel()
 		m.load.await(waiting)
+		// Work that has not ended is judged before the repair, which would let it end.
+		if m.crippled && waiting.Err() == nil {
+			heal()
+			m.awaitReturn(ctx)
+		}
 	}
 	if err == nil && !m.crippled {
 		err = m.straggle(ctx)

@@ -253,6 +253,21 @@ func (l *mixLoad) job(team *mixTeam, p purpose) *mixJob {
 	return j
 }
 
+// download starts resumable downloads to files after the load has stopped, and waits for their end.
+func (l *mixLoad) download(ctx context.Context, count int, size int64) (jobs []*mixJob) {
+	for range count {
+		j := l.job(l.teams[0], mixDownload)
+		j.file = true
+		j.whole = false
+		j.content.Size = size
+		l.m.origin.Add(j.id, j.content, false)
+		l.start(ctx, j)
+		jobs = append(jobs, j)
+	}
+	l.await(ctx)
+	return jobs
+}
+
 // start submits a transfer concurrently with others.
 func (l *mixLoad) start(ctx context.Context, j *mixJob) {
 	l.mu.Lock()
@@ -281,6 +296,7 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 		PartSize: t.GetPartSize(),
 		Expect:   j.expect,
 		Whole:    j.whole,
+		ToFile:   j.file && j.purpose != mixUpload,
 	}, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
 		return j.team.on(n).Create(ctx, t, !j.idle)
 	})

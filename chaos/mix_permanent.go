@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/chaos/check"
+	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 )
 
@@ -32,19 +33,21 @@ func (m *mix) permanent() ([]Nemesis, error) {
 // cripple injects a fault into one node of a healthy cluster, and lets the load go on for a while.
 // The fault lasts until end is called, so the other nodes must do all the work.
 func (m *mix) cripple(ctx context.Context, table []Nemesis) (end func()) {
+	m.awaitShards(ctx)
 	m.crippled = true
+	m.target = m.inboxNode(ctx)
 	dice := mathrand.New(mathrand.NewPCG(m.opts.Seed, 13))
 	s, _ := m.decide(ctx, dice, []Nemesis{oneOf(dice, table...)})
 	if s == nil {
+		m.crippled = false
 		m.fail(fmt.Errorf("no node is free for the permanent fault %q", m.opts.Permanent))
 		return func() {}
 	}
 	s.permanent = true
 	s.detail = "for good"
 	s.hold = 24 * time.Hour
-	for _, n := range s.nodes {
-		n.Shun()
-	}
+	m.target = s.nodes[0]
+	m.target.Shun()
 	lasting, cancel := context.WithCancel(ctx)
 	undone := make(chan struct{})
 	go func() {
@@ -55,5 +58,54 @@ func (m *mix) cripple(ctx context.Context, table []Nemesis) (end func()) {
 	return func() {
 		cancel()
 		<-undone
+	}
+}
+
+// inboxNode returns the node that runs the inbox, where a fault can do the most harm, or nil.
+func (m *mix) inboxNode(ctx context.Context) *nodes.Node {
+	in := m.load.inbox
+	if in == nil {
+		return nil
+	}
+	shown, _ := in.get(ctx, in.team.name) // without a response, any node will do
+	return m.c.Node(shown.GetNode())
+}
+
+// awaitShards waits until all nodes have recovered from earlier faults. A fault of a node without shards
+// would prove nothing.
+func (m *mix) awaitShards(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	for _, n := range m.c.Nodes() {
+		for n.Live() {
+			members, _ := n.Members(ctx) // an error leaves no member
+			own := members[n.Name]
+			if own.Shards > 0 && own.Impairment == "" {
+				break
+			}
+			if nodes.Idle(ctx, watchEvery) != nil {
+				text := fmt.Sprintf("it has not recovered from the faults: %+v", own)
+				m.rec.Add(history.Event{Node: n.Name, Finding: &history.Finding{Text: text}})
+				return
+			}
+		}
+	}
+}
+
+// awaitReturn starts small downloads to the share until the repaired node has completed one.
+func (m *mix) awaitReturn(ctx context.Context) {
+	deadline := time.Now().Add(settleTimeout)
+	// The last downloads get the time to end.
+	ctx, cancel := context.WithTimeout(ctx, 2*settleTimeout)
+	defer cancel()
+	ranOnTarget := func(j *mixJob) bool {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		return j.shown.Owner == m.target.Name
+	}
+	for time.Now().Before(deadline) && ctx.Err() == nil {
+		if slices.ContainsFunc(m.load.download(ctx, m.opts.Nodes, m.opts.Rate), ranOnTarget) {
+			return
+		}
 	}
 }

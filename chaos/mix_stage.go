@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"godwit/chaos/history"
@@ -56,6 +58,10 @@ func (m *mix) prepare(ctx context.Context) error {
 	if err := m.openSides(); err != nil {
 		return err
 	}
+	proxies, err := m.openForwards()
+	if err != nil {
+		return err
+	}
 	starting, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
 	m.c, err = nodes.New(starting, nodes.Options{
@@ -63,6 +69,9 @@ func (m *mix) prepare(ctx context.Context) error {
 		Folder:   m.opts.Folder,
 		Nodes:    m.opts.Nodes,
 		Store:    store,
+		Proxies:  proxies,
+		NoProxy:  m.direct,
+		TLS:      m.opts.Secured,
 		Token:    rootToken,
 		Hosts:    m.hostLimits(),
 		Seed:     m.opts.Seed,
@@ -118,6 +127,9 @@ func (m *mix) drive(ctx context.Context) error {
 		}
 	}
 	m.links, _ = m.opts.Driver.(nodes.Links)
+	if machines, ok := m.opts.Driver.(nodes.Machines); ok && machines.CanBreak() == nil {
+		m.machines = machines
+	}
 	m.simulation, _ = m.opts.Driver.(*nodes.Simulation)
 	transport := &http.Transport{DialContext: m.opts.Driver.Dial, DisableCompression: true, MaxIdleConnsPerHost: 256}
 	m.closers = append(m.closers, transport.CloseIdleConnections)
@@ -158,6 +170,11 @@ func (m *mix) openStore() (func(number int) (string, []string), error) {
 	for number := 1; number <= m.opts.Nodes+1; number++ {
 		if ways[number], err = m.proxy.Listen(fmt.Sprintf("n%d", number), m.opts.Driver.Listen); err != nil {
 			return nil, err
+		}
+	}
+	if m.opts.Secured {
+		for _, endpoint := range append(slices.Collect(maps.Values(ways)), nodes.SimulatedS3) {
+			m.direct = append(m.direct, strings.TrimPrefix(endpoint, "http://"))
 		}
 	}
 	return func(number int) (string, []string) {
@@ -226,6 +243,29 @@ func (m *mix) openSides() (err error) {
 		return err
 	}
 	m.closers = append(m.closers, m.far.Close)
+	m.sides = map[string]http.Handler{}
+	for i, server := range []http.Handler{m.origin, m.hooks, m.far} {
+		m.sides[ports[i].Addr().String()] = server
+	}
 	m.load = newMixLoad(m)
 	return nil
+}
+
+// openForwards starts an HTTP proxy for each node of a secured mix, and returns their URLs by number.
+func (m *mix) openForwards() (map[int]string, error) {
+	if !m.opts.Secured {
+		return nil, nil
+	}
+	m.forwards = map[int]*servers.ForwardProxy{}
+	urls := map[int]string{}
+	for number := 1; number <= m.opts.Nodes+1; number++ {
+		forward := &servers.ForwardProxy{Listen: m.opts.Driver.Listen, Servers: m.sides}
+		if err := forward.Start(); err != nil {
+			return nil, fmt.Errorf("start a proxy: %w", err)
+		}
+		m.closers = append(m.closers, forward.Stop)
+		m.forwards[number] = forward
+		urls[number] = "http://" + forward.Addr()
+	}
+	return urls, nil
 }

@@ -45,15 +45,7 @@ func (m *mix) straggle(ctx context.Context) error {
 	}
 	fault := &history.Fault{Kind: history.FaultStraggler, Nodes: []string{slow.Name}, Graceful: true}
 	began := m.rec.Now()
-	for range downloadsPerNode * len(live) {
-		j := m.load.job(m.load.teams[0], mixDownload)
-		j.file = true
-		j.whole = false
-		j.content.Size = m.opts.Size
-		m.origin.Add(j.id, j.content, false)
-		m.load.start(ctx, j)
-	}
-	m.load.await(ctx)
+	m.load.download(ctx, downloadsPerNode*len(live), m.opts.Size)
 	m.rec.Add(history.Event{At: began, End: m.rec.Now(), Fault: fault})
 	return restore(ctx)
 }

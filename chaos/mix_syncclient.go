@@ -41,6 +41,7 @@ func (s *syncClient) create(ctx context.Context, from, to *pb.Endpoint, settings
 // request requests a run until that succeeds, is refused, or the mix ends.
 func (s *syncClient) request(ctx context.Context) (*pb.Sync, error) {
 	s.requested = time.Now()
+	s.advance(false)
 	call := history.Call{Op: "sync.run", ID: s.team.qualify(s.name)}
 	return insist(ctx, s.l, call, func(ctx context.Context, n *nodes.Node) (*pb.Sync, error) {
 		return s.team.on(n).RunSync(ctx, s.name, false)
@@ -58,15 +59,30 @@ func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, e
 		if err != nil {
 			continue
 		}
+		if hasAdvanced(shown, now) {
+			s.advance(false)
+		}
 		shown = now
 		if advice := redeliveryAdvice.FindStringSubmatch(shown.GetReason()); advice != nil {
 			s.l.nudge(ctx, s.team, advice[1])
 		}
 		if !client.SyncActive(shown) && s.fulfills(ctx, shown, requested) {
+			s.advance(true)
 			return shown, nil
 		}
 	}
 	return nil, fmt.Errorf("it has not ended: run %d is %s on %s: %s", shown.GetRun(), shown.GetStatus(), shown.GetNode(), s.explain(ctx))
+}
+
+// hasAdvanced reports whether a sync has done work between two looks.
+func hasAdvanced(before, after *pb.Sync) bool {
+	was := before.GetProgress()
+	is := after.GetProgress()
+	return after.GetRun() > before.GetRun() || is.GetFilesDone() > was.GetFilesDone() || is.GetBytesDone() > was.GetBytesDone()
+}
+
+func (s *syncClient) advance(ended bool) {
+	s.l.m.rec.Add(history.Event{Advance: &history.Advance{Sync: s.team.qualify(s.name), Ended: ended}})
 }
 
 // fulfills reports whether an ended run is the final response to a request. It repeats a request that a

@@ -103,6 +103,7 @@ func (j *mixJob) describe(t *pb.Transfer) history.Transfer {
 		Generation: uint64(t.GetProgress().GetGeneration()),
 		Done:       t.GetProgress().GetBytesDone(),
 		Code:       t.GetError().GetCode(),
+		Held:       t.GetStatus() == pb.Transfer_IDLE || slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION),
 	}
 }
 

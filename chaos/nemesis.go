@@ -41,6 +41,12 @@ const (
 	needDatabase
 	// needReplica requires a replica of the state store.
 	needReplica
+	// needMachines requires nodes whose mounts and routes can be broken.
+	needMachines
+	// needSecured requires nodes with certificates and proxies.
+	needSecured
+	// needClocks requires simulated nodes with clocks of their own.
+	needClocks
 )
 
 // Nemesis injects one kind of fault into a mix. It is a row of [Nemeses].
@@ -55,7 +61,12 @@ type Nemesis struct {
 	// Strike plans a fault for the nodes that are currently free, with dice as its only source of
 	// randomness. It returns nil if no fault is possible.
 	Strike func(m *mix, dice *mathrand.Rand) *strike
+	// inject is set for a fault that all nodes can have at once.
+	inject injector
 }
+
+// injector injects a fault into one node. It receives a random number in roll.
+type injector func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error)
 
 // undo ends a fault.
 type undo func(context.Context) error
@@ -83,7 +94,7 @@ type strike struct {
 }
 
 // Nemeses lists all nemeses except those of a database, which cannot be simulated, and rollbacks.
-var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses)
+var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses, brokenNemeses)
 
 // have returns the requirements that this mix meets.
 func (m *mix) have() need {
@@ -96,6 +107,15 @@ func (m *mix) have() need {
 	}
 	if m.links != nil {
 		have |= needLinks
+	}
+	if m.machines != nil {
+		have |= needMachines
+	}
+	if m.opts.Secured {
+		have |= needSecured
+	}
+	if m.simulation != nil && nodes.HasClocks() {
+		have |= needClocks
 	}
 	if m.proxy != nil {
 		have |= needObjects
@@ -153,6 +173,9 @@ func (m *mix) take(dice *mathrand.Rand) *nodes.Node {
 	at := dice.IntN(1 << 20)
 	if len(free) > 1 || (len(free) == 1 && m.opts.Nodes == 1) {
 		n := free[at%len(free)]
+		if slices.Contains(free, m.target) {
+			n = m.target
+		}
 		m.held[n] = true
 		return n
 	}

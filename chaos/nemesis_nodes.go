@@ -154,9 +154,8 @@ var linkNemeses = []Nemesis{
 }
 
 // lasting returns a Strike function for a fault that affects one node and may overlap other faults.
-// The arguments from and to bound the fault's duration, in seconds. begin injects the fault, and
-// receives a random number in roll.
-func lasting(from, to float64, begin func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error)) func(*mix, *mathrand.Rand) *strike {
+// The arguments from and to bound the fault's duration, in seconds.
+func lasting(from, to float64, begin injector) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
 		hold := m.lasts(dice, from, to)
 		roll := dice.IntN(1 << 20)

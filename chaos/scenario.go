@@ -42,6 +42,11 @@ var Scenarios = []Scenario{
 		Kinds: []string{"cut", "link"},
 	},
 	{
+		Name:  faultBroken,
+		About: "break the share, the certificate, the network, the proxy or the clock of a running node",
+		Kinds: []string{faultBroken},
+	},
+	{
 		Name:  "store",
 		About: "have the store lose, refuse, throttle, delay and repeat calls, and be away",
 		Kinds: []string{"store", "cut.store"},

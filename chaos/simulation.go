@@ -113,7 +113,7 @@ func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, 
 		"AWS_ENDPOINT_URL=" + nodes.SimulatedS3,
 		"AWS_CA_BUNDLE=",
 		"GOMAXPROCS=1",
-		"GODEBUG=gcshrinkstackoff=1",
+		"GODEBUG=gcshrinkstackoff=1,tlsmlkem=0",
 		"GOGC=400",
 		"GOTRACEBACK=all",
 	}))
@@ -181,7 +181,7 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 		o.Transfers = cmp.Or(o.Transfers, 4)
 		o.Size = cmp.Or(o.Size, 64<<10)
 	}
-	if o.Permanent != "" {
+	if o.Permanent != "" || o.Everywhere != "" || o.Scenario.Name == faultBroken {
 		size = max(size, 3)
 	}
 	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, size)
@@ -214,7 +214,10 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 		o.OriginConnections = 2 * o.Nodes
 		o.OriginRate = o.Nodes + 1
 	}
-	if seed%4 == 2 && o.Nodes >= 3 {
+	if seed%5 >= 3 {
+		o.Secured = true
+	}
+	if seed%2 == 0 && o.Nodes >= 3 {
 		o.Permanent = cmp.Or(o.Permanent, AnyPermanent)
 	}
 	if seed%4 != 1 {

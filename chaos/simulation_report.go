@@ -65,7 +65,9 @@ func (r *SimulationReport) Coverage() check.Coverage {
 // of faults and load count toward the number of faults that must reach a state.
 func (r *SimulationReport) Missed() []string {
 	faults := 0
-	unjudged := []string{"S9", "L5"} // simulated nodes share their memory
+	// Simulated nodes share their memory, and no seed chooses a fault of all nodes.
+	never := []string{"S9", "L11"}
+	unjudged := append([]string{"L5", "L9", "L10"}, never...)
 	for _, run := range r.Runs {
 		o := run.Report.Options
 		if len(o.Scenario.Kinds) > 0 {
@@ -75,7 +77,7 @@ func (r *SimulationReport) Missed() []string {
 			faults += n
 		}
 		if o.Permanent != "" {
-			unjudged = unjudged[:1]
+			unjudged = never
 		}
 	}
 	return r.Coverage().Missing(faults, unjudged...)

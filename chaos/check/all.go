@@ -24,6 +24,7 @@ var All = []Check{
 	{"S20", "A file arrives once, and only after it has been stable.", ofInbox(arrivesOnce)},
 	{"S21", "Each arrival is announced, under one event id.", ofInbox(announcedOnce)},
 	{"S22", "A stated limit of a host is never exceeded.", withinStatedLimits},
+	{"S23", "A node without the share completes no download to a file.", onlyInTheShare},
 	{"L1", "A transfer that can complete does so after the faults.", allComplete},
 	{"L2", "A transfer that cannot succeed fails.", doomedFail},
 	{"L3", "Each task is delivered, or visibly given up.", delivered},
@@ -32,4 +33,7 @@ var All = []Check{
 	{"L6", "Each run of a sync ends and is reported. It completes unless a file cannot be copied.", runsEnd},
 	{"L7", "After the partner's last write, one run completes and empties the inbox.", ofInbox(endsEmpty)},
 	{"L8", "No node idles for 20 s while a slow node has work that can move.", nobodyIdles},
+	{"L9", "While a healthy node could do it, no work stands still for more than 60 s.", nothingStandsStill},
+	{"L10", "A repaired node completes work again.", workReturns},
+	{"L11", "While all nodes have the same fault, no shard moves more than twice.", shardsStay},
 }

@@ -111,7 +111,29 @@ func Measures(h *history.History) []Measure {
 			again.Values = append(again.Values, float64(f.extra())/mib)
 		}
 	}
-	return slices.DeleteFunc([]Measure{takeover, machine, ready, again}, func(m Measure) bool { return len(m.Values) == 0 })
+	all := append([]Measure{takeover, machine, ready, again}, v.measuresOfBrokenNodes()...)
+	return slices.DeleteFunc(all, func(m Measure) bool { return len(m.Values) == 0 })
+}
+
+func (v *view) measuresOfBrokenNodes() []Measure {
+	still := Measure{Name: "longest standstill of work beside a broken node", Unit: "s"}
+	for _, s := range v.standstills() {
+		still.Values = append(still.Values, s.length.Seconds())
+	}
+	back := Measure{Name: "repair of a node to its next result", Unit: "s"}
+	moves := Measure{Name: "a shard while all nodes are broken", Unit: "moves"}
+	for _, f := range v.Faults {
+		for _, n := range v.shardMoves(f) {
+			moves.Values = append(moves.Values, float64(n))
+		}
+		if !f.Fault.Permanent {
+			continue
+		}
+		if e := v.firstResultAfter(f); e != nil {
+			back.Values = append(back.Values, (e.At - f.End).Seconds())
+		}
+	}
+	return []Measure{still, back, moves}
 }
 
 // takeovers returns a duration in seconds for each transfer that node was running when it died: the

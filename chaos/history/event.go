@@ -36,6 +36,7 @@ type Event struct {
 	Finding  *Finding  `json:"finding,omitempty"`
 	Change   *Change   `json:"change,omitempty"`
 	Sync     *Sync     `json:"sync,omitempty"`
+	Advance  *Advance  `json:"advance,omitempty"`
 	Access   *Access   `json:"access,omitempty"`
 	Write    *Write    `json:"write,omitempty"`
 	Inbox    *Inbox    `json:"inbox,omitempty"`
@@ -81,6 +82,8 @@ type Fault struct {
 	Afresh bool `json:"afresh,omitempty"`
 	// Permanent marks a fault that lasts until all work must have ended.
 	Permanent bool `json:"permanent,omitempty"`
+	// Everywhere marks a fault that all nodes have for a long time.
+	Everywhere bool `json:"everywhere,omitempty"`
 }
 
 // The kinds of faults that checks know. A kind may have a subkind after a dot: "kill.all" is a
@@ -96,6 +99,8 @@ const (
 	// FaultRollback undoes the writes to the state store since the fault began. FaultRestore does so while no node runs.
 	FaultRollback = "rollback"
 	FaultRestore  = "rollback.stopped"
+	// FaultNoShare makes a node find an empty folder at its file root.
+	FaultNoShare = "broken.share"
 	// FaultSlow makes the link of a node to the origin slow.
 	FaultSlow = "link.slow"
 	// FaultStraggler is FaultSlow in a phase without other faults, in which all work can move.
@@ -147,6 +152,8 @@ type Call struct {
 	// Whole is set if the origin does not support ranges, so that each interruption restarts the
 	// download.
 	Whole bool `json:"whole,omitempty"`
+	// ToFile is set if the destination is in the file root.
+	ToFile bool `json:"toFile,omitempty"`
 }
 
 // Outcome is the known result of a call.
@@ -196,6 +203,8 @@ type Store struct {
 	PortRefused bool `json:"portRefused,omitempty"`
 	// Owners are the incarnations that have shards in the table of owners.
 	Owners []string `json:"owners,omitempty"`
+	// Shards has the shards of each node in that table.
+	Shards map[string][]int `json:"shards,omitempty"`
 }
 
 // The phases of a batch.
@@ -276,6 +285,8 @@ type Transfer struct {
 	Generation uint64 `json:"generation,omitempty"`
 	Done       int64  `json:"done,omitempty"`
 	Code       string `json:"code,omitempty"`
+	// Held is set if the transfer waits for its user to start or resume it.
+	Held bool `json:"held,omitempty"`
 	// Final marks the last observation, at the end of the run.
 	Final bool `json:"final,omitempty"`
 }

@@ -16,7 +16,7 @@ type History struct {
 	// These fields hold the events of each kind, in the same order as Events. Faults are also
 	// ordered by start time.
 	Faults, Processes, Calls, Stores, Serves, Deliveries,
-	Looks, Samples, Transfers, Groups, Findings, Changes, Syncs, Accesses, Writes, Inboxes []*Event
+	Looks, Samples, Transfers, Groups, Findings, Changes, Syncs, Advances, Accesses, Writes, Inboxes []*Event
 
 	lives map[string][]Life
 }
@@ -79,6 +79,8 @@ func (h *History) file(e *Event) {
 		add(&h.Changes)
 	case e.Sync != nil:
 		add(&h.Syncs)
+	case e.Advance != nil:
+		add(&h.Advances)
 	case e.Access != nil:
 		add(&h.Accesses)
 	case e.Write != nil:

@@ -32,6 +32,13 @@ type Sync struct {
 	Files map[string]int `json:"files"`
 }
 
+// Advance means that a run of a sync was requested, has handled more files or bytes, or has ended.
+type Advance struct {
+	// Sync is as in [Change.Sync].
+	Sync  string `json:"sync"`
+	Ended bool   `json:"ended,omitempty"`
+}
+
 // Damaged is the version of a file whose content the harness has not written under its path.
 const Damaged = -1
 

@@ -3,6 +3,7 @@ package nodes
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -39,6 +40,12 @@ type Options struct {
 	Store func(number int) (url string, env []string)
 	// Hosts has the limits of hosts. Only simulated nodes get them.
 	Hosts map[string]config.HostLimits
+	// Proxies has the URL of the HTTP proxy of each node that has one, by number. NoProxy has the servers
+	// that nodes reach directly.
+	Proxies map[int]string
+	NoProxy []string
+	// TLS gives each node a certificate for its API and for the calls between nodes.
+	TLS bool
 	// Token is the root token of the API; "" lets everybody in.
 	Token string
 	// Seed makes the decisions repeatable. It does not control the behavior of the processes.
@@ -56,6 +63,9 @@ type Options struct {
 type Cluster struct {
 	opts Options
 	http *http.Client
+	// authority and tls, the settings of the harness, are nil without TLS.
+	authority *authority
+	tls       *tls.Config
 
 	mu    sync.Mutex // guards what follows
 	nodes []*Node
@@ -73,12 +83,15 @@ func New(ctx context.Context, opts Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		opts:  opts,
-		http:  &http.Client{Transport: &http.Transport{DialContext: opts.Driver.Dial, MaxIdleConnsPerHost: 32}},
 		route: mathrand.New(mathrand.NewPCG(opts.Seed, 2)),
 	}
 	if err := c.prepare(); err != nil {
 		return nil, err
 	}
+	if err := c.secure(); err != nil {
+		return nil, fmt.Errorf("make certificates: %w", err)
+	}
+	c.http = &http.Client{Transport: &http.Transport{DialContext: opts.Driver.Dial, TLSClientConfig: c.tls, MaxIdleConnsPerHost: 32}}
 	for range opts.Nodes {
 		if _, err := c.Add(); err != nil {
 			return nil, err
@@ -108,6 +121,18 @@ func (c *Cluster) prepare() error {
 	return nil
 }
 
+// secure makes the CA, if the cluster has TLS.
+func (c *Cluster) secure() (err error) {
+	if !c.opts.TLS {
+		return nil
+	}
+	if c.authority, err = newAuthority(c.opts.Folder); err != nil {
+		return err
+	}
+	c.tls, err = c.authority.forHarness()
+	return err
+}
+
 func (c *Cluster) tokenFile() string { return filepath.Join(c.opts.Folder, "api.token") }
 
 func (c *Cluster) keyFile() string { return filepath.Join(c.opts.Folder, "secrets.key") }
@@ -124,6 +149,7 @@ func (c *Cluster) Add() (*Node, error) {
 		Number: number,
 		folder: c.opts.Folder,
 		driver: c.opts.Driver,
+		scheme: "http",
 		http:   c.http,
 		token:  c.opts.Token,
 		binary: c.opts.Binary,
@@ -133,6 +159,12 @@ func (c *Cluster) Add() (*Node, error) {
 	var err error
 	if n.API, n.Remote, n.Gossip, err = c.opts.Driver.Addresses(number); err != nil {
 		return nil, err
+	}
+	if c.opts.TLS {
+		n.scheme = "https"
+		if err := c.authority.issue(n, longValidity); err != nil {
+			return nil, err
+		}
 	}
 	state, env := c.opts.Store(number)
 	n.state = state
@@ -162,8 +194,15 @@ func (c *Cluster) config(n *Node) config.Config {
 		EgressAllow:    []string{c.opts.Driver.Prefix()},
 		SecretsKeyFile: c.keyFile(),
 		Hosts:          c.opts.Hosts,
+		Proxy:          c.opts.Proxies[n.Number],
+		NoProxy:        c.opts.NoProxy,
 		Insecure:       true,
 		LogLevel:       "debug",
+	}
+	if c.opts.TLS {
+		cfg.TLSCA = c.authority.path("ca")
+		cfg.TLSCert = c.authority.path(n.Name)
+		cfg.TLSKey = c.authority.path("key")
 	}
 	if c.opts.Token != "" {
 		cfg.APITokenFile = c.tokenFile()

@@ -19,7 +19,8 @@ type Member struct {
 		Running int `json:"running"`
 		Queued  int `json:"queued"`
 	} `json:"transfers"`
-	Version string `json:"version"`
+	Version    string `json:"version"`
+	Impairment string `json:"impairment"`
 }
 
 // maxAnswer limits the size of a response that is read into memory, in bytes.

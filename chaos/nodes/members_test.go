@@ -22,7 +22,7 @@ func TestMembers(t *testing.T) {
 		fmt.Fprint(w, answer)
 	}))
 	defer server.Close()
-	n := &Node{Name: "n1", API: strings.TrimPrefix(server.URL, "http://"), http: server.Client()}
+	n := &Node{Name: "n1", scheme: "http", API: strings.TrimPrefix(server.URL, "http://"), http: server.Client()}
 	got, err := n.Members(t.Context())
 	if err != nil {
 		t.Fatal(err)

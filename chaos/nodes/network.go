@@ -2,10 +2,9 @@ package nodes
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"math/big"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -57,12 +56,9 @@ func NewNetwork(ctx context.Context, nodes int) (*Network, error) {
 		}
 	}
 	n := &Network{nodes: nodes, rules: map[int]map[int]rule{}}
-	number, err := rand.Int(rand.Reader, big.NewInt(200))
-	if err != nil {
-		return nil, fmt.Errorf("make a network: %w", err)
+	if err := n.claimName(ctx); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoNetwork, err)
 	}
-	n.name = fmt.Sprintf("gwc%d", number)
-	n.subnet = fmt.Sprintf("10.83.%d", number.Int64()+20)
 	if err := n.build(ctx); err != nil {
 		n.Close()
 		return nil, err
@@ -70,11 +66,22 @@ func NewNetwork(ctx context.Context, nodes int) (*Network, error) {
 	return n, nil
 }
 
-func (n *Network) build(ctx context.Context) error {
-	// The first command shows whether the system permits network namespaces at all.
-	if err := command(ctx, "ip", "netns", "add", n.hub()); err != nil {
-		return fmt.Errorf("%w: %w", ErrNoNetwork, err)
+// claimName creates the namespace of the bridge, under a name that no other network has.
+func (n *Network) claimName(ctx context.Context) (err error) {
+	const names = 200
+	for i := range names {
+		number := (os.Getpid() + i) % names
+		n.name = fmt.Sprintf("gwc%d", number)
+		n.subnet = fmt.Sprintf("10.83.%d", number+20)
+		err = command(ctx, "ip", "netns", "add", n.hub())
+		if err == nil || !strings.Contains(err.Error(), "File exists") {
+			break
+		}
 	}
+	return err
+}
+
+func (n *Network) build(ctx context.Context) error {
 	lines := []string{
 		"ip -n " + n.hub() + " link add bridge type bridge",
 		"ip -n " + n.hub() + " link set bridge up",
@@ -187,7 +194,12 @@ func (n *Network) apply(ctx context.Context, to int) error {
 		}
 		script += " drop\n"
 	}
-	return commandWith(ctx, script, append(n.command(to), "nft", "-f", "-")...)
+	return n.nft(ctx, to, script)
+}
+
+// nft runs a script in the namespace of a node.
+func (n *Network) nft(ctx context.Context, number int, script string) error {
+	return commandWith(ctx, strings.NewReader(script), append(n.command(number), "nft", "-f", "-")...)
 }
 
 // Close removes the network. All processes in it must have exited.
@@ -201,12 +213,12 @@ func (n *Network) Close() {
 }
 
 // command runs a command of the system.
-func command(ctx context.Context, words ...string) error { return commandWith(ctx, "", words...) }
+func command(ctx context.Context, words ...string) error { return commandWith(ctx, nil, words...) }
 
 // commandWith is like command, but with standard input.
-func commandWith(ctx context.Context, input string, words ...string) error {
+func commandWith(ctx context.Context, input io.Reader, words ...string) error {
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
-	cmd.Stdin = strings.NewReader(input)
+	cmd.Stdin = input
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", strings.Join(words, " "), err, strings.TrimSpace(string(out)))
 	}

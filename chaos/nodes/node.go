@@ -41,6 +41,7 @@ type Node struct {
 
 	driver Driver
 	state  string
+	scheme string
 	http   *http.Client
 	token  string
 	config config.Config
@@ -50,10 +51,11 @@ type Node struct {
 	// shunned is set once the harness sends the node no more requests.
 	shunned atomic.Bool
 
-	mu     sync.Mutex // guards what follows
-	proc   Running    // the last one, nil before the first
-	data   string     // its data folder
-	binary string     // that of its next life
+	mu     sync.Mutex    // guards what follows
+	proc   Running       // the last one, nil before the first
+	data   string        // its data folder
+	binary string        // that of its next life
+	ahead  time.Duration // the error of the clock in its next life
 	lives  int
 	paused bool
 	// wanted is set if the harness ended the current life. excused is set if the node may exit
@@ -62,7 +64,9 @@ type Node struct {
 }
 
 // URL returns the URL of the node's API.
-func (n *Node) URL() string { return "http://" + n.API }
+func (n *Node) URL() string { return n.scheme + "://" + n.API }
+
+func (n *Node) ip() string { return n.API[:strings.LastIndexByte(n.API, ':')] }
 
 // NewClient returns another client of the node, such as one with a token or a namespace.
 func (n *Node) NewClient(cfg client.Config) (*client.Client, error) {
@@ -124,7 +128,7 @@ func (n *Node) launch() error {
 	}
 	defer log.Close() // the process has its own
 	fmt.Fprintf(log, "life %d of %s begins\n", n.lives, n.Name)
-	setup := Setup{Binary: n.binary, Config: n.config, Env: n.env}
+	setup := Setup{Binary: n.binary, Config: n.config, Env: n.env, Ahead: n.ahead}
 	setup.Config.DataDir = n.data
 	proc, err := n.driver.Launch(n.Number, log, setup)
 	if err != nil {
@@ -166,6 +170,13 @@ func (n *Node) SetBinary(path string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.binary = path
+}
+
+// SetClock sets [Setup.Ahead] for the next start.
+func (n *Node) SetClock(ahead time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.ahead = ahead
 }
 
 // Life returns the number of the node's current or last life, from 1.

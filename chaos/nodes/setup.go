@@ -17,6 +17,8 @@ type Setup struct {
 	Config config.Config
 	// Env has additional environment variables.
 	Env []string
+	// Ahead is how far the clock of a simulated node is ahead. It needs [HasClocks].
+	Ahead time.Duration
 }
 
 // args returns the command line of a process.
@@ -36,6 +38,10 @@ func (s Setup) args() []string {
 		{"secrets-key-file", c.SecretsKeyFile},
 		{"api-token-file", c.APITokenFile},
 		{"proxy", c.Proxy},
+		{"no-proxy", strings.Join(c.NoProxy, ",")},
+		{"tls-ca", c.TLSCA},
+		{"tls-cert", c.TLSCert},
+		{"tls-key", c.TLSKey},
 		{"insecure", strconv.FormatBool(c.Insecure)},
 		{"log-level", c.LogLevel},
 	} {

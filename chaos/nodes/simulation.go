@@ -40,10 +40,10 @@ type Tuning struct {
 // Simulation runs real nodes inside this process, on a network in memory. It must be made and used
 // in a testing/synctest bubble. Only files are real. Its nodes cannot be paused or upgraded.
 type Simulation struct {
-	network *clustertest.Network
-	harness *clustertest.Host
-	tuning  Tuning
-	lives   atomic.Int64
+	network      *clustertest.Network
+	harness      *clustertest.Host
+	tuning       Tuning
+	nodes, lives atomic.Int64
 	// peerWrites counts the writes of nodes to the connections that they have opened to each other.
 	peerWrites atomic.Int64
 
@@ -62,6 +62,7 @@ func simulatedAddress(number int) string { return fmt.Sprintf("10.0.0.%d", 10+nu
 
 // Addresses implements [Driver].
 func (s *Simulation) Addresses(number int) (api, remote, gossip string, err error) {
+	s.nodes.Store(int64(number))
 	ip := simulatedAddress(number)
 	return ip + ":" + networkAPI, ip + ":" + networkRemote, ip + ":" + networkGossip, nil
 }
@@ -146,12 +147,15 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	cfg := setup.Config
 	cfg.Host = p
 	cfg.Logger = slog.New(slog.NewJSONHandler(own, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	cfg.StoreProbed = s.lives.Add(1)%probeEvery != 1
+	// The probe refuses a wrong clock, as S3 would. Other state stores accept it.
+	cfg.StoreProbed = s.lives.Add(1)%probeEvery != 1 || setup.Ahead != 0
 	cfg.MinFreeDisk = spareDisk
 	cfg.Slots = s.tuning.Slots
 	cfg.GossipProbeInterval = s.tuning.ProbeInterval
 	cfg.GossipProbeTimeout = s.tuning.ProbeTimeout
 	cfg.GossipSuspicion = s.tuning.Suspicion
+	offsetClock(setup.Ahead) // the goroutines of the node inherit it
+	defer offsetClock(0)
 	if p.node, err = node.New(cfg); err != nil {
 		return nil, errors.Join(err, own.Close())
 	}
@@ -171,6 +175,7 @@ type simulated struct {
 	log       *os.File
 	terminate context.CancelFunc
 	killed    atomic.Bool
+	share     atomic.Pointer[brokenShare] // nil while the share works
 	done      chan struct{}
 	code      int // valid once done is closed
 }
@@ -228,6 +233,9 @@ func (p *simulated) Kill() {
 
 // Signal implements [Running].
 func (p *simulated) Signal(sig os.Signal) error {
+	if sig == syscall.SIGHUP {
+		return p.node.Reload()
+	}
 	if sig != syscall.SIGTERM {
 		return fmt.Errorf("simulate the signal %v: %w", sig, errors.ErrUnsupported)
 	}

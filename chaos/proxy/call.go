@@ -109,6 +109,13 @@ func (c *call) noteOwners(body []byte) {
 	if proto.Unmarshal(body, &table) != nil {
 		return
 	}
+	c.seen.Shards = map[string][]int{}
+	for shard, owner := range table.GetOwner() {
+		if owner > 0 && int(owner) <= len(table.GetNodes()) {
+			node := table.GetNodes()[owner-1].GetNode()
+			c.seen.Shards[node] = append(c.seen.Shards[node], shard)
+		}
+	}
 	for i, owner := range table.GetNodes() {
 		if slices.Contains(table.GetOwner(), uint32(i+1)) { // the others have only asked for shards
 			c.seen.Owners = append(c.seen.Owners, owner.GetIncarnation())

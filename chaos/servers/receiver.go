@@ -60,6 +60,8 @@ type Receiver struct {
 	rec    *history.Recorder
 	Server *http.Server
 	addr   string
+	// clocks has the time.Duration by which the clock at an IP address is ahead.
+	clocks sync.Map
 
 	mu    sync.Mutex // guards what follows
 	hooks map[string]*hook
@@ -112,6 +114,21 @@ func (r *Receiver) Set(fault Reply, every int) {
 	r.number = 0
 }
 
+// SetClock makes the receiver check the signatures from the host of an address against a clock that is ahead.
+// A real receiver would reject them, as the manual says.
+func (r *Receiver) SetClock(addr string, ahead time.Duration) {
+	ip, _, _ := net.SplitHostPort(addr)
+	r.clocks.Store(ip, ahead)
+}
+
+// clockOf returns the time at the sender of a request.
+func (r *Receiver) clockOf(req *http.Request) time.Time {
+	ip, _, _ := net.SplitHostPort(req.RemoteAddr)
+	stored, _ := r.clocks.Load(ip)
+	ahead, _ := stored.(time.Duration)
+	return time.Now().Add(ahead)
+}
+
 // ServeHTTP implements [http.Handler].
 func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	e := history.Event{At: r.rec.Now()}
@@ -157,7 +174,7 @@ func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 		d.Reply = string(r.fault)
 	}
 	var e event
-	switch err := webhook.Verify(h.secret, req.Header, body, time.Now()); {
+	switch err := webhook.Verify(h.secret, req.Header, body, r.clockOf(req)); {
 	case !h.open:
 		d.Wrong = "it came before the group was enabled"
 	case err != nil:

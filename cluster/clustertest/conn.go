@@ -10,6 +10,8 @@ import (
 	"time"
 )
 
+var errReset = os.NewSyscallError("read", syscall.ECONNRESET)
+
 // conn is one end of a connection.
 type conn struct {
 	network     *Network
@@ -25,8 +27,8 @@ type conn struct {
 
 // newPair returns the two ends of a connection between two addresses.
 func newPair(n *Network, from, to string) (near, far *conn) {
-	there := &stream{network: n, from: hostOf(from), to: hostOf(to), changed: make(chan struct{})}
-	back := &stream{network: n, from: hostOf(to), to: hostOf(from), changed: make(chan struct{})}
+	there := &stream{network: n, from: from, to: to, changed: make(chan struct{})}
+	back := &stream{network: n, from: to, to: from, changed: make(chan struct{})}
 	end := func(local, peer string, in, out *stream) *conn {
 		return &conn{
 			network:  n,
@@ -71,13 +73,13 @@ func (c *conn) Close() error {
 }
 
 // abort breaks the connection for both ends.
-func (c *conn) abort() { c.end(os.NewSyscallError("read", syscall.ECONNRESET)) }
+func (c *conn) abort() { c.end(errReset) }
 
 func (c *conn) end(how error) {
 	c.once.Do(func() {
 		close(c.closed)
 		if c.in.abandon() {
-			how = os.NewSyscallError("read", syscall.ECONNRESET)
+			how = errReset
 		}
 		c.out.finish(how)
 		c.network.mu.Lock()
@@ -107,10 +109,13 @@ func (c *conn) SetWriteDeadline(time.Time) error { return nil }
 // stream is one direction of a connection.
 type stream struct {
 	network  *Network
-	from, to string
+	from, to string // ip:port
 
 	mu   sync.Mutex
 	data []byte
+	// held begins with a write of heldSize bytes that a filter has dropped, and has all later writes.
+	held     []byte
+	heldSize int
 	// ended is the error that the reader gets after the data. unread is set once the reader has
 	// gone.
 	ended   error
@@ -132,7 +137,15 @@ func (s *stream) write(p []byte) error {
 	if s.unread || s.ended != nil {
 		return os.NewSyscallError("write", syscall.EPIPE)
 	}
-	s.data = append(s.data, p...)
+	switch {
+	case s.held != nil:
+		s.held = append(s.held, p...)
+	case s.network.dropping(s.from, s.to, len(p)) != nil:
+		s.held = append(s.held, p...)
+		s.heldSize = len(p)
+	default:
+		s.data = append(s.data, p...)
+	}
 	s.wake()
 	return nil
 }
@@ -145,6 +158,7 @@ func (s *stream) finish(how error) {
 		s.ended = how
 		if !errors.Is(how, io.EOF) {
 			s.data = nil
+			s.held = nil
 		}
 		s.wake()
 	}
@@ -167,7 +181,7 @@ func (s *stream) read(p []byte, closed, late <-chan struct{}) (int, error) {
 			return 0, os.ErrDeadlineExceeded
 		default:
 		}
-		up, linked := s.network.link(s.from, s.to)
+		up, linked := s.network.link(hostOf(s.from), hostOf(s.to))
 		n, changed, err := s.take(p, up)
 		if n > 0 || err != nil || len(p) == 0 {
 			return n, err
@@ -185,7 +199,11 @@ func (s *stream) read(p []byte, closed, late <-chan struct{}) (int, error) {
 func (s *stream) take(p []byte, up bool) (int, <-chan struct{}, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !up {
+	if s.held != nil && s.network.dropping(s.from, s.to, s.heldSize) == nil {
+		s.data = append(s.data, s.held...)
+		s.held = nil
+	}
+	if !up || (len(s.data) == 0 && s.held != nil) {
 		return 0, s.changed, nil
 	}
 	if len(s.data) == 0 {

@@ -33,9 +33,10 @@ type Network struct {
 	ports   map[string]*port
 	conns   map[*conn]bool
 	// group is the side of a partition that a host is on, 0 by default.
-	group  map[string]int
-	paused map[string]bool
-	cuts   map[route]bool
+	group   map[string]int
+	paused  map[string]bool
+	cuts    map[route]bool
+	filters []*Filter
 	// names has the address of each host name, and free the disk space of each host.
 	names map[string]netip.Addr
 	free  map[string]float64
@@ -208,7 +209,7 @@ func (n *Network) send(from, to string, body []byte) {
 	n.bytes += int64(len(body))
 	arrives := n.linked(hostOf(from), hostOf(to)) && n.random.Float64() >= max(n.loss, n.lossAt[hostOf(to)])
 	n.mu.Unlock()
-	if !arrives {
+	if !arrives || n.dropping(from, to, len(body)) != nil {
 		return
 	}
 	body = slices.Clone(body)
@@ -241,7 +242,11 @@ func (n *Network) dial(ctx context.Context, owner *Host, host, addr string) (net
 	for {
 		there, changed := n.link(host, to)
 		back, _ := n.link(to, host)
-		if there && back {
+		filter := n.dropping(net.JoinHostPort(host, "0"), addr, 1)
+		if filter != nil && filter.Unreachable {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", syscall.ENETUNREACH)}
+		}
+		if there && back && filter == nil {
 			return n.connect(owner, host, addr)
 		}
 		select {

@@ -43,6 +43,9 @@ func run(args []string) (int, error) {
 	flags.IntVar(&batch.Seeds, "seeds", 1, "how many seeds are simulated, beginning with -seed")
 	flags.IntVar(&batch.Repeat, "repeat", 1, "how often each seed is simulated")
 	flags.StringVar(&o.Permanent, "permanent", "", "end with a fault that never heals: "+strings.Join(permanentKinds(), ", "))
+	flags.StringVar(&o.Everywhere, "everywhere", "", "then give all nodes one of the faults broken.* for ten minutes")
+	flags.BoolVar(&o.Secured, "secured", false, "give each node a certificate and an HTTP proxy")
+	clocks := flags.Bool("clocks", false, "compile the simulation again so that nodes can have wrong clocks, which takes minutes the first time")
 	loopback := flags.Bool("loopback", false, "run all nodes on loopback, as without root, where nothing can cut them off from each other")
 	flags.DurationVar(&o.Duration, "duration", 0, "how long faults are made; then everything must end well (default 2m)")
 	flags.IntVar(&o.Faults, "faults", 0, "stop after this many faults, if that is before -duration (default: no limit, or 100 for each simulated seed)")
@@ -91,7 +94,7 @@ func run(args []string) (int, error) {
 		batch.Keep = kept
 		batch.Seed = o.Seed
 		batch.Mix = o
-		code, err = simulate(ctx, batch, flags)
+		code, err = simulate(ctx, batch, *clocks, flags)
 	} else {
 		code, err = mix(ctx, o)
 	}
@@ -118,7 +121,7 @@ func checkFlags(flags *flag.FlagSet, simulated bool, scenario chaos.Scenario) (e
 			err = fmt.Errorf("-%s needs whole processes: leave out -simulate", f.Name)
 		case f.Name == "permanent" && !slices.Contains(permanentKinds(), f.Value.String()):
 			err = fmt.Errorf("-permanent must be one of %s", strings.Join(permanentKinds(), ", "))
-		case !simulated && (f.Name == "seeds" || f.Name == "repeat"):
+		case !simulated && (f.Name == "seeds" || f.Name == "repeat" || f.Name == "clocks"):
 			err = fmt.Errorf("-%s needs -simulate", f.Name)
 		}
 	})

@@ -10,13 +10,20 @@ import (
 	"strings"
 
 	"godwit/chaos"
+	"godwit/chaos/nodes"
 )
 
 // shownViolations is how many violations of a failed run are printed.
 const shownViolations = 3
 
 // simulate runs mixes in virtual time.
-func simulate(ctx context.Context, opts chaos.SimulationOptions, flags *flag.FlagSet) (int, error) {
+func simulate(ctx context.Context, opts chaos.SimulationOptions, clocks bool, flags *flag.FlagSet) (int, error) {
+	if clocks {
+		var err error
+		if opts.Program, err = nodes.BuildWithClocks(ctx, opts.Folder, "godwit/chaos/cmd/chaos"); err != nil {
+			return 2, err
+		}
+	}
 	var given strings.Builder
 	flags.Visit(func(f *flag.Flag) {
 		if !slices.Contains([]string{"simulate", "seed", "seeds", "repeat", "folder"}, f.Name) {

@@ -60,7 +60,7 @@ func StartSink(opts SinkOptions) (*Sink, error) {
 		uploads:  map[string]*multipart{},
 		received: map[string]int64{},
 	}
-	return s, s.Listen(&http.Server{Handler: http.HandlerFunc(s.serve)}, Options{TLS: opts.TLS, HTTP2: true, Addr: opts.Addr, Listen: opts.Listen})
+	return s, s.Listen(&http.Server{Handler: s}, Options{TLS: opts.TLS, HTTP2: true, Addr: opts.Addr, Listen: opts.Listen})
 }
 
 // SinkObject is the object stored at a path.

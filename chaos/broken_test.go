@@ -1,0 +1,101 @@
+package chaos
+
+import (
+	"errors"
+	"testing"
+
+	"godwit/chaos/nodes"
+)
+
+// brokenMix returns the settings of a mix in which one node has a fault for a short time.
+func brokenMix(kind string) MixOptions {
+	return MixOptions{Nodes: 3, Faults: 1, Transfers: 8, Secured: true, Scenario: Scenario{Name: kind, Kinds: []string{kind}}}
+}
+
+// brokenForGood is like brokenMix, and the fault then returns until all work has ended.
+func brokenForGood(kind string) MixOptions {
+	o := brokenMix(kind)
+	o.Permanent = kind
+	return o
+}
+
+// wantHeld reports all violations, and each of the given promises that was not judged.
+func wantHeld(t *testing.T, r MixReport, promises ...string) {
+	t.Helper()
+	t.Log(r.String())
+	for _, v := range r.Violations() {
+		t.Error(v)
+	}
+	for _, id := range promises {
+		if r.Coverage[id] == 0 {
+			t.Errorf("the run did not judge %s", id)
+		}
+	}
+}
+
+// TestBrokenNode breaks one of three processes under transfers, syncs and an inbox.
+func TestBrokenNode(t *testing.T) {
+	long(t)
+	for _, n := range brokenNemeses {
+		if n.Needs&needClocks != 0 {
+			continue
+		}
+		t.Run(n.Kind, func(t *testing.T) {
+			t.Parallel()
+			o := brokenForGood(n.Kind)
+			o.Driver = breakableNetwork(t, o.Nodes)
+			o.Binary = binary(t)
+			o.Folder = t.ArtifactDir()
+			o.Store = "memory"
+			o.Seed = 6 // its inbox moves objects into the share
+			o.Size = 256 << 10
+			o.Rate = o.Size / 12
+			o.PartSize = o.Size / 4
+			o.Logf = t.Logf
+			r, err := RunMix(t.Context(), o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantHeld(t, r, "S2", "S11", "S19", "L9", "L10")
+		})
+	}
+}
+
+// breakableNetwork skips the test unless it can give nodes their own networks and mounts.
+func breakableNetwork(t *testing.T, size int) *nodes.Network {
+	t.Helper()
+	network, err := nodes.NewNetwork(t.Context(), size)
+	if errors.Is(err, nodes.ErrNoNetwork) {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(network.Close)
+	if err := network.CanBreak(); err != nil {
+		t.Skip(err)
+	}
+	return network
+}
+
+// TestAllNodesBroken gives all simulated nodes the same fault for ten minutes.
+func TestAllNodesBroken(t *testing.T) {
+	long(t)
+	for _, n := range brokenNemeses {
+		if n.Needs&needClocks != 0 {
+			continue // the clocks of the nodes would agree
+		}
+		t.Run(n.Kind, func(t *testing.T) {
+			t.Parallel()
+			o := brokenMix(n.Kind)
+			o.Everywhere = n.Kind
+			r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Mix: o})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := r.Runs[0].Err; err != nil {
+				t.Fatal(err)
+			}
+			wantHeld(t, r.Runs[0].Report, "L11")
+		})
+	}
+}

@@ -1,0 +1,135 @@
+package nodes
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+const (
+	// longValidity outlasts every run and every wrong clock.
+	longValidity = 365 * 24 * time.Hour
+	// shortValidity gives a node the time to load a certificate before it expires.
+	shortValidity = 2 * time.Second
+)
+
+// authority is the CA of a cluster with TLS. All its certificates have the same key, so that a node
+// never reads a certificate and a key that do not match.
+type authority struct {
+	folder string
+	key    ed25519.PrivateKey
+	root   *x509.Certificate
+}
+
+// newAuthority writes the certificate of a new CA and its key into a folder.
+func newAuthority(folder string) (*authority, error) {
+	_, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return nil, err
+	}
+	template := &x509.Certificate{IsCA: true, BasicConstraintsValid: true}
+	a := &authority{folder: folder, key: key, root: template}
+	if a.root, err = a.sign("ca", template, longValidity); err != nil {
+		return nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return nil, err
+	}
+	return a, a.write("key", "PRIVATE KEY", der)
+}
+
+func (a *authority) path(name string) string { return filepath.Join(a.folder, name+".pem") }
+
+func (a *authority) write(name, kind string, der []byte) error {
+	return os.WriteFile(a.path(name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600)
+}
+
+// sign completes a certificate, and writes it under a name.
+func (a *authority) sign(name string, template *x509.Certificate, validity time.Duration) (*x509.Certificate, error) {
+	template.Subject = pkix.Name{CommonName: name}
+	template.NotBefore = time.Now().Add(-longValidity)
+	template.NotAfter = time.Now().Add(validity)
+	der, err := x509.CreateCertificate(rand.Reader, template, a.root, a.key.Public(), a.key)
+	if err != nil {
+		return nil, err
+	}
+	signed, err := x509.ParseCertificate(der)
+	return signed, errors.Join(err, a.write(name, "CERTIFICATE", der))
+}
+
+// issue writes the certificate of a node.
+func (a *authority) issue(n *Node, validity time.Duration) error {
+	_, err := a.sign(n.Name, &x509.Certificate{IPAddresses: []net.IP{net.ParseIP(n.ip())}}, validity)
+	return err
+}
+
+// forHarness returns the settings with which the harness calls nodes. They accept a certificate that
+// expires during the run, so that the harness can still watch its node.
+func (a *authority) forHarness() (*tls.Config, error) {
+	own, err := a.sign("harness", new(x509.Certificate), longValidity)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	roots.AddCert(a.root)
+	began := time.Now()
+	return &tls.Config{
+		RootCAs:      roots,
+		Certificates: []tls.Certificate{{Certificate: [][]byte{own.Raw}, PrivateKey: a.key}},
+		Time:         func() time.Time { return began },
+	}, nil
+}
+
+// ExpireCertificate returns when the certificate of a running node has expired. It needs [Options.TLS].
+func (c *Cluster) ExpireCertificate(ctx context.Context, n *Node) error {
+	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
+	defer cancel()
+	for { // a node on a busy machine may read the certificate too late, and refuse it
+		if err := c.replaceCertificate(n, shortValidity); err != nil {
+			return err
+		}
+		if err := Idle(ctx, shortValidity+Glance); err != nil {
+			return err
+		}
+		if expired, err := c.hasExpired(ctx, n); expired || err != nil {
+			return err
+		}
+	}
+}
+
+// RenewCertificate gives a running node a valid certificate.
+func (c *Cluster) RenewCertificate(n *Node) error { return c.replaceCertificate(n, longValidity) }
+
+func (c *Cluster) replaceCertificate(n *Node, validity time.Duration) error {
+	if err := c.authority.issue(n, validity); err != nil {
+		return err
+	}
+	return n.Process().Signal(syscall.SIGHUP)
+}
+
+// hasExpired reports whether a node presents an expired certificate.
+func (c *Cluster) hasExpired(ctx context.Context, n *Node) (bool, error) {
+	conn, err := c.opts.Driver.Dial(ctx, "tcp", n.API)
+	if err != nil {
+		return false, err
+	}
+	defer conn.Close()
+	config := c.tls.Clone()
+	config.ServerName = n.ip()
+	secured := tls.Client(conn, config)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		return false, err
+	}
+	return time.Now().After(secured.ConnectionState().PeerCertificates[0].NotAfter), nil
+}
