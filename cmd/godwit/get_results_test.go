@@ -24,7 +24,6 @@ type listWorld struct {
 	*testing.T
 	dir, url string
 	blocked  atomic.Bool
-	requests atomic.Int32
 }
 
 // newListWorld replaces @ in the list with the URL of the server.
@@ -40,11 +39,15 @@ func newListWorld(t *testing.T, list string) *listWorld {
 }
 
 func (w *listWorld) ServeHTTP(out http.ResponseWriter, r *http.Request) {
-	w.requests.Add(1)
 	has := func(word string) bool { return w.blocked.Load() && strings.Contains(r.RequestURI, word) }
 	switch {
 	case has("page"):
 		fmt.Fprint(out, "<!DOCTYPE html><html>Please wait</html>")
+	case has("moved"):
+		http.Redirect(out, r, "/page.html", http.StatusFound)
+	case has("message"):
+		out.Header().Set("Content-Type", "text/html")
+		fmt.Fprint(out, "limit,exceeded")
 	case has("busy"):
 		out.WriteHeader(http.StatusTooManyRequests)
 	case has("missing"):
@@ -140,12 +143,26 @@ func TestListInventsNoNames(t *testing.T) {
 	w.wantReport("1 a.nc", "2 "+string(errcode.StatusRetry), "3 source.web_page")
 	w.blocked.Store(false)
 	w.get(0, "list")
-	w.requests.Store(0)
-	w.get(0, "list")
 	w.wantReport("1 a.nc", "2 busy.nc", "3 page.nc")
-	if n := w.requests.Load(); n > 0 {
-		t.Errorf("repeating a complete list sends %d requests, want none", n)
-	}
+}
+
+func TestListRefusesRedirectsAndMessages(t *testing.T) {
+	w := newListWorld(t, "@/download.php?id=moved\n@/message.jpg\n@/message.csv\n")
+	w.get(7, "list", "--force-directories", "--base", w.url)
+	w.wantReport("1 source.web_page", "2 source.web_page", "3 message.csv")
+	w.blocked.Store(false)
+	w.get(0, "failed", "--force-directories")
+	w.wantReport("1 moved.nc", "3 message.jpg")
+}
+
+func TestListDoesNotWaitForLateNames(t *testing.T) {
+	speedtest.Full(t)
+	w := newListWorld(t, "@/f.php?id=busy\n")
+	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { w.blocked.Store(false) }))
+	defer other.Close()
+	writeFiles(t, w.dir, map[string]string{"list": w.url + "/f.php?id=busy\n" + other.URL + "/a.bin\n"})
+	w.get(0, "list", "--timeout", "1m")
+	w.wantReport("1 busy.nc", "2 a.bin")
 }
 
 func TestListWithInvalidLines(t *testing.T) {
@@ -153,9 +170,11 @@ func TestListWithInvalidLines(t *testing.T) {
 	w.wantIn(w.get(2, "list"), "lines 1 and 2", "line 3", "--skip-invalid", "--force-directories")
 	w.get(7, "list", "--skip-invalid")
 	w.wantReport("1 1.jpg", "2 "+cli.CodeUsage, "3 "+cli.CodeUsage, "4 source.web_page")
+	failed, _ := os.ReadFile(w.at("failed"))
+	w.wantIn(string(failed), "/c\tx\ty\n")
 	w.blocked.Store(false)
 	w.get(0, "failed")
-	w.wantReport("4 z.zip")
+	w.wantReport("5 z.zip")
 }
 
 func TestListKeepsFolders(t *testing.T) {

@@ -98,7 +98,8 @@ func (b *builder) parseJSON(text []byte) error {
 		if invalid == nil {
 			continue
 		}
-		if err := b.reject(i+1, locate(invalid, "entry", i+1)); err != nil {
+		original, _ := json.Marshal(entry) // it was decoded from JSON
+		if err := b.reject(i+1, string(original), locate(invalid, "entry", i+1)); err != nil {
 			return err
 		}
 	}

@@ -35,7 +35,7 @@ func (b *builder) parseLines(text string) error {
 	for i < len(lines) {
 		n := p.rowLength(lines[i:])
 		if invalid := p.line(i+1, strings.Join(lines[i:i+n], "\n")); invalid != nil {
-			if err := p.rejectRow(i+1, invalid); err != nil {
+			if err := p.rejectRow(i+1, lines[:i+n], invalid); err != nil {
 				return err
 			}
 		}
@@ -46,11 +46,12 @@ func (b *builder) parseLines(text string) error {
 
 // rejectRow rejects the current row because of line n. If that line is an option, the entries of the row are removed,
 // because they would be downloaded without their checksum or under the wrong name.
-func (p *lineParser) rejectRow(n int, err error) error {
+func (p *lineParser) rejectRow(n int, read []string, err error) error {
 	for p.rowIsValid() {
 		p.Entries = p.Entries[:len(p.Entries)-1]
 	}
-	return p.reject(cmp.Or(p.row, n), locate(err, "line", n))
+	first := cmp.Or(p.row, n)
+	return p.reject(first, strings.Join(read[first-1:], "\n"), locate(err, "line", n))
 }
 
 // rowIsValid reports whether the last entry comes from the current row.
@@ -228,6 +229,10 @@ func (p *lineParser) cells(text string) []string {
 		text = strings.TrimPrefix(text, mark)
 	}
 	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && areCells(words) {
+		mayContinue := strings.Contains(words[0], "?") || !strings.Contains(place.FileName(words[0]), ".")
+		if mayContinue && !strings.Contains(text, "\t") && !slices.ContainsFunc(words, LooksLikeDigest) {
+			p.warn("the word after a URL and a space is used as the file name; write a space within a URL as %%20")
+		}
 		words[1] = unquote(words[1])
 		return words
 	}
@@ -280,6 +285,9 @@ func (p *lineParser) option(text string) error {
 		return errors.New("an option comes before the first URL")
 	}
 	if !p.rowIsValid() {
+		if last := len(p.Invalid) - 1; last >= 0 && p.Invalid[last].Line == p.row {
+			p.Invalid[last].Text += "\n  " + text
+		}
 		return nil
 	}
 	e := &p.Entries[len(p.Entries)-1]

@@ -49,6 +49,8 @@ type List struct {
 type InvalidLine struct {
 	Line int
 	Err  error
+	// Text is the entry with its options, as the list has it.
+	Text string
 }
 
 // Options say how a list is read.
@@ -154,11 +156,11 @@ func (b *builder) warn(format string, args ...any) {
 }
 
 // reject records the error of an entry if such entries are skipped, and otherwise returns it.
-func (b *builder) reject(line int, err error) error {
+func (b *builder) reject(line int, text string, err error) error {
 	if !b.options.SkipInvalid {
 		return err
 	}
-	b.Invalid = append(b.Invalid, InvalidLine{line, err})
+	b.Invalid = append(b.Invalid, InvalidLine{line, err, text})
 	return nil
 }
 

@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"mime"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -106,7 +104,8 @@ func Applies(spec *request.Spec, contentType string) bool {
 // looked up. With Warn and Refuse, the error names the cause and the remedy.
 func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *errcode.Error) {
 	labeled := isHTMLType(response.Type)
-	if response.Listing == ListedAlike || !Applies(spec, response.Type) || !isHTML(response.Head, labeled) {
+	isPage := isHTML(response.Head, labeled) || (spec.RefusePage && labeled && isMessage(spec, response.Head))
+	if response.Listing == ListedAlike || !Applies(spec, response.Type) || !isPage {
 		return Accept, nil
 	}
 	if previous == nil {
@@ -151,7 +150,7 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 			return fmt.Sprintf("the name %q is not that of a web page", name)
 		}
 	}
-	if spec.RefusePage && labeled && !sourceIsPage && fileURL().MatchString(spec.Source.URL()) {
+	if spec.RefusePage && labeled && AsksForFile(spec.Source.URL()) {
 		return "the URL is that of a file"
 	}
 	switch {
@@ -166,11 +165,30 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	return "the previous version was not HTML"
 }
 
-// fileURL matches URLs that ask for a file although they lack its extension, such as /pdf/2101.00001,
-// /download.php?id=7 and /export?format=csv.
-var fileURL = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)/pdf/\d[^/]*$|/(pdf|download)(\.\w+)?\?\w*id=|[?&]format=(pdf|csv|zip)(&|$)`)
-})
+// AsksForFile reports whether a URL is not that of a web page. Besides its extension, forms such as /pdf/2101.00001,
+// /download.php?id=7 and /export?format=csv show that.
+func AsksForFile(url string) bool {
+	if k := nameKind(place.FileName(url)); k != kindUnknown {
+		return k != kindHTML
+	}
+	target, query, _ := strings.Cut(strings.ToLower(url), "?")
+	folder, name := path.Split(target)
+	stem, _, _ := strings.Cut(name, ".")
+	isFormat := func(format string) bool { return strings.Contains("&"+query+"&", "&format="+format+"&") }
+	isNumbered := strings.HasSuffix(folder, "/pdf/") && strings.IndexAny(name, "0123456789") == 0
+	isScript := query != "" && (stem == "download" || stem == "pdf")
+	return isNumbered || isScript || slices.ContainsFunc([]string{"pdf", "csv", "zip"}, isFormat)
+}
+
+// isMessage reports whether content is text although the format of its destination never is.
+func isMessage(spec *request.Spec, head []byte) bool {
+	const (
+		neverText        = " .zip .gz .tgz .xz .zst .7z .rar .pdf .epub .docx .xlsx .parquet .nc .h5 .jpg .jpeg .png .gif .webp .tif .tiff .mp3 .mp4 "
+		longestSignature = 6
+	)
+	isText := len(head) > longestSignature && !isBinary(head) && !strings.Contains(string(head), "%PDF")
+	return isText && strings.Contains(neverText, " "+strings.ToLower(path.Ext(spec.Destination.URL()))+" ")
+}
 
 // kind is the kind of content that a name or a declared type indicates.
 type kind int

@@ -13,6 +13,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -29,7 +30,7 @@ func (dl *downloader) warnOfIndex(ctx context.Context, s *session.Session, t *pb
 		return
 	}
 	done, err := s.Get(ctx, t.GetId())
-	if err != nil || !isPage(done.GetResponse()) || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
+	if err != nil || !submit.IsPage(done.GetResponse()) || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
 		return
 	}
 	if listsFiles(ctx, s, t) {

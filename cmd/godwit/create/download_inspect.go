@@ -2,23 +2,23 @@ package create
 
 import (
 	"context"
-	"path"
-	"slices"
 	"strings"
 	"sync"
-
-	"golang.org/x/sync/errgroup"
+	"time"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/syncs"
+	"godwit/transfer/webpage"
 )
 
-// maxInspections is how many sources are inspected at a time.
-const maxInspections = 16
+// nameDelay is how long the other files of a list wait for the names from a host.
+const nameDelay = 3 * time.Second
 
 // inspectSources requests from servers the information that the command line lacks: file names, and
 // the content of checksum files.
@@ -49,39 +49,110 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 }
 
 // nameAll names the downloads whose names are left to their servers. One that cannot be named is marked as failed.
+// The files of a slow host are named while the list runs, unless the command needs all names first.
 func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
-	nameless := slices.DeleteFunc(slices.Clone(all), func(f *file) bool { return !f.nameless })
-	if len(nameless) == 0 {
+	byHost := map[string][]*file{}
+	for _, f := range all {
+		if !f.nameless {
+			continue
+		}
+		host := place.Of(f.request.Source).Host()
+		if dl.InOrder {
+			host = ""
+		}
+		byHost[host] = append(byHost[host], f)
+	}
+	if len(byHost) == 0 {
 		return nil
 	}
-	n := &namer{downloader: dl, asker: &submit.NameAsker{Session: s, Waiting: dl.retryPrinter(), ForList: dl.input != ""}}
-	if dl.input != "" && dl.ifExists != "overwrite" {
-		n.earlier = submit.EarlierNames(ctx, s, requestsOf(nameless))
+	needsAll := dl.input == "" || dl.sums != "" || dl.InOrder || dl.Detached() || dl.sync.GetDryRun() || dl.transfer.GetGroup() != ""
+	asker := dl.NewNameAsker(s, !needsAll, dl.retryPrinter())
+	namings := map[string]*submit.Naming{}
+	for host, files := range byHost {
+		namings[host] = asker.Start(ctx, requestsOf(files))
 	}
-	var work errgroup.Group
-	work.SetLimit(maxInspections)
-	if dl.InOrder {
-		work.SetLimit(1)
+	patience := context.WithoutCancel(ctx) // the requests end with ctx
+	if !needsAll {
+		var cancel context.CancelFunc
+		patience, cancel = context.WithTimeout(patience, nameDelay)
+		defer cancel()
 	}
-	for _, f := range nameless {
-		work.Go(func() error { return n.rename(ctx, f) })
+	late := &lateNames{downloader: dl, all: all}
+	for host, files := range byHost {
+		naming := namings[host]
+		if naming.Await(patience) {
+			dl.useAnswers(files, naming.Answers)
+			continue
+		}
+		naming.Apply = func() { late.apply(files, naming.Answers) }
+		for _, f := range files {
+			f.note().Naming = naming
+		}
 	}
-	if err := work.Wait(); err != nil {
-		return err
-	}
-	n.failBlockPages(nameless)
 	return dl.separateNameless(all)
 }
 
-// namer finds the names of downloads.
-type namer struct {
+// lateNames names files while their list runs. It is safe for concurrent use.
+type lateNames struct {
 	*downloader
-	asker *submit.NameAsker
-	// earlier is the result of [submit.EarlierNames].
-	earlier map[string]string
-	// pages is the set of the files of a list for which a web page without a name was sent.
-	// naming is the set of the values of [scriptOf] for which a file was named.
-	pages, naming sync.Map
+	mu sync.Mutex
+	// all has the files of the list until writers, which counts them by their folded destinations, is made.
+	all     []*file
+	writers map[string]int
+}
+
+// apply names the files of a host. A name that another file has or may have gets a hash.
+func (l *lateNames) apply(files []*file, answers []submit.Answer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.writers == nil {
+		l.writers = map[string]int{}
+		l.count(l.all)
+		l.all = nil
+	}
+	l.useAnswers(files, answers)
+	l.count(files)
+	for _, f := range files {
+		if !f.nameless && l.writers[syncs.Fold(f.destinationKey())] > 1 {
+			f.notes.Err = l.addHash(f)
+		}
+		if l.FailedFile != "" {
+			f.notes.Text = manifest.Format(f.savedEntry())
+		}
+	}
+}
+
+func (l *lateNames) count(files []*file) {
+	for _, f := range files {
+		if !f.nameless {
+			l.writers[syncs.Fold(f.destinationKey())]++
+		}
+	}
+}
+
+// useAnswers names the files of a host, or marks them as failed.
+func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
+	sendsFiles := map[string]bool{}
+	for i, a := range answers {
+		if a.Name != "" && !a.Page {
+			sendsFiles[scriptOf(files[i])] = true
+		}
+	}
+	for i, f := range files {
+		a := answers[i]
+		// After a redirect to /blocked.html, that name would make the transfer accept the page.
+		wantsFile := sendsFiles[scriptOf(f)] || (a.Name != "" && webpage.AsksForFile(f.request.Source))
+		switch {
+		case a.Err != nil && (submit.IsBusy(a.Err) || cli.StoppedWaiting(a.Err) || !dl.needsTransfer(f.request.Options)):
+			f.note().Err = a.Err
+		case a.Page && wantsFile && dl.input != "":
+			f.note().Err = errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of a file; "+
+				"if you want the page, give it a name that ends in .html")
+		case a.Name != "":
+			f.note().Err = dl.setName(f.request, a.Name)
+		}
+		f.nameless = f.failed()
+	}
 }
 
 // scriptOf returns the URL of a download up to the first value of its query.
@@ -90,66 +161,11 @@ func scriptOf(f *file) string {
 	return script
 }
 
-// failBlockPages fails a download that gets a web page from a script that sends named files for other lines.
-func (n *namer) failBlockPages(all []*file) {
-	for _, f := range all {
-		_, isPage := n.pages.Load(f)
-		if _, sendsFiles := n.naming.Load(scriptOf(f)); isPage && sendsFiles {
-			f.note().Err = errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but files for similar URLs; "+
-				"if you want the page, give it a name that ends in .html")
-		}
-	}
-}
-
-// rename gives a download the file name that its server reports, or has reported for an earlier download.
-func (n *namer) rename(ctx context.Context, f *file) error {
-	if n.input != "" {
-		f.note().UnnamedID = f.request.ID
-	}
-	if name := n.earlier[f.request.ID]; name != "" {
-		f.recalled = true
-		return n.useName(f, name)
-	}
-	asked := f.request.Message()
-	// Send the checksums too, because a redirect from https to http is allowed only with a
-	// checksum.
-	for _, sum := range slices.Concat(f.required, f.listed) {
-		asked.Checksums = nil
-		asked.Digest = ""
-		if err := declareChecksum(asked, sum.String()); err != nil {
-			return err
-		}
-	}
-	found, err := n.asker.Ask(ctx, asked)
-	switch {
-	case err != nil && (submit.IsBusy(err) || cli.StoppedWaiting(err) || !n.needsTransfer(asked)):
-		f.note().Err = err
-	case found.GetFileName() != "":
-		return n.useName(f, found.GetFileName())
-	case n.input != "" && isPage(found.GetResponse()):
-		n.pages.Store(f, true)
-	}
-	return nil
-}
-
-func (n *namer) useName(f *file, name string) error {
-	if extension := path.Ext(name); extension != path.Ext(f.name()) && !strings.Contains(extension, "htm") {
-		n.naming.Store(scriptOf(f), true)
-	}
-	return n.setName(f.request, name)
-}
-
 // needsTransfer reports whether a download is created under the name in its URL although its server has failed,
 // because the transfer may recover or someone waits for its end. Other lines of a list fail, since a server that
 // blocks a client may do so with any error.
-func (n *namer) needsTransfer(t *pb.Transfer) bool {
-	mayRecover := len(t.GetMirrors())+len(t.GetRecoverableStatuses()) > 0 || t.GetStartTime() != nil || n.InOrder
+func (dl *downloader) needsTransfer(t *pb.Transfer) bool {
+	mayRecover := len(t.GetMirrors())+len(t.GetRecoverableStatuses()) > 0 || t.GetStartTime() != nil || dl.InOrder
 	isAwaited := t.GetCompletionGroup() != "" || t.GetWebhook() != nil || len(t.GetNotifications()) > 0
-	return n.input == "" || mayRecover || isAwaited
-}
-
-func isPage(r *pb.Response) bool {
-	return slices.ContainsFunc(r.GetHeaders(), func(h *pb.Header) bool {
-		return strings.EqualFold(h.GetName(), "Content-Type") && content.IsPage(h.GetValue())
-	})
+	return dl.input == "" || mayRecover || isAwaited
 }

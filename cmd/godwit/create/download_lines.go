@@ -32,10 +32,14 @@ func byLine(a, b *submit.Request) int { return cmp.Compare(a.Line, b.Line) }
 
 // reject records an invalid entry. The error names its line.
 func (dl *downloader) reject(e manifest.Entry, err error) {
-	r := &submit.Request{Line: e.Line, Options: &dl.transfer, Notes: &submit.Notes{Err: err}}
+	dl.rejectText(e.Line, manifest.Format(e), err)
+}
+
+func (dl *downloader) rejectText(line int, text string, err error) {
+	r := &submit.Request{Line: line, Options: &dl.transfer, Notes: &submit.Notes{Err: err}}
 	if dl.FailedFile != "" {
 		// The entry becomes a comment, because the saved list would otherwise be refused.
-		for line := range strings.Lines(cli.Describe(err).GetMessage() + "\n" + strings.TrimSpace(manifest.Format(e))) {
+		for line := range strings.Lines(cli.Describe(err).GetMessage() + "\n" + strings.TrimSpace(text)) {
 			r.Notes.Text += "# " + strings.TrimSuffix(line, "\n") + "\n"
 		}
 	}
@@ -79,7 +83,7 @@ func (dl *downloader) lineRequests(all []*file) []*submit.Request {
 func (f *file) savedEntry() manifest.Entry {
 	e := f.entry
 	e.Checksums = f.listed
-	if f.askedName && !f.failed() && lacksName(e) {
+	if f.askedName && !f.nameless && lacksName(e) {
 		// A shorter list may lack the collision that has added a hash to the name.
 		name := path.Base(place.NameInStore(f.request.Destination))
 		e.Dest = destinationOf(manifest.Entry{Dest: "./" + name}, e.Dest)

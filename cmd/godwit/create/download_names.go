@@ -78,27 +78,28 @@ func askOnCollision(all []*file) []*file {
 // destination, it adds a hash of the URL to each name that was left to the server. The hash is the
 // same in the next run.
 func (dl *downloader) separateNameless(all []*file) error {
-	for _, f := range all {
-		f.nameless = f.failed()
-	}
-	for _, f := range colliding(slices.DeleteFunc(slices.Clone(all), (*file).failed)) {
-		if !f.askedName || f.recalled || !dl.asksServerForName(operandAt(f.request.Source)) {
+	for _, f := range colliding(slices.DeleteFunc(slices.Clone(all), func(f *file) bool { return f.nameless })) {
+		if !f.askedName || !dl.asksServerForName(operandAt(f.request.Source)) {
 			continue
 		}
-		name := f.name()
-		dl.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", name)
-		stem := name
-		extension := ""
-		if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
-			stem = strings.TrimSuffix(name[:dot], ".tar")
-			extension = name[len(stem):]
-		}
-		sum := sha256.Sum256([]byte(f.request.Source))
-		if err := dl.setName(f.request, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)); err != nil {
+		if err := dl.addHash(f); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (dl *downloader) addHash(f *file) error {
+	name := f.name()
+	dl.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", name)
+	stem := name
+	extension := ""
+	if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
+		stem = strings.TrimSuffix(name[:dot], ".tar")
+		extension = name[len(stem):]
+	}
+	sum := sha256.Sum256([]byte(f.request.Source))
+	return dl.setName(f.request, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension))
 }
 
 // nameHint returns a function that produces a hint for a completed download that was named after

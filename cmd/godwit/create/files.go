@@ -39,8 +39,6 @@ type file struct {
 	// yet to supply the name. askedName reports that the name is left to the server, and stays set
 	// after the server has supplied it.
 	named, nameless, askedName bool
-	// recalled reports that the name is that of an earlier download of the URL.
-	recalled bool
 	// absolute reports that the destination does not depend on --directory-prefix.
 	absolute     bool
 	fromMetalink bool

@@ -154,6 +154,9 @@ func (c *getCommand) limitFiles() error {
 		}
 		c.transfer.MaxSize = new(int64(c.maxSize))
 	}
+	if c.maxTime < 0 {
+		return cli.Usagef("--max-time must not be negative")
+	}
 	if c.maxTime > 0 {
 		c.transfer.MaxTime = durationpb.New(c.maxTime)
 	}

@@ -118,7 +118,7 @@ func (r *listReader) parseList(saved []byte, base string) (manifest.List, error)
 		return list, listError(err)
 	}
 	for _, invalid := range list.Invalid {
-		r.downloader.reject(manifest.Entry{Line: invalid.Line}, listError(invalid.Err))
+		r.downloader.rejectText(invalid.Line, invalid.Text, listError(invalid.Err))
 	}
 	for _, warning := range list.Warnings {
 		r.warn("%s", warning)
@@ -251,7 +251,8 @@ func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *f
 	if f.from, err = r.locator.resolve(e.URL); err != nil {
 		return nil, err
 	}
-	if r.forceDirectories && lacksName(e) {
+	// A folder in a list takes precedence, because --save-failed writes the folder that was chosen here.
+	if r.forceDirectories && lacksName(e) && (e.Dest == "" || r.input == "") {
 		f.entry.Dest = destinationOf(manifest.Entry{Dest: pathOfURL(f.from.Place, r.base)}, e.Dest)
 	}
 	dest := f.entry.Dest

@@ -73,6 +73,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	l.revise(ctx, results.kept(), r.Revise)
 	if ctx.Err() != nil {
 		l.stop(ctx, rest)
+		l.refresh(ctx)
 	}
 	l.settleAll(results.kept())
 	display.Close()
@@ -104,7 +105,9 @@ func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 		l.runInOrder(ctx, l.results.unsubmitted())
 		return nil
 	}
-	rounds := linksFirst(l.results.unsubmitted())
+	var late sync.WaitGroup
+	defer late.Wait()
+	rounds := linksFirst(l.runWhenNamed(ctx, &late, l.results.unsubmitted()))
 	for i, round := range rounds {
 		if r.Detached() && l.session.Embedded() {
 			round = l.runBeforeLeaving(ctx, round, i == len(rounds)-1)
@@ -114,6 +117,7 @@ func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 		}
 		l.run(ctx, round)
 	}
+	late.Wait()
 	return l.results.unsubmitted()
 }
 

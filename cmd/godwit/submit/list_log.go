@@ -20,6 +20,8 @@ type resultLog struct {
 	printLine func(string)
 	// report and failed may be nil.
 	report, failed *os.File
+	// failedPath is the name that failed gets when it is whole.
+	failedPath string
 
 	mu sync.Mutex // guards err and the output
 	// err is the first error of a write.
@@ -39,8 +41,7 @@ type reportLine struct {
 func (r *Runner) openLog() (_ *resultLog, err error) {
 	g := &resultLog{printLine: func(line string) { fmt.Fprintln(r.App.Stderr, line) }}
 	if r.FailedFile != "" {
-		// The file may be the input file, so it keeps its content until the end. Its entries may have secrets.
-		if g.failed, err = os.OpenFile(r.FailedFile, os.O_WRONLY|os.O_CREATE, 0o600); err != nil {
+		if err := g.openFailed(r.FailedFile); err != nil {
 			return nil, unwritable(err)
 		}
 	}
@@ -51,6 +52,17 @@ func (r *Runner) openLog() (_ *resultLog, err error) {
 		}
 	}
 	return g, nil
+}
+
+// openFailed opens a private file beside path, because the entries may have secrets. If path itself were written, a
+// crash would lose an input file, or leave an empty list as if nothing had failed. A link or a pipe is written in place.
+func (g *resultLog) openFailed(path string) (err error) {
+	g.failedPath = path
+	if info, err := os.Lstat(path); err != nil || info.Mode().IsRegular() {
+		path += ".godwit-new"
+	}
+	g.failed, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	return err
 }
 
 func unwritable(err error) error {
@@ -95,7 +107,11 @@ func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error
 	if g.report != nil {
 		w := bufio.NewWriter(g.report)
 		for _, o := range all {
-			if !o.logged {
+			switch {
+			case o.logged:
+			case o.id == "" && status == pb.Transfer_QUEUED: // the server does not have it
+				g.writeReport(w, o, pb.Transfer_IDLE, cause)
+			default:
 				g.writeReport(w, o, status, cause)
 			}
 		}
@@ -109,7 +125,11 @@ func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error
 				fmt.Fprint(w, o.want.notes().Text)
 			}
 		}
-		g.err = cmp.Or(g.err, w.Flush(), g.failed.Close())
+		err := cmp.Or(w.Flush(), g.failed.Close())
+		if err == nil && g.failed.Name() != g.failedPath {
+			err = os.Rename(g.failed.Name(), g.failedPath)
+		}
+		g.err = cmp.Or(g.err, err)
 	}
 	if g.err != nil {
 		return unwritable(g.err)

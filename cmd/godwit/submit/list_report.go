@@ -84,6 +84,10 @@ func stopError(cause error, all []*outcome) error {
 // printHowToContinue prints the next step after an interruption.
 func (r *Runner) printHowToContinue(s *session.Session, all []*outcome, cause error) {
 	ids := unfinishedIDs(all)
+	if !s.Embedded() && slices.ContainsFunc(all, func(o *outcome) bool { return o.id == "" && !o.ended() }) {
+		r.note("The server has not received the whole list. To continue: " + cli.SameCommand(r.App.Args))
+		return
+	}
 	kept := s.InBackground().Transfers
 	if len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !kept[id] }) {
 		r.note("The transfers continue in the background. To see them: " + cli.QuoteAll(append([]string{"godwit", "status"}, r.Target.Flags()...)))

@@ -51,7 +51,7 @@ func (r *results) kept() []*outcome {
 
 // unsubmitted is like kept, but returns only the outcomes that still need a transfer.
 func (r *results) unsubmitted() []*outcome {
-	return slices.DeleteFunc(r.kept(), func(o *outcome) bool { return o.id != "" || o.ended() })
+	return slices.DeleteFunc(r.kept(), func(o *outcome) bool { return o.id != "" || o.ended() || o.want.notes().Err != nil })
 }
 
 // summary counts all outcomes. No transfer may be followed meanwhile.

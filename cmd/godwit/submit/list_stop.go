@@ -4,9 +4,15 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"slices"
+	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"godwit/client"
 	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
 )
 
 // maxSavedRest is the largest rest of a paced list that is recorded after an interruption. More would take too long.
@@ -21,6 +27,34 @@ func (l *listRun) stop(ctx context.Context, rest []*outcome) {
 	for chunk := range slices.Chunk(rest, watchedChunkSize) { // a server continues the whole list
 		l.submit(ctx, chunk)
 	}
+}
+
+// refreshTimeout is how long an interrupted command looks for transfers that have ended unseen.
+const refreshTimeout = 3 * time.Second
+
+// refresh reads the states of unfinished transfers once more, because the watches lag behind.
+func (l *listRun) refresh(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refreshTimeout)
+	defer cancel()
+	var g errgroup.Group
+	g.SetLimit(session.MaxCalls)
+	for _, o := range l.results.kept() {
+		if !o.unfinished() || o.logged || ctx.Err() != nil {
+			continue
+		}
+		g.Go(func() error {
+			path := localFile(l.session, o.want.Message())
+			if _, err := os.Lstat(path); path != "" && err != nil {
+				return nil
+			}
+			if t, _ := l.session.Get(ctx, o.id); client.Terminal(t.GetStatus()) && !keptWhatExisted(t) {
+				o.err = nil
+				o.update(t)
+			}
+			return nil
+		})
+	}
+	_ = g.Wait() // the functions return no errors
 }
 
 // saveRest records requests as paused transfers without starting them, so that resuming all transfers completes the list.

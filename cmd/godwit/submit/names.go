@@ -1,73 +1,150 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"path"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
-// unnamedLabel is the label for [Notes.UnnamedID]. The API shows no query, so the URL cannot identify such a download.
-const unnamedLabel = "godwit/unnamed-id"
+const (
+	// maxNameRequests is how many names are requested at a time, and maxHostNameRequests how many from one host.
+	maxNameRequests     = 128
+	maxHostNameRequests = 16
+	// hurriedRetries applies to a server that fails without being busy, if a whole list waits for the name.
+	hurriedRetries = 2
+)
 
-// nameRetries is how often the request for a name is repeated if its server fails without being busy.
-// It is low because no download starts meanwhile.
-const nameRetries = 2
-
-// NameAsker asks servers for the names of files. It is safe for concurrent use.
+// NameAsker asks servers for the names of files.
 type NameAsker struct {
-	Session *session.Session
-	// Waiting is called before each retry.
-	Waiting func(cause error, delay time.Duration)
-	// ForList also retries after other temporary errors. For a single URL, that is left to the transfer.
-	ForList bool
-	// failing has the hosts that have used up the retries of a request since their last success, and whether they were busy.
-	failing sync.Map
+	session *session.Session
+	patient bool
+	perHost int
+	waiting func(cause error, delay time.Duration)
+	turns   chan struct{}
 }
 
-// Ask inspects the source of a download, and retries while its server is busy. It may change want.
-func (a *NameAsker) Ask(ctx context.Context, want *pb.Transfer) (*pb.InspectSourceResponse, error) {
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+// NewNameAsker returns an asker that calls waiting before each retry. If patient is set, it retries like a transfer.
+func (r *Runner) NewNameAsker(s *session.Session, patient bool, waiting func(error, time.Duration)) *NameAsker {
+	a := &NameAsker{session: s, patient: patient, perHost: maxHostNameRequests, waiting: waiting, turns: make(chan struct{}, maxNameRequests)}
+	if r.InOrder {
+		a.perHost = 1
 	}
-	host := place.Of(want.GetSource().GetUrl()).Host()
+	return a
+}
+
+// Answer is the result of a request for a name.
+type Answer struct {
+	// Name is "" if the server offers none.
+	Name string
+	// Page reports that the response is labeled as a web page, and has no Content-Disposition.
+	Page bool
+	Err  error
+}
+
+// Naming is the requests for names to one host.
+type Naming struct {
+	// Answers is valid once Await has returned true.
+	Answers []Answer
+	// Apply gives the requests their names or errors. A list calls it for a [Notes.Naming].
+	Apply func()
+
+	done chan struct{}
+	// failure is the error of a request that has used up its retries since the last success, or nil.
+	failure atomic.Pointer[client.Error]
+	// served reports that a request has succeeded.
+	served atomic.Bool
+}
+
+// Await waits for the answers until ctx ends, and reports whether they have arrived.
+func (n *Naming) Await(ctx context.Context) bool {
+	select {
+	case <-n.done:
+	case <-ctx.Done():
+	}
+	select { // if both have happened, the answers count
+	case <-n.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// Start asks one host for names until ctx ends.
+func (a *NameAsker) Start(ctx context.Context, all []*Request) *Naming {
+	n := &Naming{Answers: make([]Answer, len(all)), done: make(chan struct{})}
+	go func() {
+		defer close(n.done)
+		var g errgroup.Group
+		g.SetLimit(a.perHost)
+		for i, r := range all {
+			g.Go(func() error {
+				n.Answers[i] = a.ask(ctx, n, r.Message())
+				return nil
+			})
+		}
+		_ = g.Wait() // the functions return no errors
+	}()
+	return n
+}
+
+func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answer {
+	if ctx.Err() != nil {
+		return Answer{Err: context.Cause(ctx)}
+	}
+	if e := n.failure.Load(); e != nil && isSilent(e) && !n.served.Load() && a.perHost > 1 {
+		return Answer{Err: e} // otherwise each URL of the host would wait for its own timeout
+	}
 	attempts := 0
 	policy := retryPolicy(want, func(e *client.Error) bool {
-		wasBusy, failing := a.failing.Load(host)
-		givenUp := failing && wasBusy == e.Busy
-		isBrief := isTemporary(e) && e.Code != string(errcode.Timeout)
-		mayRecover := isBrief && want.GetMethod() == "" && a.ForList && attempts <= nameRetries
-		return !givenUp && (e.Busy || mayRecover)
+		failure := n.failure.Load()
+		givenUp := failure != nil && failure.Busy == e.Busy
+		mayWait := a.patient || (want.GetRefusePage() && attempts <= hurriedRetries)
+		mayRecover := isTemporary(e) && !isSilent(e) && want.GetMethod() == ""
+		return !givenUp && (e.Busy || (mayWait && mayRecover))
 	})
-	policy.Waiting = a.Waiting
+	policy.Waiting = func(cause error, delay time.Duration) {
+		a.waiting(cli.WithLocation(cause, shownPlace(want.GetSource())), delay)
+	}
 	if limit := want.GetMaxTime(); limit != nil && want.GetNetwork().GetFirstByteTimeout() == nil {
 		proto.Merge(want, &pb.Transfer{Network: &pb.Network{FirstByteTimeout: limit}})
 	}
 	found, err := retry.Get(ctx, policy, func() (*pb.InspectSourceResponse, error) {
 		attempts++
-		return a.Session.InspectSource(ctx, want, &pb.InspectSourceRequest{})
+		a.turns <- struct{}{}
+		defer func() { <-a.turns }()
+		return a.session.InspectSource(ctx, want, &pb.InspectSourceRequest{})
 	})
+	refusal, refused := errors.AsType[*client.Error](err)
 	switch {
 	case err == nil:
-		a.failing.Delete(host)
+		n.served.Store(true)
+		n.failure.Store(nil)
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case attempts > 1 && errcode.Code(client.CodeOf(err)).Retryable():
-		a.failing.Store(host, IsBusy(err))
+	case refused && isTemporary(refusal):
+		n.failure.Store(refusal)
 	}
-	return found, err
+	isPage := IsPage(found.GetResponse()) && headerOf(found.GetResponse(), "Content-Disposition") == ""
+	return Answer{Name: found.GetFileName(), Page: isPage, Err: err}
 }
+
+func isSilent(e *client.Error) bool { return e.Code == string(errcode.Timeout) }
 
 // IsBusy reports whether a server has asked for fewer requests.
 func IsBusy(err error) bool {
@@ -75,26 +152,46 @@ func IsBusy(err error) bool {
 	return ok && refusal.Busy
 }
 
-// EarlierNames returns the file names of completed downloads that are still in place, by the ids of the requests,
-// which have no names yet. After an error the result is incomplete, which only costs requests.
-func EarlierNames(ctx context.Context, s *session.Session, unnamed []*Request) map[string]string {
-	names := make(map[string]string, len(unnamed))
-	folder, _ := path.Split(unnamed[0].Destination)
-	for _, r := range unnamed {
-		names[r.ID] = ""
-		for !strings.HasPrefix(r.Destination, folder) {
-			folder, _ = path.Split(strings.TrimSuffix(folder, "/"))
+// IsPage reports whether a response is labeled as a web page.
+func IsPage(r *pb.Response) bool { return content.IsPage(headerOf(r, "Content-Type")) }
+
+func headerOf(r *pb.Response, name string) string {
+	for _, h := range r.GetHeaders() {
+		if strings.EqualFold(h.GetName(), name) {
+			return h.GetValue()
 		}
 	}
-	completed := &pb.ListTransfersRequest{Search: folder, Statuses: []pb.Transfer_Status{pb.Transfer_COMPLETED}, PageSize: session.PageSize}
-	for t := range s.List(ctx, completed) {
-		id := t.GetLabels()[unnamedLabel]
-		if _, wanted := names[id]; !wanted || isSavedPage(t) {
-			continue
+	return ""
+}
+
+// runWhenNamed runs the outcomes that still wait for names in the background, host by host, and returns the others.
+func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all []*outcome) []*outcome {
+	unnamed := map[*Naming][]*outcome{}
+	all = slices.DeleteFunc(all, func(o *outcome) bool {
+		n := o.want.notes().Naming
+		if n != nil {
+			unnamed[n] = append(unnamed[n], o)
 		}
-		if inPlace, _ := resultInPlace(s, ctx, t); inPlace {
-			names[id] = path.Base(place.NameInStore(t.GetDestination().GetUrl()))
-		}
+		return n != nil
+	})
+	for n, lines := range unnamed {
+		own := *l
+		own.backlog = newBacklog()
+		own.listed = true
+		hosts.Go(func() {
+			<-n.done
+			n.Apply()
+			for _, o := range lines {
+				o.want.Notes.Naming = nil
+				// After an interruption, a collision with a name that has not arrived would be missed.
+				o.want.Notes.Err = cmp.Or(o.want.Notes.Err, context.Cause(ctx))
+				o.err = o.want.Notes.Err
+				own.settle(o)
+			}
+			if lines = slices.DeleteFunc(lines, func(o *outcome) bool { return o.err != nil }); len(lines) > 0 {
+				own.run(ctx, lines)
+			}
+		})
 	}
-	return names
+	return all
 }

@@ -34,8 +34,8 @@ type Notes struct {
 	Text string
 	// Repeats are further lines with the same download.
 	Repeats []int
-	// UnnamedID is the id that the request had before its server named the file; see [EarlierNames].
-	UnnamedID string
+	// Naming is set while the destination lacks its final name.
+	Naming *Naming
 }
 
 func (r *Request) notes() Notes {
@@ -65,9 +65,6 @@ func (r *Request) Message() *pb.Transfer {
 	}
 	t.Checksums = proto.CloneOf(r.checksums)
 	t.Body = r.body
-	if id := r.notes().UnnamedID; id != "" {
-		proto.Merge(t, &pb.Transfer{Labels: map[string]string{unnamedLabel: id}})
-	}
 	return t
 }
 
