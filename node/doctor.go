@@ -294,7 +294,7 @@ func (d *doctor) fileRoots(cfg config.Config) {
 			d.add(area, "identity", SeverityError, err.Error())
 			continue
 		case readOnly:
-			d.add(area, "write", SeverityWarning, "the folder is read-only, so transfers cannot write to it")
+			d.add(area, "write", SeverityWarning, "the folder is read-only, so transfers can write only to writable subfolders")
 			continue
 		}
 		files, err := file.New(file.Config{Roots: []string{filepath.Clean(root)}})

@@ -279,7 +279,54 @@ func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
 		s.wantSynced(api, "out", "t")
 		s.runSync(api, &pb.Sync{Name: "in", Template: between("", "s3://results/", root), Delete: pb.Sync_ALL, MaxDelete: "off"})
 		time.Sleep(10 * time.Second)
-		s.wantSynced(api, "in", marker)
+		s.wantSynced(api, "in", "f")
+		s.wantFault(ip1, mounted)
+	})
+}
+
+func TestAcceptedRootDiffersFromItsMountPoint(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		m := newMount(s.T)
+		m.fault.Store(unmounted)
+		s.start(ip1, m.attach)
+		hidden, err := os.ReadDir(m.local)
+		if len(hidden) != 1 {
+			s.Fatalf("the mount point has %v, %v; want one marker", hidden, err)
+		}
+		s.writeInRoot(hidden[0].Name())
+		for _, fault := range []string{mounted, unmounted, mounted} {
+			m.fault.Store(fault)
+			time.Sleep(15 * time.Second)
+			s.wantFault(ip1, fault)
+		}
+	})
+}
+
+func TestFirstNodeAfterAnUpgradeLacksTheShare(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		// Nodes without roots leave their leases and no identity, as those of version 0.5.0 do.
+		for _, ip := range []string{ip1, ip2} {
+			s.start(ip, func(cfg *config.Config) { cfg.FileRoots = nil })
+		}
+		s.kills[ip1]()
+		s.kills[ip2]()
+		s.writeInRoot("in/earlier")
+		m := newMount(s.T)
+		m.fault.Store(unmounted)
+		if err := os.Mkdir(filepath.Join(m.local, "in"), 0o700); err != nil {
+			s.Fatal(err)
+		}
+
+		s.start(ip1, m.attach)
+		if err := s.nodes[ip1].roots.Check(s.shared.root, true); err == nil {
+			s.Error("the first node may write to its empty mount point, want it to wait for another node")
+		}
+		s.start(ip2)
+		time.Sleep(20 * time.Second)
+		s.wantFault(ip1, unmounted)
+		s.wantFault(ip2, mounted)
 	})
 }
 

@@ -1,7 +1,8 @@
 // Package fileroot tells whether the file roots of a service are those of its cluster, and whether they work.
 //
 // A mount that is lost leaves another folder at its path. Each root therefore has an identity, which is in the
-// state store and in the name of an empty marker file. The file backend asks the [Watcher] before each call.
+// state store and in the name of a marker file. The file backend asks the [Watcher] before each call.
+// docs/adr/roots.md has the reasons.
 //
 // This package is not a supported API, and may change in any release.
 package fileroot

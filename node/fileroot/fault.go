@@ -43,9 +43,11 @@ func faultOf(path, id string, err error) fault {
 	case !errors.Is(err, fs.ErrNotExist):
 		return newFault(lost, path, "cannot be read: "+err.Error())
 	case id == "" || id == emptyID:
-		return newFault(lost, path, "is not known to be shared with the other nodes; mount the same folder on all")
+		return newFault(lost, path, "is not known to be shared with the other nodes; mount the same folder on all, "+
+			"or create any file in it if it is the right one and empty")
 	}
-	return newFault(lost, path, "is not mounted, or was replaced: it lacks the file "+MarkerPrefix+id)
+	return newFault(lost, path, "is not mounted, or was replaced: it lacks the file "+MarkerPrefix+id+
+		" (create that file only if this is the right folder)")
 }
 
 // severity is 0 without a fault, 1 if the root can only be read, and otherwise 2.

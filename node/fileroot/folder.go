@@ -18,6 +18,13 @@ import (
 // ".godwit-hello-" from listings. With another prefix, its syncs would copy or delete the marker.
 const MarkerPrefix = ".godwit-hello-root-"
 
+// markerText is the content of a marker that a node has created. It keeps cleanups of empty files from removing
+// the marker, and tells it from one that an operator has created with touch.
+const markerText = "godwit recognizes its file root by this file. Do not remove or copy it.\n"
+
+// bareID is the id with which a node asks another whether its folder has no files. It is never stored.
+const bareID = "bare"
+
 // The ids of folders in which no marker can be created.
 const (
 	// inodePrefix is followed by the folder's inode number.
@@ -36,6 +43,9 @@ func (f folder) marker(id string) string { return filepath.Join(string(f), Marke
 
 // verify returns nil if the folder has an identity, and fs.ErrNotExist if it is another folder.
 func (f folder) verify(id string) error {
+	if id == bareID && f.isBare() {
+		return nil
+	}
 	_, err := os.Lstat(f.marker(id))
 	if !errors.Is(err, fs.ErrNotExist) || hasMarker(id) {
 		return err
@@ -44,8 +54,10 @@ func (f folder) verify(id string) error {
 	if err != nil || own == id {
 		return err
 	}
-	// Inode numbers may differ among nodes and mounts. A mount point without its mount is empty.
-	if disk.IsReadOnly(string(f)) && f.isEmpty() == (id == emptyID) {
+	// Inode numbers may differ among nodes and mounts, so a read-only folder is also judged by its content.
+	switch {
+	case !disk.IsReadOnly(string(f)):
+	case id == emptyID && f.isEmpty(), id != emptyID && !f.isBare():
 		return nil
 	}
 	return fs.ErrNotExist
@@ -54,18 +66,25 @@ func (f folder) verify(id string) error {
 // mark returns a new id for the folder, and creates its marker if that is possible.
 func (f folder) mark() (id string, err error) {
 	id = record.NewNonce()
-	switch {
-	case os.WriteFile(f.marker(id), nil, 0o644) == nil:
+	if os.WriteFile(f.marker(id), []byte(markerText), 0o644) == nil {
 		_ = disk.SyncDir(string(f)) // some file systems cannot sync a folder
 		return id, nil
-	case disk.IsReadOnly(string(f)) && f.isEmpty():
+	}
+	_ = f.unmark(id) // a full disk may have accepted the name
+	if disk.IsReadOnly(string(f)) && f.isEmpty() {
 		return emptyID, nil
 	}
 	return f.inodeID()
 }
 
-// unmark removes the marker of an id that was not stored.
+// unmark removes the marker of an id that is not in the store.
 func (f folder) unmark(id string) error { return os.Remove(f.marker(id)) }
+
+// wasAccepted reports whether an operator has created the marker of an id.
+func (f folder) wasAccepted(id string) bool {
+	info, err := os.Lstat(f.marker(id))
+	return err == nil && info.Size() == 0
+}
 
 func (f folder) inodeID() (string, error) {
 	info, err := os.Stat(string(f))
@@ -76,13 +95,36 @@ func (f folder) inodeID() (string, error) {
 }
 
 func (f folder) isEmpty() bool {
-	dir, err := os.Open(string(f))
+	_, err := firstEntries(string(f), 1)
+	return errors.Is(err, io.EOF)
+}
+
+// isBare reports whether the folder looks like a mount point without its mount. Such a folder has no files, but an
+// installation may have created a few subfolders in it.
+func (f folder) isBare() bool {
+	const maxEntries = 32
+	folders := []string{string(f)}
+	for i := 0; i < len(folders); i++ {
+		entries, _ := firstEntries(folders[i], maxEntries) // an unreadable folder shows no files
+		for _, entry := range entries {
+			switch {
+			case entry.IsDir() && len(folders) < maxEntries:
+				folders = append(folders, filepath.Join(folders[i], entry.Name()))
+			case !strings.HasPrefix(entry.Name(), MarkerPrefix):
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func firstEntries(path string, n int) ([]fs.DirEntry, error) {
+	dir, err := os.Open(path)
 	if err != nil {
-		return false
+		return nil, err
 	}
 	defer dir.Close()
-	_, err = dir.Readdirnames(1)
-	return errors.Is(err, io.EOF)
+	return dir.ReadDir(n)
 }
 
 // A writeTest reports whether the file system of a root is read-only. It changes nothing.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/node/statestore"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -37,8 +39,14 @@ func (w *Watcher) settle(ctx context.Context, r *root) error {
 	if known.Shared {
 		return nil
 	}
-	err := w.inFolder(r, func(f folder) error { return f.verify(known.ID) })
+	accepted := false
+	err := w.inFolder(r, func(f folder) error {
+		accepted = f.wasAccepted(known.ID)
+		return f.verify(known.ID)
+	})
 	switch {
+	case accepted && hasMarker(known.ID):
+		return w.renew(ctx, r, known)
 	case err == nil:
 		return w.confirm(ctx, r, known)
 	case !errors.Is(err, fs.ErrNotExist):
@@ -63,19 +71,27 @@ func (w *Watcher) confirm(ctx context.Context, r *root, known record.RootIdentit
 	return nil
 }
 
-// propose stores an identity for this node's folder in place of old, if another node sees the folder. A first
-// identity needs no witness unless a node responds.
-func (w *Watcher) propose(ctx context.Context, r *root, old record.RootIdentity) error {
-	var id string
-	err := w.inFolder(r, func(f folder) (err error) {
-		id, err = f.mark()
+// renew gives a new identity to a folder that an operator has accepted. The old marker may lie hidden in the
+// mount point, where the node would find it after the next loss of the mount.
+func (w *Watcher) renew(ctx context.Context, r *root, old record.RootIdentity) error {
+	id, err := w.mark(r)
+	if err != nil || !hasMarker(id) {
 		return err
-	})
+	}
+	if err := w.store(ctx, r, old, record.RootIdentity{ID: id}); err != nil {
+		return err
+	}
+	return errors.Join(w.unmarkUnused(r, old.ID), w.unmarkUnused(r, id))
+}
+
+// propose stores an identity for this node's folder in place of old, if another node sees the folder or none has to.
+func (w *Watcher) propose(ctx context.Context, r *root, old record.RootIdentity) error {
+	id, err := w.mark(r)
 	if err != nil {
 		return err
 	}
 	seen, denied := w.findWitness(ctx, r, id)
-	first := old.ID == "" && (seen || !denied)
+	first := old.ID == "" && (seen || w.mayDecideAlone(ctx, r, denied))
 	switch {
 	case id == emptyID && first:
 		r.update(func(s *state) { s.ID = emptyID })
@@ -87,10 +103,41 @@ func (w *Watcher) propose(ctx context.Context, r *root, old record.RootIdentity)
 	default:
 		err = w.Load(ctx)
 	}
-	if r.state.Load().ID != id && hasMarker(id) {
-		err = errors.Join(err, w.inFolder(r, func(f folder) error { return f.unmark(id) }))
+	return errors.Join(err, w.unmarkUnused(r, id))
+}
+
+// mayDecideAlone reports whether this node's folder may get the first identity although no other node sees it.
+// With disputed, some node has responded that it has another folder.
+func (w *Watcher) mayDecideAlone(ctx context.Context, r *root, disputed bool) bool {
+	bare := w.inFolder(r, func(f folder) error { return f.verify(bareID) }) == nil
+	if disputed {
+		// In a cluster of two, the node with the share would otherwise wait for the repair of the other.
+		someAreBare, someHaveFiles := w.findWitness(ctx, r, bareID)
+		return !bare && someAreBare && !someHaveFiles
 	}
-	return err
+	if !bare || w.standalone || r.state.Load().ID == emptyID {
+		return true
+	}
+	// The first node after an upgrade with all nodes stopped may lack its mount. An inbox that is due would then
+	// move files to its local disk before the others start.
+	nodes, err := w.Records.List(ctx, actors.LeasePrefix, "", 2)
+	return err == nil && len(nodes) < 2
+}
+
+func (w *Watcher) mark(r *root) (id string, err error) {
+	err = w.inFolder(r, func(f folder) error {
+		id, err = f.mark()
+		return err
+	})
+	return id, err
+}
+
+// unmarkUnused removes the marker of an id, unless the root has that id.
+func (w *Watcher) unmarkUnused(r *root, id string) error {
+	if r.state.Load().ID == id || !hasMarker(id) {
+		return nil
+	}
+	return w.inFolder(r, func(f folder) error { return f.unmark(id) })
 }
 
 // findWitness reports whether some other node finds an identity in its root, and whether some does not.
@@ -109,6 +156,7 @@ func (w *Watcher) store(ctx context.Context, r *root, old, next record.RootIdent
 	return statestore.Await(ctx, w.logger, func() error {
 		stored, err := record.SwapRoot(ctx, w.Records, r.path, old, next)
 		if err == nil {
+			w.logger.InfoContext(ctx, "file root has an identity", slog.String("root", r.path), slog.String("id", stored.ID))
 			r.update(func(s *state) { s.RootIdentity = stored })
 			w.Ask(ctx, &clusterpb.Hello{RootsChanged: true})
 		}

@@ -35,6 +35,8 @@ type Watcher struct {
 	host    config.Host
 	logger  *slog.Logger
 	changed func()
+	// standalone means that the node has no settings of a cluster.
+	standalone bool
 	// judgeSoon signals that a fault has begun or ended.
 	judgeSoon chan struct{}
 	// sidelined means that the node's work is moving to a node whose roots are in a better condition.
@@ -58,7 +60,7 @@ type state struct {
 
 // New returns a Watcher for the roots of a configuration. It calls changed when a fault begins or ends.
 func New(cfg config.Config, changed func()) *Watcher {
-	w := &Watcher{host: cfg.Host, logger: cfg.Logger, changed: changed, judgeSoon: make(chan struct{}, 1)}
+	w := &Watcher{host: cfg.Host, logger: cfg.Logger, changed: changed, standalone: cfg.Standalone(), judgeSoon: make(chan struct{}, 1)}
 	for _, path := range cfg.FileRoots {
 		r := &root{path: filepath.Clean(path)}
 		r.state.Store(&state{fault: newFault(unchecked, r.path, "has not been checked yet"), replaced: make(chan struct{})})
