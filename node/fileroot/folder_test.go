@@ -38,3 +38,16 @@ func TestOnlyAHealthyNodeRefusesANodeOfTheLastRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestMarkerOfAnOperatorIsNoWitness(t *testing.T) {
+	path := t.TempDir()
+	w := New(config.Config{FileRoots: []string{path}, Logger: slog.New(slog.DiscardHandler)}, func() {})
+	for text, want := range map[string]bool{markerText: true, "": false} {
+		if err := os.WriteFile(folder(path).marker("1"), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := w.Sees(path, MarkerPrefix+"1"); got != want {
+			t.Errorf("the node confirms a marker with the content %q: %v, want %v", text, got, want)
+		}
+	}
+}

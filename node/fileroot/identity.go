@@ -172,7 +172,7 @@ func (w *Watcher) Sees(path, marker string) bool {
 	}
 	now := w.roots[i].state.Load().condition
 	if id, isIdentity := strings.CutPrefix(marker, MarkerPrefix); isIdentity {
-		return now != frozen && w.examine(path, id, nil) == fault{}
+		return now != frozen && w.hasIdentity(path, id)
 	}
 	// A starting node of version 0.5.0 exits if any member lacks its marker, even one that has lost its mount.
 	if now >= lost {
@@ -180,4 +180,14 @@ func (w *Watcher) Sees(path, marker string) bool {
 	}
 	_, err := os.Lstat(filepath.Join(path, marker))
 	return err == nil
+}
+
+// hasIdentity reports whether a root has an id. A marker that an operator has created does not count, because the
+// node that asks may have the original in another folder, and both folders would then keep the id.
+func (w *Watcher) hasIdentity(path, id string) bool {
+	f, err := w.folder(path, false)
+	if err != nil || f.verify(id) != nil {
+		return false
+	}
+	return !hasMarker(id) || !f.wasAccepted(id)
 }
