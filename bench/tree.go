@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"godwit/node/fileroot"
 )
 
 // tree lists what is below a folder.
@@ -37,7 +39,7 @@ func readTree(root string) (tree, error) {
 		if entry.IsDir() && path != "." {
 			t.folders++
 		}
-		if !entry.Type().IsRegular() {
+		if !entry.Type().IsRegular() || strings.HasPrefix(path, fileroot.MarkerPrefix) {
 			return nil
 		}
 		info, err := entry.Info()
