@@ -88,6 +88,10 @@ func TestAllNodesBroken(t *testing.T) {
 			t.Parallel()
 			o := brokenMix(n.Kind)
 			o.Everywhere = n.Kind
+			o.Secured = n.Needs&needSecured != 0
+			o.Transfers = 4
+			o.Size = 64 << 10
+			o.Rate = 1 << 10
 			r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Mix: o})
 			if err != nil {
 				t.Fatal(err)

@@ -203,6 +203,9 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 		ProbeTimeout:  oneOf(dice, 100*ms, 250*ms, 500*ms),
 		Suspicion:     oneOf(dice, 1, 1, 2, 4),
 	}
+	if o.Everywhere != "" { // with few slots, shards also move to balance the work that still runs
+		tuning.Slots = 32
+	}
 	o.Brevity = cmp.Or(o.Brevity, oneOf[float64](dice, 2, 4, 8, 8))
 	if o.Scenario.rollsBack() && seed%4 != 0 { // a restart of all nodes would hide what a running node gets wrong
 		o.Without = []string{history.FaultRestore}
