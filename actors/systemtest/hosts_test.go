@@ -95,3 +95,40 @@ func TestDownloadsFromAHostThatDoesNotRespond(t *testing.T) {
 		})
 	}
 }
+
+func TestHostWithoutARoute(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		listed bool
+		// beside is the number of downloads that other hosts serve meanwhile.
+		beside int
+		want   transfer.Phase
+	}{
+		"in a list":         {true, 5, transfer.PhaseFailed},
+		"lost network":      {true, 0, transfer.PhasePaused},
+		"a single download": {false, 5, transfer.PhasePaused},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 1, func(b *bubble) {
+				b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
+					if strings.Contains(req.URL, "bad") {
+						return actorstest.Answer{Err: errcode.Errorf(errcode.Offline, "no route")}
+					}
+					return actorstest.Answer{Delay: time.Second}
+				}
+				b.config = func(c *actors.Config) { c.OnDemand = true }
+				sys := b.node()
+				b.createAt(sys, "earlier", 5, request.DefaultRetries)
+				settle(2 * time.Second)
+				b.create(sys, b.spec("a", func(s *request.Spec) {
+					s.Source.Place = place.Of("https://bad.example/a")
+					s.Retries = request.DefaultRetries
+					s.RefusePage = tc.listed
+				}), true)
+				b.createAt(sys, "sound", tc.beside, request.DefaultRetries)
+				settle(6 * time.Minute)
+				b.want(sys, "a", tc.want)
+			})
+		})
+	}
+}

@@ -20,7 +20,8 @@ func (t *transferActor) reportFailedRequest(ctx actor.Context, ev transfer.Event
 	}
 	responded := t.hostResponded(failed.Err)
 	if responded || t.state.FailsWithHost() {
-		ctx.Send(t.cfg.Admission, &admission.RequestFailed{ID: t.ID, Err: failed.Err, Responded: responded})
+		listed := t.state.Spec.RefusePage // commands set this option only for lists
+		ctx.Send(t.cfg.Admission, &admission.RequestFailed{ID: t.ID, Err: failed.Err, Responded: responded, Listed: listed})
 	}
 }
 

@@ -23,6 +23,10 @@ const (
 	minResponses  = 5
 	// An outage is forgotten when its host has had no jobs for forgetAfter, so that a later command tries again.
 	forgetAfter = 4 * time.Second
+	// A download without a route is paused, and is not a job for less than unroutedPause.
+	unroutedPause = 70 * time.Second
+	// A response may be reported up to responseLag after the network was lost.
+	responseLag = 500 * time.Millisecond
 )
 
 // outages tracks the hosts that do not respond. The zero value tracks nothing.
@@ -43,6 +47,8 @@ type outage struct {
 	// used is when the host was last seen to have a job.
 	since, used time.Time
 	failures    int
+	// unrouted is when the host last had no route, or zero.
+	unrouted time.Time
 	// nextProbe is zero until the host is down.
 	nextProbe time.Time
 	// wakes is the stage at which the delayed jobs were last woken.
@@ -83,14 +89,37 @@ func (all *outages) failed(host string, err *errcode.Error, began, now time.Time
 		delete(all.of, host) // otherwise a lost network would fail a whole list at once
 		return
 	}
+	if o := all.of[host]; o != nil && !o.unrouted.IsZero() {
+		delete(all.of, host) // the time without a network must not count against the host
+	}
 	o := all.begin(host, now)
 	o.failures++
 	o.scheduleProbe(now)
 	if all.stage(host, now) == overdue {
-		verdict := *err
-		verdict.Message = "the host has not responded for minutes: " + err.Message
-		o.verdict = &verdict
+		o.giveUp(err)
 	}
+}
+
+// noRoute counts an attempt of a list that has found no route. Such a download waits for the network without a limit,
+// so one vanished host would keep its list from ending. The host is to blame if others have responded since.
+func (all *outages) noRoute(host string, err *errcode.Error, now time.Time) {
+	if all.known[host] {
+		all.lastLoss = now
+		delete(all.of, host)
+		return
+	}
+	o := all.begin(host, now)
+	o.unrouted = now
+	online := all.lastResponse.Sub(o.since) > responseLag && all.lastResponse.After(all.lastLoss)
+	if online && all.stage(host, now) == overdue {
+		o.giveUp(err)
+	}
+}
+
+func (o *outage) giveUp(err *errcode.Error) {
+	verdict := *err
+	verdict.Message = "the host has not responded for minutes: " + err.Message
+	o.verdict = &verdict
 }
 
 // mayBeOffline reports whether the network of this machine may have caused a failure. A refusal or a reset has
@@ -178,6 +207,8 @@ func (s *scheduler) requestFailed(msg *RequestFailed, now time.Time) {
 	case g == nil || s.outages.of == nil:
 	case msg.Responded:
 		s.outages.responded(g.Host, now)
+	case msg.Listed && msg.Err.Code == errcode.Offline:
+		s.outages.noRoute(g.Host, msg.Err, now)
 	default:
 		s.outages.failed(g.Host, msg.Err, g.since, now)
 	}
@@ -230,7 +261,7 @@ func (s *scheduler) reviewDelayed(now time.Time) {
 	heap.Init(s.delayed)
 	for host, o := range s.outages.of {
 		o.wakes = s.outages.stage(host, now)
-		if !s.needs(host) && now.Sub(o.used) >= forgetAfter {
+		if !s.needs(host) && now.Sub(o.used) >= forgetAfter && now.Sub(o.unrouted) >= unroutedPause {
 			delete(s.outages.of, host)
 		}
 	}

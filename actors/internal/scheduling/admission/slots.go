@@ -116,6 +116,8 @@ type (
 		ID        string
 		Err       *errcode.Error
 		Responded bool
+		// Listed means that the job is a line of a list.
+		Listed bool
 	}
 	// ConnectionsChanged tells a running job how many connections it may open from now on. The
 	// response is ConnectionsClosed.
