@@ -76,8 +76,13 @@ func (e *Engine) addStarted(ctx context.Context, work *background.Work, request,
 	case *pb.ResumeGroupRequest:
 		return e.addProceeding(ctx, work, func(t *pb.Transfer) bool { return t.GetGroup() == request.GetName() })
 	case *pb.EnableCompletionGroupRequest, *pb.RetryCompletionGroupRequest:
-		group := response.(*pb.CompletionGroup).GetId()
-		return e.addProceeding(ctx, work, func(t *pb.Transfer) bool { return t.GetCompletionGroup() == group })
+		group := response.(*pb.CompletionGroup)
+		isMember := func(t *pb.Transfer) bool { return t.GetCompletionGroup() == group.GetId() }
+		if group.GetStartOnEnable() {
+			// The group starts its members after its response. One that is still idle would otherwise get no ticket.
+			return e.addProceeding(ctx, work, isMember, pb.Transfer_IDLE)
+		}
+		return e.addProceeding(ctx, work, isMember)
 	}
 	return nil
 }
@@ -88,9 +93,10 @@ func addUnfinished(work *background.Work, state, places *pb.Transfer) {
 	}
 }
 
-// addProceeding adds the selected transfers that run, or that will run without a further request.
-func (e *Engine) addProceeding(ctx context.Context, work *background.Work, selects func(*pb.Transfer) bool) error {
-	statuses := []pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
+// addProceeding adds the selected transfers that run, or that will run without a further request. Transfers with
+// a status in starting count as such.
+func (e *Engine) addProceeding(ctx context.Context, work *background.Work, selects func(*pb.Transfer) bool, starting ...pb.Transfer_Status) error {
+	statuses := append([]pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}, starting...)
 	for t, err := range e.List(ctx, &pb.ListTransfersRequest{Statuses: statuses}) {
 		if err != nil {
 			return err
