@@ -26,6 +26,16 @@ func (w *Watcher) rootOf(path string) (found *root) {
 	return found
 }
 
+// HoldsRoot implements file.Mounts.
+func (w *Watcher) HoldsRoot(folder string) bool {
+	for _, r := range w.roots {
+		if strings.HasPrefix(r.path+"/", folder+"/") && hasMarker(r.state.Load().ID) {
+			return true
+		}
+	}
+	return false
+}
+
 // blocks reports whether a use of a root must wait. A write to a root that was never writable fails instead,
 // unless another node can do it.
 func (w *Watcher) blocks(s *state, write bool) bool {

@@ -54,7 +54,11 @@ func systemMounts() (points []string) {
 // delete what is on the missing one.
 func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry) (mounts []string, folderErrs []syncs.FolderError, err *errcode.Error) {
 	const forget = "remove the sync with 'godwit sync rm NAME'"
-	mounts = m.Points()
+	// A file root may be a mount point on one node and a plain folder on another. If that point were recorded,
+	// the other node would take the disk for missing.
+	mounts = slices.DeleteFunc(m.Points(), func(point string) bool {
+		return !slices.Contains(known, point) && (m.source.holdsRoot(point) || m.destination.holdsRoot(point))
+	})
 	for _, point := range known {
 		if slices.Contains(mounts, point) {
 			continue
@@ -75,6 +79,12 @@ func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry)
 		}
 	}
 	return mounts, folderErrs, nil
+}
+
+// holdsRoot reports whether a mount point holds a file root, whose loss the backend notices.
+func (x *side) holdsRoot(point string) bool {
+	files, ok := x.WholeLocal.(interface{ HoldsRoot(folder string) bool })
+	return ok && files.HoldsRoot(point)
 }
 
 // hasLost reports whether a local folder lacks at least half of a sample of the files that it had. A

@@ -16,7 +16,12 @@ type Mounts interface {
 	Check(path string, write bool) error
 	// Await is like Check, but may wait for the end of the fault.
 	Await(ctx context.Context, path string, write bool) error
+	// HoldsRoot reports whether a root with a marker is in or below a folder.
+	HoldsRoot(folder string) bool
 }
+
+// HoldsRoot is [Mounts.HoldsRoot], or false without [Config.Mounts].
+func (o *Backend) HoldsRoot(folder string) bool { return o.mounts != nil && o.mounts.HoldsRoot(folder) }
 
 // permit waits for the root of a URL, and then asks the guard.
 func (o *Backend) permit(ctx context.Context, use backend.Use, url string) (context.Context, error) {

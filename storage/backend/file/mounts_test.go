@@ -16,6 +16,7 @@ import (
 type lateFault func() error
 
 func (lateFault) Await(context.Context, string, bool) error { return nil }
+func (lateFault) HoldsRoot(string) bool                     { return false }
 func (f lateFault) Check(string, bool) error                { return f() }
 
 func TestFaultOfTheRootDuringACall(t *testing.T) {
