@@ -1,9 +1,9 @@
 // A place is written as on the command line: an absolute path, REMOTE:PATH, or a URL.
 
 import { listAll } from './api.js';
-import { isBucketURL } from './format.js';
+import { decoded, isBucketURL } from './format.js';
 import { loginHeader, splitLogin } from './login.js';
-import { caller } from './session.js';
+import { caller, may } from './session.js';
 import { stream } from './stream.js';
 
 // Paths, paths in remotes and the keys of objects are literal.
@@ -32,7 +32,26 @@ export const mayHaveSecret = (place) => /^\w+:\/\/[^/]*:[^/]*@/.test(place) || (
 
 const roots = () => caller.roots?.map(asFolder) ?? []; // a caller who may not list files has none
 
-export const listRemotes = (signal) => listAll('RemoteService/ListRemotes', 'remotes', signal);
+const remoteRoots = new Map(); // URLs by name; undefined for a remote whose URL has been requested
+
+export async function listRemotes(signal) {
+  const remotes = await listAll('RemoteService/ListRemotes', 'remotes', signal);
+  for (const { name, url } of remotes) remoteRoots.set(name, asFolder(url));
+  return remotes;
+}
+
+// placeOf returns an endpoint of the API as a user writes it: lake:mirror/, /data/file, or a URL. The first use of
+// a remote requests the list of remotes, and the URL stands in until the next redraw after the response.
+export function placeOf({ url = '', remote } = {}) {
+  if (remote && !remoteRoots.has(remote) && may('RemoteService/ListRemotes')) {
+    remoteRoots.set(remote, undefined);
+    listRemotes().catch(() => {}); // the URL is correct too
+  }
+  const root = remoteRoots.get(remote);
+  const literal = (path) => (isEncoded(url) ? decoded(path) : path);
+  if (root && asFolder(url).startsWith(root)) return `${remote}:${literal(url.slice(root.length))}`;
+  return url.startsWith('file:///') ? literal(url.slice('file://'.length)) : url;
+}
 
 // knownPlaces returns the file roots and the remotes.
 export async function knownPlaces(signal) {
