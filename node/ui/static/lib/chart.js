@@ -21,7 +21,7 @@ export const percent = (x) => `${x.toFixed(2)}%`;
 export function scale(most, maxSteps, { size = 1, unit = '', whole = false } = {}) {
   const least = Math.max(1, most / size) / maxSteps;
   const power = 10 ** Math.floor(Math.log10(least));
-  const round = [1, 2, 5, 10].map((factor) => factor * power).find((candidate) => candidate >= least);
+  const round = [1, 2, 2.5, 5, 10].map((factor) => factor * power).find((candidate) => candidate >= least);
   const step = whole ? Math.ceil(round) : round;
   const steps = Math.ceil(Math.max(1, most / size) / step);
   const ticks = Array.from({ length: steps + 1 }, (_, i) => ({ value: i * step * size, text: (i * step).toLocaleString() }));
@@ -77,6 +77,14 @@ export const marker = (x, y1, y2, tone) => h('line', { class: `stroke dash c-${t
 // plot is the frame of a chart, with room for the labels of its value axis. Screen readers get only the label.
 export const plot = (label, height, ...content) => h('figure', { class: 'chart' },
   h('svg', { class: 'plot', height, role: 'img', 'aria-label': label }, content));
+
+// samplesOf converts a RateHistory of the API, which is absent if nothing has moved.
+export function samplesOf(history) {
+  if (!history) return [];
+  const { rates, endTime, interval } = history;
+  const timeOf = (i) => Date.parse(endTime) - (rates.length - 1 - i) * parseFloat(interval) * 1000;
+  return rates.map((rate, i) => ({ time: timeOf(i), rate: Number(rate) }));
+}
 
 // speedChart draws samples { time, rate } in bytes per second, oldest first. Each of the events { time, text } gets
 // a dashed line, and the last one its text, because several texts would overlap. Charts that stand side by side
