@@ -21,7 +21,7 @@ const maxFirstLoad = 60_000
 
 var (
 	staticImport = regexp.MustCompile(`(?m)^import .* from '(.+)';$`)
-	screenModule = regexp.MustCompile(`(?:list|detail): '(.+?)'`)
+	screenModule = regexp.MustCompile(`(?:list|detail|dialog): '(.+?)'`)
 	linkedFile   = regexp.MustCompile(`(?:href|src)="([^#"]+)"`)
 )
 

@@ -1,27 +1,39 @@
-// The frame of the page: routing, header, footer and sign-in.
+// The frame of the page: routing, header and sign-in.
 
 import { onSignIn, token } from './lib/api.js';
-import { ask } from './lib/dialog.js';
+import { ask, closeDialogs, field } from './lib/dialog.js';
 import { $, h, render } from './lib/dom.js';
 import { decoded } from './lib/format.js';
-import { Page } from './lib/page.js';
+import { bird, icon } from './lib/icons.js';
+import { Page, loadModule } from './lib/page.js';
 import { caller, identify, may, namespaceAddress } from './lib/session.js';
+import { address, facts } from './lib/widgets.js';
+
+// The header links to an entry if the caller may call one of its methods.
+const entries = {
+  activity: { label: 'Activity', shape: 'pulse', methods: ['TransferService/ListTransfers', 'SyncService/ListSyncs'] },
+  files: { label: 'Files', shape: 'folder', methods: ['PlaceService/ListEntries'] },
+  remotes: { label: 'Remotes', shape: 'globe', methods: ['RemoteService/ListRemotes'] },
+  cluster: { label: 'Cluster', shape: 'nodes', methods: ['ClusterService/ListNodes', 'ClusterService/ListHosts', 'ClusterService/ListLinks'] },
+};
 
 // The sections, by the first part of the address. list is the module of #/SECTION and detail that
-// of #/SECTION/ID; a module is loaded when it is first shown. The header links to a section if
-// the caller may call its method.
+// of #/SECTION/ID; a module is loaded when it is first shown. A section without a list is a part
+// of an entry, and #/SECTION leads there with the given parameters.
 const sections = {
-  transfers: { label: 'Transfers', list: './transfers/list.js', detail: './transfers/detail.js', method: 'TransferService/ListTransfers' },
-  files: { label: 'Files', list: './files/browse.js', detail: './files/start.js', method: 'PlaceService/ListEntries' },
-  copies: { label: 'Copies', list: './syncs/list.js', detail: './syncs/detail.js', method: 'SyncService/ListSyncs' },
-  syncs: { label: 'Syncs', list: './syncs/list.js', detail: './syncs/detail.js', method: 'SyncService/ListSyncs' },
-  remotes: { label: 'Remotes', list: './remotes/list.js', method: 'RemoteService/ListRemotes' },
-  warm: { label: 'Warm sets', list: './warm/list.js', detail: './warm/detail.js', method: 'WarmService/ListWarmSets' },
-  sets: { label: 'Groups', list: './groups/list.js', method: 'GroupService/ListGroups' },
-  links: { label: 'Links', list: './cluster/links.js', method: 'ClusterService/ListLinks' },
-  hosts: { label: 'Hosts', list: './cluster/hosts.js', method: 'ClusterService/ListHosts' },
-  nodes: { label: 'Nodes', list: './cluster/nodes.js', method: 'ClusterService/ListNodes' },
-  add: { label: 'Add', list: './transfers/add.js', method: 'TransferService/CreateTransfer' },
+  activity: { list: './transfers/list.js' },
+  files: { list: './files/browse.js', detail: './files/start.js' },
+  remotes: { list: './remotes/list.js' },
+  cluster: { list: './cluster/overview.js' },
+  transfers: { entry: 'activity', params: { kind: 'transfers' }, detail: './transfers/detail.js' },
+  copies: { entry: 'activity', params: { kind: 'copies' }, detail: './syncs/detail.js' },
+  syncs: { entry: 'activity', params: { kind: 'syncs' }, detail: './syncs/detail.js' },
+  warm: { entry: 'activity', params: { kind: 'warm' }, detail: './warm/detail.js' },
+  sets: { entry: 'activity', params: { kind: 'groups' } },
+  nodes: { entry: 'cluster', params: { section: 'nodes' } },
+  hosts: { entry: 'cluster', params: { section: 'hosts' } },
+  links: { entry: 'cluster', params: { section: 'links' } },
+  add: { entry: 'activity', dialog: './new/dialog.js' },
 };
 const themes = [['', 'Auto'], ['light', 'Light'], ['dark', 'Dark']];
 const themeKey = 'godwit-theme';
@@ -30,12 +42,17 @@ const hiddenTimeout = 10_000; // ms until a hidden page stops its requests
 let route;
 let page;
 
-function parseRoute(hash) {
-  const [path, query] = hash.split('?');
+// currentRoute reads the address, and replaces one that leads to an entry.
+function currentRoute() {
+  const [path, query] = location.hash.split('?');
   const [first, id] = path.replace(/^#?\/?/, '').split('/').map(decoded);
-  const section = Object.hasOwn(sections, first) ? first : 'transfers';
-  const { list, detail } = sections[section];
-  return { section, id, module: (id && section === first && detail) || list, params: new URLSearchParams(query) };
+  const section = Object.hasOwn(sections, first) ? first : 'activity';
+  const { list, detail, dialog, entry = section, params: added } = sections[section];
+  const params = new URLSearchParams(query);
+  const module = (id && detail) || list;
+  if (module) return { section, entry, id, module, params };
+  history.replaceState(null, '', address(entry, null, { ...Object.fromEntries(params), ...added }));
+  return { ...currentRoute(), dialog };
 }
 
 // open shows the screen that the address names. If only parameters have changed, the old content
@@ -43,7 +60,8 @@ function parseRoute(hash) {
 function open() {
   const previous = route;
   page?.close();
-  route = parseRoute(location.hash);
+  closeDialogs();
+  route = currentRoute();
   page = new Page(route, prepare);
   drawHeader();
   if (previous?.module !== route.module || previous.id !== route.id) {
@@ -54,46 +72,67 @@ function open() {
   page.start();
 }
 
-// prepare identifies the user. An address without a section leads to the first one that the user's
+const mayEnter = (name) => entries[name].methods.some(may);
+const mayCreate = () => may('TransferService/CreateTransfer') || may('SyncService/CreateSync');
+
+// prepare identifies the user. An address without a section leads to the first entry that the user's
 // role allows.
 async function prepare(signal) {
   await identify(signal);
   drawHeader();
-  const first = Object.keys(sections).find((name) => may(sections[name].method));
-  if (!location.hash && first && first !== route.section) location.replace(`#/${first}`);
+  const first = Object.keys(entries).find(mayEnter);
+  if (!location.hash && first && first !== route.entry) location.replace(`#/${first}`);
+  if (route.dialog) showNew();
+  route.dialog = undefined;
+}
+
+function showNew() {
+  return page.attempt('New', async () => {
+    if (!mayCreate()) return page.say('Your role cannot add transfers.', true);
+    const { openNew } = await loadModule(sections.add.dialog);
+    return openNew(page);
+  });
+}
+
+function useTheme(theme) {
+  localStorage.setItem(themeKey, theme);
+  document.documentElement.dataset.theme = theme;
 }
 
 function identity() {
-  const { name, role, namespace, namespaces } = caller;
-  const select = (event) => location.assign(namespaceAddress(event.target.value, route.section));
+  const { role, namespace, namespaces } = caller;
+  const onchange = (event) => location.assign(namespaceAddress(event.target.value, route.entry));
+  const options = namespaces.map((name) => [name, name]);
+  const several = namespaces.length > 1;
   return h('div', { key: 'identity', class: 'identity' },
-    h('small', {}, 'Namespace'),
-    namespaces.length > 1
-      ? h('select', { name: 'namespace', 'aria-label': 'Namespace', onchange: select },
-        namespaces.map((value) => h('option', { value, selected: value === namespace }, value)))
-      : h('b', {}, namespace),
-    h('small', {}, 'Role'),
-    h('span', { title: `The role of ${name}` }, role));
+    several && field({ name: 'namespace', label: 'Namespace', value: namespace, options, onchange }),
+    facts([['Namespace', !several && namespace], ['Role', role]]));
+}
+
+function accountMenu() {
+  const theme = document.documentElement.dataset.theme;
+  return [
+    h('button', { key: 'account', class: 'quiet account', popovertarget: 'account' },
+      h('span', { class: 'unseen' }, 'Namespace and account: '), h('bdi', {}, caller?.namespace), icon('down', 's')),
+    h('div', { key: 'menu', id: 'account', class: 'card pad', popover: true },
+      caller && identity(),
+      field({ name: 'theme', label: 'Theme', value: theme, options: themes, onchange: (event) => useTheme(event.target.value) }),
+      token.get() && h('button', { key: 'out', onclick: signOut }, 'Sign out')),
+  ];
+}
+
+function entryLink(name) {
+  const { label, shape } = entries[name];
+  return h('a', { key: name, href: `#/${name}`, 'aria-current': name === route.entry && 'page' }, icon(shape), label);
 }
 
 function drawHeader() {
-  render($('header'), [
-    h('a', { class: 'brand', href: '#/transfers' }, 'godwit'),
-    h('nav', { 'aria-label': 'Sections' }, Object.entries(sections).map(([name, { label, method }]) => may(method)
-      && h('a', { key: name, href: `#/${name}`, 'aria-current': name === route.section ? 'page' : null }, label))),
-    caller && identity(),
-    token.get() && h('button', { onclick: signOut }, 'Sign out'),
+  render($('.top'), [
+    h('a', { class: 'brand', href: '#/activity' }, bird, 'godwit'),
+    h('nav', { 'aria-label': 'Sections' }, Object.keys(entries).filter(mayEnter).map(entryLink)),
+    accountMenu(),
+    mayCreate() && h('button', { key: 'new', class: 'primary', onclick: showNew }, icon('plus', 's'), 'New'),
   ]);
-}
-
-function drawFooter() {
-  const theme = localStorage.getItem(themeKey) ?? '';
-  document.documentElement.dataset.theme = theme;
-  const onchange = (event) => {
-    localStorage.setItem(themeKey, event.target.value);
-    drawFooter();
-  };
-  render($('footer'), [h('label', {}, 'Theme ', h('select', { onchange }, themes.map(([value, text]) => h('option', { value, selected: value === theme }, text))))]);
 }
 
 function signOut() {
@@ -140,5 +179,5 @@ $('.skip').onclick = (event) => {
   event.preventDefault();
   $('main').focus();
 };
-drawFooter();
+useTheme(localStorage.getItem(themeKey) ?? '');
 open();

@@ -8,6 +8,7 @@ import { h, render } from './dom.js';
 // dialog; if it throws a Failure, the dialog shows the message and stays open. fields may be a function of the values so far.
 export function ask({ title, text, content, problem, action, danger, required, fields = [], submit }) {
   const dialog = document.createElement('dialog');
+  dialog.className = 'ask';
   dialog.setAttribute('aria-labelledby', 'question');
   document.body.append(dialog);
   return new Promise((resolve) => {
@@ -61,6 +62,11 @@ export function ask({ title, text, content, problem, action, danger, required, f
     draw();
     dialog.showModal();
   });
+}
+
+// closeDialogs dismisses all dialogs. A required one opens again.
+export function closeDialogs() {
+  for (const dialog of document.querySelectorAll('dialog[open]')) dialog.close();
 }
 
 const valuesOf = (form) => Object.fromEntries([...form.elements].filter(({ name }) => name)

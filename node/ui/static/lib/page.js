@@ -5,6 +5,7 @@
 
 import { Failure, call } from './api.js';
 import { $, h, render } from './dom.js';
+import { icon } from './icons.js';
 import { namespaceAddress } from './session.js';
 
 const drawInterval = 250; // ms between two redraws, at least
@@ -69,7 +70,7 @@ export class Page {
   async #runOnce(signal) {
     this.#outdated = false;
     try {
-      [this.#screen] = await Promise.all([loadScreen(this.#module), this.#prepare(signal)]);
+      [this.#screen] = await Promise.all([loadModule(this.#module), this.#prepare(signal)]);
       signal.throwIfAborted();
       await this.#screen.run(this);
     } catch (error) {
@@ -148,7 +149,7 @@ export class Page {
       this.draw();
     };
     return h('p', { key: 'outcome', class: this.#outcome.failed ? 'outcome bad' : 'outcome' },
-      this.#outcome.message, h('button', { 'aria-label': 'Dismiss the message', onclick: dismiss }, '✕'));
+      this.#outcome.message, h('button', { class: 'quiet', 'aria-label': 'Dismiss the message', onclick: dismiss }, icon('x')));
   }
 
   // say shows the outcome of an action, and announces it to screen readers.
@@ -183,7 +184,7 @@ export class Page {
 }
 
 // Browsers do not retry a failed import, so only reloading the page helps.
-async function loadScreen(module) {
+export async function loadModule(module) {
   try {
     return await import(new URL(module, document.baseURI));
   } catch (error) {

@@ -3,6 +3,7 @@
 import { ask } from './dialog.js';
 import { h } from './dom.js';
 import { moment, relative } from './format.js';
+import { icon } from './icons.js';
 import { may } from './session.js';
 
 // address is that of a section, or of one item in it.
@@ -18,8 +19,26 @@ export function ignoreDoubleClick(event) {
   if (event.detail > 1) event.preventDefault();
 }
 
-// badge shows a status. Its tone is running, completed, failed, attention, paused or idle.
-export const badge = (tone, text) => h('span', { class: `badge ${tone ?? 'idle'}` }, text);
+// Each tone of a status has a shape and a color.
+const tones = {
+  running: ['run', 'run'],
+  completed: ['ok', 'ok'],
+  failed: ['bad', 'bad'],
+  attention: ['warn', 'warn'],
+  paused: ['pause', 'soft'],
+  scheduled: ['clock', 'soft'],
+  canceled: ['x', 'soft'],
+  idle: ['wait', 'soft'],
+};
+const lookOf = (tone) => tones[tone] ?? tones.idle;
+
+// badge shows a status with its text, and statusIcon without.
+export function badge(tone, text) {
+  const [shape, color] = lookOf(tone);
+  return h('span', { class: `badge tag ${color}` }, icon(shape, 's'), text);
+}
+
+export const statusIcon = (tone, label) => icon(...lookOf(tone), label);
 
 export const bar = (label, value, max, tone) => h('progress', { class: tone, max: Math.max(1, max), value, 'aria-label': label });
 
@@ -32,7 +51,7 @@ export const empty = (...content) => h('p', { class: 'empty' }, content);
 export const chip = (text, n, href, current) => h('a', { key: text, href, 'aria-current': current ? 'true' : null }, `${text} `, h('b', {}, n.toLocaleString()));
 
 // facts lists labels with their values, and leaves out empty values.
-export const facts = (entries) => h('dl', {}, entries.filter(([, value]) => value)
+export const facts = (entries) => h('dl', { class: 'facts' }, entries.filter(([, value]) => value)
   .map(([label, value]) => h('div', {}, h('dt', {}, label), h('dd', {}, value))));
 
 export const timeline = (events) => h('ol', { class: 'timeline' },

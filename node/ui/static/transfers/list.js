@@ -25,6 +25,7 @@ export async function run(page) {
   page.selection ??= new Selection(page);
   watchSyncs(page);
   const query = new URLSearchParams(page.params);
+  query.delete('kind');
   if (!query.has('orderBy')) query.set('newestFirst', 'true');
   for await (const { summary, page: list, transfer } of watch('transfers', query, page.signal)) {
     if (summary) {
