@@ -75,9 +75,11 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 	"UpdateTransferRequest": {"limit_rate_schedule"},
 	"Upload":                {"inplace", "stream"},
 
-	"CompletionGroup":      {"webhook_on_failure"},
-	"ListSyncsRequest":     {"statuses"},
-	"ListTransfersRequest": {"kinds"},
+	"CompletionGroup":             {"webhook_on_failure"},
+	"ListCompletionGroupsRequest": {"order_by", "search"},
+	"ListGroupsRequest":           {"order_by", "search"},
+	"ListSyncsRequest":            {"order_by", "search", "statuses"},
+	"ListTransfersRequest":        {"kinds", "taken_from", "top_level"},
 }
 
 func isNewerOption(field protoreflect.FieldDescriptor) bool {

@@ -2014,6 +2014,16 @@ paths:
             items:
               type: string
             type: array
+        - description: Only groups whose id contains this text. Case is ignored.
+          in: query
+          name: search
+          schema:
+            type: string
+        - description: id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing finish time sorts as the smallest value.
+          in: query
+          name: orderBy
+          schema:
+            type: string
       responses:
         "200":
           content:
@@ -2124,6 +2134,16 @@ paths:
             type: integer
         - in: query
           name: pageToken
+          schema:
+            type: string
+        - description: Only groups whose name contains this text. Case is ignored.
+          in: query
+          name: search
+          schema:
+            type: string
+        - description: name (the default) or create_time. Append " desc" to reverse the order.
+          in: query
+          name: orderBy
           schema:
             type: string
       responses:
@@ -2346,6 +2366,16 @@ paths:
           name: allNamespaces
           schema:
             type: boolean
+        - description: Only syncs whose name, source URL or destination URL contains this text. Case and URL queries are ignored.
+          in: query
+          name: search
+          schema:
+            type: string
+        - description: name (the default), create_time or finish_time. Append " desc" to reverse the order. A missing finish time sorts as the smallest value.
+          in: query
+          name: orderBy
+          schema:
+            type: string
       responses:
         "200":
           content:
@@ -2596,6 +2626,16 @@ paths:
             items:
               type: string
             type: array
+        - description: 'Omits the transfers that are part of other work: the members of completion groups, which include the downloads of warm sets, and the files of syncs. Members of transfer groups stay.'
+          in: query
+          name: topLevel
+          schema:
+            type: boolean
+        - description: Only transfers whose last attempt with an end_reason was made by the node of this name.
+          in: query
+          name: takenFrom
+          schema:
+            type: string
         - $ref: '#/components/parameters/watch'
       responses:
         "200":
@@ -2865,6 +2905,13 @@ components:
     Attempt:
       description: Attempt is one request that opened the source.
       properties:
+        endReason:
+          description: 'Present together with end_time: "died" (the node stopped responding), "drained" (the node was drained, cordoned, impaired or shut down) or "balanced" (the cluster spread its work more evenly). The next attempt, once there is one, names the node that took over.'
+          type: string
+        endTime:
+          description: 'Only on the last attempt of a node from which another node took the running transfer: when that node stopped. After a death, this is the last time at which the node was known to work.'
+          format: date-time
+          type: string
         error:
           $ref: '#/components/schemas/Error'
           description: Absent if the response was accepted.
@@ -4360,11 +4407,17 @@ components:
         - statuses:
             - OPEN
       properties:
+        orderBy:
+          description: id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing finish time sorts as the smallest value.
+          type: string
         pageSize:
           description: At most 1000; 100 when 0.
           format: int32
           type: integer
         pageToken:
+          type: string
+        search:
+          description: Only groups whose id contains this text. Case is ignored.
           type: string
         statuses:
           items:
@@ -4382,7 +4435,7 @@ components:
     ListCompletionGroupsResponse:
       properties:
         completionGroups:
-          description: Ordered by id.
+          description: Without order_by, ordered by id.
           items:
             $ref: '#/components/schemas/CompletionGroup'
           type: array
@@ -4444,17 +4497,23 @@ components:
       examples:
         - pageSize: 20
       properties:
+        orderBy:
+          description: name (the default) or create_time. Append " desc" to reverse the order.
+          type: string
         pageSize:
           description: At most 1000; 100 when 0.
           format: int32
           type: integer
         pageToken:
           type: string
+        search:
+          description: Only groups whose name contains this text. Case is ignored.
+          type: string
       type: object
     ListGroupsResponse:
       properties:
         groups:
-          description: Ordered by name.
+          description: Without order_by, ordered by name.
           items:
             $ref: '#/components/schemas/Group'
           type: array
@@ -4599,11 +4658,17 @@ components:
         allNamespaces:
           description: Lists the syncs of all namespaces, which needs the role operator or root.
           type: boolean
+        orderBy:
+          description: name (the default), create_time or finish_time. Append " desc" to reverse the order. A missing finish time sorts as the smallest value.
+          type: string
         pageSize:
           description: At most 1000; 100 when 0.
           format: int32
           type: integer
         pageToken:
+          type: string
+        search:
+          description: Only syncs whose name, source URL or destination URL contains this text. Case and URL queries are ignored.
           type: string
         statuses:
           description: Only syncs with one of these statuses; all when empty.
@@ -4630,7 +4695,7 @@ components:
         nextPageToken:
           type: string
         syncs:
-          description: The syncs of each namespace are ordered by name.
+          description: Without order_by, the syncs of each namespace are ordered by name.
           items:
             $ref: '#/components/schemas/Sync'
           type: array
@@ -4757,6 +4822,12 @@ components:
               - FAILED
             type: string
           type: array
+        takenFrom:
+          description: Only transfers whose last attempt with an end_reason was made by the node of this name.
+          type: string
+        topLevel:
+          description: 'Omits the transfers that are part of other work: the members of completion groups, which include the downloads of warm sets, and the files of syncs. Members of transfer groups stay.'
+          type: boolean
         unacknowledged:
           description: Omits acknowledged transfers.
           type: boolean
@@ -4972,6 +5043,13 @@ components:
           description: Absent for a node that does not report its load, such as one of an earlier version.
         name:
           type: string
+        rate:
+          description: The bytes per second that the node has moved for all namespaces over the last five seconds. A byte that is received and sent counts once. Absent for a node that does not respond.
+          format: int64
+          type: string
+        rateHistory:
+          $ref: '#/components/schemas/RateHistory'
+          description: The past values of rate. A dead node keeps its history. Absent if the node has moved nothing in the last 15 minutes.
         remoteAddr:
           type: string
         shards:
@@ -4986,6 +5064,10 @@ components:
             - DRAINING
             - SUSPECT
             - DEAD
+          type: string
+        stateTime:
+          description: When the responding node saw this node enter its state, or first saw the node. For a DEAD node that was SUSPECT before, it is the time at which the node became SUSPECT.
+          format: date-time
           type: string
         transfers:
           $ref: '#/components/schemas/NodeTransfers'
@@ -5220,6 +5302,24 @@ components:
         offset:
           format: int64
           type: string
+      type: object
+    RateHistory:
+      description: RateHistory has the rates of the last 15 minutes. Nodes keep it in memory, so it begins no earlier than the start of the responding node.
+      properties:
+        endTime:
+          description: The end of the last interval, which is a few seconds ago.
+          format: date-time
+          type: string
+        interval:
+          description: The length of each interval, currently 5 s. Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
+        rates:
+          description: The mean bytes per second in each interval, oldest first and without gaps; at most 180 values.
+          items:
+            format: int64
+            type: string
+          type: array
       type: object
     ReadTransferRequest:
       additionalProperties: false
@@ -5637,6 +5737,9 @@ components:
           description: 'The number of transfers that do not resume automatically: failed transfers that are not acknowledged, and transfers paused by a recoverable error.'
           format: int32
           type: integer
+        rateHistory:
+          $ref: '#/components/schemas/RateHistory'
+          description: The past values of the sum of rates, including the bytes of nodes that have died since. Absent if the namespace has moved nothing in the last 15 minutes.
         rates:
           additionalProperties:
             format: int64

@@ -110,7 +110,16 @@ type Node struct {
 	Cause *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`
 	// What an operator should fix although the node keeps its work: "certificate", "reload-failed",
 	// "restart-needed", "hosts-differ" or "data-dir-full". The node's log has the details.
-	Warnings      []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The bytes per second that the node has moved for all namespaces over the last five seconds. A
+	// byte that is received and sent counts once. Absent for a node that does not respond.
+	Rate *int64 `protobuf:"varint,21,opt,name=rate,proto3,oneof" json:"rate,omitempty"`
+	// The past values of rate. A dead node keeps its history. Absent if the node has moved nothing in
+	// the last 15 minutes.
+	RateHistory *RateHistory `protobuf:"bytes,22,opt,name=rate_history,json=rateHistory,proto3" json:"rate_history,omitempty"`
+	// When the responding node saw this node enter its state, or first saw the node. For a DEAD node
+	// that was SUSPECT before, it is the time at which the node became SUSPECT.
+	StateTime     *timestamppb.Timestamp `protobuf:"bytes,23,opt,name=state_time,json=stateTime,proto3" json:"state_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -239,6 +248,27 @@ func (x *Node) GetCause() string {
 func (x *Node) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *Node) GetRate() int64 {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return 0
+}
+
+func (x *Node) GetRateHistory() *RateHistory {
+	if x != nil {
+		return x.RateHistory
+	}
+	return nil
+}
+
+func (x *Node) GetStateTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StateTime
 	}
 	return nil
 }
@@ -1282,7 +1312,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc0\x04\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xd8\x05\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -1302,7 +1332,11 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"impairment\x18\f \x01(\tH\x01R\n" +
 	"impairment\x88\x01\x01\x12\x19\n" +
 	"\x05cause\x18\r \x01(\tH\x02R\x05cause\x88\x01\x01\x12\x1a\n" +
-	"\bwarnings\x18\x14 \x03(\tR\bwarnings\"N\n" +
+	"\bwarnings\x18\x14 \x03(\tR\bwarnings\x12\x17\n" +
+	"\x04rate\x18\x15 \x01(\x03H\x03R\x04rate\x88\x01\x01\x129\n" +
+	"\frate_history\x18\x16 \x01(\v2\x16.godwit.v1.RateHistoryR\vrateHistory\x129\n" +
+	"\n" +
+	"state_time\x18\x17 \x01(\v2\x1a.google.protobuf.TimestampR\tstateTime\"N\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ALIVE\x10\x01\x12\f\n" +
@@ -1311,7 +1345,8 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\x04DEAD\x10\x04B\v\n" +
 	"\t_cordonedB\r\n" +
 	"\v_impairmentB\b\n" +
-	"\x06_cause\"|\n" +
+	"\x06_causeB\a\n" +
+	"\x05_rate\"|\n" +
 	"\bNodeLoad\x12\x14\n" +
 	"\x05slots\x18\x01 \x01(\x05R\x05slots\x12\x1d\n" +
 	"\n" +
@@ -1429,48 +1464,51 @@ var file_godwit_v1_cluster_proto_goTypes = []any{
 	(*ListHostsResponse)(nil),     // 17: godwit.v1.ListHostsResponse
 	(*Host)(nil),                  // 18: godwit.v1.Host
 	(*HostQueue)(nil),             // 19: godwit.v1.HostQueue
-	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 21: google.protobuf.Duration
-	(*HostLimits)(nil),            // 22: godwit.v1.HostLimits
+	(*RateHistory)(nil),           // 20: godwit.v1.RateHistory
+	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 22: google.protobuf.Duration
+	(*HostLimits)(nil),            // 23: godwit.v1.HostLimits
 }
 var file_godwit_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: godwit.v1.Node.state:type_name -> godwit.v1.Node.State
 	3,  // 1: godwit.v1.Node.transfers:type_name -> godwit.v1.NodeTransfers
 	2,  // 2: godwit.v1.Node.load:type_name -> godwit.v1.NodeLoad
-	5,  // 3: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
-	6,  // 4: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
-	20, // 5: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
-	20, // 6: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
-	20, // 7: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	20, // 8: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
-	4,  // 9: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
-	21, // 10: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
-	1,  // 11: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
-	18, // 12: godwit.v1.ListHostsResponse.hosts:type_name -> godwit.v1.Host
-	22, // 13: godwit.v1.Host.stated:type_name -> godwit.v1.HostLimits
-	22, // 14: godwit.v1.Host.allowed:type_name -> godwit.v1.HostLimits
-	19, // 15: godwit.v1.Host.waiting:type_name -> godwit.v1.HostQueue
-	10, // 16: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
-	12, // 17: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
-	13, // 18: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
-	14, // 19: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
-	15, // 20: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
-	16, // 21: godwit.v1.ClusterService.ListHosts:input_type -> godwit.v1.ListHostsRequest
-	7,  // 22: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
-	9,  // 23: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
-	11, // 24: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
-	1,  // 25: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
-	1,  // 26: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
-	1,  // 27: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
-	1,  // 28: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
-	17, // 29: godwit.v1.ClusterService.ListHosts:output_type -> godwit.v1.ListHostsResponse
-	8,  // 30: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
-	4,  // 31: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
-	24, // [24:32] is the sub-list for method output_type
-	16, // [16:24] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	20, // 3: godwit.v1.Node.rate_history:type_name -> godwit.v1.RateHistory
+	21, // 4: godwit.v1.Node.state_time:type_name -> google.protobuf.Timestamp
+	5,  // 5: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
+	6,  // 6: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
+	21, // 7: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
+	21, // 8: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
+	21, // 9: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	21, // 10: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
+	4,  // 11: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
+	22, // 12: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
+	1,  // 13: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
+	18, // 14: godwit.v1.ListHostsResponse.hosts:type_name -> godwit.v1.Host
+	23, // 15: godwit.v1.Host.stated:type_name -> godwit.v1.HostLimits
+	23, // 16: godwit.v1.Host.allowed:type_name -> godwit.v1.HostLimits
+	19, // 17: godwit.v1.Host.waiting:type_name -> godwit.v1.HostQueue
+	10, // 18: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
+	12, // 19: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
+	13, // 20: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
+	14, // 21: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
+	15, // 22: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
+	16, // 23: godwit.v1.ClusterService.ListHosts:input_type -> godwit.v1.ListHostsRequest
+	7,  // 24: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
+	9,  // 25: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
+	11, // 26: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
+	1,  // 27: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
+	1,  // 28: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
+	1,  // 29: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
+	1,  // 30: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
+	17, // 31: godwit.v1.ClusterService.ListHosts:output_type -> godwit.v1.ListHostsResponse
+	8,  // 32: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
+	4,  // 33: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
+	26, // [26:34] is the sub-list for method output_type
+	18, // [18:26] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_cluster_proto_init() }

@@ -669,9 +669,14 @@ func (x *GetCompletionGroupRequest) GetId() string {
 type ListCompletionGroupsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 1000; 100 when 0.
-	PageSize      int32                    `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string                   `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Statuses      []CompletionGroup_Status `protobuf:"varint,3,rep,packed,name=statuses,proto3,enum=godwit.v1.CompletionGroup_Status" json:"statuses,omitempty"`
+	PageSize  int32                    `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string                   `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Statuses  []CompletionGroup_Status `protobuf:"varint,3,rep,packed,name=statuses,proto3,enum=godwit.v1.CompletionGroup_Status" json:"statuses,omitempty"`
+	// Only groups whose id contains this text. Case is ignored.
+	Search string `protobuf:"bytes,4,opt,name=search,proto3" json:"search,omitempty"`
+	// id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing
+	// finish time sorts as the smallest value.
+	OrderBy       string `protobuf:"bytes,5,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -727,9 +732,23 @@ func (x *ListCompletionGroupsRequest) GetStatuses() []CompletionGroup_Status {
 	return nil
 }
 
+func (x *ListCompletionGroupsRequest) GetSearch() string {
+	if x != nil {
+		return x.Search
+	}
+	return ""
+}
+
+func (x *ListCompletionGroupsRequest) GetOrderBy() string {
+	if x != nil {
+		return x.OrderBy
+	}
+	return ""
+}
+
 type ListCompletionGroupsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Ordered by id.
+	// Without order_by, ordered by id.
 	CompletionGroups []*CompletionGroup `protobuf:"bytes,1,rep,name=completion_groups,json=completionGroups,proto3" json:"completion_groups,omitempty"`
 	NextPageToken    string             `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields    protoimpl.UnknownFields
@@ -1074,12 +1093,14 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\x10completion_group\x18\x01 \x01(\v2\x1a.godwit.v1.CompletionGroupR\x0fcompletionGroup\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\"+\n" +
 	"\x19GetCompletionGroupRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x98\x01\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xcb\x01\n" +
 	"\x1bListCompletionGroupsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\x12=\n" +
-	"\bstatuses\x18\x03 \x03(\x0e2!.godwit.v1.CompletionGroup.StatusR\bstatuses\"\x8f\x01\n" +
+	"\bstatuses\x18\x03 \x03(\x0e2!.godwit.v1.CompletionGroup.StatusR\bstatuses\x12\x16\n" +
+	"\x06search\x18\x04 \x01(\tR\x06search\x12\x19\n" +
+	"\border_by\x18\x05 \x01(\tR\aorderBy\"\x8f\x01\n" +
 	"\x1cListCompletionGroupsResponse\x12G\n" +
 	"\x11completion_groups\x18\x01 \x03(\v2\x1a.godwit.v1.CompletionGroupR\x10completionGroups\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"C\n" +

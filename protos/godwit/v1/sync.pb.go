@@ -1970,6 +1970,12 @@ type ListSyncsRequest struct {
 	Statuses []Sync_Status `protobuf:"varint,3,rep,packed,name=statuses,proto3,enum=godwit.v1.Sync_Status" json:"statuses,omitempty"`
 	// Lists the syncs of all namespaces, which needs the role operator or root.
 	AllNamespaces bool `protobuf:"varint,4,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
+	// Only syncs whose name, source URL or destination URL contains this text. Case and URL queries are
+	// ignored.
+	Search string `protobuf:"bytes,5,opt,name=search,proto3" json:"search,omitempty"`
+	// name (the default), create_time or finish_time. Append " desc" to reverse the order. A missing
+	// finish time sorts as the smallest value.
+	OrderBy       string `protobuf:"bytes,6,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2032,9 +2038,23 @@ func (x *ListSyncsRequest) GetAllNamespaces() bool {
 	return false
 }
 
+func (x *ListSyncsRequest) GetSearch() string {
+	if x != nil {
+		return x.Search
+	}
+	return ""
+}
+
+func (x *ListSyncsRequest) GetOrderBy() string {
+	if x != nil {
+		return x.OrderBy
+	}
+	return ""
+}
+
 type ListSyncsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The syncs of each namespace are ordered by name.
+	// Without order_by, the syncs of each namespace are ordered by name.
 	Syncs         []*Sync `protobuf:"bytes,1,rep,name=syncs,proto3" json:"syncs,omitempty"`
 	NextPageToken string  `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// Confirms all_namespaces of the request, which servers of earlier versions ignore.
@@ -3082,13 +3102,15 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\"$\n" +
 	"\x0eGetSyncRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\xa9\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xdc\x01\n" +
 	"\x10ListSyncsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\x122\n" +
 	"\bstatuses\x18\x03 \x03(\x0e2\x16.godwit.v1.Sync.StatusR\bstatuses\x12%\n" +
-	"\x0eall_namespaces\x18\x04 \x01(\bR\rallNamespaces\"\xa1\x01\n" +
+	"\x0eall_namespaces\x18\x04 \x01(\bR\rallNamespaces\x12\x16\n" +
+	"\x06search\x18\x05 \x01(\tR\x06search\x12\x19\n" +
+	"\border_by\x18\x06 \x01(\tR\aorderBy\"\xa1\x01\n" +
 	"\x11ListSyncsResponse\x12%\n" +
 	"\x05syncs\x18\x01 \x03(\v2\x0f.godwit.v1.SyncR\x05syncs\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12*\n" +

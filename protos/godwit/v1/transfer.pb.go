@@ -473,7 +473,7 @@ func (x BulkTransfersRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BulkTransfersRequest_Action.Descriptor instead.
 func (BulkTransfersRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40, 0}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41, 0}
 }
 
 // Transfer moves one object from a source to a destination.
@@ -1824,8 +1824,15 @@ type Attempt struct {
 	// The offset of the first requested byte.
 	Offset int64 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	// Absent if the response was accepted.
-	Error         *Error `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
-	Node          string `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`
+	Error *Error `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
+	Node  string `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`
+	// Only on the last attempt of a node from which another node took the running transfer: when that
+	// node stopped. After a death, this is the last time at which the node was known to work.
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Present together with end_time: "died" (the node stopped responding), "drained" (the node was
+	// drained, cordoned, impaired or shut down) or "balanced" (the cluster spread its work more evenly).
+	// The next attempt, once there is one, names the node that took over.
+	EndReason     *string `protobuf:"bytes,8,opt,name=end_reason,json=endReason,proto3,oneof" json:"end_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1898,6 +1905,20 @@ func (x *Attempt) GetError() *Error {
 func (x *Attempt) GetNode() string {
 	if x != nil {
 		return x.Node
+	}
+	return ""
+}
+
+func (x *Attempt) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *Attempt) GetEndReason() string {
+	if x != nil && x.EndReason != nil {
+		return *x.EndReason
 	}
 	return ""
 }
@@ -3290,7 +3311,12 @@ type ListTransfersRequest struct {
 	// be watched, select a group, or be the filter of BulkTransfers.
 	AllNamespaces bool `protobuf:"varint,15,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
 	// Only transfers of these kinds: download, upload, copy or move.
-	Kinds         []string `protobuf:"bytes,140,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	Kinds []string `protobuf:"bytes,140,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	// Omits the transfers that are part of other work: the members of completion groups, which
+	// include the downloads of warm sets, and the files of syncs. Members of transfer groups stay.
+	TopLevel bool `protobuf:"varint,141,opt,name=top_level,json=topLevel,proto3" json:"top_level,omitempty"`
+	// Only transfers whose last attempt with an end_reason was made by the node of this name.
+	TakenFrom     string `protobuf:"bytes,142,opt,name=taken_from,json=takenFrom,proto3" json:"taken_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3444,6 +3470,20 @@ func (x *ListTransfersRequest) GetKinds() []string {
 	return nil
 }
 
+func (x *ListTransfersRequest) GetTopLevel() bool {
+	if x != nil {
+		return x.TopLevel
+	}
+	return false
+}
+
+func (x *ListTransfersRequest) GetTakenFrom() string {
+	if x != nil {
+		return x.TakenFrom
+	}
+	return ""
+}
+
 type ListTransfersResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Transfers []*Transfer            `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
@@ -3560,7 +3600,10 @@ type Summary struct {
 	AttentionCodes map[string]int32 `protobuf:"bytes,5,rep,name=attention_codes,json=attentionCodes,proto3" json:"attention_codes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Some transfers are not counted, because they are being handed over or their node does not
 	// respond.
-	Incomplete    bool `protobuf:"varint,6,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	Incomplete bool `protobuf:"varint,6,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// The past values of the sum of rates, including the bytes of nodes that have died since. Absent if
+	// the namespace has moved nothing in the last 15 minutes.
+	RateHistory   *RateHistory `protobuf:"bytes,8,opt,name=rate_history,json=rateHistory,proto3" json:"rate_history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3644,6 +3687,78 @@ func (x *Summary) GetIncomplete() bool {
 	return false
 }
 
+func (x *Summary) GetRateHistory() *RateHistory {
+	if x != nil {
+		return x.RateHistory
+	}
+	return nil
+}
+
+// RateHistory has the rates of the last 15 minutes. Nodes keep it in memory, so it begins no earlier
+// than the start of the responding node.
+type RateHistory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The end of the last interval, which is a few seconds ago.
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// The length of each interval, currently 5 s.
+	Interval *durationpb.Duration `protobuf:"bytes,2,opt,name=interval,proto3" json:"interval,omitempty"`
+	// The mean bytes per second in each interval, oldest first and without gaps; at most 180 values.
+	Rates         []int64 `protobuf:"varint,3,rep,packed,name=rates,proto3" json:"rates,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RateHistory) Reset() {
+	*x = RateHistory{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RateHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RateHistory) ProtoMessage() {}
+
+func (x *RateHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RateHistory.ProtoReflect.Descriptor instead.
+func (*RateHistory) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *RateHistory) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *RateHistory) GetInterval() *durationpb.Duration {
+	if x != nil {
+		return x.Interval
+	}
+	return nil
+}
+
+func (x *RateHistory) GetRates() []int64 {
+	if x != nil {
+		return x.Rates
+	}
+	return nil
+}
+
 type UpdateTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
@@ -3680,7 +3795,7 @@ type UpdateTransferRequest struct {
 
 func (x *UpdateTransferRequest) Reset() {
 	*x = UpdateTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3692,7 +3807,7 @@ func (x *UpdateTransferRequest) String() string {
 func (*UpdateTransferRequest) ProtoMessage() {}
 
 func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3705,7 +3820,7 @@ func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTransferRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UpdateTransferRequest) GetId() string {
@@ -3830,7 +3945,7 @@ type StartTransferRequest struct {
 
 func (x *StartTransferRequest) Reset() {
 	*x = StartTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +3957,7 @@ func (x *StartTransferRequest) String() string {
 func (*StartTransferRequest) ProtoMessage() {}
 
 func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +3970,7 @@ func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTransferRequest.ProtoReflect.Descriptor instead.
 func (*StartTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StartTransferRequest) GetId() string {
@@ -3879,7 +3994,7 @@ type PauseTransferRequest struct {
 
 func (x *PauseTransferRequest) Reset() {
 	*x = PauseTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3891,7 +4006,7 @@ func (x *PauseTransferRequest) String() string {
 func (*PauseTransferRequest) ProtoMessage() {}
 
 func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3904,7 +4019,7 @@ func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseTransferRequest.ProtoReflect.Descriptor instead.
 func (*PauseTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PauseTransferRequest) GetId() string {
@@ -3931,7 +4046,7 @@ type ResumeTransferRequest struct {
 
 func (x *ResumeTransferRequest) Reset() {
 	*x = ResumeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3943,7 +4058,7 @@ func (x *ResumeTransferRequest) String() string {
 func (*ResumeTransferRequest) ProtoMessage() {}
 
 func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3956,7 +4071,7 @@ func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeTransferRequest.ProtoReflect.Descriptor instead.
 func (*ResumeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ResumeTransferRequest) GetId() string {
@@ -3977,7 +4092,7 @@ type CancelTransferRequest struct {
 
 func (x *CancelTransferRequest) Reset() {
 	*x = CancelTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4104,7 @@ func (x *CancelTransferRequest) String() string {
 func (*CancelTransferRequest) ProtoMessage() {}
 
 func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4117,7 @@ func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTransferRequest.ProtoReflect.Descriptor instead.
 func (*CancelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CancelTransferRequest) GetId() string {
@@ -4029,7 +4144,7 @@ type RetryTransferRequest struct {
 
 func (x *RetryTransferRequest) Reset() {
 	*x = RetryTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4041,7 +4156,7 @@ func (x *RetryTransferRequest) String() string {
 func (*RetryTransferRequest) ProtoMessage() {}
 
 func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4054,7 +4169,7 @@ func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTransferRequest.ProtoReflect.Descriptor instead.
 func (*RetryTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RetryTransferRequest) GetId() string {
@@ -4074,7 +4189,7 @@ type AcknowledgeTransferRequest struct {
 
 func (x *AcknowledgeTransferRequest) Reset() {
 	*x = AcknowledgeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4086,7 +4201,7 @@ func (x *AcknowledgeTransferRequest) String() string {
 func (*AcknowledgeTransferRequest) ProtoMessage() {}
 
 func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +4214,7 @@ func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeTransferRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AcknowledgeTransferRequest) GetId() string {
@@ -4119,7 +4234,7 @@ type DeleteTransferRequest struct {
 
 func (x *DeleteTransferRequest) Reset() {
 	*x = DeleteTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4131,7 +4246,7 @@ func (x *DeleteTransferRequest) String() string {
 func (*DeleteTransferRequest) ProtoMessage() {}
 
 func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4144,7 +4259,7 @@ func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DeleteTransferRequest) GetId() string {
@@ -4162,7 +4277,7 @@ type DeleteTransferResponse struct {
 
 func (x *DeleteTransferResponse) Reset() {
 	*x = DeleteTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4174,7 +4289,7 @@ func (x *DeleteTransferResponse) String() string {
 func (*DeleteTransferResponse) ProtoMessage() {}
 
 func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4187,7 +4302,7 @@ func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
 }
 
 type BulkTransfersRequest struct {
@@ -4209,7 +4324,7 @@ type BulkTransfersRequest struct {
 
 func (x *BulkTransfersRequest) Reset() {
 	*x = BulkTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4221,7 +4336,7 @@ func (x *BulkTransfersRequest) String() string {
 func (*BulkTransfersRequest) ProtoMessage() {}
 
 func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4234,7 +4349,7 @@ func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersRequest.ProtoReflect.Descriptor instead.
 func (*BulkTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BulkTransfersRequest) GetAction() BulkTransfersRequest_Action {
@@ -4288,7 +4403,7 @@ type BulkTransfersResponse struct {
 
 func (x *BulkTransfersResponse) Reset() {
 	*x = BulkTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4300,7 +4415,7 @@ func (x *BulkTransfersResponse) String() string {
 func (*BulkTransfersResponse) ProtoMessage() {}
 
 func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4313,7 +4428,7 @@ func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersResponse.ProtoReflect.Descriptor instead.
 func (*BulkTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BulkTransfersResponse) GetMatched() int32 {
@@ -4361,7 +4476,7 @@ type WatchTransfersRequest struct {
 
 func (x *WatchTransfersRequest) Reset() {
 	*x = WatchTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4373,7 +4488,7 @@ func (x *WatchTransfersRequest) String() string {
 func (*WatchTransfersRequest) ProtoMessage() {}
 
 func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4386,7 +4501,7 @@ func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersRequest.ProtoReflect.Descriptor instead.
 func (*WatchTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WatchTransfersRequest) GetIds() []string {
@@ -4424,7 +4539,7 @@ type WatchTransfersResponse struct {
 
 func (x *WatchTransfersResponse) Reset() {
 	*x = WatchTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4551,7 @@ func (x *WatchTransfersResponse) String() string {
 func (*WatchTransfersResponse) ProtoMessage() {}
 
 func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4564,7 @@ func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersResponse.ProtoReflect.Descriptor instead.
 func (*WatchTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WatchTransfersResponse) GetTransfer() *Transfer {
@@ -4482,7 +4597,7 @@ type SpoolSourceRequest struct {
 
 func (x *SpoolSourceRequest) Reset() {
 	*x = SpoolSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4494,7 +4609,7 @@ func (x *SpoolSourceRequest) String() string {
 func (*SpoolSourceRequest) ProtoMessage() {}
 
 func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4507,7 +4622,7 @@ func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceRequest.ProtoReflect.Descriptor instead.
 func (*SpoolSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SpoolSourceRequest) GetData() []byte {
@@ -4528,7 +4643,7 @@ type SpoolSourceResponse struct {
 
 func (x *SpoolSourceResponse) Reset() {
 	*x = SpoolSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4655,7 @@ func (x *SpoolSourceResponse) String() string {
 func (*SpoolSourceResponse) ProtoMessage() {}
 
 func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4668,7 @@ func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceResponse.ProtoReflect.Descriptor instead.
 func (*SpoolSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SpoolSourceResponse) GetUrl() string {
@@ -4581,7 +4696,7 @@ type ReadTransferRequest struct {
 
 func (x *ReadTransferRequest) Reset() {
 	*x = ReadTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4593,7 +4708,7 @@ func (x *ReadTransferRequest) String() string {
 func (*ReadTransferRequest) ProtoMessage() {}
 
 func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4606,7 +4721,7 @@ func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferRequest.ProtoReflect.Descriptor instead.
 func (*ReadTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReadTransferRequest) GetId() string {
@@ -4632,7 +4747,7 @@ type ReadTransferResponse struct {
 
 func (x *ReadTransferResponse) Reset() {
 	*x = ReadTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4644,7 +4759,7 @@ func (x *ReadTransferResponse) String() string {
 func (*ReadTransferResponse) ProtoMessage() {}
 
 func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4657,7 +4772,7 @@ func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferResponse.ProtoReflect.Descriptor instead.
 func (*ReadTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReadTransferResponse) GetData() []byte {
@@ -4682,7 +4797,7 @@ type LinkContentRequest struct {
 
 func (x *LinkContentRequest) Reset() {
 	*x = LinkContentRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4694,7 +4809,7 @@ func (x *LinkContentRequest) String() string {
 func (*LinkContentRequest) ProtoMessage() {}
 
 func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4707,7 +4822,7 @@ func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentRequest.ProtoReflect.Descriptor instead.
 func (*LinkContentRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LinkContentRequest) GetId() string {
@@ -4742,7 +4857,7 @@ type LinkContentResponse struct {
 
 func (x *LinkContentResponse) Reset() {
 	*x = LinkContentResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4754,7 +4869,7 @@ func (x *LinkContentResponse) String() string {
 func (*LinkContentResponse) ProtoMessage() {}
 
 func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4767,7 +4882,7 @@ func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentResponse.ProtoReflect.Descriptor instead.
 func (*LinkContentResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LinkContentResponse) GetPath() string {
@@ -4800,7 +4915,7 @@ type InspectSourceRequest struct {
 
 func (x *InspectSourceRequest) Reset() {
 	*x = InspectSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4812,7 +4927,7 @@ func (x *InspectSourceRequest) String() string {
 func (*InspectSourceRequest) ProtoMessage() {}
 
 func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4825,7 +4940,7 @@ func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceRequest.ProtoReflect.Descriptor instead.
 func (*InspectSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *InspectSourceRequest) GetTransfer() *Transfer {
@@ -4874,7 +4989,7 @@ type InspectSourceResponse struct {
 
 func (x *InspectSourceResponse) Reset() {
 	*x = InspectSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4886,7 +5001,7 @@ func (x *InspectSourceResponse) String() string {
 func (*InspectSourceResponse) ProtoMessage() {}
 
 func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4899,7 +5014,7 @@ func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceResponse.ProtoReflect.Descriptor instead.
 func (*InspectSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *InspectSourceResponse) GetResponse() *Response {
@@ -4965,7 +5080,7 @@ type FindResultRequest struct {
 
 func (x *FindResultRequest) Reset() {
 	*x = FindResultRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4977,7 +5092,7 @@ func (x *FindResultRequest) String() string {
 func (*FindResultRequest) ProtoMessage() {}
 
 func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4990,7 +5105,7 @@ func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultRequest.ProtoReflect.Descriptor instead.
 func (*FindResultRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FindResultRequest) GetTransfer() *Transfer {
@@ -5021,7 +5136,7 @@ type FindResultResponse struct {
 
 func (x *FindResultResponse) Reset() {
 	*x = FindResultResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5033,7 +5148,7 @@ func (x *FindResultResponse) String() string {
 func (*FindResultResponse) ProtoMessage() {}
 
 func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5046,7 +5161,7 @@ func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultResponse.ProtoReflect.Descriptor instead.
 func (*FindResultResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FindResultResponse) GetTransfer() *Transfer {
@@ -5073,7 +5188,7 @@ type ExplainTransferRequest struct {
 
 func (x *ExplainTransferRequest) Reset() {
 	*x = ExplainTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5085,7 +5200,7 @@ func (x *ExplainTransferRequest) String() string {
 func (*ExplainTransferRequest) ProtoMessage() {}
 
 func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5098,7 +5213,7 @@ func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{54}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ExplainTransferRequest) GetId() string {
@@ -5119,7 +5234,7 @@ type ExplainTransferResponse struct {
 
 func (x *ExplainTransferResponse) Reset() {
 	*x = ExplainTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5131,7 +5246,7 @@ func (x *ExplainTransferResponse) String() string {
 func (*ExplainTransferResponse) ProtoMessage() {}
 
 func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[55]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5144,7 +5259,7 @@ func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferResponse.ProtoReflect.Descriptor instead.
 func (*ExplainTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{55}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExplainTransferResponse) GetTransfer() *Transfer {
@@ -5361,7 +5476,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\fcomplete_url\x18\x02 \x01(\tR\vcompleteUrl\x12\x1b\n" +
 	"\tabort_url\x18\x03 \x01(\tR\babortUrl\x12\x1d\n" +
 	"\n" +
-	"object_url\x18\x04 \x01(\tR\tobjectUrl\"\xc0\x01\n" +
+	"object_url\x18\x04 \x01(\tR\tobjectUrl\"\xaa\x02\n" +
 	"\aAttempt\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1f\n" +
@@ -5369,7 +5484,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"statusCode\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12&\n" +
 	"\x05error\x18\x05 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x12\x12\n" +
-	"\x04node\x18\x06 \x01(\tR\x04node\"\xcc\x02\n" +
+	"\x04node\x18\x06 \x01(\tR\x04node\x125\n" +
+	"\bend_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\"\n" +
+	"\n" +
+	"end_reason\x18\b \x01(\tH\x00R\tendReason\x88\x01\x01B\r\n" +
+	"\v_end_reason\"\xcc\x02\n" +
 	"\aWebhook\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12+\n" +
@@ -5508,7 +5627,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12&\n" +
 	"\x05error\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05error\"$\n" +
 	"\x12GetTransferRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xf4\x05\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xb2\x06\n" +
 	"\x14ListTransfersRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -5528,7 +5647,10 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x0eattention_code\x18\x0e \x01(\tR\rattentionCode\x12<\n" +
 	"\x0edestination_s3\x18\x1e \x01(\v2\x15.godwit.v1.S3SettingsR\rdestinationS3\x12%\n" +
 	"\x0eall_namespaces\x18\x0f \x01(\bR\rallNamespaces\x12\x15\n" +
-	"\x05kinds\x18\x8c\x01 \x03(\tR\x05kinds\x1a9\n" +
+	"\x05kinds\x18\x8c\x01 \x03(\tR\x05kinds\x12\x1c\n" +
+	"\ttop_level\x18\x8d\x01 \x01(\bR\btopLevel\x12\x1e\n" +
+	"\n" +
+	"taken_from\x18\x8e\x01 \x01(\tR\ttakenFrom\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb1\x01\n" +
@@ -5537,7 +5659,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x0eall_namespaces\x18\x03 \x01(\bH\x00R\rallNamespaces\x88\x01\x01B\x11\n" +
 	"\x0f_all_namespaces\"\x13\n" +
-	"\x11GetSummaryRequest\"\x9a\x04\n" +
+	"\x11GetSummaryRequest\"\xd5\x04\n" +
 	"\aSummary\x12?\n" +
 	"\ttransfers\x18\x01 \x03(\v2!.godwit.v1.Summary.TransfersEntryR\ttransfers\x12#\n" +
 	"\rdownload_rate\x18\x02 \x01(\x03R\fdownloadRate\x12\x1f\n" +
@@ -5548,7 +5670,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x0fattention_codes\x18\x05 \x03(\v2&.godwit.v1.Summary.AttentionCodesEntryR\x0eattentionCodes\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x06 \x01(\bR\n" +
-	"incomplete\x1a<\n" +
+	"incomplete\x129\n" +
+	"\frate_history\x18\b \x01(\v2\x16.godwit.v1.RateHistoryR\vrateHistory\x1a<\n" +
 	"\x0eTransfersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1a8\n" +
@@ -5558,7 +5681,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aA\n" +
 	"\x13AttentionCodesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x87\x06\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x91\x01\n" +
+	"\vRateHistory\x125\n" +
+	"\bend_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x125\n" +
+	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12\x14\n" +
+	"\x05rates\x18\x03 \x03(\x03R\x05rates\"\x87\x06\n" +
 	"\x15UpdateTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12\x15\n" +
@@ -5722,7 +5849,7 @@ func file_godwit_v1_transfer_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_transfer_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_godwit_v1_transfer_proto_goTypes = []any{
 	(Transfer_Direction)(0),            // 0: godwit.v1.Transfer.Direction
 	(Transfer_Status)(0),               // 1: godwit.v1.Transfer.Status
@@ -5763,39 +5890,40 @@ var file_godwit_v1_transfer_proto_goTypes = []any{
 	(*ListTransfersResponse)(nil),      // 36: godwit.v1.ListTransfersResponse
 	(*GetSummaryRequest)(nil),          // 37: godwit.v1.GetSummaryRequest
 	(*Summary)(nil),                    // 38: godwit.v1.Summary
-	(*UpdateTransferRequest)(nil),      // 39: godwit.v1.UpdateTransferRequest
-	(*StartTransferRequest)(nil),       // 40: godwit.v1.StartTransferRequest
-	(*PauseTransferRequest)(nil),       // 41: godwit.v1.PauseTransferRequest
-	(*ResumeTransferRequest)(nil),      // 42: godwit.v1.ResumeTransferRequest
-	(*CancelTransferRequest)(nil),      // 43: godwit.v1.CancelTransferRequest
-	(*RetryTransferRequest)(nil),       // 44: godwit.v1.RetryTransferRequest
-	(*AcknowledgeTransferRequest)(nil), // 45: godwit.v1.AcknowledgeTransferRequest
-	(*DeleteTransferRequest)(nil),      // 46: godwit.v1.DeleteTransferRequest
-	(*DeleteTransferResponse)(nil),     // 47: godwit.v1.DeleteTransferResponse
-	(*BulkTransfersRequest)(nil),       // 48: godwit.v1.BulkTransfersRequest
-	(*BulkTransfersResponse)(nil),      // 49: godwit.v1.BulkTransfersResponse
-	(*WatchTransfersRequest)(nil),      // 50: godwit.v1.WatchTransfersRequest
-	(*WatchTransfersResponse)(nil),     // 51: godwit.v1.WatchTransfersResponse
-	(*SpoolSourceRequest)(nil),         // 52: godwit.v1.SpoolSourceRequest
-	(*SpoolSourceResponse)(nil),        // 53: godwit.v1.SpoolSourceResponse
-	(*ReadTransferRequest)(nil),        // 54: godwit.v1.ReadTransferRequest
-	(*ReadTransferResponse)(nil),       // 55: godwit.v1.ReadTransferResponse
-	(*LinkContentRequest)(nil),         // 56: godwit.v1.LinkContentRequest
-	(*LinkContentResponse)(nil),        // 57: godwit.v1.LinkContentResponse
-	(*InspectSourceRequest)(nil),       // 58: godwit.v1.InspectSourceRequest
-	(*InspectSourceResponse)(nil),      // 59: godwit.v1.InspectSourceResponse
-	(*FindResultRequest)(nil),          // 60: godwit.v1.FindResultRequest
-	(*FindResultResponse)(nil),         // 61: godwit.v1.FindResultResponse
-	(*ExplainTransferRequest)(nil),     // 62: godwit.v1.ExplainTransferRequest
-	(*ExplainTransferResponse)(nil),    // 63: godwit.v1.ExplainTransferResponse
-	nil,                                // 64: godwit.v1.Transfer.LabelsEntry
-	nil,                                // 65: godwit.v1.ListTransfersRequest.LabelsEntry
-	nil,                                // 66: godwit.v1.Summary.TransfersEntry
-	nil,                                // 67: godwit.v1.Summary.RatesEntry
-	nil,                                // 68: godwit.v1.Summary.AttentionCodesEntry
-	nil,                                // 69: godwit.v1.BulkTransfersResponse.RefusedEntry
-	(*timestamppb.Timestamp)(nil),      // 70: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 71: google.protobuf.Duration
+	(*RateHistory)(nil),                // 39: godwit.v1.RateHistory
+	(*UpdateTransferRequest)(nil),      // 40: godwit.v1.UpdateTransferRequest
+	(*StartTransferRequest)(nil),       // 41: godwit.v1.StartTransferRequest
+	(*PauseTransferRequest)(nil),       // 42: godwit.v1.PauseTransferRequest
+	(*ResumeTransferRequest)(nil),      // 43: godwit.v1.ResumeTransferRequest
+	(*CancelTransferRequest)(nil),      // 44: godwit.v1.CancelTransferRequest
+	(*RetryTransferRequest)(nil),       // 45: godwit.v1.RetryTransferRequest
+	(*AcknowledgeTransferRequest)(nil), // 46: godwit.v1.AcknowledgeTransferRequest
+	(*DeleteTransferRequest)(nil),      // 47: godwit.v1.DeleteTransferRequest
+	(*DeleteTransferResponse)(nil),     // 48: godwit.v1.DeleteTransferResponse
+	(*BulkTransfersRequest)(nil),       // 49: godwit.v1.BulkTransfersRequest
+	(*BulkTransfersResponse)(nil),      // 50: godwit.v1.BulkTransfersResponse
+	(*WatchTransfersRequest)(nil),      // 51: godwit.v1.WatchTransfersRequest
+	(*WatchTransfersResponse)(nil),     // 52: godwit.v1.WatchTransfersResponse
+	(*SpoolSourceRequest)(nil),         // 53: godwit.v1.SpoolSourceRequest
+	(*SpoolSourceResponse)(nil),        // 54: godwit.v1.SpoolSourceResponse
+	(*ReadTransferRequest)(nil),        // 55: godwit.v1.ReadTransferRequest
+	(*ReadTransferResponse)(nil),       // 56: godwit.v1.ReadTransferResponse
+	(*LinkContentRequest)(nil),         // 57: godwit.v1.LinkContentRequest
+	(*LinkContentResponse)(nil),        // 58: godwit.v1.LinkContentResponse
+	(*InspectSourceRequest)(nil),       // 59: godwit.v1.InspectSourceRequest
+	(*InspectSourceResponse)(nil),      // 60: godwit.v1.InspectSourceResponse
+	(*FindResultRequest)(nil),          // 61: godwit.v1.FindResultRequest
+	(*FindResultResponse)(nil),         // 62: godwit.v1.FindResultResponse
+	(*ExplainTransferRequest)(nil),     // 63: godwit.v1.ExplainTransferRequest
+	(*ExplainTransferResponse)(nil),    // 64: godwit.v1.ExplainTransferResponse
+	nil,                                // 65: godwit.v1.Transfer.LabelsEntry
+	nil,                                // 66: godwit.v1.ListTransfersRequest.LabelsEntry
+	nil,                                // 67: godwit.v1.Summary.TransfersEntry
+	nil,                                // 68: godwit.v1.Summary.RatesEntry
+	nil,                                // 69: godwit.v1.Summary.AttentionCodesEntry
+	nil,                                // 70: godwit.v1.BulkTransfersResponse.RefusedEntry
+	(*timestamppb.Timestamp)(nil),      // 71: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 72: google.protobuf.Duration
 }
 var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	0,   // 0: godwit.v1.Transfer.direction:type_name -> godwit.v1.Transfer.Direction
@@ -5812,128 +5940,132 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	27,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
 	28,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
 	29,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
-	64,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
-	70,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
-	70,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
+	65,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
+	71,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
+	71,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
 	6,   // 17: godwit.v1.Transfer.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
-	70,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
-	70,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
+	71,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
+	71,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
 	14,  // 20: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
-	70,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
+	71,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
 	15,  // 22: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
-	71,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
-	70,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	72,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
+	71,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
 	20,  // 25: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
 	16,  // 26: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
 	10,  // 27: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
 	9,   // 28: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
 	20,  // 29: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
 	23,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
-	70,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
+	71,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
 	28,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
 	15,  // 33: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
-	71,  // 34: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
-	71,  // 35: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	72,  // 34: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
+	72,  // 35: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
 	11,  // 36: godwit.v1.Upload.form:type_name -> godwit.v1.Form
 	13,  // 37: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	70,  // 38: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	70,  // 39: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	71,  // 38: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	71,  // 39: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
 	12,  // 40: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
 	23,  // 41: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
 	20,  // 42: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	70,  // 43: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	70,  // 44: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	71,  // 43: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	71,  // 44: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
 	28,  // 45: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	23,  // 46: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,   // 47: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	71,  // 48: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	71,  // 49: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23,  // 50: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
-	9,   // 51: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	22,  // 52: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	21,  // 53: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
-	25,  // 54: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	23,  // 55: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	71,  // 56: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	8,   // 57: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 58: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	33,  // 59: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 60: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	28,  // 61: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 62: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	65,  // 63: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 64: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	22,  // 65: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 66: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	66,  // 67: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	67,  // 68: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	68,  // 69: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	23,  // 70: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 71: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 72: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	23,  // 73: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 74: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	70,  // 75: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 76: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	35,  // 77: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	69,  // 78: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 79: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	25,  // 80: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	71,  // 81: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	70,  // 82: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 83: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	27,  // 84: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 85: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 86: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 87: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	28,  // 88: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	30,  // 89: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	31,  // 90: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	34,  // 91: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	35,  // 92: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	37,  // 93: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	39,  // 94: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	40,  // 95: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	41,  // 96: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	42,  // 97: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	43,  // 98: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	44,  // 99: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	45,  // 100: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	48,  // 101: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	46,  // 102: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	50,  // 103: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	52,  // 104: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	54,  // 105: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	56,  // 106: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	58,  // 107: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	60,  // 108: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	62,  // 109: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 110: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	32,  // 111: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 112: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	36,  // 113: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	38,  // 114: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 115: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 116: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 117: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 118: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 119: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 120: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 121: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	49,  // 122: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	47,  // 123: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	51,  // 124: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	53,  // 125: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	55,  // 126: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	57,  // 127: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	59,  // 128: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	61,  // 129: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	63,  // 130: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	110, // [110:131] is the sub-list for method output_type
-	89,  // [89:110] is the sub-list for method input_type
-	89,  // [89:89] is the sub-list for extension type_name
-	89,  // [89:89] is the sub-list for extension extendee
-	0,   // [0:89] is the sub-list for field type_name
+	71,  // 46: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	23,  // 47: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,   // 48: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	72,  // 49: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	72,  // 50: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23,  // 51: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	9,   // 52: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	22,  // 53: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	21,  // 54: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	25,  // 55: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	23,  // 56: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	72,  // 57: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	8,   // 58: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 59: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	33,  // 60: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 61: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	28,  // 62: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 63: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	66,  // 64: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 65: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	22,  // 66: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 67: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	67,  // 68: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	68,  // 69: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	69,  // 70: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	39,  // 71: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
+	71,  // 72: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
+	72,  // 73: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
+	23,  // 74: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 75: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 76: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	23,  // 77: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 78: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	71,  // 79: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 80: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	35,  // 81: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	70,  // 82: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 83: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	25,  // 84: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	72,  // 85: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	71,  // 86: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 87: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	27,  // 88: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 89: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 90: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 91: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	28,  // 92: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	30,  // 93: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	31,  // 94: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	34,  // 95: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	35,  // 96: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	37,  // 97: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	40,  // 98: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	41,  // 99: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	42,  // 100: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	43,  // 101: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	44,  // 102: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	45,  // 103: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	46,  // 104: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	49,  // 105: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	47,  // 106: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	51,  // 107: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	53,  // 108: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	55,  // 109: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	57,  // 110: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	59,  // 111: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	61,  // 112: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	63,  // 113: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 114: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	32,  // 115: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 116: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	36,  // 117: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	38,  // 118: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 119: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 120: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 121: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 122: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 123: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 124: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 125: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	50,  // 126: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	48,  // 127: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	52,  // 128: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	54,  // 129: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	56,  // 130: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	58,  // 131: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	60,  // 132: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	62,  // 133: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	64,  // 134: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	114, // [114:135] is the sub-list for method output_type
+	93,  // [93:114] is the sub-list for method input_type
+	93,  // [93:93] is the sub-list for extension type_name
+	93,  // [93:93] is the sub-list for extension extendee
+	0,   // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
@@ -5943,6 +6075,7 @@ func file_godwit_v1_transfer_proto_init() {
 	}
 	file_godwit_v1_transfer_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[2].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[6].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[7].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[16].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[20].OneofWrappers = []any{}
@@ -5950,16 +6083,16 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[22].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[23].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[28].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[31].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[51].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[53].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[32].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[52].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_transfer_proto_rawDesc), len(file_godwit_v1_transfer_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   62,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

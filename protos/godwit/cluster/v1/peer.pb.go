@@ -1337,6 +1337,8 @@ type ListCall struct {
 	// Empty for the default namespace.
 	Namespace     string   `protobuf:"bytes,19,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Kinds         []string `protobuf:"bytes,140,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	TopLevel      bool     `protobuf:"varint,141,opt,name=top_level,json=topLevel,proto3" json:"top_level,omitempty"`
+	TakenFrom     string   `protobuf:"bytes,142,opt,name=taken_from,json=takenFrom,proto3" json:"taken_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1502,6 +1504,20 @@ func (x *ListCall) GetKinds() []string {
 		return x.Kinds
 	}
 	return nil
+}
+
+func (x *ListCall) GetTopLevel() bool {
+	if x != nil {
+		return x.TopLevel
+	}
+	return false
+}
+
+func (x *ListCall) GetTakenFrom() string {
+	if x != nil {
+		return x.TakenFrom
+	}
+	return ""
 }
 
 type ListResult struct {
@@ -1909,6 +1925,68 @@ func (x *StatusResult) GetUnverified() bool {
 	return false
 }
 
+// RatesCall reports what a node has moved in one interval. A node that has moved nothing sends none.
+type RatesCall struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Node    string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Bytes per second, by namespace.
+	Rates         map[string]int64 `protobuf:"bytes,3,rep,name=rates,proto3" json:"rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RatesCall) Reset() {
+	*x = RatesCall{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RatesCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RatesCall) ProtoMessage() {}
+
+func (x *RatesCall) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RatesCall.ProtoReflect.Descriptor instead.
+func (*RatesCall) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *RatesCall) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *RatesCall) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *RatesCall) GetRates() map[string]int64 {
+	if x != nil {
+		return x.Rates
+	}
+	return nil
+}
+
 // RoleCall changes whether a node is draining or cordoned.
 type RoleCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1920,7 +1998,7 @@ type RoleCall struct {
 
 func (x *RoleCall) Reset() {
 	*x = RoleCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1932,7 +2010,7 @@ func (x *RoleCall) String() string {
 func (*RoleCall) ProtoMessage() {}
 
 func (x *RoleCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[26]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1945,7 +2023,7 @@ func (x *RoleCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleCall.ProtoReflect.Descriptor instead.
 func (*RoleCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RoleCall) GetDraining() bool {
@@ -1970,7 +2048,7 @@ type RoleResult struct {
 
 func (x *RoleResult) Reset() {
 	*x = RoleResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1982,7 +2060,7 @@ func (x *RoleResult) String() string {
 func (*RoleResult) ProtoMessage() {}
 
 func (x *RoleResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1995,7 +2073,7 @@ func (x *RoleResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleResult.ProtoReflect.Descriptor instead.
 func (*RoleResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 // HostLimitCall reports how many connections the caller needs to each origin host. It is sent to
@@ -2009,7 +2087,7 @@ type HostLimitCall struct {
 
 func (x *HostLimitCall) Reset() {
 	*x = HostLimitCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2099,7 @@ func (x *HostLimitCall) String() string {
 func (*HostLimitCall) ProtoMessage() {}
 
 func (x *HostLimitCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2112,7 @@ func (x *HostLimitCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimitCall.ProtoReflect.Descriptor instead.
 func (*HostLimitCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HostLimitCall) GetDemands() []*HostDemand {
@@ -2073,7 +2151,7 @@ type HostDemand struct {
 
 func (x *HostDemand) Reset() {
 	*x = HostDemand{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2163,7 @@ func (x *HostDemand) String() string {
 func (*HostDemand) ProtoMessage() {}
 
 func (x *HostDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2176,7 @@ func (x *HostDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostDemand.ProtoReflect.Descriptor instead.
 func (*HostDemand) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HostDemand) GetHost() string {
@@ -2189,7 +2267,7 @@ type HostLimits struct {
 
 func (x *HostLimits) Reset() {
 	*x = HostLimits{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2279,7 @@ func (x *HostLimits) String() string {
 func (*HostLimits) ProtoMessage() {}
 
 func (x *HostLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2292,7 @@ func (x *HostLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimits.ProtoReflect.Descriptor instead.
 func (*HostLimits) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HostLimits) GetConnections() int64 {
@@ -2245,7 +2323,7 @@ type HostWarning struct {
 
 func (x *HostWarning) Reset() {
 	*x = HostWarning{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2335,7 @@ func (x *HostWarning) String() string {
 func (*HostWarning) ProtoMessage() {}
 
 func (x *HostWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2348,7 @@ func (x *HostWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostWarning.ProtoReflect.Descriptor instead.
 func (*HostWarning) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HostWarning) GetNamespace() string {
@@ -2310,7 +2388,7 @@ type HostLimitResult struct {
 
 func (x *HostLimitResult) Reset() {
 	*x = HostLimitResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2322,7 +2400,7 @@ func (x *HostLimitResult) String() string {
 func (*HostLimitResult) ProtoMessage() {}
 
 func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2335,7 +2413,7 @@ func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimitResult.ProtoReflect.Descriptor instead.
 func (*HostLimitResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HostLimitResult) GetLeases() []*HostLease {
@@ -2366,7 +2444,7 @@ type HostLease struct {
 
 func (x *HostLease) Reset() {
 	*x = HostLease{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2456,7 @@ func (x *HostLease) String() string {
 func (*HostLease) ProtoMessage() {}
 
 func (x *HostLease) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2469,7 @@ func (x *HostLease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLease.ProtoReflect.Descriptor instead.
 func (*HostLease) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HostLease) GetHost() string {
@@ -2459,7 +2537,7 @@ type HostsCall struct {
 
 func (x *HostsCall) Reset() {
 	*x = HostsCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +2549,7 @@ func (x *HostsCall) String() string {
 func (*HostsCall) ProtoMessage() {}
 
 func (x *HostsCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2562,7 @@ func (x *HostsCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsCall.ProtoReflect.Descriptor instead.
 func (*HostsCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 type HostsResult struct {
@@ -2496,7 +2574,7 @@ type HostsResult struct {
 
 func (x *HostsResult) Reset() {
 	*x = HostsResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2586,7 @@ func (x *HostsResult) String() string {
 func (*HostsResult) ProtoMessage() {}
 
 func (x *HostsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2599,7 @@ func (x *HostsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult.ProtoReflect.Descriptor instead.
 func (*HostsResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *HostsResult) GetHosts() []*HostsResult_Host {
@@ -2546,7 +2624,7 @@ type EntityCall struct {
 
 func (x *EntityCall) Reset() {
 	*x = EntityCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2558,7 +2636,7 @@ func (x *EntityCall) String() string {
 func (*EntityCall) ProtoMessage() {}
 
 func (x *EntityCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,7 +2649,7 @@ func (x *EntityCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityCall.ProtoReflect.Descriptor instead.
 func (*EntityCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EntityCall) GetKind() string {
@@ -2615,7 +2693,7 @@ type EntityResult struct {
 
 func (x *EntityResult) Reset() {
 	*x = EntityResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2705,7 @@ func (x *EntityResult) String() string {
 func (*EntityResult) ProtoMessage() {}
 
 func (x *EntityResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2718,7 @@ func (x *EntityResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityResult.ProtoReflect.Descriptor instead.
 func (*EntityResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EntityResult) GetBody() []byte {
@@ -2685,7 +2763,7 @@ type EntityListCall struct {
 
 func (x *EntityListCall) Reset() {
 	*x = EntityListCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2775,7 @@ func (x *EntityListCall) String() string {
 func (*EntityListCall) ProtoMessage() {}
 
 func (x *EntityListCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2788,7 @@ func (x *EntityListCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListCall.ProtoReflect.Descriptor instead.
 func (*EntityListCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EntityListCall) GetKind() string {
@@ -2756,7 +2834,7 @@ type EntityListResult struct {
 
 func (x *EntityListResult) Reset() {
 	*x = EntityListResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2768,7 +2846,7 @@ func (x *EntityListResult) String() string {
 func (*EntityListResult) ProtoMessage() {}
 
 func (x *EntityListResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2781,7 +2859,7 @@ func (x *EntityListResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListResult.ProtoReflect.Descriptor instead.
 func (*EntityListResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EntityListResult) GetIds() []string {
@@ -2827,7 +2905,7 @@ type CensusCall struct {
 
 func (x *CensusCall) Reset() {
 	*x = CensusCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2917,7 @@ func (x *CensusCall) String() string {
 func (*CensusCall) ProtoMessage() {}
 
 func (x *CensusCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +2930,7 @@ func (x *CensusCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusCall.ProtoReflect.Descriptor instead.
 func (*CensusCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CensusCall) GetGroup() string {
@@ -2896,7 +2974,7 @@ type CensusResult struct {
 
 func (x *CensusResult) Reset() {
 	*x = CensusResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2908,7 +2986,7 @@ func (x *CensusResult) String() string {
 func (*CensusResult) ProtoMessage() {}
 
 func (x *CensusResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2921,7 +2999,7 @@ func (x *CensusResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusResult.ProtoReflect.Descriptor instead.
 func (*CensusResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CensusResult) GetMembers() []*Member {
@@ -2969,7 +3047,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2981,7 +3059,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2994,7 +3072,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Member) GetId() string {
@@ -3087,7 +3165,7 @@ type TurnCall struct {
 
 func (x *TurnCall) Reset() {
 	*x = TurnCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3099,7 +3177,7 @@ func (x *TurnCall) String() string {
 func (*TurnCall) ProtoMessage() {}
 
 func (x *TurnCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3112,7 +3190,7 @@ func (x *TurnCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnCall.ProtoReflect.Descriptor instead.
 func (*TurnCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TurnCall) GetId() string {
@@ -3155,7 +3233,7 @@ type CompletionState struct {
 
 func (x *CompletionState) Reset() {
 	*x = CompletionState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3167,7 +3245,7 @@ func (x *CompletionState) String() string {
 func (*CompletionState) ProtoMessage() {}
 
 func (x *CompletionState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3180,7 +3258,7 @@ func (x *CompletionState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionState.ProtoReflect.Descriptor instead.
 func (*CompletionState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CompletionState) GetGroup() *v1.CompletionGroup {
@@ -3252,7 +3330,7 @@ type TaskState struct {
 
 func (x *TaskState) Reset() {
 	*x = TaskState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3342,7 @@ func (x *TaskState) String() string {
 func (*TaskState) ProtoMessage() {}
 
 func (x *TaskState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3355,7 @@ func (x *TaskState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
 func (*TaskState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TaskState) GetTask() *v1.Task {
@@ -3319,7 +3397,7 @@ type GroupState struct {
 
 func (x *GroupState) Reset() {
 	*x = GroupState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3331,7 +3409,7 @@ func (x *GroupState) String() string {
 func (*GroupState) ProtoMessage() {}
 
 func (x *GroupState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3344,7 +3422,7 @@ func (x *GroupState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupState.ProtoReflect.Descriptor instead.
 func (*GroupState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GroupState) GetGroup() *v1.Group {
@@ -3415,7 +3493,7 @@ type MemberCall struct {
 
 func (x *MemberCall) Reset() {
 	*x = MemberCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3427,7 +3505,7 @@ func (x *MemberCall) String() string {
 func (*MemberCall) ProtoMessage() {}
 
 func (x *MemberCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3440,7 +3518,7 @@ func (x *MemberCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberCall.ProtoReflect.Descriptor instead.
 func (*MemberCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MemberCall) GetId() string {
@@ -3473,7 +3551,7 @@ type GroupChange struct {
 
 func (x *GroupChange) Reset() {
 	*x = GroupChange{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3563,7 @@ func (x *GroupChange) String() string {
 func (*GroupChange) ProtoMessage() {}
 
 func (x *GroupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3576,7 @@ func (x *GroupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChange.ProtoReflect.Descriptor instead.
 func (*GroupChange) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GroupChange) GetEtag() string {
@@ -3561,7 +3639,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3573,7 +3651,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3586,7 +3664,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Move) GetId() string {
@@ -3619,7 +3697,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3631,7 +3709,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3644,7 +3722,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 // ShareCall requests bandwidth from the node that distributes the rate of a network link. The node
@@ -3661,7 +3739,7 @@ type ShareCall struct {
 
 func (x *ShareCall) Reset() {
 	*x = ShareCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3673,7 +3751,7 @@ func (x *ShareCall) String() string {
 func (*ShareCall) ProtoMessage() {}
 
 func (x *ShareCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3686,7 +3764,7 @@ func (x *ShareCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareCall.ProtoReflect.Descriptor instead.
 func (*ShareCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ShareCall) GetLink() string {
@@ -3718,7 +3796,7 @@ type ShareResult struct {
 
 func (x *ShareResult) Reset() {
 	*x = ShareResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +3808,7 @@ func (x *ShareResult) String() string {
 func (*ShareResult) ProtoMessage() {}
 
 func (x *ShareResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +3821,7 @@ func (x *ShareResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareResult.ProtoReflect.Descriptor instead.
 func (*ShareResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 // LeadCall asks which transfer is the leader for the content that key identifies, that is, which
@@ -3760,7 +3838,7 @@ type LeadCall struct {
 
 func (x *LeadCall) Reset() {
 	*x = LeadCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3850,7 @@ func (x *LeadCall) String() string {
 func (*LeadCall) ProtoMessage() {}
 
 func (x *LeadCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3863,7 @@ func (x *LeadCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadCall.ProtoReflect.Descriptor instead.
 func (*LeadCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *LeadCall) GetKey() []byte {
@@ -3818,7 +3896,7 @@ type LeadResult struct {
 
 func (x *LeadResult) Reset() {
 	*x = LeadResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3830,7 +3908,7 @@ func (x *LeadResult) String() string {
 func (*LeadResult) ProtoMessage() {}
 
 func (x *LeadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3843,7 +3921,7 @@ func (x *LeadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadResult.ProtoReflect.Descriptor instead.
 func (*LeadResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LeadResult) GetId() string {
@@ -3866,7 +3944,7 @@ type HostDemand_Claim struct {
 
 func (x *HostDemand_Claim) Reset() {
 	*x = HostDemand_Claim{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[59]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3878,7 +3956,7 @@ func (x *HostDemand_Claim) String() string {
 func (*HostDemand_Claim) ProtoMessage() {}
 
 func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[59]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3891,7 +3969,7 @@ func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostDemand_Claim.ProtoReflect.Descriptor instead.
 func (*HostDemand_Claim) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29, 0}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30, 0}
 }
 
 func (x *HostDemand_Claim) GetNamespace() string {
@@ -3933,7 +4011,7 @@ type HostsResult_Waiting struct {
 
 func (x *HostsResult_Waiting) Reset() {
 	*x = HostsResult_Waiting{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3945,7 +4023,7 @@ func (x *HostsResult_Waiting) String() string {
 func (*HostsResult_Waiting) ProtoMessage() {}
 
 func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3958,7 +4036,7 @@ func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult_Waiting.ProtoReflect.Descriptor instead.
 func (*HostsResult_Waiting) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35, 0}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36, 0}
 }
 
 func (x *HostsResult_Waiting) GetNamespace() string {
@@ -3998,7 +4076,7 @@ type HostsResult_Host struct {
 
 func (x *HostsResult_Host) Reset() {
 	*x = HostsResult_Host{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4010,7 +4088,7 @@ func (x *HostsResult_Host) String() string {
 func (*HostsResult_Host) ProtoMessage() {}
 
 func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[63]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4023,7 +4101,7 @@ func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult_Host.ProtoReflect.Descriptor instead.
 func (*HostsResult_Host) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35, 1}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36, 1}
 }
 
 func (x *HostsResult_Host) GetHost() string {
@@ -4188,7 +4266,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\awebhook\x18\x8c\x01 \x01(\tR\awebhook\"7\n" +
 	"\x05Range\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x16\n" +
-	"\x06length\x18\x02 \x01(\x03R\x06length\"\xac\x05\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length\"\xea\x05\n" +
 	"\bListCall\x12\x1a\n" +
 	"\bstatuses\x18\x01 \x03(\tR\bstatuses\x12?\n" +
 	"\x06labels\x18\x02 \x03(\v2'.godwit.cluster.v1.ListCall.LabelsEntryR\x06labels\x12\x1c\n" +
@@ -4211,7 +4289,10 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x05brief\x18\x11 \x01(\bR\x05brief\x12\"\n" +
 	"\fdestinations\x18\x12 \x03(\tR\fdestinations\x12\x1c\n" +
 	"\tnamespace\x18\x13 \x01(\tR\tnamespace\x12\x15\n" +
-	"\x05kinds\x18\x8c\x01 \x03(\tR\x05kinds\x1a9\n" +
+	"\x05kinds\x18\x8c\x01 \x03(\tR\x05kinds\x12\x1c\n" +
+	"\ttop_level\x18\x8d\x01 \x01(\bR\btopLevel\x12\x1e\n" +
+	"\n" +
+	"taken_from\x18\x8e\x01 \x01(\tR\ttakenFrom\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xe3\x01\n" +
@@ -4255,7 +4336,15 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"RatesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"B\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xcf\x01\n" +
+	"\tRatesCall\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x125\n" +
+	"\bend_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12=\n" +
+	"\x05rates\x18\x03 \x03(\v2'.godwit.cluster.v1.RatesCall.RatesEntryR\x05rates\x1a8\n" +
+	"\n" +
+	"RatesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"B\n" +
 	"\bRoleCall\x12\x1a\n" +
 	"\bdraining\x18\x01 \x01(\bR\bdraining\x12\x1a\n" +
 	"\bcordoned\x18\x02 \x01(\bR\bcordoned\"\f\n" +
@@ -4449,7 +4538,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -4477,54 +4566,56 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*OwnersResult)(nil),          // 23: godwit.cluster.v1.OwnersResult
 	(*StatusCall)(nil),            // 24: godwit.cluster.v1.StatusCall
 	(*StatusResult)(nil),          // 25: godwit.cluster.v1.StatusResult
-	(*RoleCall)(nil),              // 26: godwit.cluster.v1.RoleCall
-	(*RoleResult)(nil),            // 27: godwit.cluster.v1.RoleResult
-	(*HostLimitCall)(nil),         // 28: godwit.cluster.v1.HostLimitCall
-	(*HostDemand)(nil),            // 29: godwit.cluster.v1.HostDemand
-	(*HostLimits)(nil),            // 30: godwit.cluster.v1.HostLimits
-	(*HostWarning)(nil),           // 31: godwit.cluster.v1.HostWarning
-	(*HostLimitResult)(nil),       // 32: godwit.cluster.v1.HostLimitResult
-	(*HostLease)(nil),             // 33: godwit.cluster.v1.HostLease
-	(*HostsCall)(nil),             // 34: godwit.cluster.v1.HostsCall
-	(*HostsResult)(nil),           // 35: godwit.cluster.v1.HostsResult
-	(*EntityCall)(nil),            // 36: godwit.cluster.v1.EntityCall
-	(*EntityResult)(nil),          // 37: godwit.cluster.v1.EntityResult
-	(*EntityListCall)(nil),        // 38: godwit.cluster.v1.EntityListCall
-	(*EntityListResult)(nil),      // 39: godwit.cluster.v1.EntityListResult
-	(*CensusCall)(nil),            // 40: godwit.cluster.v1.CensusCall
-	(*CensusResult)(nil),          // 41: godwit.cluster.v1.CensusResult
-	(*Member)(nil),                // 42: godwit.cluster.v1.Member
-	(*TurnCall)(nil),              // 43: godwit.cluster.v1.TurnCall
-	(*CompletionState)(nil),       // 44: godwit.cluster.v1.CompletionState
-	(*TaskState)(nil),             // 45: godwit.cluster.v1.TaskState
-	(*GroupState)(nil),            // 46: godwit.cluster.v1.GroupState
-	(*MemberCall)(nil),            // 47: godwit.cluster.v1.MemberCall
-	(*GroupChange)(nil),           // 48: godwit.cluster.v1.GroupChange
-	(*Move)(nil),                  // 49: godwit.cluster.v1.Move
-	(*Empty)(nil),                 // 50: godwit.cluster.v1.Empty
-	(*ShareCall)(nil),             // 51: godwit.cluster.v1.ShareCall
-	(*ShareResult)(nil),           // 52: godwit.cluster.v1.ShareResult
-	(*LeadCall)(nil),              // 53: godwit.cluster.v1.LeadCall
-	(*LeadResult)(nil),            // 54: godwit.cluster.v1.LeadResult
-	nil,                           // 55: godwit.cluster.v1.ListCall.LabelsEntry
-	nil,                           // 56: godwit.cluster.v1.StatusResult.TransfersEntry
-	nil,                           // 57: godwit.cluster.v1.StatusResult.AttentionEntry
-	nil,                           // 58: godwit.cluster.v1.StatusResult.RatesEntry
-	(*HostDemand_Claim)(nil),      // 59: godwit.cluster.v1.HostDemand.Claim
-	nil,                           // 60: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	nil,                           // 61: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	(*HostsResult_Waiting)(nil),   // 62: godwit.cluster.v1.HostsResult.Waiting
-	(*HostsResult_Host)(nil),      // 63: godwit.cluster.v1.HostsResult.Host
-	(*v1.Transfer)(nil),           // 64: godwit.record.v1.Transfer
-	(*v1.Pin)(nil),                // 65: godwit.record.v1.Pin
-	(*timestamppb.Timestamp)(nil), // 66: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 67: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 68: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 69: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 70: godwit.record.v1.Group
+	(*RatesCall)(nil),             // 26: godwit.cluster.v1.RatesCall
+	(*RoleCall)(nil),              // 27: godwit.cluster.v1.RoleCall
+	(*RoleResult)(nil),            // 28: godwit.cluster.v1.RoleResult
+	(*HostLimitCall)(nil),         // 29: godwit.cluster.v1.HostLimitCall
+	(*HostDemand)(nil),            // 30: godwit.cluster.v1.HostDemand
+	(*HostLimits)(nil),            // 31: godwit.cluster.v1.HostLimits
+	(*HostWarning)(nil),           // 32: godwit.cluster.v1.HostWarning
+	(*HostLimitResult)(nil),       // 33: godwit.cluster.v1.HostLimitResult
+	(*HostLease)(nil),             // 34: godwit.cluster.v1.HostLease
+	(*HostsCall)(nil),             // 35: godwit.cluster.v1.HostsCall
+	(*HostsResult)(nil),           // 36: godwit.cluster.v1.HostsResult
+	(*EntityCall)(nil),            // 37: godwit.cluster.v1.EntityCall
+	(*EntityResult)(nil),          // 38: godwit.cluster.v1.EntityResult
+	(*EntityListCall)(nil),        // 39: godwit.cluster.v1.EntityListCall
+	(*EntityListResult)(nil),      // 40: godwit.cluster.v1.EntityListResult
+	(*CensusCall)(nil),            // 41: godwit.cluster.v1.CensusCall
+	(*CensusResult)(nil),          // 42: godwit.cluster.v1.CensusResult
+	(*Member)(nil),                // 43: godwit.cluster.v1.Member
+	(*TurnCall)(nil),              // 44: godwit.cluster.v1.TurnCall
+	(*CompletionState)(nil),       // 45: godwit.cluster.v1.CompletionState
+	(*TaskState)(nil),             // 46: godwit.cluster.v1.TaskState
+	(*GroupState)(nil),            // 47: godwit.cluster.v1.GroupState
+	(*MemberCall)(nil),            // 48: godwit.cluster.v1.MemberCall
+	(*GroupChange)(nil),           // 49: godwit.cluster.v1.GroupChange
+	(*Move)(nil),                  // 50: godwit.cluster.v1.Move
+	(*Empty)(nil),                 // 51: godwit.cluster.v1.Empty
+	(*ShareCall)(nil),             // 52: godwit.cluster.v1.ShareCall
+	(*ShareResult)(nil),           // 53: godwit.cluster.v1.ShareResult
+	(*LeadCall)(nil),              // 54: godwit.cluster.v1.LeadCall
+	(*LeadResult)(nil),            // 55: godwit.cluster.v1.LeadResult
+	nil,                           // 56: godwit.cluster.v1.ListCall.LabelsEntry
+	nil,                           // 57: godwit.cluster.v1.StatusResult.TransfersEntry
+	nil,                           // 58: godwit.cluster.v1.StatusResult.AttentionEntry
+	nil,                           // 59: godwit.cluster.v1.StatusResult.RatesEntry
+	nil,                           // 60: godwit.cluster.v1.RatesCall.RatesEntry
+	(*HostDemand_Claim)(nil),      // 61: godwit.cluster.v1.HostDemand.Claim
+	nil,                           // 62: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	nil,                           // 63: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	(*HostsResult_Waiting)(nil),   // 64: godwit.cluster.v1.HostsResult.Waiting
+	(*HostsResult_Host)(nil),      // 65: godwit.cluster.v1.HostsResult.Host
+	(*v1.Transfer)(nil),           // 66: godwit.record.v1.Transfer
+	(*v1.Pin)(nil),                // 67: godwit.record.v1.Pin
+	(*timestamppb.Timestamp)(nil), // 68: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 69: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 70: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 71: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 72: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	64, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	66, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
@@ -4534,50 +4625,52 @@ var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
 	8,  // 9: godwit.cluster.v1.CommandCall.supply:type_name -> godwit.cluster.v1.Supply
-	65, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
-	66, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	67, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
+	68, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
 	16, // 12: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	67, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	64, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	69, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	66, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
 	17, // 15: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
-	55, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
+	56, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
 	16, // 17: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	67, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	69, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
 	16, // 19: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	56, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
-	57, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
-	58, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
-	29, // 23: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	66, // 24: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
-	59, // 25: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
-	60, // 26: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	30, // 27: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
-	31, // 28: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
-	30, // 29: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
-	33, // 30: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	66, // 31: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	61, // 32: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	30, // 33: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
-	31, // 34: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
-	63, // 35: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
-	67, // 36: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
-	42, // 37: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	66, // 38: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	66, // 39: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	68, // 40: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	69, // 41: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	70, // 42: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	49, // 43: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	66, // 44: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	66, // 45: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	30, // 46: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
-	30, // 47: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
-	62, // 48: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
-	49, // [49:49] is the sub-list for method output_type
-	49, // [49:49] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	57, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
+	58, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
+	59, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
+	68, // 23: godwit.cluster.v1.RatesCall.end_time:type_name -> google.protobuf.Timestamp
+	60, // 24: godwit.cluster.v1.RatesCall.rates:type_name -> godwit.cluster.v1.RatesCall.RatesEntry
+	30, // 25: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
+	68, // 26: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	61, // 27: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
+	62, // 28: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	31, // 29: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
+	32, // 30: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
+	31, // 31: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
+	34, // 32: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
+	68, // 33: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	63, // 34: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	31, // 35: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
+	32, // 36: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
+	65, // 37: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
+	69, // 38: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	43, // 39: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
+	68, // 40: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	68, // 41: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	70, // 42: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	71, // 43: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	72, // 44: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	50, // 45: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	68, // 46: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	68, // 47: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	31, // 48: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
+	31, // 49: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
+	64, // 50: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
+	51, // [51:51] is the sub-list for method output_type
+	51, // [51:51] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_peer_proto_init() }
@@ -4597,14 +4690,14 @@ func file_godwit_cluster_v1_peer_proto_init() {
 		(*CommandCall_Supply)(nil),
 	}
 	file_godwit_cluster_v1_peer_proto_msgTypes[10].OneofWrappers = []any{}
-	file_godwit_cluster_v1_peer_proto_msgTypes[48].OneofWrappers = []any{}
+	file_godwit_cluster_v1_peer_proto_msgTypes[49].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   64,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

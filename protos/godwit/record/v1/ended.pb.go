@@ -157,7 +157,9 @@ type EndedRecord struct {
 	Acknowledged    bool   `protobuf:"varint,17,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	Joined          bool   `protobuf:"varint,18,opt,name=joined,proto3" json:"joined,omitempty"`
 	// The kind of a transfer as users see it; empty in summaries of earlier versions.
-	TransferKind  string `protobuf:"bytes,140,opt,name=transfer_kind,json=transferKind,proto3" json:"transfer_kind,omitempty"`
+	TransferKind string `protobuf:"bytes,140,opt,name=transfer_kind,json=transferKind,proto3" json:"transfer_kind,omitempty"`
+	// The node from which the transfer was last taken over; empty in summaries of earlier versions.
+	TakenFrom     string `protobuf:"bytes,141,opt,name=taken_from,json=takenFrom,proto3" json:"taken_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,6 +327,13 @@ func (x *EndedRecord) GetTransferKind() string {
 	return ""
 }
 
+func (x *EndedRecord) GetTakenFrom() string {
+	if x != nil {
+		return x.TakenFrom
+	}
+	return ""
+}
+
 var File_godwit_record_v1_ended_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_ended_proto_rawDesc = "" +
@@ -339,7 +348,7 @@ const file_godwit_record_v1_ended_proto_rawDesc = "" +
 	"\n" +
 	"EndedShard\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x127\n" +
-	"\arecords\x18\x02 \x03(\v2\x1d.godwit.record.v1.EndedRecordR\arecords\"\x8a\x04\n" +
+	"\arecords\x18\x02 \x03(\v2\x1d.godwit.record.v1.EndedRecordR\arecords\"\xaa\x04\n" +
 	"\vEndedRecord\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +
@@ -360,7 +369,9 @@ const file_godwit_record_v1_ended_proto_rawDesc = "" +
 	"\x04urls\x18\x10 \x01(\tR\x04urls\x12\"\n" +
 	"\facknowledged\x18\x11 \x01(\bR\facknowledged\x12\x16\n" +
 	"\x06joined\x18\x12 \x01(\bR\x06joined\x12$\n" +
-	"\rtransfer_kind\x18\x8c\x01 \x01(\tR\ftransferKindB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\rtransfer_kind\x18\x8c\x01 \x01(\tR\ftransferKind\x12\x1e\n" +
+	"\n" +
+	"taken_from\x18\x8d\x01 \x01(\tR\ttakenFromB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_ended_proto_rawDescOnce sync.Once

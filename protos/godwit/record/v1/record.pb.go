@@ -1496,7 +1496,10 @@ type Attempt struct {
 	Error  *Error                 `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
 	Node   string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`
 	// The request had no range.
-	Whole         bool `protobuf:"varint,7,opt,name=whole,proto3" json:"whole,omitempty"`
+	Whole bool `protobuf:"varint,7,opt,name=whole,proto3" json:"whole,omitempty"`
+	// When and why the node stopped, if another node has taken over the running transfer.
+	EndTime       *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	EndReason     string                 `protobuf:"bytes,9,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1578,6 +1581,20 @@ func (x *Attempt) GetWhole() bool {
 		return x.Whole
 	}
 	return false
+}
+
+func (x *Attempt) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *Attempt) GetEndReason() string {
+	if x != nil {
+		return x.EndReason
+	}
+	return ""
 }
 
 // Spec is the unencrypted part of the user's request.
@@ -5873,7 +5890,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12 \n" +
 	"\vconnections\x18\x03 \x01(\x05R\vconnections\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xd4\x01\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xaa\x02\n" +
 	"\aAttempt\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x16\n" +
@@ -5881,7 +5898,10 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\x94\x10\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\x125\n" +
+	"\bend_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x1d\n" +
+	"\n" +
+	"end_reason\x18\t \x01(\tR\tendReason\"\x94\x10\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -6444,99 +6464,100 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	53,  // 26: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
 	53,  // 27: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
 	33,  // 28: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	48,  // 29: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	19,  // 30: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	20,  // 31: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	53,  // 32: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	16,  // 33: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	16,  // 34: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	15,  // 35: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
-	15,  // 36: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
-	16,  // 37: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	53,  // 38: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	53,  // 39: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	15,  // 40: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
-	53,  // 41: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	53,  // 42: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
-	28,  // 43: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	24,  // 44: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	26,  // 45: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	30,  // 46: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	23,  // 47: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	28,  // 48: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	28,  // 49: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	23,  // 50: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	22,  // 51: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	35,  // 52: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
-	53,  // 53: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	49,  // 54: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	19,  // 55: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	25,  // 56: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	28,  // 57: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	19,  // 58: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	27,  // 59: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	53,  // 60: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	53,  // 61: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	30,  // 62: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	31,  // 63: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	31,  // 64: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	33,  // 65: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	19,  // 66: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	28,  // 67: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	53,  // 68: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	53,  // 69: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	50,  // 70: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	20,  // 71: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	53,  // 72: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	53,  // 73: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	53,  // 74: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	33,  // 75: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	14,  // 76: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	21,  // 77: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	53,  // 78: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	28,  // 79: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	37,  // 80: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	53,  // 81: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	53,  // 82: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	53,  // 83: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	33,  // 84: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	53,  // 85: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	53,  // 86: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	53,  // 87: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	53,  // 88: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	33,  // 89: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	51,  // 90: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	52,  // 91: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	53,  // 92: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	53,  // 93: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	40,  // 94: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	41,  // 95: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	53,  // 96: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	53,  // 97: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	53,  // 98: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	14,  // 99: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	21,  // 100: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	34,  // 101: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	35,  // 102: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	53,  // 103: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	53,  // 104: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	53,  // 105: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	53,  // 106: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	53,  // 107: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	45,  // 108: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	33,  // 109: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	42,  // 110: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	33,  // 111: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	46,  // 112: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	53,  // 113: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	53,  // 114: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	33,  // 115: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	4,   // 116: godwit.record.v1.Cluster.RootsEntry.value:type_name -> godwit.record.v1.RootIdentity
-	117, // [117:117] is the sub-list for method output_type
-	117, // [117:117] is the sub-list for method input_type
-	117, // [117:117] is the sub-list for extension type_name
-	117, // [117:117] is the sub-list for extension extendee
-	0,   // [0:117] is the sub-list for field type_name
+	53,  // 29: godwit.record.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	48,  // 30: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	19,  // 31: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	20,  // 32: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 33: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	16,  // 34: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	16,  // 35: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	15,  // 36: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
+	15,  // 37: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
+	16,  // 38: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	53,  // 39: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	53,  // 40: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	15,  // 41: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
+	53,  // 42: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	53,  // 43: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
+	28,  // 44: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	24,  // 45: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	26,  // 46: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	30,  // 47: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	23,  // 48: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	28,  // 49: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	28,  // 50: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	23,  // 51: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	22,  // 52: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
+	35,  // 53: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
+	53,  // 54: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	49,  // 55: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	19,  // 56: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	25,  // 57: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	28,  // 58: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	19,  // 59: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	27,  // 60: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	53,  // 61: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	53,  // 62: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	30,  // 63: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	31,  // 64: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	31,  // 65: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	33,  // 66: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	19,  // 67: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	28,  // 68: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	53,  // 69: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	53,  // 70: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	50,  // 71: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	20,  // 72: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 73: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	53,  // 74: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	53,  // 75: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	33,  // 76: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	14,  // 77: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	21,  // 78: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	53,  // 79: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	28,  // 80: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	37,  // 81: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	53,  // 82: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	53,  // 83: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	53,  // 84: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	33,  // 85: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	53,  // 86: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	53,  // 87: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	53,  // 88: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	53,  // 89: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	33,  // 90: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	51,  // 91: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	52,  // 92: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	53,  // 93: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	53,  // 94: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	40,  // 95: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	41,  // 96: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	53,  // 97: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	53,  // 98: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	53,  // 99: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	14,  // 100: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	21,  // 101: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	34,  // 102: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	35,  // 103: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	53,  // 104: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	53,  // 105: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	53,  // 106: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	53,  // 107: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	53,  // 108: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	45,  // 109: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	33,  // 110: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	42,  // 111: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	33,  // 112: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	46,  // 113: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	53,  // 114: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	53,  // 115: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	33,  // 116: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	4,   // 117: godwit.record.v1.Cluster.RootsEntry.value:type_name -> godwit.record.v1.RootIdentity
+	118, // [118:118] is the sub-list for method output_type
+	118, // [118:118] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
