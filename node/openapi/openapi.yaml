@@ -5668,7 +5668,7 @@ components:
         truncatedSections:
           description: The sections for which there are more transfers or syncs than rows.
           items:
-            description: 'NEEDS_ATTENTION: Has failed, is overdue, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
+            description: 'NEEDS_ATTENTION: Has failed, is overdue or silent, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
             enum:
               - SECTION_UNSPECIFIED
               - NEEDS_ATTENTION
@@ -5697,7 +5697,7 @@ components:
           description: A command line for a POSIX shell. Set in the section NEEDS_ATTENTION.
           type: string
         section:
-          description: 'NEEDS_ATTENTION: Has failed, is overdue, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
+          description: 'NEEDS_ATTENTION: Has failed, is overdue or silent, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
           enum:
             - SECTION_UNSPECIFIED
             - NEEDS_ATTENTION
@@ -5768,6 +5768,11 @@ components:
           type: string
         archiveDir:
           description: The URL of a folder on the source's server that receives the source files instead. It may be inside the source. It implies remove_source.
+          type: string
+        arrivalTime:
+          description: 'Output only: when a file last arrived at the destination. Absent if none is known to have arrived.'
+          format: date-time
+          readOnly: true
           type: string
         backupDir:
           description: The URL of a folder on the destination's server that receives replaced and deleted files.
@@ -5841,6 +5846,10 @@ components:
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         exec:
+          type: string
+        expectEvery:
+          description: 'When no file has arrived for this long, the sync is silent: it needs attention, and its task and the failure texts of its notifications are sent once. The next arrival ends the silence. Seconds followed by s, such as 3600s.'
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         failures:
           description: 'Output only: the failed files and the folders that could not be listed, by error code. Absent in lists, and until the run has ended.'
@@ -5977,6 +5986,10 @@ components:
             $ref: '#/components/schemas/SyncRun'
           readOnly: true
           type: array
+        silent:
+          description: 'Output only: true if no file has arrived for expect_every; absent otherwise.'
+          readOnly: true
+          type: boolean
         skipArchived:
           description: Counts archived objects as skipped. Otherwise each of them fails.
           type: boolean

@@ -28,7 +28,7 @@ type StatusRow_Section int32
 
 const (
 	StatusRow_SECTION_UNSPECIFIED StatusRow_Section = 0
-	// Has failed, is overdue, or does not continue until a user acts.
+	// Has failed, is overdue or silent, or does not continue until a user acts.
 	StatusRow_NEEDS_ATTENTION StatusRow_Section = 1
 	// Runs, or waits for a slot or for its next attempt.
 	StatusRow_RUNNING StatusRow_Section = 2

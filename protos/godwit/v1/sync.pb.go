@@ -417,6 +417,9 @@ type Sync struct {
 	// A file is copied only if its marker file exists: "{name}.done", "{stem}.ok", or a fixed name, which
 	// covers its folder and all subfolders. A marker arrives after its files, and is removed after them.
 	DoneFile string `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
+	// When no file has arrived for this long, the sync is silent: it needs attention, and its task and the
+	// failure texts of its notifications are sent once. The next arrival ends the silence.
+	ExpectEvery *durationpb.Duration `protobuf:"bytes,91,opt,name=expect_every,json=expectEvery,proto3" json:"expect_every,omitempty"`
 	// Output only.
 	Status Sync_Status `protobuf:"varint,30,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
 	// Output only: the number of the current or last run, from 1. The fields below describe
@@ -488,8 +491,12 @@ type Sync struct {
 	// Output only: the settings that the sync has and that responses omit, such as "checksums" or
 	// "template.source.headers". Only GetSync returns them.
 	HiddenSettings []string `protobuf:"bytes,81,rep,name=hidden_settings,json=hiddenSettings,proto3" json:"hidden_settings,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Output only: when a file last arrived at the destination. Absent if none is known to have arrived.
+	ArrivalTime *timestamppb.Timestamp `protobuf:"bytes,92,opt,name=arrival_time,json=arrivalTime,proto3" json:"arrival_time,omitempty"`
+	// Output only: true if no file has arrived for expect_every; absent otherwise.
+	Silent        *bool `protobuf:"varint,93,opt,name=silent,proto3,oneof" json:"silent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sync) Reset() {
@@ -746,6 +753,13 @@ func (x *Sync) GetDoneFile() string {
 	return ""
 }
 
+func (x *Sync) GetExpectEvery() *durationpb.Duration {
+	if x != nil {
+		return x.ExpectEvery
+	}
+	return nil
+}
+
 func (x *Sync) GetStatus() Sync_Status {
 	if x != nil {
 		return x.Status
@@ -961,6 +975,20 @@ func (x *Sync) GetHiddenSettings() []string {
 		return x.HiddenSettings
 	}
 	return nil
+}
+
+func (x *Sync) GetArrivalTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ArrivalTime
+	}
+	return nil
+}
+
+func (x *Sync) GetSilent() bool {
+	if x != nil && x.Silent != nil {
+		return *x.Silent
+	}
+	return false
 }
 
 // SyncRun summarizes one run. Its fields have the meaning of those in Sync.
@@ -2874,7 +2902,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xbd\x16\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xe2\x17\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2914,7 +2942,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"stable_for\x18\x1c \x01(\v2\x19.google.protobuf.DurationR\tstableFor\x12,\n" +
 	"\x12remove_source_dirs\x18\x1d \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18F \x01(\bR\x06outbox\x12\x1b\n" +
-	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12.\n" +
+	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12<\n" +
+	"\fexpect_every\x18[ \x01(\v2\x19.google.protobuf.DurationR\vexpectEvery\x12.\n" +
 	"\x06status\x18\x1e \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x10\n" +
 	"\x03run\x18\x1f \x01(\x05R\x03run\x12-\n" +
 	"\x06counts\x18  \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x123\n" +
@@ -2951,7 +2980,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\aoverdue\x18? \x01(\bH\x01R\aoverdue\x88\x01\x01\x12\x1b\n" +
 	"\x06commit\x18@ \x01(\tH\x02R\x06commit\x88\x01\x01\x12\x1c\n" +
 	"\aone_off\x18A \x01(\bH\x03R\x06oneOff\x88\x01\x01\x12'\n" +
-	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x1a<\n" +
+	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x12=\n" +
+	"\farrival_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\varrivalTime\x12\x1b\n" +
+	"\x06silent\x18] \x01(\bH\x04R\x06silent\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -2989,7 +3020,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\b_overdueB\t\n" +
 	"\a_commitB\n" +
 	"\n" +
-	"\b_one_off\"\xd9\x03\n" +
+	"\b_one_offB\t\n" +
+	"\a_silent\"\xd9\x03\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +
@@ -3250,74 +3282,76 @@ var file_godwit_v1_sync_proto_depIdxs = []int32{
 	37, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
 	38, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
 	36, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
-	0,  // 11: godwit.v1.Sync.status:type_name -> godwit.v1.Sync.Status
-	8,  // 12: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
-	9,  // 13: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
-	10, // 14: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
-	39, // 15: godwit.v1.Sync.error:type_name -> godwit.v1.Error
-	40, // 16: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
-	40, // 17: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
-	40, // 18: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
-	40, // 19: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
-	40, // 20: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
-	6,  // 21: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
-	0,  // 22: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
-	40, // 23: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
-	40, // 24: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
-	8,  // 25: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
-	39, // 26: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
-	36, // 27: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	36, // 28: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	39, // 29: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
-	4,  // 30: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	40, // 31: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	39, // 32: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
-	5,  // 33: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	20, // 34: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 35: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
-	5,  // 36: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
-	41, // 37: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
-	0,  // 38: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
-	5,  // 39: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	20, // 40: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 41: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 42: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 43: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 44: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 45: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
-	15, // 46: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
-	16, // 47: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	17, // 48: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	19, // 49: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	21, // 50: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	22, // 51: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	23, // 52: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	24, // 53: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	25, // 54: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	27, // 55: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	29, // 56: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	30, // 57: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	32, // 58: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 59: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	14, // 60: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
-	5,  // 61: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
-	5,  // 62: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	18, // 63: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 64: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 65: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 66: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 67: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 68: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	26, // 69: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	28, // 70: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 71: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	31, // 72: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	31, // 73: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	59, // [59:74] is the sub-list for method output_type
-	44, // [44:59] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	36, // 11: godwit.v1.Sync.expect_every:type_name -> google.protobuf.Duration
+	0,  // 12: godwit.v1.Sync.status:type_name -> godwit.v1.Sync.Status
+	8,  // 13: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
+	9,  // 14: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
+	10, // 15: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
+	39, // 16: godwit.v1.Sync.error:type_name -> godwit.v1.Error
+	40, // 17: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
+	40, // 18: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
+	40, // 19: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
+	40, // 20: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
+	40, // 21: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
+	6,  // 22: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
+	40, // 23: godwit.v1.Sync.arrival_time:type_name -> google.protobuf.Timestamp
+	0,  // 24: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
+	40, // 25: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	40, // 26: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	8,  // 27: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
+	39, // 28: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	36, // 29: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	36, // 30: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	39, // 31: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	4,  // 32: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
+	40, // 33: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	39, // 34: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	5,  // 35: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
+	20, // 36: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 37: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
+	5,  // 38: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
+	41, // 39: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
+	0,  // 40: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 41: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	20, // 42: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 43: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 44: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 45: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 46: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 47: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
+	15, // 48: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
+	16, // 49: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	17, // 50: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	19, // 51: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	21, // 52: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	22, // 53: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	23, // 54: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	24, // 55: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	25, // 56: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	27, // 57: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	29, // 58: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	30, // 59: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	32, // 60: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 61: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	14, // 62: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
+	5,  // 63: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
+	5,  // 64: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	18, // 65: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 66: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 67: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 68: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 69: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 70: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	26, // 71: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	28, // 72: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 73: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	31, // 74: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	31, // 75: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	61, // [61:76] is the sub-list for method output_type
+	46, // [46:61] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }

@@ -4431,8 +4431,10 @@ type TaskSpec struct {
 	Summary   bool      `protobuf:"varint,13,opt,name=summary,proto3" json:"summary,omitempty"`
 	TimeoutMs int64     `protobuf:"varint,14,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	// The sync whose run the task reports, and the data of its event as JSON.
-	Sync          string `protobuf:"bytes,15,opt,name=sync,proto3" json:"sync,omitempty"`
-	Data          []byte `protobuf:"bytes,16,opt,name=data,proto3" json:"data,omitempty"`
+	Sync string `protobuf:"bytes,15,opt,name=sync,proto3" json:"sync,omitempty"`
+	Data []byte `protobuf:"bytes,16,opt,name=data,proto3" json:"data,omitempty"`
+	// The event reports the silence of a sync, and not the end of a run.
+	Silence       bool `protobuf:"varint,17,opt,name=silence,proto3" json:"silence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4577,6 +4579,13 @@ func (x *TaskSpec) GetData() []byte {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *TaskSpec) GetSilence() bool {
+	if x != nil {
+		return x.Silence
+	}
+	return false
 }
 
 // Task is the record of a background task.
@@ -6224,7 +6233,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x12webhook_on_failure\x18\x8c\x01 \x01(\bR\x10webhookOnFailure\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfc\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x96\x04\n" +
 	"\bTaskSpec\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x16\n" +
@@ -6243,7 +6252,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x0e \x01(\x03R\ttimeoutMs\x12\x12\n" +
 	"\x04sync\x18\x0f \x01(\tR\x04sync\x12\x12\n" +
-	"\x04data\x18\x10 \x01(\fR\x04data\"\xa7\x05\n" +
+	"\x04data\x18\x10 \x01(\fR\x04data\x12\x18\n" +
+	"\asilence\x18\x11 \x01(\bR\asilence\"\xa7\x05\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x12\n" +

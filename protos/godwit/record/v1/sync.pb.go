@@ -69,9 +69,14 @@ type Sync struct {
 	// The preview that the queued run is bound to.
 	QueuedBinding *SyncBinding `protobuf:"bytes,50,opt,name=queued_binding,json=queuedBinding,proto3" json:"queued_binding,omitempty"`
 	// The history before the last run, newest first. Earlier versions drop it, and remove its pages.
-	Past          []*SyncPastRun `protobuf:"bytes,80,rep,name=past,proto3" json:"past,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Past []*SyncPastRun `protobuf:"bytes,80,rep,name=past,proto3" json:"past,omitempty"`
+	// When a file last arrived. Earlier versions drop it.
+	LastArrival *timestamppb.Timestamp `protobuf:"bytes,90,opt,name=last_arrival,json=lastArrival,proto3" json:"last_arrival,omitempty"`
+	// When the wait for the next file began, and whether the tasks that report its silence exist.
+	AwaitedSince    *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=awaited_since,json=awaitedSince,proto3" json:"awaited_since,omitempty"`
+	SilenceReported bool                   `protobuf:"varint,92,opt,name=silence_reported,json=silenceReported,proto3" json:"silence_reported,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Sync) Reset() {
@@ -298,6 +303,27 @@ func (x *Sync) GetPast() []*SyncPastRun {
 		return x.Past
 	}
 	return nil
+}
+
+func (x *Sync) GetLastArrival() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastArrival
+	}
+	return nil
+}
+
+func (x *Sync) GetAwaitedSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AwaitedSince
+	}
+	return nil
+}
+
+func (x *Sync) GetSilenceReported() bool {
+	if x != nil {
+		return x.SilenceReported
+	}
+	return false
 }
 
 // SyncPastRun is a run in the history. Its table has at least the entries that it has changed.
@@ -1508,6 +1534,7 @@ type SyncSpec struct {
 	RemoveSourceDirs bool                   `protobuf:"varint,37,opt,name=remove_source_dirs,json=removeSourceDirs,proto3" json:"remove_source_dirs,omitempty"`
 	Outbox           bool                   `protobuf:"varint,45,opt,name=outbox,proto3" json:"outbox,omitempty"`
 	DoneFile         string                 `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
+	ExpectEveryNs    int64                  `protobuf:"varint,91,opt,name=expect_every_ns,json=expectEveryNs,proto3" json:"expect_every_ns,omitempty"`
 	// In the settings of a batch, the preview that its run is bound to.
 	Binding       *SyncBinding `protobuf:"bytes,50,opt,name=binding,proto3" json:"binding,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1824,6 +1851,13 @@ func (x *SyncSpec) GetDoneFile() string {
 	return ""
 }
 
+func (x *SyncSpec) GetExpectEveryNs() int64 {
+	if x != nil {
+		return x.ExpectEveryNs
+	}
+	return 0
+}
+
 func (x *SyncSpec) GetBinding() *SyncBinding {
 	if x != nil {
 		return x.Binding
@@ -2030,7 +2064,8 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x98\t\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc3\n" +
+	"\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2065,7 +2100,10 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\vopen_events\x18- \x01(\v2 .godwit.record.v1.SyncOpenEventsR\n" +
 	"openEvents\x12D\n" +
 	"\x0equeued_binding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\rqueuedBinding\x121\n" +
-	"\x04past\x18P \x03(\v2\x1d.godwit.record.v1.SyncPastRunR\x04past\"n\n" +
+	"\x04past\x18P \x03(\v2\x1d.godwit.record.v1.SyncPastRunR\x04past\x12=\n" +
+	"\flast_arrival\x18Z \x01(\v2\x1a.google.protobuf.TimestampR\vlastArrival\x12?\n" +
+	"\rawaited_since\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\fawaitedSince\x12)\n" +
+	"\x10silence_reported\x18\\ \x01(\bR\x0fsilenceReported\"n\n" +
 	"\vSyncPastRun\x12+\n" +
 	"\x03run\x18\x01 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x18\n" +
 	"\acompact\x18\x02 \x01(\bR\acompact\x12\x18\n" +
@@ -2182,7 +2220,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x92\f\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xba\f\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2230,7 +2268,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rstable_for_ns\x18$ \x01(\x03R\vstableForNs\x12,\n" +
 	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18- \x01(\bR\x06outbox\x12\x1b\n" +
-	"\tdone_file\x18Z \x01(\tR\bdoneFile\x127\n" +
+	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12&\n" +
+	"\x0fexpect_every_ns\x18[ \x01(\x03R\rexpectEveryNs\x127\n" +
 	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -2308,43 +2347,45 @@ var file_godwit_record_v1_sync_proto_depIdxs = []int32{
 	2,  // 10: godwit.record.v1.Sync.open_events:type_name -> godwit.record.v1.SyncOpenEvents
 	14, // 11: godwit.record.v1.Sync.queued_binding:type_name -> godwit.record.v1.SyncBinding
 	1,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
-	9,  // 13: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
-	3,  // 14: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	17, // 15: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	16, // 16: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	9,  // 17: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	5,  // 18: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	8,  // 19: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	17, // 20: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	17, // 21: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	16, // 22: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	16, // 23: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	10, // 24: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	18, // 25: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	11, // 26: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	19, // 27: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	17, // 28: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	9,  // 29: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	16, // 30: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	4,  // 31: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	16, // 32: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	14, // 33: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	19, // 34: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	20, // 35: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	21, // 36: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	15, // 37: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	22, // 38: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	23, // 39: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	14, // 40: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	5,  // 41: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	14, // 42: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	17, // 43: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	16, // 44: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	45, // [45:45] is the sub-list for method output_type
-	45, // [45:45] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	16, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
+	16, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
+	9,  // 15: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	3,  // 16: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	17, // 17: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	16, // 18: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	9,  // 19: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	5,  // 20: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	8,  // 21: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	17, // 22: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	17, // 23: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	16, // 24: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	16, // 25: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	10, // 26: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	18, // 27: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	11, // 28: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	19, // 29: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	17, // 30: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	9,  // 31: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	16, // 32: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	4,  // 33: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	16, // 34: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	14, // 35: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	19, // 36: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	20, // 37: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	21, // 38: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	15, // 39: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	22, // 40: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	23, // 41: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	14, // 42: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	5,  // 43: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	14, // 44: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	17, // 45: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	16, // 46: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	47, // [47:47] is the sub-list for method output_type
+	47, // [47:47] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
