@@ -5929,7 +5929,7 @@ components:
           readOnly: true
           type: boolean
         outbox:
-          description: 'A copy that has disappeared from the destination was collected by its recipient: its source is removed, and it is not sent again. Needs remove_source.'
+          description: A copy that has disappeared from the destination was collected by its recipient, and is not sent again. Without remove_source the source stays, and each version of a file is delivered once.
           type: boolean
         overdue:
           description: 'Output only: true if two scheduled runs were due since the last success; absent otherwise.'

@@ -411,8 +411,8 @@ type Sync struct {
 	// Also removes the empty folders of the source, and the source itself if it is empty. Needs
 	// remove_source.
 	RemoveSourceDirs bool `protobuf:"varint,29,opt,name=remove_source_dirs,json=removeSourceDirs,proto3" json:"remove_source_dirs,omitempty"`
-	// A copy that has disappeared from the destination was collected by its recipient: its source is
-	// removed, and it is not sent again. Needs remove_source.
+	// A copy that has disappeared from the destination was collected by its recipient, and is not sent
+	// again. Without remove_source the source stays, and each version of a file is delivered once.
 	Outbox bool `protobuf:"varint,70,opt,name=outbox,proto3" json:"outbox,omitempty"`
 	// A file is copied only if its marker file exists: "{name}.done", "{stem}.ok", or a fixed name, which
 	// covers its folder and all subfolders. A marker arrives after its files, and is removed after them.

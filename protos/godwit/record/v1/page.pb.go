@@ -113,6 +113,8 @@ type PageEntry struct {
 	Arrived int64 `protobuf:"varint,16,opt,name=arrived,proto3" json:"arrived,omitempty"`
 	// The source no longer has the synced content.
 	Superseded bool `protobuf:"varint,17,opt,name=superseded,proto3" json:"superseded,omitempty"`
+	// Since when the source of a feed lacks the synced file, in Unix seconds; 0 if the source has it.
+	MissingSince int64 `protobuf:"varint,100,opt,name=missing_since,json=missingSince,proto3" json:"missing_since,omitempty"`
 	// The source was removed or archived.
 	Removed bool `protobuf:"varint,18,opt,name=removed,proto3" json:"removed,omitempty"`
 	// A version of the source, and since when it is known, in Unix nanoseconds.
@@ -293,6 +295,13 @@ func (x *PageEntry) GetSuperseded() bool {
 		return x.Superseded
 	}
 	return false
+}
+
+func (x *PageEntry) GetMissingSince() int64 {
+	if x != nil {
+		return x.MissingSince
+	}
+	return 0
 }
 
 func (x *PageEntry) GetRemoved() bool {
@@ -909,7 +918,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04Page\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x125\n" +
 	"\aentries\x18\x02 \x03(\v2\x1b.godwit.record.v1.PageEntryR\aentries\x12-\n" +
-	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xca\b\n" +
+	"\x04refs\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04refs\"\xef\b\n" +
 	"\tPageEntry\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\fR\x06suffix\x12\x16\n" +
@@ -930,7 +939,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\aarrived\x18\x10 \x01(\x03R\aarrived\x12\x1e\n" +
 	"\n" +
 	"superseded\x18\x11 \x01(\bR\n" +
-	"superseded\x12\x18\n" +
+	"superseded\x12#\n" +
+	"\rmissing_since\x18d \x01(\x03R\fmissingSince\x12\x18\n" +
 	"\aremoved\x18\x12 \x01(\bR\aremoved\x127\n" +
 	"\asighted\x18\x13 \x01(\v2\x1d.godwit.record.v1.FileVersionR\asighted\x12#\n" +
 	"\rsighted_since\x18\x14 \x01(\x03R\fsightedSince\x12\x16\n" +
