@@ -1,44 +1,43 @@
 // The servers and buckets in use, with their limits.
 
-import { call } from '../lib/api.js';
+import { panel } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { badge, empty, table } from '../lib/widgets.js';
+import { count } from '../lib/format.js';
+import { bar, empty, statusIcon, table } from '../lib/widgets.js';
 
-const pollInterval = 2000; // ms
-
-export const title = () => 'Hosts';
-
-export async function run(page) {
-  page.hosts = (await call('ClusterService/ListHosts', {}, page.signal)).hosts;
-  page.ready();
-  await page.sleep(pollInterval);
-}
-
-export function view(page) {
-  const key = (host) => `${host.name} ${host.scope}`;
-  return [
-    h('h1', {}, 'Hosts'),
-    h('p', {}, 'The limits apply to all nodes together. Set them under ', h('code', {}, 'hosts'), ' in the configuration file.'),
-    page.hosts.length > 0 ? table({ label: 'Servers and buckets in use', kind: 'hosts', columns, items: page.hosts, key })
-      : empty('No server or bucket is in use.'),
-  ];
+export function hostsPanel(hosts) {
+  const beside = h('small', {}, 'The limits apply to all nodes together. Set them under ', h('code', {}, 'hosts'), ' in the configuration file.');
+  const list = table({ label: 'Servers and buckets in use', columns, items: hosts, key: (host) => `${host.name} ${host.scope}` });
+  return panel({ kind: 'hosts', title: 'Hosts', beside }, hosts.length > 0 ? list : empty('No server or bucket is in use.'));
 }
 
 const columns = [
-  ['Name', 'name', (host) => [host.name, host.scope && h('small', {}, host.scope)]],
-  ['Status', 'status', status],
-  ['Connections', 'number labeled', (host) => usage(host.connections, host.allowed?.connections)],
-  ['Requests/s', 'number labeled', (host) => usage(host.requestRate, host.allowed?.requestRate)],
-  ['Refusals/min', 'number labeled', (host) => number(host.refusals)],
-  ['Waiting', 'labeled', waiting],
+  ['Server or bucket', 'name', name],
+  ['Connections', 'number labeled', (host) => usage(host, 'Connections', host.connections, host.allowed?.connections)],
+  ['Requests per second', 'number labeled', (host) => usage(host, 'Requests', host.requestRate, host.allowed?.requestRate)],
+  ['Refusals/min', 'number num labeled', (host) => number(host.refusals)],
+  ['Waiting', 'num labeled', waiting],
+  ['Held back by', 'cause labeled', cause],
 ];
 
 const number = (n) => n.toLocaleString(undefined, { maximumFractionDigits: n < 1 ? 3 : 1 });
-const usage = (used, allowed) => (allowed ? `${number(used)} of ${number(allowed)}` : number(used));
 
-function status({ limitedBy }) {
-  if (!limitedBy) return badge('running', 'Available');
-  return [badge('attention', 'Limited'), h('small', {}, `by ${limitedBy}`)];
+function name({ name: text, scope, limitedBy }) {
+  const tone = limitedBy === 'refusals' ? 'attention' : limitedBy ? 'running' : 'completed';
+  return h('div', { class: 'marked' }, statusIcon(tone), h('span', {}, text, scope && h('small', {}, ` ${scope}`)));
+}
+
+function usage(host, what, used, allowed) {
+  const gauge = allowed ? bar(`${what} to ${host.name}`, used, allowed, host.limitedBy === 'refusals' && 'warn') : h('span', { class: 'soft' }, 'No limit');
+  return h('span', { class: 'usage' }, gauge, h('span', {}, number(used), allowed > 0 && h('span', { class: 'soft' }, ` of ${number(allowed)}`)));
+}
+
+// cause names the setting too, which an operator needs in order to change it.
+function cause({ limitedBy, allowed }) {
+  if (limitedBy === 'refusals') return 'Its refusals, after which godwit has slowed down';
+  if (limitedBy === 'request-rate') return `Its limit of ${number(allowed.requestRate)} requests per second (request-rate)`;
+  if (limitedBy === 'host-connections') return `Its limit of ${count(allowed.connections, 'connection')} (host-connections)`;
+  return limitedBy;
 }
 
 function waiting(host) {
@@ -46,5 +45,5 @@ function waiting(host) {
   for (const { namespace, transfers, requests } of host.waiting) {
     counts.set(namespace, (counts.get(namespace) ?? 0) + transfers + requests);
   }
-  return [...counts].map(([namespace, n]) => `${namespace}: ${number(n)}`).join(', ') || 'none';
+  return [...counts].map(([namespace, n]) => `${namespace}: ${number(n)}`).join(', ') || '0';
 }

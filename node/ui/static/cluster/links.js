@@ -1,30 +1,19 @@
 // The network links of the node, with their rates and budgets.
 
-import { call } from '../lib/api.js';
+import { panel } from '../lib/detail.js';
 import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { bytes, moment, secondsBetween, speed } from '../lib/format.js';
 import { caller, may } from '../lib/session.js';
 import { actionButton, badge, bar, empty, table, when } from '../lib/widgets.js';
 
-const pollInterval = 2000; // ms
 const openLink = 'ClusterService/OpenLink';
 
-export const title = () => 'Links';
-
-export async function run(page) {
-  page.links = (await call('ClusterService/ListLinks', {}, page.signal)).links;
-  page.ready();
-  await page.sleep(pollInterval);
-}
-
-export function view(page) {
-  return [
-    h('h1', {}, 'Links'),
-    h('p', {}, 'A link sets a rate limit, a schedule and a data budget for all transfers to and from its hosts.'),
-    page.links.length > 0 ? table({ label: 'Network links', kind: 'links', columns: columns(page), items: page.links, key: (link) => link.name })
-      : empty('There are no links. Define them under ', h('code', {}, 'links'), ' in the configuration file.'),
-  ];
+export function linksPanel(page) {
+  const beside = h('small', {}, 'Networks with a rate limit, a schedule or a data budget');
+  const list = table({ label: 'Network links', columns: columns(page), items: page.links, key: (link) => link.name });
+  const none = empty('There are no links. Define them under ', h('code', {}, 'links'), ' in the configuration file.');
+  return panel({ kind: 'links', title: 'Links', beside }, page.links.length > 0 ? list : none);
 }
 
 const columns = (page) => [
@@ -48,7 +37,7 @@ function status(link) {
   const note = opened && h('small', {}, `opened by ${opened.by} until ${moment(opened.endTime)}`);
   if (usedUp(link)) return [badge('attention', 'Budget used up'), note];
   if (!opened && link.downRate === '0' && link.upRate === '0') return badge('paused', 'Closed');
-  return [badge('running', opened ? 'Open' : 'Available'), note];
+  return [badge('completed', opened ? 'Open' : 'Available'), note];
 }
 
 function budget(link) {

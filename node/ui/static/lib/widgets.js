@@ -40,7 +40,7 @@ export function badge(tone, text) {
 
 export const statusIcon = (tone, label) => icon(...lookOf(tone), label);
 
-export const bar = (label, value, max, tone) => h('progress', { class: tone, max: Math.max(1, max), value, 'aria-label': label });
+export const bar = (label, value, max, tone) => h('progress', { class: tone, max: max || 1, value, 'aria-label': label });
 
 // when shows a time relative to now, with the exact time as a tooltip.
 export const when = (time) => time && h('time', { title: moment(time) }, relative(time));

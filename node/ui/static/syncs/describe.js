@@ -9,7 +9,7 @@ import { actionButton, badge, bar } from '../lib/widgets.js';
 import { runPreviewed } from './run.js';
 import { titleOf } from './title.js';
 
-const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed' };
+const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed', CANCELED: 'canceled' };
 
 export const listSyncs = (signal) => listAll('SyncService/ListSyncs', 'syncs', signal);
 
@@ -23,11 +23,13 @@ export const pageOrigin = 'godwit-ui';
 export const finishedOnce = (sync) => sync.oneOff && sync.template?.labels.origin === pageOrigin && sync.status === 'COMPLETED' && !sync.paused;
 
 // As in the alerts, pausing a sync acknowledges its trouble.
-export const needsAttention = (sync) => !sync.paused && (sync.overdue || ['INCOMPLETE', 'FAILED', 'NEEDS_APPROVAL'].includes(sync.status));
+export const needsAttention = (sync) => !sync.paused && (sync.overdue || sync.silent || ['INCOMPLETE', 'FAILED', 'NEEDS_APPROVAL'].includes(sync.status));
 
 // These functions take a sync, which describes its last run, or one of its earlier runs.
 export const active = (run) => run.status === 'RUNNING' || run.status === 'PAUSED';
-export const statusBadge = (run) => badge(tones[run.status], run.status === 'IDLE' ? 'Not run yet' : capitalized(run.status));
+export const statusText = (run) => (run.status === 'IDLE' ? 'Not run yet' : capitalized(run.status));
+export const toneOf = (run) => tones[run.status];
+export const statusBadge = (run) => badge(toneOf(run), statusText(run));
 export const why = (run) => [run.overdue && 'overdue', run.dryRun && 'dry run', run.error ? explain(run.error) : run.reason].filter(Boolean).join('; ');
 export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
 

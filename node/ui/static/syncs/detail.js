@@ -1,21 +1,23 @@
 // One sync: the progress or the result of its last run, its earlier runs, and its settings.
 
+import { loadTask } from '../groups/steps.js';
 import { call } from '../lib/api.js';
+import { dateText, figures, head, remarks, split, timeText } from '../lib/detail.js';
 import { $, h } from '../lib/dom.js';
-import { bytes, count, duration, lower, moment, schedule, secondsBetween, speed, tally } from '../lib/format.js';
+import { bytes, count, duration, speed, tally } from '../lib/format.js';
+import { placeOf } from '../lib/places.js';
 import { observe, rate } from '../lib/rate.js';
-import { badge, facts, table, when } from '../lib/widgets.js';
-import { active, mainButton, preview, progress, result, retryButton, schedulePaused, selection, statusBadge, syncButton, why } from './describe.js';
+import { badge, facts } from '../lib/widgets.js';
+import { active, mainButton, preview, progress, retryButton, statusBadge, statusText, syncButton, why } from './describe.js';
 import { editButton } from './edit.js';
-import { ifExistsField } from './options.js';
-import { approval, failures, loadReport, outcomes, runAddress } from './report.js';
+import { approval, failures, loadReport, outcomes } from './report.js';
+import { copiedFiles, runs, secondsOf } from './runs.js';
+import { afterCard, rulesCard, scheduleCard } from './settings.js';
 import { isCopy, sectionOf, syncAddress, titleOf } from './title.js';
 
 // In ms. After a run with failures, each poll makes the node read a part of the report.
 const activePollInterval = 500;
 const idlePollInterval = 5000;
-
-const deleteModes = { OWN: 'files that this sync has written or adopted', ALL: 'all files that the source does not have' };
 
 export const title = (page) => titleOf(page.sync);
 
@@ -25,29 +27,37 @@ export async function run(page) {
   page.sync = Object.assign(sync, { id: `sync/${sync.name}/${sync.run}` }); // the key of its speed samples
   observe(sync);
   page.ready();
-  await loadReport(page);
+  await Promise.all([loadReport(page), loadTask(page, sync.task)]);
   page.draw();
   if (page.params.has('run') && !page.scrolled) $('.outcomes')?.scrollIntoView({ block: 'nearest' });
   page.scrolled = true;
-  await page.sleep([sync, preview(sync)].some((r) => r?.status === 'RUNNING') ? activePollInterval : idlePollInterval);
+  const running = [sync, preview(sync), page.task].some((work) => work?.status === 'RUNNING');
+  await page.sleep(running ? activePollInterval : idlePollInterval);
 }
 
 export function view(page) {
   const { sync } = page;
+  const { source, destination } = sync.template;
+  const kind = !isCopy(sync) ? 'Sync' : sync.removeSource ? 'Move' : 'Copy';
   return [
-    h('p', {}, h('a', { href: `#/${page.section}` }, isCopy(sync) ? 'All copies and moves' : 'All syncs')),
-    h('h1', {}, h('bdi', {}, titleOf(sync))),
-    h('p', {}, h('bdi', {}, sync.template.source.url), ' → ', h('bdi', {}, sync.template.destination.url), selection(sync) && ` (${selection(sync)})`),
-    h('p', { class: 'summary' }, statusBadge(sync), ' ', why(sync)),
-    h('ul', { class: 'reasons attention' }, sync.warnings.map((warning) => h('li', {}, warning))),
-    h('p', { class: 'buttons' }, buttons(page, sync)),
-    active(sync) && h('div', { key: 'progress', class: 'run' }, progress(sync)),
-    figures(sync), approval(page), failures(page), outcomes(page),
-    sync.runs.length > 0 && h('section', { key: 'runs' },
-      h('h2', {}, 'Runs'), table({ label: 'Runs', kind: 'runs', columns: runColumns(sync), items: sync.runs, key: (r) => r.run })),
-    h('h2', {}, 'Settings'), settings(sync),
+    head({ name: titleOf(sync), tags: tags(sync), route: [kind, placeOf(source), placeOf(destination)], buttons: buttons(page, sync) }),
+    split(
+      [lastRun(sync), approval(page), failures(page), outcomes(page), runs(page)],
+      [!isCopy(sync) && scheduleCard(sync), rulesCard(sync), afterCard(page)]),
   ];
 }
+
+// upToDate is false after a run that has completed but has left files out.
+function upToDate(sync) {
+  const whole = sync.status === 'COMPLETED' && !sync.dryRun && sync.counts.skipped + sync.counts.unstable === 0;
+  return whole && !isCopy(sync) && !sync.overdue && !sync.silent;
+}
+
+const tags = (sync) => [
+  upToDate(sync) ? badge('completed', `Up to date as of ${timeText(sync.runTime)}`) : statusBadge(sync),
+  sync.overdue && badge('attention', 'Overdue'),
+  sync.silent && badge('attention', 'No file arrives'),
+];
 
 function buttons(page, sync) {
   const idle = !active(sync) && !sync.paused;
@@ -62,50 +72,54 @@ function buttons(page, sync) {
     }),
     syncButton(page, sync, isCopy(sync) ? 'Remove from the list' : 'Delete sync', 'Delete', {
       confirm: { text: 'This deletes its settings, its index and its reports. No file is deleted.' },
-      done: () => location.assign(`#/${page.section}`),
+      done: () => location.assign('#/activity'),
     }),
   ];
 }
 
-function figures(sync) {
-  const current = rate(sync);
-  const { bytesTotal, bytesDone, listing } = sync.progress ?? {};
-  return facts([
-    ['So far', active(sync) && tally(sync.counts)],
-    ['Current file', sync.progress?.currentFile],
-    ['Speed', current !== undefined && speed(current)],
-    ['Time left', current >= 1 && !listing && duration((bytesTotal - bytesDone) / current)],
-    ['Not listed', sync.unlistedFolders > 0 && count(sync.unlistedFolders, 'folder')],
-    ['Index', sync.indexLost && 'partly lost; the run compared those files as a first run does'],
-    ['Last success', when(sync.successTime)],
-    ['Next run', schedulePaused(sync) ? 'paused' : when(sync.nextRunTime)],
-  ]);
+function silenceText({ arrivalTime, expectEvery }) {
+  const since = arrivalTime ? `since ${dateText(arrivalTime)}` : 'yet';
+  return `No file has arrived ${since}, although one is expected every ${duration(parseFloat(expectEvery))}. Check the source.`;
 }
 
-const runColumns = (sync) => [
-  ['Run', 'name number', (r) => (r.hasReport ? h('a', { href: runAddress(sync, r), 'aria-label': `Files of run #${r.run}` }, `#${r.run}`) : `#${r.run}`)],
-  ['Status', 'status', (r) => [r.status === 'NEEDS_APPROVAL' && r.run < sync.run ? badge('idle', 'Not approved') : statusBadge(r), h('small', {}, why(r))]],
-  ['Started', 'number labeled', (r) => moment(r.runTime)],
-  ['Duration', 'number labeled', (r) => duration(secondsBetween(r.runTime, r.finishTime ?? Date.now()))],
-  ['Files', '', result],
-  ['Copied', 'number labeled', (r) => !r.dryRun && bytes(r.bytesCopied)],
-];
+function runningFigures(sync) {
+  const current = rate(sync);
+  const { bytesTotal, bytesDone, listing } = sync.progress;
+  return [
+    ['Speed', current !== undefined && speed(current)],
+    ['Time left', current >= 1 && !listing && duration((bytesTotal - bytesDone) / current)],
+  ];
+}
 
-function settings(sync) {
-  const { filter, template } = sync;
-  const size = (limit) => Number(limit) > 0 && bytes(limit);
-  const span = (limit) => limit && duration(parseFloat(limit));
-  return facts([
-    ['ID', isCopy(sync) && sync.name], ['Schedule', !isCopy(sync) && schedule(sync)],
-    ['A different file', new Map(ifExistsField.options).get(sync.ifExists)?.toLowerCase()],
-    ['Compare', lower(sync.compare)], ['Dry runs', sync.onlyDryRuns && 'all runs; nothing is copied'],
-    ['Delete', deleteModes[sync.delete] ?? 'nothing'], ['Deletion limit', sync.maxDelete], ['Backup folder', sync.backupDir],
-    ['Backup suffix', sync.backupSuffix], ['Excluded files', sync.deleteExcluded && 'deleted'], ['After errors', sync.ignoreErrors && 'deletions proceed'],
-    ['Source files', sync.archiveDir ? `moved to ${sync.archiveDir}` : sync.removeSource && 'removed after the copy'],
-    ['Newer files', sync.update && 'kept'], ['Empty folders', sync.emptyDirs && 'created'],
-    ['Include', !filter.include.includes('**') && filter.include.join(', ')], ['Exclude', filter.exclude.join(', ')],
-    ['Minimum size', size(filter.minSize)], ['Maximum size', size(filter.maxSize)], ['Minimum age', span(filter.minAge)], ['Maximum age', span(filter.maxAge)],
-    ['Rate limit', template.limitRateSchedule || (Number(template.limitRate) > 0 && speed(template.limitRate))],
-    ['Webhook', sync.webhook?.url], ['Command', sync.exec], ['Node', sync.node],
-  ]);
+function endedFigures(sync) {
+  const real = sync.runs.filter(({ dryRun }) => !dryRun);
+  const completed = real.filter(({ status }) => status === 'COMPLETED').length;
+  return [
+    ['Size', !sync.dryRun && bytes(sync.progress?.bytesCopied ?? 0)],
+    ['Took', duration(secondsOf(sync))],
+    ['Completed', real.length > 1 && String(completed), `of ${real.length} runs`],
+  ];
+}
+
+function lastRun(sync) {
+  const { counts, runTime } = sync;
+  const summary = h('span', { class: 'summary' }, statusText(sync), runTime && `, started ${dateText(runTime)}`);
+  const copied = counts ? copiedFiles(sync) : 0;
+  const rest = tally({ unchanged: counts?.unchanged, deleted: counts?.deleted, failed: counts?.failed });
+  const files = `${copied === 1 ? 'file' : 'files'} ${sync.dryRun ? 'to copy' : 'copied'}${rest && `, ${rest}`}`;
+  const more = active(sync) ? runningFigures(sync) : runTime ? endedFigures(sync) : [];
+  return h('section', { key: 'last', class: 'card pad note' },
+    figures([[summary, copied.toLocaleString(), files], ...more]),
+    active(sync) && h('div', { key: 'progress', class: 'underway' }, progress(sync)),
+    facts([
+      ['So far', active(sync) && tally(counts)],
+      ['Current file', sync.progress?.currentFile],
+    ]),
+    remarks([why(sync)]),
+    remarks([
+      sync.silent && silenceText(sync),
+      sync.unlistedFolders > 0 && `${count(sync.unlistedFolders, 'folder')} could not be listed.`,
+      sync.indexLost && 'The index was partly lost, so the run compared those files as a first run does.',
+      ...sync.warnings,
+    ], 'warn'));
 }

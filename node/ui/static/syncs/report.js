@@ -3,8 +3,10 @@
 
 import { explain } from '../lib/advice.js';
 import { Failure } from '../lib/api.js';
+import { panel } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, lower } from '../lib/format.js';
+import { placeOf } from '../lib/places.js';
 import { stream } from '../lib/stream.js';
 import { chip, table } from '../lib/widgets.js';
 import { active, preview, syncButton } from './describe.js';
@@ -66,7 +68,7 @@ export function fileList(sync, label, list) {
   if (files.length === 0) return h('p', {}, 'The report has no such files, or has expired.');
   const columns = [
     ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, explain(file.error))]],
-    ['Size', 'size number', (file) => Number(file.size) > 0 && bytes(file.size)], // 0 also means unknown
+    ['Size', 'size number num', (file) => Number(file.size) > 0 && bytes(file.size)], // 0 also means unknown
   ];
   return [
     h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label }, table({ label, kind: 'files', columns, items: files })),
@@ -82,13 +84,13 @@ export function approval(page) {
   const files = count(sync.pendingDeletions, 'file');
   const confirm = {
     title: `Delete ${files}?`, action: `Delete ${files}`,
-    text: sync.backupDir ? `The files will be moved to ${sync.backupDir}.` : `The files will be permanently deleted from ${sync.template.destination.url}.`,
+    text: sync.backupDir ? `The files will be moved to ${placeOf({ url: sync.backupDir, remote: sync.template.destination.remote })}.` : `The files will be permanently deleted from ${placeOf(sync.template.destination)}.`,
   };
-  return h('section', { key: 'approval', class: 'approval' },
-    h('h2', {}, `${files} would be deleted`),
+  return panel({ kind: 'approval', title: `${files} would be deleted` },
     fileList(sync, 'Files that would be deleted', deletions),
-    h('p', { class: 'buttons' }, deletions && syncButton(page, sync, 'Approve deletions', 'Approve', { request: { run: sync.run, onlyDeletions: true }, confirm })),
-    h('small', {}, 'Nothing is deleted without approval. A new run replaces this list.'));
+    h('p', { class: 'buttons' },
+      deletions && syncButton(page, sync, 'Approve deletions', 'Approve', { request: { run: sync.run, onlyDeletions: true }, confirm }),
+      h('small', {}, 'Nothing is deleted without approval. A new run replaces this list.')));
 }
 
 export function failures({ sync }) {
@@ -98,12 +100,11 @@ export function failures({ sync }) {
     ['Files', 'size number labeled', (failure) => failure.count.toLocaleString()],
     ['Example', 'labeled', (failure) => h('bdi', {}, failure.path)],
   ];
-  return h('section', { key: 'failures' },
-    h('h2', {}, 'Failed files by cause'),
+  return panel({ kind: 'causes', title: 'Failed files by cause' },
     table({ label: 'Failed files by cause', kind: 'failures', columns, items: sync.failures, key: ({ error }) => error.code }));
 }
 
-const link = (sync, code) => h('a', { href: syncAddress(sync, { outcome: 'FAILED', code }) }, code);
+const link = (sync, code) => h('a', { class: 'link', href: syncAddress(sync, { outcome: 'FAILED', code }) }, code);
 
 // outcomes shows the counts of one run. Each count opens and closes the list of its files.
 export function outcomes(page) {
@@ -119,9 +120,9 @@ export function outcomes(page) {
     const current = name === lower(selected) && !params.has('code');
     return chip(capitalized(name), n, syncAddress(sync, { run: params.get('run') ?? '', outcome: current ? '' : name.toUpperCase() }), current);
   };
-  return h('section', { key: 'outcomes', class: 'outcomes' },
-    h('h2', {}, run.dryRun ? `What a run would do (dry run ${run.run})` : `Files of run ${run.run}`),
-    h('nav', { class: 'filters', 'aria-label': 'Files by outcome' }, counts.map(outcomeChip)),
+  const title = run.dryRun ? `What a run would do (dry run ${run.run})` : `Files of run ${run.run}`;
+  const beside = h('nav', { class: 'tabs filters', 'aria-label': 'Files by outcome' }, counts.map(outcomeChip));
+  return panel({ kind: 'outcomes', title, beside },
     run.omittedFiles > 0 && h('p', { class: 'attention' }, `The report is too large to keep whole, and lacks ${count(run.omittedFiles, 'file')}.`),
     params.has('code') && h('p', {}, `Failed with ${params.get('code')}:`),
     selected && fileList(sync, `${capitalized(selected)} files`, currentReport(page)?.selected));

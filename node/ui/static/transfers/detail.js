@@ -1,41 +1,59 @@
-// One transfer: the reason for its status, its stored ranges, and its history.
+// One transfer: the reason for its status, its stored bytes, its history, and what happens next.
 
-import { call, watch } from '../lib/api.js';
+import { groupSteps, loadTask, notificationSteps, taskStep } from '../groups/steps.js';
+import { Failure, call, watch } from '../lib/api.js';
+import { speedChart } from '../lib/chart.js';
+import { card, dateText, figures, head, panel, remarks, split, step, steps, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, count, duration, lower, moment, secondsBetween, speed } from '../lib/format.js';
+import { bytes, capitalized, duration, lower, secondsBetween, speed } from '../lib/format.js';
+import { icon } from '../lib/icons.js';
+import { placeOf } from '../lib/places.js';
 import { history, observe, rate } from '../lib/rate.js';
-import { address, bar, chart, facts, link, timeline } from '../lib/widgets.js';
+import { may } from '../lib/session.js';
+import { address, facts, link, statusIcon } from '../lib/widgets.js';
 import { buttons } from './actions.js';
-import { amount, destination, done, ended, explainError, name, needsAttention, percent, sending, statusBadge, timeLeft, total, why } from './describe.js';
+import { bytesChart, timelineChart } from './charts.js';
+import { destination, done, ended, explainError, name, needsAttention, percent, sending, statusBadge, timeLeft, total } from './describe.js';
 import { downloadButton } from './download.js';
 import { editButton } from './edit.js';
+import { historyTable, spansOf } from './history.js';
 import { loginForm } from './login.js';
 
 const explainInterval = 3000; // ms, while the transfer runs
+const checksumNames = { sha256: 'SHA-256', sha512: 'SHA-512', sha384: 'SHA-384', sha1: 'SHA-1', md5: 'MD5', crc64nvme: 'CRC-64' };
 
 export const title = (page) => name(page.transfer);
 
 export async function run(page) {
-  const { id } = page;
-  const take = (t) => {
-    page.transfer = t;
-    observe(t);
-    page.changed();
-  };
-  const explain = async () => {
-    const response = await call('TransferService/ExplainTransfer', { id }, page.signal);
-    page.reasons = response.reasons;
-    take(response.transfer);
-  };
-  await explain();
+  await Promise.all([explain(page), countNodes(page)]);
   page.ready();
+  await Promise.race([followTransfer(page), followGroup(page)]);
+}
+
+async function countNodes(page) {
+  if (may('ClusterService/ListNodes')) page.nodeCount ??= (await call('ClusterService/ListNodes', {}, page.signal)).nodes.length;
+}
+
+function take(page, t) {
+  page.transfer = t;
+  observe(t);
+  page.changed();
+}
+
+async function explain(page) {
+  const response = await call('TransferService/ExplainTransfer', { id: page.id }, page.signal);
+  page.reasons = response.reasons;
+  take(page, response.transfer);
+}
+
+async function followTransfer(page) {
   if (ended(page.transfer)) return page.sleep();
   let explained = explanationKey(page.transfer);
-  for await (const { transfer: t } of watch(`transfers/${encodeURIComponent(id)}`, {}, page.signal)) {
-    take(t);
+  for await (const { transfer: t } of watch(`transfers/${encodeURIComponent(page.id)}`, {}, page.signal)) {
+    take(page, t);
     if (explanationKey(t) !== explained) {
       explained = explanationKey(t);
-      await explain();
+      await explain(page);
     }
   }
 }
@@ -43,87 +61,138 @@ export async function run(page) {
 // explanationKey changes whenever the explanation may have changed.
 const explanationKey = (t) => [t.status, t.error?.message, t.owner?.node, t.status === 'RUNNING' && Math.floor(Date.now() / explainInterval)].join();
 
+// followGroup keeps the completion group current. It never returns, because the transfer decides when the screen reloads.
+async function followGroup(page) {
+  const id = page.transfer.completionGroup;
+  try {
+    for await (const group of id ? watch(`completions/${encodeURIComponent(id)}`, {}, page.signal) : []) {
+      await loadTask(page, group.task?.id);
+      page.group = group;
+      page.changed();
+    }
+  } catch (error) {
+    if (!(error instanceof Failure) || error.transient) throw error; // otherwise the group was deleted
+  }
+  return new Promise(() => {});
+}
+
 export function view(page) {
   const t = page.transfer;
+  const takeover = spansOf(t).findLast(({ takenFrom }) => takenFrom);
+  const withNodes = page.nodeCount > 1 || Boolean(takeover);
+  const tags = [
+    statusBadge(t),
+    withNodes && !ended(t) && t.owner && h('span', { class: 'tag soft' }, `on ${t.owner.node}`),
+    takeover && h('span', { class: 'tag move' }, icon('hop', 's'), `Taken over from ${takeover.takenFrom.node}`),
+  ];
+  const route = [capitalized(t.kind), folderOf(sourceOf(t)), folderOf(destinationOf(t))];
   return [
-    h('p', {}, h('a', { href: '#/transfers' }, 'All transfers')),
-    h('h1', {}, h('bdi', {}, name(t))),
-    h('p', {}, statusBadge(t), ' ', amount(t)),
-    h('ul', { class: 'reasons' }, reasons(page).map((reason) => h('li', {}, reason))),
-    h('p', { class: 'buttons' }, downloadButton(page, t), editButton(page, t), buttons(page, [t])),
-    loginForm(page, t), storedRanges(t), figures(t),
-    h('h2', {}, 'History'), timeline(events(t)), speedChart(t),
-    h('h2', {}, 'Details'), details(t), lastResponse(t),
+    head({ name: name(t), tags, route, buttons: [downloadButton(page, t), editButton(page, t), buttons(page, [t])] }),
+    split(
+      [loginForm(page, t), progress(page, t), timeline(t, withNodes), speeds(t)],
+      [next(page, t), details(t, withNodes)]),
   ];
 }
 
+const sourceOf = (t) => (t.upload?.spooled ? '' : placeOf(t.source));
+const destinationOf = (t) => placeOf({ ...t.destination, url: destination(t) });
+const folderOf = (place) => place.replace(/(?<=[/:])[^/:]*$/, '');
+
+// arrivalOf is the time at which a running transfer is expected to end, if there is a useful estimate.
+const arrivalOf = (t) => (timeLeft(t, rate(t)) ? Date.now() + ((total(t) - done(t)) / rate(t)) * 1000 : undefined);
+
 // reasons replaces those of the server that may advise commands. The history has the whole message of an error.
-function reasons(page) {
-  const t = page.transfer;
+function reasons(page, t) {
   if (t.status === 'IDLE') return [t.upload?.spooled ? 'The transfer waits for its content.' : 'The transfer has not been started.'];
+  if (t.skipped) return ['Nothing was fetched, because the destination exists.'];
+  if (t.status === 'COMPLETED') return page.reasons.slice(1); // the first one repeats the status
   if (!t.error) return page.reasons;
   if (needsAttention(t)) return [explainError(t), 'Correct the URL or the login, and resume the transfer.'];
   return page.reasons.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
 }
 
-function storedRanges(t) {
-  const size = total(t);
-  if (!size) return null;
-  if (sending(t)) return h('div', { class: 'run' }, bar('Bytes sent', done(t), size));
-  const ranges = t.status === 'COMPLETED' ? [{ offset: 0, length: size }] : t.progress.ranges;
-  const label = `${percent(t)} % is stored, in ${count(ranges.length, 'range')}`;
-  return h('svg', { class: 'ranges', viewBox: '0 0 1000 10', preserveAspectRatio: 'none', role: 'img', 'aria-label': label },
-    ranges.map((r) => h('rect', { x: (r.offset / size) * 1000, width: Math.max(1, (r.length / size) * 1000), y: 0, height: 10 })));
-}
-
-function figures(t) {
+function progress(page, t) {
   const current = rate(t);
-  const left = timeLeft(t, current);
   const repeated = Number(t.progress?.bytesOnWire ?? 0) - done(t);
-  return facts([
-    ['Speed', current !== undefined && speed(current)],
-    ['Time left', left && `${left}, until ${moment(Date.now() + ((total(t) - done(t)) / current) * 1000)}`],
-    ['Fails at', needsAttention(t) && t.attentionDeadline && moment(t.attentionDeadline)],
-    ['Node', t.owner?.node],
-    ['Duration', t.finishTime && duration(secondsBetween(t.createTime, t.finishTime))],
-    ['Transferred twice', ended(t) && repeated > 0 && bytes(repeated)],
-    ['Restarts', t.progress?.restarts],
-  ]);
+  const amount = total(t) === undefined ? [bytes(done(t))] : [`${percent(t)}%`, `${bytes(done(t))} of ${bytes(total(t))}`];
+  return h('section', { key: 'progress', class: 'card pad note' },
+    figures([
+      [sending(t) ? 'Sent' : 'Stored', ...amount],
+      ['Speed', current !== undefined && speed(current)],
+      ['Time left', timeLeft(t, current)],
+      ['Took', t.finishTime && duration(secondsBetween(t.createTime, t.finishTime))],
+      ['Transferred twice', t.status === 'COMPLETED' && repeated > 0 && bytes(repeated)],
+      ['Restarts', t.progress?.restarts > 0 && String(t.progress.restarts)],
+    ]),
+    bytesChart(t),
+    remarks(reasons(page, t)),
+    remarks(t.warnings.map(({ message }) => message), 'warn'));
 }
 
-function events(t) {
-  const all = [[t.createTime, 'Created']];
-  let node = '';
-  for (const a of t.attemptHistory) {
-    const result = a.error ? `failed: ${a.error.message}` : `${Number(a.offset) > 0 ? 'resumed' : 'started'} at byte ${Number(a.offset).toLocaleString()}`;
-    all.push([a.time, a.node && node && a.node !== node ? `${a.node} took over from ${node} and ${result}` : `${a.node} ${result}`]);
-    node = a.node || node;
-  }
-  if (t.finishTime) all.push([t.finishTime, [capitalized(t.status) + (t.canceledBy && ` by ${t.canceledBy}`), why(t)].filter(Boolean).join(': ')]);
-  return all;
+function timeline(t, withNodes) {
+  const chart = timelineChart(t, arrivalOf(t), withNodes);
+  const beside = chart && h('small', {}, withNodes ? 'Stored bytes, and who fetched them' : 'Stored bytes over time');
+  return panel({ kind: 'history', title: withNodes ? 'Timeline by node' : 'History', beside }, chart, historyTable(t, withNodes));
 }
 
-// speedChart covers the time since the browser began to watch the transfer.
-function speedChart(t) {
+// speeds covers the time since the browser began to watch the transfer.
+function speeds(t) {
   const rates = history(t);
   const peak = Math.max(...rates);
-  if (rates.length < 3 || !(peak > 0)) return null;
-  return h('figure', {}, h('figcaption', {}, `Speed in the last ${duration(rates.length - 1)} (peak ${speed(peak)})`), chart(rates, 'speeds'));
+  if (ended(t) || rates.length < 3 || !(peak > 0)) return null;
+  const samples = rates.map((value, i) => ({ time: Date.now() - (rates.length - 1 - i) * 1000, rate: value }));
+  const label = `In the last ${duration(rates.length - 1)}, with a peak of ${speed(peak)}`;
+  return panel({ kind: 'speeds', title: 'Speed', beside: h('small', {}, label) }, speedChart({ label, samples }));
 }
 
-function details(t) {
-  const members = (key) => t[key] && link(address('transfers', null, { [key]: t[key] }), t[key]);
-  const checksums = Object.entries(t.checksums ?? {}).filter(([, value]) => value).map(([kind, value]) => h('div', {}, `${kind}: ${value}`));
-  return facts([
-    ['ID', t.id], ['Created by', t.createdBy], ['Direction', t.kind], ['Sync', t.sync && link(address('syncs', t.sync), t.sync)],
-    ['Source', t.source?.url], ['Destination', destination(t)], ['Mirrors', t.mirrors.map((m) => m.url).join(' ')],
-    ['Transfer group', members('group')], ['Completion group', members('completionGroup')],
-    ['Priority', t.priority !== 'DEFAULT' && lower(t.priority)], ['Rate limit', t.limitRateSchedule || (Number(t.limitRate) > 0 && speed(t.limitRate))],
-    ['Shared rate limit', t.totalRate],
+// fileStep says how the file itself ends. Until then, a transfer has only the checksums that were declared.
+function fileStep(t) {
+  const outcomes = { COMPLETED: 'This file has arrived', FAILED: 'This file has failed', CANCELED: 'This file was canceled' };
+  if (ended(t)) return step(statusIcon(lower(t.status)), t.skipped ? 'This file was skipped' : outcomes[t.status], dateText(t.finishTime));
+  const declared = Object.keys(checksumNames).find((kind) => t.checksums?.[kind]);
+  const arrival = arrivalOf(t);
+  return step(statusIcon(lower(t.status)), declared ? 'This file is verified' : 'This file arrives',
+    declared && `against its ${checksumNames[declared]} checksum`,
+    arrival && `at about ${timeText(arrival)}`,
+    t.removeSource && 'Then its source is removed.',
+    needsAttention(t) && t.attentionDeadline && `It fails ${dateText(t.attentionDeadline)} unless it is resumed.`);
+}
+
+function next({ group, task }, t) {
+  const following = [
+    taskStep(t, 'when this transfer has ended, with any outcome'),
+    notificationSteps(t.notifications),
+    group && groupSteps(group, task, t.id),
+  ].flat(2).filter(Boolean);
+  if (ended(t) && following.length === 0) return null;
+  const over = ended(t) && !['OPEN', 'ENABLED', 'TRIGGERED'].includes(group?.status);
+  return card(over ? 'What happened next' : 'What happens next', steps(fileStep(t), following));
+}
+
+function details(t, withNodes) {
+  const linkTo = (section, id) => id && link(address(section, id), id);
+  const checksums = Object.entries(checksumNames).map(([kind, label]) => [label, t.checksums?.[kind] && h('code', {}, t.checksums[kind])]);
+  const entries = facts([
+    ['Source', sourceOf(t)],
+    ['Mirrors', t.mirrors.map(placeOf).join('\n')],
+    ['Destination', destinationOf(t)],
+    ...checksums,
+    ['Sync', linkTo('syncs', t.sync)],
+    ['Transfer group', linkTo('groups', t.group)],
+    ['Group', linkTo('sets', t.completionGroup)],
+    ['Node', withNodes && ended(t) && t.attemptHistory.at(-1)?.node],
+    ['Connections', t.connections],
+    ['Priority', t.priority !== 'DEFAULT' && lower(t.priority)],
+    ['Rate limit', t.limitRateSchedule || (Number(t.limitRate) > 0 && speed(t.limitRate))],
+    ['Shared limit', t.totalRate],
     ['Labels', Object.entries(t.labels).map(([key, value]) => `${key}=${value}`).join(', ')],
-    ['Checksums', checksums.length > 0 && checksums], ['Error code', t.error?.code],
+    ['Error code', t.error?.code],
+    ['Created', dateText(t.createTime) + (t.createdBy && ` by ${t.createdBy}`)],
+    ['ID', h('code', {}, t.id)],
   ]);
+  return card('Details', entries, lastResponse(t));
 }
 
 const lastResponse = ({ response }) => response && h('details', {},
-  h('summary', {}, `Last response from the server: ${response.statusCode}`), facts(response.headers.map((header) => [header.name, header.value])));
+  h('summary', {}, `Last response from the server: ${response.statusCode}`),
+  facts(response.headers.map((header) => [header.name, header.value])));

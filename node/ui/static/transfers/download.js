@@ -26,10 +26,10 @@ const saveLink = (path, fileName) => Object.assign(document.createElement('a'), 
 
 // saveButton is absent for an endpoint with a login of its own, which a link cannot carry.
 export function saveButton(page, { url, headers }, fileName) {
-  const label = `Save ${fileName}`;
+  const label = `Download ${fileName}`;
   const save = async () => {
     const { path } = await call(linkContent, { url, ttl: linkLifetime });
     saveLink(path, fileName);
   };
-  return may(linkContent) && !headers && h('button', { 'aria-label': label, onclick: () => page.attempt(label, save) }, 'Save');
+  return may(linkContent) && !headers && h('button', { 'aria-label': label, onclick: () => page.attempt(label, save) }, 'Download');
 }

@@ -27,7 +27,7 @@ export function loginForm(page, t) {
       page.say('The transfer was started with the new login.');
     });
   };
-  return h('form', { key: 'login', class: 'approval add', onsubmit },
+  return h('form', { key: 'login', class: 'card pad note approval login', onsubmit },
     h('h2', {}, `Log in to ${hostOf(url)}`),
     field({ name: 'user', label: 'User', value: page.user, required: true, pattern: '[^:]+', autocomplete: 'off', autocapitalize: 'off' }),
     field({ name: 'password', label: 'Password', type: 'password', autocomplete: 'new-password', hint: 'It is stored encrypted and never shown.' }),

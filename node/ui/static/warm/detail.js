@@ -1,10 +1,14 @@
 // One warm set, with the outcome of each URL. The parameter outcome of the address filters the URLs.
 
+import { conditionOf, notificationSteps, taskStep } from '../groups/steps.js';
 import { explain } from '../lib/advice.js';
 import { call } from '../lib/api.js';
+import { card, figures, head, panel, remarks, split, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, count, fileName, lower, schedule } from '../lib/format.js';
+import { bytes, capitalized, count, fileName, lower, relative } from '../lib/format.js';
+import { placeOf } from '../lib/places.js';
 import { actionButton, address, badge, chip, facts, link, table, when } from '../lib/widgets.js';
+import { scheduleCard } from '../syncs/settings.js';
 import { runButton, statusBadge } from './describe.js';
 
 // In ms. A response has up to 5,000 items.
@@ -24,24 +28,44 @@ export async function run(page) {
 
 export function view(page) {
   const { set } = page;
-  const { name } = set;
+  const { name, download } = set;
+  const deleteButton = actionButton(page, {
+    text: 'Delete', subject: name, method: 'WarmService/DeleteWarmSet', request: { name }, done: () => location.assign('#/activity'),
+    confirm: { text: 'This deletes the warm set and cancels its running downloads. Downloaded files are kept.' },
+  });
+  const route = ['Warm set', placeOf(download.source), placeOf(download.destination)];
   return [
-    h('p', {}, h('a', { href: '#/warm' }, 'All warm sets')),
-    h('h1', {}, name),
-    h('p', { class: 'summary' }, statusBadge(set), ' ', set.error && explain(set.error)),
-    h('ul', { class: 'reasons' }, set.listWarnings.map((warning) => h('li', {}, warning))),
-    h('p', { class: 'buttons' }, runButton(page, set), actionButton(page, {
-      text: 'Delete', subject: name, method: 'WarmService/DeleteWarmSet', request: { name }, done: () => location.assign('#/warm'),
-      confirm: { text: 'This deletes the warm set and cancels its running downloads. Downloaded files are kept.' },
-    })),
-    facts([
-      ['List', set.download.source?.url || 'sent when the set was created'], ['Destination', set.download.destination.url],
-      ['Schedule', schedule(set)], ['Last run', when(set.runTime)], ['Last success', when(set.successTime)], ['Next run', when(set.nextRunTime)],
-      ['Versions kept', set.keep > 1 && set.keep], ['Size limit', Number(set.maxBytes) > 0 && bytes(set.maxBytes)],
-      ['Left out', set.leftOut > 0 && `${count(set.leftOut, 'URL')} beyond the limit of ${set.maxItems.toLocaleString()}`],
-    ]),
-    set.items.length > 0 && items(set, page.params.get('outcome')),
+    head({ name, tags: statusBadge(set), route, buttons: [runButton(page, set), deleteButton] }),
+    split(
+      [lastRun(set), set.items.length > 0 && items(set, page.params.get('outcome'))],
+      [scheduleCard(set), details(set), after(set.completionGroup)]),
   ];
+}
+
+function lastRun(set) {
+  const stored = set.items.filter((item) => item.destination);
+  const size = stored.reduce((sum, item) => sum + Number(item.size), 0);
+  return h('section', { key: 'last', class: 'card pad note' },
+    figures([
+      ['Stored', stored.length.toLocaleString(), `of ${count(set.items.length, 'file')}`],
+      ['Size', bytes(size)],
+      ['Last run', set.runTime && relative(set.runTime)],
+    ]),
+    remarks([set.error && explain(set.error)], 'bad'),
+    remarks(set.listWarnings));
+}
+
+const details = (set) => card('Details', facts([
+  ['List', placeOf(set.download.source) || 'sent when the set was created'],
+  ['Destination', placeOf(set.download.destination)],
+  ['Versions kept', set.keep > 1 && set.keep],
+  ['Size limit', Number(set.maxBytes) > 0 && bytes(set.maxBytes)],
+  ['Left out', set.leftOut > 0 && `${count(set.leftOut, 'URL')} beyond the limit of ${set.maxItems.toLocaleString()}`],
+]));
+
+function after(group) {
+  const following = group ? [taskStep(group, conditionOf(group)), ...notificationSteps(group.notifications)] : [];
+  return following.some(Boolean) && card('After a run with new files', steps(following));
 }
 
 // outcomeOf returns the key of an item in the counts of its set.
@@ -50,13 +74,12 @@ const outcomeOf = (item) => (item.outcome === 'OUTCOME_UNSPECIFIED' ? 'pending' 
 function items(set, selected) {
   const matches = set.items.filter((item) => !selected || outcomeOf(item) === selected);
   const outcomeChip = ([outcome, n]) => n > 0 && chip(capitalized(outcome), n, address('warm', set.name, { outcome }), outcome === selected);
-  return [
-    h('h2', {}, 'Files'),
-    h('nav', { class: 'filters', 'aria-label': 'Files by outcome' },
-      chip('All', set.items.length, address('warm', set.name), !selected), Object.entries(set.counts).map(outcomeChip)),
+  const beside = h('nav', { class: 'tabs filters', 'aria-label': 'Files by outcome' },
+    chip('All', set.items.length, address('warm', set.name), !selected),
+    Object.entries(set.counts).map(outcomeChip));
+  return panel({ kind: 'outcomes', title: 'Files', beside },
     table({ label: 'Files', kind: 'items', columns, items: matches.slice(0, maxRows) }),
-    matches.length > maxRows && h('p', {}, `These are the first ${maxRows} files. To list all: `, h('code', {}, `godwit warm show ${set.name}`)),
-  ];
+    matches.length > maxRows && h('p', {}, `These are the first ${maxRows} files. To list all: `, h('code', {}, `godwit warm show ${set.name}`)));
 }
 
 const columns = [
@@ -66,6 +89,6 @@ const columns = [
   }],
   ['Outcome', 'status', (item) => [
     badge(tones[outcomeOf(item)], capitalized(outcomeOf(item))), h('small', {}, [item.error, ...item.warnings].filter(Boolean).map((e) => explain(e)).join('; '))]],
-  ['Size', 'size number', (item) => item.destination && bytes(item.size)],
+  ['Size', 'size number num', (item) => item.destination && bytes(item.size)],
   ['Downloaded', 'time labeled', (item) => when(item.time)],
 ];

@@ -1,0 +1,85 @@
+// One completion group: its members, and the deliveries of its task.
+
+import { call } from '../lib/api.js';
+import { card, dateText, figures, head, meter, panel, split, steps } from '../lib/detail.js';
+import { h } from '../lib/dom.js';
+import { count, duration, moment, secondsBetween } from '../lib/format.js';
+import { actionButton, address, badge, facts, link, table } from '../lib/widgets.js';
+import { members } from './members.js';
+import { attemptText, finishedMembers, groupEnded, groupSteps, loadTask, redeliverButton, taskEnded } from './steps.js';
+
+const pollInterval = 2000; // ms
+const statuses = {
+  OPEN: ['idle', 'Open'],
+  ENABLED: ['running', 'Running'],
+  TRIGGERED: ['running', 'Running its task'],
+  DONE: ['completed', 'Done'],
+  FAILED: ['failed', 'Failed'],
+};
+
+export const title = (page) => page.id;
+
+export async function run(page) {
+  const { id, signal } = page;
+  // The group is read first, so that the members of a group that has ended are in their final state.
+  page.group = await call('CompletionService/GetCompletionGroup', { id }, signal);
+  page.transfers = (await call('TransferService/ListTransfers', { completionGroup: id }, signal)).transfers;
+  const { task } = page.group;
+  await loadTask(page, task?.id);
+  page.ready();
+  const settled = groupEnded(page.group) && (!page.task || (taskEnded(page.task) && task.status === page.task.status));
+  await page.sleep(settled ? undefined : pollInterval);
+}
+
+export function view(page) {
+  const { group: g, task } = page;
+  const [tone, text] = statuses[g.status] ?? ['idle', g.status];
+  return [
+    head({ name: g.id, tags: badge(tone, text), route: ['Completion group'], buttons: buttons(page, g) }),
+    split(
+      [progress(g), members(page.transfers, { completionGroup: g.id }), deliveries(task)],
+      [card(groupEnded(g) ? 'What happened' : 'What happens next', steps(groupSteps(g, task))), details(g)]),
+  ];
+}
+
+function buttons(page, g) {
+  const button = (text, verb) => actionButton(page, { text, subject: g.id, method: `CompletionService/${verb}CompletionGroup`, request: { id: g.id } });
+  return [
+    g.status === 'OPEN' && button('Enable', 'Enable'),
+    g.members.failed > 0 && groupEnded(g) && button('Retry failed', 'Retry'),
+    redeliverButton(page, g.id),
+  ];
+}
+
+function progress(g) {
+  const { total, failed, canceled } = g.members;
+  return h('section', { key: 'progress', class: 'card pad note' },
+    figures([
+      ['Finished', finishedMembers(g).toLocaleString(), `of ${count(total, 'transfer')}`],
+      ['Failed', failed.toLocaleString()],
+      ['Canceled', canceled > 0 && canceled.toLocaleString()],
+      ['Took', g.finishTime && duration(secondsBetween(g.createTime, g.finishTime))],
+    ]),
+    meter('Finished transfers', finishedMembers(g), total));
+}
+
+function deliveries(task) {
+  const attempts = task?.attemptHistory.toReversed() ?? [];
+  const severalNodes = attempts.some(({ node }) => node !== attempts[0].node);
+  const columns = [
+    ['Time', 'number soft', (a) => moment(a.startTime)],
+    severalNodes && ['Node', 'labeled', (a) => a.node],
+    ['Result', 'name', (a) => (a.endTime || a.error ? attemptText(a) : 'In progress')],
+  ];
+  return attempts.length > 0 && panel({ kind: 'deliveries', title: 'Deliveries', beside: h('small', {}, task.target) },
+    table({ label: 'Deliveries', kind: 'timeline', columns: columns.filter(Boolean), items: attempts }));
+}
+
+const details = (g) => card('Details', facts([
+  ['Created', dateText(g.createTime)],
+  ['Enabled', g.enableTime && dateText(g.enableTime)],
+  ['Deadline', g.deadline && dateText(g.deadline)],
+  ['Retries', g.parent && link(address('sets', g.parent), g.parent)],
+  ['Labels', Object.entries(g.labels).map(([key, value]) => `${key}=${value}`).join(', ')],
+  ['Task', g.task && h('code', {}, g.task.id)],
+]));
