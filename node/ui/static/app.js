@@ -22,7 +22,7 @@ const entries = {
 // of an entry, and #/SECTION leads there with the given parameters.
 const sections = {
   activity: { list: './transfers/list.js' },
-  files: { list: './files/browse.js', detail: './files/start.js' },
+  files: { list: './files/browse.js', detail: './files/browse.js' },
   remotes: { list: './remotes/list.js' },
   cluster: { list: './cluster/overview.js' },
   transfers: { entry: 'activity', params: { kind: 'transfers' }, detail: './transfers/detail.js' },

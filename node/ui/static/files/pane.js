@@ -3,24 +3,27 @@
 import { needsLogin } from '../lib/advice.js';
 import { Failure } from '../lib/api.js';
 import { $, h } from '../lib/dom.js';
-import { bytes } from '../lib/format.js';
+import { bytes, count } from '../lib/format.js';
+import { icon } from '../lib/icons.js';
 import { splitLogin, takesLogin } from '../lib/login.js';
-import { asFolder, below, endpoint, listFolder, mayHaveSecret, parent } from '../lib/places.js';
+import { asFolder, below, endpoint, mayHaveSecret, parent } from '../lib/places.js';
 import { may } from '../lib/session.js';
 import { address, empty, ignoreDoubleClick, when } from '../lib/widgets.js';
 import { editRemote } from '../remotes/edit.js';
 import { saveButton } from '../transfers/download.js';
+import { Listing, batchSize } from './listing.js';
 import { upload } from './upload.js';
 
-const pageSize = 200; // entries
+const pageSize = 200; // rows
 
 class Pane {
   place = '';
   selected = new Set(); // paths of entries
   #side;
   #label;
-  #starts = []; // for each page after the first, the path that precedes it
-  #listing; // undefined while it loads
+  #listing = new Listing();
+  #order = { column: 'name', descending: false };
+  #first = 0; // the position of the first row that is shown
   #request; // the latest; responses to others are dropped
 
   // side is the parameter of the address that holds the place.
@@ -35,37 +38,51 @@ class Pane {
     if (place !== this.place) {
       this.place = place;
       this.selected.clear();
-      this.#starts = [];
-      this.#listing = undefined;
+      this.#listing = new Listing();
+      this.#first = 0;
     }
     if (!place) return;
-    const request = { limit: pageSize, after: this.#starts.at(-1), signal: page.signal };
-    this.#request = request;
-    const listing = await listFolder(place, request).catch((error) => {
-      if (!(error instanceof Failure) && !request.signal.aborted) throw error;
+    const { signal } = page;
+    const request = this.#listing.read(place, signal).catch((error) => {
+      if (!(error instanceof Failure) && !signal.aborted) throw error;
       return { error };
     });
-    if (request !== this.#request || request.signal.aborted) return;
-    this.#listing = listing;
+    this.#request = request;
+    const response = await request;
+    if (request !== this.#request || signal.aborted) return;
+    this.#listing.use(response);
+    if (this.#first >= this.#rows.length) this.#first = 0;
     page.draw();
+  }
+
+  get filtered() {
+    return this.#listing.filter.trim() !== '';
+  }
+
+  get #rows() {
+    return this.#listing.shown(this.#order);
   }
 
   view(page, selectable) {
     const label = this.#label;
+    const side = label.toLowerCase();
     const onsubmit = (event) => {
       event.preventDefault();
       this.#enter(page, event.target.elements[this.#side].value);
     };
-    return h('section', { id: this.#side, class: 'pane' },
-      h('div', { class: 'heading' }, h('h2', {}, label), this.#uploadButton(page)),
+    const up = () => this.#enter(page, parent(this.place));
+    const literal = { spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off' };
+    return h('section', { id: this.#side, class: 'pane card' },
+      h('header', {}, h('h2', {}, label), this.place && this.#filterBox(page), this.#uploadButton(page)),
       h('form', { onsubmit },
-        h('button', { type: 'button', 'aria-label': `Up from the ${label.toLowerCase()}`, disabled: !this.place, onclick: () => this.#enter(page, parent(this.place)) }, '↑ Up'),
-        h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, REMOTE:PATH or URL', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off' }),
-        h('button', { 'aria-label': `Open the ${label.toLowerCase()}` }, 'Open')),
+        h('button', { type: 'button', 'aria-label': `Up from the ${side}`, disabled: !this.place, onclick: up }, icon('up', 's'), 'Up'),
+        h('input', { name: this.#side, 'aria-label': label, value: this.place, placeholder: 'Path, REMOTE:PATH or URL', ...literal }),
+        h('button', { 'aria-label': `Open the ${side}` }, 'Open')),
       h('small', { class: 'whole-path' }, h('bdi', {}, this.place)),
-      h('div', { class: 'entries', tabindex: 0, role: 'region', 'aria-label': `${label} folder` }, this.place ? this.#folder(page, selectable) : this.#places(page)),
-      selectable && this.#selectors(page),
-      this.#pager(page));
+      this.#listing.partial && this.#partialNote(page),
+      h('div', { key: 'entries', class: 'entries', tabindex: 0, role: 'region', 'aria-label': `${label} folder` },
+        this.place ? this.#folder(page, selectable) : this.#places(page)),
+      h('footer', { key: 'footer' }, selectable && this.#selectors(page), this.#pager(page)));
   }
 
   // typed returns the place in the field, which need not have been opened.
@@ -81,15 +98,49 @@ class Pane {
   #enter(page, text) {
     const place = asFolder(text.trimStart());
     if (refuseSecret(page, place)) return;
-    if (place === this.place) this.#turnTo(page, []);
+    if (place === this.place) this.#startAt(page, '');
     else location.assign(this.#address(page, place));
   }
 
-  #turnTo(page, starts) {
-    this.#starts = starts;
-    this.#listing = undefined;
-    page.draw();
+  #startAt(page, name) {
+    this.#listing.start = name;
+    this.#listing.use({});
+    this.#turnTo(page, 0);
     this.load(page);
+  }
+
+  #turnTo(page, first) {
+    this.#first = first;
+    page.draw();
+    $(`#${this.#side} .entries`).scrollTop = 0;
+  }
+
+  #filterBox(page) {
+    const oninput = ({ target }) => {
+      this.#listing.filter = target.value;
+      this.#turnTo(page, 0);
+    };
+    const label = `Filter the ${this.#label.toLowerCase()}`;
+    return h('div', { key: 'filter', class: 'box' }, icon('filter'),
+      h('input', { type: 'search', name: `${this.#side}Filter`, 'aria-label': label, placeholder: 'Filter', value: this.#listing.filter, oninput }));
+  }
+
+  #partialNote(page) {
+    const { entries, more, start } = this.#listing;
+    const loadMore = () => {
+      this.#listing.limit = entries.length + batchSize;
+      this.load(page);
+    };
+    const onkeydown = ({ key, target }) => {
+      if (key === 'Enter') this.#startAt(page, target.value);
+    };
+    const loaded = entries && `Only a part of this folder is loaded: ${count(entries.length, 'name')}${start && ` from “${start}” on`}.`;
+    const label = `Go to a name in the ${this.#label.toLowerCase()}`;
+    return h('div', { key: 'partial', class: 'partial' },
+      h('p', {}, loaded ? `${loaded} Sorting and the filter cover only these.` : 'Loading …'),
+      more && h('button', { key: 'more', class: 'sm', onclick: loadMore }, 'Load more'),
+      start && h('button', { key: 'first', class: 'sm', onclick: () => this.#startAt(page, '') }, 'Back to the first name'),
+      h('input', { key: 'name', name: `${this.#side}Name`, 'aria-label': label, placeholder: 'Go to name (case-sensitive)', autocapitalize: 'off', onkeydown }));
   }
 
   #link(page, place, text) {
@@ -97,7 +148,7 @@ class Pane {
       ignoreDoubleClick(event);
       $(`#${this.#side} .entries`).focus(); // the link is about to disappear
     };
-    return h('a', { class: 'entry', href: this.#address(page, place), onclick }, h('bdi', {}, text));
+    return h('a', { class: 'entry', href: this.#address(page, place), onclick }, icon('folder'), h('bdi', {}, text));
   }
 
   #places(page) {
@@ -107,12 +158,33 @@ class Pane {
   }
 
   #folder(page, selectable) {
-    if (!this.#listing) return empty('Loading …');
-    const { entries, error } = this.#listing;
+    const { entries, error, partial } = this.#listing;
     if (error?.code === 'source.not_found' && this.#side === 'to') return empty('This folder is empty or does not exist yet. A copy creates it.');
     if (error) return this.#failure(page, error);
-    if (entries.length === 0) return empty(this.#starts.length > 0 ? 'No more names follow.' : 'This folder is empty.');
-    return h('ul', {}, entries.toSorted((a, b) => b.dir - a.dir).map((entry) => this.#row(page, entry, selectable)));
+    if (!entries) return empty('Loading …');
+    if (entries.length === 0) return empty(partial ? 'No more names follow.' : 'This folder is empty.');
+    if (this.#rows.length === 0) return empty(partial ? 'None of the loaded names matches the filter.' : 'No name matches the filter.');
+    return h('table', { class: 'dense' },
+      h('caption', { class: 'unseen' }, `Content of the ${this.#label.toLowerCase()}`),
+      h('thead', {}, h('tr', {},
+        selectable && h('td', { class: 'pick' }),
+        this.#heading(page, 'name', 'Name'),
+        this.#heading(page, 'size', 'Size'),
+        this.#heading(page, 'modTime', 'Modified'),
+        h('td', { class: 'save' }))),
+      h('tbody', {}, this.#rows.slice(this.#first, this.#first + pageSize).map((entry) => this.#row(page, entry, selectable))));
+  }
+
+  // The first click on a size or a time puts the largest or the newest first.
+  #heading(page, column, text) {
+    const current = this.#order.column === column;
+    const direction = this.#order.descending ? 'descending' : 'ascending';
+    const onclick = () => {
+      this.#order = { column, descending: current ? !this.#order.descending : column !== 'name' };
+      this.#turnTo(page, 0);
+    };
+    return h('th', { scope: 'col', class: `by-${column}`, 'aria-sort': current && direction },
+      h('button', { 'aria-label': `Sort the ${this.#label.toLowerCase()} by ${text.toLowerCase()}`, onclick }, text, current && icon('down', 's')));
   }
 
   // A remote keeps a login, so that copies and later runs have it too.
@@ -135,11 +207,11 @@ class Pane {
     const onchange = ({ target }) => {
       const files = [...target.files];
       target.value = ''; // or choosing the same file again would be no change
-      page.attempt('Upload', () => upload(page, place, files));
+      page.attempt('Upload', () => upload((message, failed) => page.say(message, failed), place, files));
     };
     return [
-      h('button', { 'aria-label': `Upload into the ${this.#label.toLowerCase()}`, onclick }, 'Upload …'),
-      h('input', { type: 'file', multiple: true, hidden: true, onchange }),
+      h('button', { key: 'upload', 'aria-label': `Upload into the ${this.#label.toLowerCase()}`, onclick }, 'Upload …'),
+      h('input', { key: 'files', type: 'file', multiple: true, hidden: true, onchange }),
     ];
   }
 
@@ -150,36 +222,46 @@ class Pane {
       if (!this.selected.delete(path)) this.selected.add(path);
       page.draw();
     };
-    return h('li', { key: entry.rawPath ?? path },
-      selectable && h('input', { type: 'checkbox', 'aria-label': `Select ${path}`, checked: this.selected.has(path), disabled: Boolean(obstacle), onchange }),
-      mayBeFolder(entry) ? this.#link(page, asFolder(below(this.place, path)), path) : h('span', { class: 'entry' }, h('bdi', {}, path)),
-      h('small', {}, obstacle || (entry.size && bytes(entry.size))),
-      h('small', { class: 'modified' }, when(entry.modTime)),
-      h('span', { class: 'save' }, !entry.dir && !obstacle && saveButton(page, endpoint(below(this.place, path)), path)));
+    const checkbox = { type: 'checkbox', 'aria-label': `Select ${path}`, checked: this.selected.has(path), disabled: Boolean(obstacle), onchange };
+    const place = below(this.place, path);
+    return h('tr', { key: entry.rawPath ?? path },
+      selectable && h('td', { class: 'pick' }, h('input', checkbox)),
+      h('th', { scope: 'row' },
+        mayBeFolder(entry) ? this.#link(page, asFolder(place), path) : h('span', { class: 'entry' }, icon('file'), h('bdi', {}, path)),
+        obstacle && h('small', {}, obstacle)),
+      h('td', { class: 'by-size' }, entry.size && bytes(entry.size)),
+      h('td', { class: 'by-modTime' }, when(entry.modTime)),
+      h('td', { class: 'save' }, !entry.dir && !obstacle && saveButton(page, endpoint(place), path)));
   }
 
   #selectors(page) {
-    const { entries = [], more } = this.#listing ?? {};
-    const paths = entries.filter((entry) => !obstacleOf(entry)).map(({ path }) => path);
+    const paths = this.#rows.filter((entry) => !obstacleOf(entry)).map(({ path }) => path);
     const select = (selection) => {
       this.selected = new Set(selection);
       page.draw();
     };
-    return paths.length > 0 && h('p', { key: 'selectors', class: 'tools' },
-      h('button', { onclick: () => select([...this.selected, ...paths]) }, more || this.#starts.length > 0 ? 'Select this page' : 'Select all'),
-      h('button', { disabled: this.selected.size === 0, onclick: () => select([]) }, 'Clear selection'));
+    const text = this.#listing.partial || this.filtered ? `Select these ${paths.length.toLocaleString()}` : 'Select all';
+    return [
+      paths.length > 0 && h('button', { key: 'all', class: 'sm', onclick: () => select([...this.selected, ...paths]) }, text),
+      this.selected.size > 0 && h('button', { key: 'none', class: 'sm', onclick: () => select([]) }, 'Clear selection'),
+    ];
   }
 
   #pager(page) {
-    const starts = this.#starts;
-    const { entries, more } = this.#listing ?? {};
-    const onkeydown = ({ key, target }) => {
-      if (key === 'Enter') this.#turnTo(page, target.value ? [justBefore(target.value)] : []);
-    };
-    return (more || starts.length > 0) && h('p', { class: 'tools' },
-      h('button', { disabled: starts.length === 0, onclick: () => this.#turnTo(page, starts.slice(0, -1)) }, 'Previous'),
-      h('button', { disabled: !more, onclick: () => this.#turnTo(page, [...starts, (entries.findLast((e) => !e.rawPath) ?? entries.at(-1)).path]) }, 'Next'),
-      h('input', { name: `${this.#side}Name`, 'aria-label': `Go to a name in the ${this.#label.toLowerCase()}`, placeholder: 'Go to name (case-sensitive)', autocapitalize: 'off', onkeydown }));
+    const { entries, partial } = this.#listing;
+    if (!entries) return null;
+    const { length } = this.#rows;
+    const first = this.#first;
+    const end = Math.min(length, first + pageSize);
+    const total = count(entries.length, partial ? 'loaded name' : 'name');
+    const matching = this.filtered ? `${length.toLocaleString()} of ${total}` : total;
+    return [
+      h('small', { key: 'count', class: 'push' }, length > pageSize && `${(first + 1).toLocaleString()}–${end.toLocaleString()} of `, matching),
+      length > pageSize && [
+        h('button', { key: 'previous', class: 'sm', disabled: first === 0, onclick: () => this.#turnTo(page, first - pageSize) }, 'Previous'),
+        h('button', { key: 'next', class: 'sm', disabled: end === length, onclick: () => this.#turnTo(page, end) }, 'Next'),
+      ],
+    ];
   }
 }
 
@@ -201,6 +283,3 @@ function obstacleOf({ error, rawPath, link, special }) {
 
 // A listing does not say what a symbolic link leads to.
 const mayBeFolder = ({ dir, link, error, rawPath }) => (dir || link) && !error && !rawPath;
-
-// justBefore returns a path after which a listing begins with a name.
-const justBefore = (name) => name.replace(/.$/u, (last) => String.fromCodePoint(last.codePointAt(0) - 1, 0x10ffff));

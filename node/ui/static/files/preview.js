@@ -63,22 +63,30 @@ export function sameLosses(a, b) {
   return key(a) === key(b);
 }
 
+const figure = (label, n, tone = '') => h('dl', { class: 'figure' },
+  h('dt', {}, label), h('dd', { class: n > 0 ? `big ${tone}` : 'big' }, n.toLocaleString()));
+
 export function previewView(preview) {
   const { sync, groups } = preview;
   const { adopted, unchanged, removed, extra } = sync.counts;
+  const total = (outcome) => groups.find((group) => group.outcome === outcome)?.n ?? 0;
   const note = (n, noun, text, tone) => n > 0 && h('li', { class: tone }, `${count(n, noun)} ${text}.`);
   return [
-    h('ul', { class: 'reasons' },
-      h('li', {}, `${bytes(sync.progress.bytesCopied)} would be copied.`),
+    h('div', { class: 'totals' },
+      figure('To add', total('NEW')),
+      figure('To replace', total('CHANGED') + total('REPAIRED'), 'warn'),
+      figure('To delete', total('DELETED'), 'bad'),
+      figure('Unchanged', adopted + unchanged),
+      h('dl', { class: 'figure' }, h('dt', {}, 'To copy'), h('dd', { class: 'big' }, bytes(sync.progress.bytesCopied)))),
+    h('ul', { class: 'notes' },
       losses(preview).length === 0 && h('li', {}, 'Nothing at the destination would be replaced or deleted.'),
       note(removed, 'file', 'would be removed from the source', 'attention'),
-      note(adopted + unchanged, 'file', 'would need no copy'),
       note(extra, 'other file', 'at the destination would stay'),
       note(sync.unlistedFolders, 'folder', 'could not be listed', 'bad'),
       [sync.reason, ...sync.warnings].map((text) => text && h('li', { class: 'attention' }, text))),
     groups.map(({ outcome, n, text, loss, list }) => {
       const harmful = Boolean(loss) || outcome === 'FAILED';
-      return h('details', { key: outcome, class: outcome.toLowerCase(), open: harmful },
+      return h('details', { key: outcome, class: `affected ${outcome.toLowerCase()}`, open: harmful },
         h('summary', { class: harmful && 'bad' }, `${count(n, 'file')} ${text}`), fileList(sync, `Files that ${text}`, list));
     }),
   ];

@@ -3,13 +3,12 @@
 
 import { isBucketURL } from '../lib/format.js';
 import { endpoint } from '../lib/places.js';
-import { pageOrigin } from '../syncs/describe.js';
-import { itemLabel } from '../syncs/title.js';
+import { lines } from '../transfers/options.js';
 
 export const verbs = {
-  copy: { label: 'Copy', ifExists: 'FAIL', purpose: 'Copies the files once.' },
-  move: { label: 'Move', ifExists: 'FAIL', purpose: 'Removes each source file once its copy is stored and proven equal.' },
-  sync: { label: 'Sync', ifExists: 'OVERWRITE', purpose: 'Copies new and changed files in each run, on request or on a schedule.' },
+  copy: { label: 'Copy', ifExists: 'FAIL', purpose: 'Adds what is missing. Replaces nothing.' },
+  move: { label: 'Move', ifExists: 'FAIL', purpose: 'Copies, then removes from the source.' },
+  sync: { label: 'Sync', ifExists: 'OVERWRITE', purpose: 'Adds what is missing. Replaces what differs.' },
 };
 
 export function randomName(verb) {
@@ -17,19 +16,19 @@ export function randomName(verb) {
   return `${verb}-${number.toString(16).padStart(16, '0')}`;
 }
 
-// settingsOf returns a sync without a name and a schedule. Without items it covers the whole source.
-export function settingsOf({ verb, from, to, items, places }, { ifExists, deletes }) {
+// settingsOf returns the settings that decide which files a sync copies, replaces and deletes. Without items
+// it covers the whole source.
+export function settingsOf({ from, to, items, places }, { verb, ifExists, deletes, include, exclude }) {
   const sync = {
     template: { source: endpoint(from), destination: endpoint(to) },
-    filter: { files: items },
+    filter: { files: items, include: lines(include), exclude: lines(exclude) },
     ifExists,
     emptyDirs: !isBucketURL(places.find(({ place }) => to.startsWith(place))?.url ?? to),
   };
   if (deletes) sync.delete = deletes;
-  if (verb !== 'sync') sync.template.labels = { origin: pageOrigin, item: items[0] && itemLabel(items[0]) };
   if (verb !== 'move') return sync;
   sync.removeSource = true;
   sync.removeSourceDirs = true;
-  if (items.length === 0) sync.filter.include = ['**']; // with a filter, the source folder itself stays
+  if (items.length === 0 && sync.filter.include.length === 0) sync.filter.include = ['**']; // With a filter, the source folder itself stays.
   return sync;
 }

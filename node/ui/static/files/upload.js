@@ -4,44 +4,36 @@ import { Failure, call, send, watch } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { bytes, count, moment } from '../lib/format.js';
-import { below, endpoint, listFolder } from '../lib/places.js';
+import { below, endpoint, findFile } from '../lib/places.js';
 import { ended, why } from '../transfers/describe.js';
 
 // An upload continues while the user looks at other screens.
 const { signal } = new AbortController();
 
-export async function upload(page, folder, files) {
+// upload reports its progress to say(message, failed), and returns whether any file has arrived. A file that cannot
+// be listed counts as absent, and its upload then replaces nothing.
+export async function upload(say, folder, files) {
   const items = [];
   for (const file of files) {
     const place = below(folder, file.name);
-    items.push({ file, place, existing: await findFile(place, file.name) });
+    items.push({ file, place, existing: await findFile(place, signal) });
   }
-  if (!await confirmReplacing(folder, items.filter(({ existing }) => existing))) return;
+  if (!await confirmReplacing(folder, items.filter(({ existing }) => existing))) return false;
   const problems = [];
   const warn = (event) => event.preventDefault();
   window.addEventListener('beforeunload', warn);
   for (const [i, item] of items.entries()) {
-    page.say(`Uploading ${item.file.name} (${bytes(item.file.size)}, file ${i + 1} of ${items.length}). Keep this tab open.`);
+    say(`Uploading ${item.file.name} (${bytes(item.file.size)}, file ${i + 1} of ${items.length}). Keep this tab open.`);
     await uploadFile(item).catch((error) => problems.push(`${item.file.name}: ${error.message}`));
   }
   window.removeEventListener('beforeunload', warn);
   const summary = `Uploaded ${items.length - problems.length} of ${count(items.length, 'file')}.`;
-  page.say(summary, problems.length > 0);
+  say(summary, problems.length > 0);
   if (problems.length > 0) ask({ title: summary, content: listView(problems), action: 'Close', required: true });
+  return problems.length < items.length;
 }
 
-const listView = (texts) => h('ul', { class: 'reasons' }, texts.map((text) => h('li', {}, h('bdi', {}, text))));
-
-// findFile returns undefined for a file that cannot be listed. Its upload then replaces nothing.
-async function findFile(place, name) {
-  try {
-    const { entries } = await listFolder(place, { limit: 1, signal });
-    return entries.find(({ path }) => path === name);
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return undefined;
-  }
-}
+export const listView = (texts) => h('ul', { class: 'reasons' }, texts.map((text) => h('li', {}, h('bdi', {}, text))));
 
 function confirmReplacing(folder, items) {
   if (items.length === 0) return true;
@@ -51,7 +43,7 @@ function confirmReplacing(folder, items) {
 }
 
 async function uploadFile({ file, place, existing }) {
-  if (existing && JSON.stringify(existing) !== JSON.stringify(await findFile(place, file.name))) {
+  if (existing && JSON.stringify(existing) !== JSON.stringify(await findFile(place, signal))) {
     throw new Failure(409, { message: 'The file in the folder has changed since you were asked, so it was kept.' });
   }
   const transfer = { destination: endpoint(place), upload: { stream: true }, expectedSize: file.size, ifExists: existing ? 'OVERWRITE' : 'FAIL' };
@@ -71,5 +63,5 @@ async function completion(id) {
     if (ended(t)) throw new Failure(409, { message: why(t) || 'The upload was canceled.' });
     if (t.status === 'PAUSED') break;
   }
-  throw new Failure(409, { message: 'The file was received, but is not in the folder yet. Follow it under Transfers.' });
+  throw new Failure(409, { message: 'The file was received, but is not in the folder yet. Follow it under Activity.' });
 }

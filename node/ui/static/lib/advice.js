@@ -7,10 +7,9 @@ const chooseName = 'Choose another name.';
 const advice = {
   'auth.denied': 'Sign in with a token whose role allows this.',
   'checksum.mismatch': 'Check that the checksum belongs to this version of the file.',
-  'dest.busy': 'Wait for the other transfer, or cancel it under Transfers.',
+  'dest.busy': 'Wait for the other transfer, or cancel it under Activity.',
   'dest.exists': 'To overwrite it, choose “Replace it” for “If a different file exists”.',
-  'dest.invalid': 'Choose another destination. For a subfolder of the source, select items that do not contain it. '
-    + 'For a folder above, select items that are not named like the folder they leave. Neither works for a sync that deletes.',
+  'dest.invalid': 'Choose another destination.',
   'dns.not_found': 'Check the spelling of the host name.',
   'egress.denied': 'Ask the operator of godwit to allow this address.',
   'filter.invalid': 'Write one pattern per line, such as *.csv. An exclusion wins over an inclusion.',

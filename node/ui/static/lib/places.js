@@ -1,7 +1,7 @@
 // A place is written as on the command line: an absolute path, REMOTE:PATH, or a URL.
 
-import { listAll } from './api.js';
-import { decoded, isBucketURL } from './format.js';
+import { Failure, listAll } from './api.js';
+import { decoded, fileName, isBucketURL } from './format.js';
 import { loginHeader, splitLogin } from './login.js';
 import { caller, may } from './session.js';
 import { stream } from './stream.js';
@@ -20,6 +20,16 @@ export function endpoint(place) {
 export const asFolder = (place) => (/^$|^[\w-]+:$|\/$/.test(place) ? place : `${place}/`);
 
 export const below = (folder, path) => asFolder(folder) + (isEncoded(folder) ? encodePath(path) : path);
+
+// nameOf returns the last name in a place. An escaped slash in a URL must not lead into another folder.
+export function nameOf(place) {
+  if (isEncoded(place)) return fileName(splitLogin(place).url).replaceAll('/', '_');
+  return place.replace(/^[\w-]+:/, '').split('/').pop();
+}
+
+// byName orders entries as people do: folders first, and scan-2 before scan-10.
+const collator = new Intl.Collator(undefined, { numeric: true });
+export const byName = (a, b) => b.dir - a.dir || collator.compare(a.path, b.path);
 
 // parent returns '' for a file root, and for the top of a remote or a server.
 export function parent(folder) {
@@ -67,4 +77,26 @@ export async function listFolder(folder, { limit, after = '', signal }) {
     if (entries.length > limit) break;
   }
   return { entries: entries.slice(0, limit), more: entries.length > limit };
+}
+
+// findFile returns the entry of a file, or undefined if it cannot be listed.
+export async function findFile(place, signal) {
+  try {
+    const { entries } = await listFolder(place, { limit: 1, signal });
+    return entries.find(({ path }) => path === nameOf(place));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return undefined;
+  }
+}
+
+const probeTimeout = 10_000; // ms
+
+// isFolder asks the server whether a place is a folder that exists. A web address is requested only if it ends
+// in a slash, because a link may work only once.
+export async function isFolder(place) {
+  const isWeb = /^https?:/i.test(place);
+  if (mayHaveSecret(place) || (isWeb && !place.endsWith('/'))) return false;
+  const listing = listFolder(asFolder(place), { limit: 0, signal: AbortSignal.timeout(probeTimeout) });
+  return listing.then(({ more }) => more || !isWeb, () => false);
 }

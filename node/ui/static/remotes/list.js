@@ -23,9 +23,10 @@ export async function run(page) {
 export function view(page) {
   return [
     h('div', { class: 'heading' }, h('h1', {}, 'Remotes'),
-      may('RemoteService/CreateRemote') && h('button', { class: 'primary', onclick: () => edit(page) }, 'Add a remote')),
-    page.remotes.length > 0 ? table({ label: 'Remotes', kind: 'remotes', columns: columns(page), items: page.remotes, key: (r) => r.name })
-      : empty('There are no remotes yet. A remote is a name for a folder and its credentials.'),
+      may('RemoteService/CreateRemote') && h('button', { onclick: () => edit(page) }, 'Add a remote')),
+    h('div', { class: 'card' }, page.remotes.length > 0
+      ? table({ label: 'Remotes', kind: 'remotes', columns: columns(page), items: page.remotes, key: (r) => r.name })
+      : empty('There are no remotes yet. A remote is a name for a folder and its credentials.')),
   ];
 }
 

@@ -3,23 +3,25 @@
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
-import { capitalized, inZone, schedule, zoneOf } from '../lib/format.js';
+import { capitalized } from '../lib/format.js';
+import { scheduleText } from '../lib/schedule.js';
 import { may } from '../lib/session.js';
 import { formatRate, lines, parseRate, rateFieldOf } from '../transfers/options.js';
 import { active, finishedOnce, mayDestroy } from './describe.js';
-import { cronField, deletesField, ifExistsField, scheduleField, scheduleOf } from './options.js';
+import { deletesField, filterFields, ifExistsField, scheduleFields, scheduleOf, scheduleValues, schedules } from './options.js';
 import { isCopy, titleOf } from './title.js';
 
 const update = 'SyncService/UpdateSync';
 
 // The paths of the settings that each field changes.
 const paths = {
-  schedule: ['every', 'cron'], cron: ['every', 'cron'], ifExists: ['ifExists'], deletes: ['delete'],
+  ...Object.fromEntries(Object.keys(scheduleValues({})).map((name) => [name, ['every', 'cron']])),
+  ifExists: ['ifExists'], deletes: ['delete'],
   include: ['filter.include'], exclude: ['filter.exclude'], limitRate: ['template.limitRate'],
 };
 const decidesOnFiles = ['ifExists', 'deletes', 'include', 'exclude'];
 
-const patterns = { rows: 2, spellcheck: 'false', autocapitalize: 'off' };
+const scheduleField = { name: 'schedule', label: 'Schedule', options: [['', 'On request'], ...schedules] };
 const pauseField = {
   name: 'pause', type: 'checkbox', checked: true, label: 'Pause, so that I can review a dry run first',
   hint: 'Otherwise the next run, which may start at once, replaces, deletes or removes files without one.',
@@ -43,8 +45,7 @@ async function edit(page, name, title) {
 }
 
 const valuesOf = (sync) => ({
-  schedule: sync.cron ? 'cron' : sync.every ?? '',
-  cron: sync.cron,
+  ...scheduleValues(sync),
   ifExists: sync.ifExists,
   deletes: ['OWN', 'ALL'].includes(sync.delete) ? sync.delete : '',
   include: sync.filter.include.join('\n'),
@@ -63,10 +64,9 @@ function fieldsFor(sync, values) {
   const common = [offering(ifExistsField, sync.ifExists, sync.ifExists), rateFieldOf(sync.template), needsReview(sync, values) && pauseField];
   if (isCopy(sync)) return common;
   return [
-    offering(scheduleField, sync.every, schedule(sync)),
-    values.schedule === 'cron' && { ...cronField, ...(sync.cron && { hint: `In ${zoneOf(sync.cron) ?? 'server'} time, unless it begins with CRON_TZ=ZONE` }) },
-    { name: 'include', label: 'Only these files', hint: 'One pattern per line, such as *.csv; empty for all files', ...patterns },
-    { name: 'exclude', label: 'Except these files', ...patterns },
+    offering(scheduleField, sync.every, scheduleText(sync)),
+    ...scheduleFields(values.schedule, scheduleValues(sync).zone),
+    ...filterFields,
     !sync.removeSource && deletesField,
     ...common,
   ];
@@ -82,7 +82,7 @@ function needsReview(sync, values) {
 
 const messageOf = (sync, values) => ({
   name: sync.name,
-  ...(sync.cron && values.schedule === 'cron' ? { cron: inZone(values.cron.trim(), zoneOf(sync.cron)) } : scheduleOf(values)), // an expression keeps its time zone
+  ...scheduleOf(values),
   ifExists: values.ifExists,
   delete: values.deletes || undefined,
   filter: { include: lines(values.include), exclude: lines(values.exclude) },

@@ -26,3 +26,9 @@ export function parseHeaders(text) {
     return { name: line.slice(0, colon).trim(), value: line.slice(colon + 1).trim() };
   });
 }
+
+// requestOptions returns the settings that a transfer and the template of a sync have in common.
+export const requestOptions = ({ priority, limitRate }) => ({ priority, limitRate: parseRate(limitRate) });
+
+// withHeaders adds the headers of the form to those of an endpoint's login.
+export const withHeaders = (place, text) => ({ ...place, headers: [...place.headers ?? [], ...parseHeaders(text)] });

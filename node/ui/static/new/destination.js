@@ -1,0 +1,50 @@
+// The destination that the dialog New fills in, checks and remembers.
+
+import { Failure } from '../lib/api.js';
+import { asFolder, below, mayHaveSecret, nameOf } from '../lib/places.js';
+import { caller } from '../lib/session.js';
+
+const maxNamed = 6; // places in a message, and below the field
+
+// Each namespace has its own places.
+const storageKey = () => `godwit-destination ${caller.namespace}`;
+
+const isURL = (place) => /^\w+:\/\//.test(place);
+
+const writable = (places) => places.filter(({ readOnly }) => !readOnly).map(({ place }) => place);
+
+export const offeredPlaces = (places) => writable(places).slice(0, maxNamed);
+
+// firstDestination returns the last folder if it may still be used, or else the only one.
+export function firstDestination(places) {
+  const usable = writable(places);
+  const last = localStorage.getItem(storageKey()) ?? '';
+  if (isURL(last) || usable.some((place) => last.startsWith(place))) return last;
+  return usable.length === 1 ? usable[0] : '';
+}
+
+export function remember(folder) {
+  if (folder && !mayHaveSecret(folder)) localStorage.setItem(storageKey(), folder);
+}
+
+// suggestedFor gives a folder its own name inside one that the user has not typed. Otherwise its files would mix with
+// those of earlier work.
+export function suggestedFor(folder, source) {
+  const name = nameOf(source.slice(0, -1));
+  const suggested = !folder || !name || folder.endsWith(`/${name}/`) ? folder : asFolder(below(folder, name));
+  return suggested === source ? '' : suggested;
+}
+
+export function usableAdvice(places) {
+  const offered = offeredPlaces(places);
+  if (offered.length === 0) return 'Enter the URL of a folder, or add a remote under Remotes.';
+  const others = writable(places).length > offered.length ? ['another remote'] : [];
+  return `Use a folder in ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format([...offered, ...others])}`;
+}
+
+// checkDestination refuses a relative path, for which the server would ask for a URL.
+export function checkDestination(place, places) {
+  if (/^\/|^[\w-]+:/.test(place)) return;
+  const cause = place ? `“${place}” is not a full path.` : 'The destination is missing.';
+  throw new Failure(400, { field: 'destination', message: `${cause} ${usableAdvice(places)}` });
+}
