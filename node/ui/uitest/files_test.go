@@ -64,8 +64,7 @@ func TestCreatePreviewAndRunASync(t *testing.T) {
 	s.write(t, name+"/from/new", name+"/from/both", name+"/to/both", name+"/to/old")
 	taken := unique("taken")
 	s.createSync(t, &pb.Sync{Name: taken}, s.place(name+"/from/"))
-	p := visit(t, s, "#/syncs")
-	p.press("New sync")
+	p := visit(t, s, "#/files")
 	p.open("from", s.files+"/", name+"/", "from/")
 	p.shows("#from", "both")
 	p.open("to", s.files+"/", name+"/", "to/")
@@ -75,13 +74,13 @@ func TestCreatePreviewAndRunASync(t *testing.T) {
 	p.shows(".preview", "1 other file at the destination would stay")
 
 	p.fill("deletes", "ALL")
-	p.wantControls(".preview") // other options need another dry run
+	p.hasNoPreview() // other options need another dry run
 	p.press("Dry run")
 	p.shows(".deleted", "old")
 	p.shows(".changed", "both")
 	p.fill("name", taken)
 	p.press("Sync now: delete 1 file and replace 1 file")
-	p.shows(".preview", "Choose another name")
+	p.blames("name", "Choose another name")
 
 	s.write(t, name+"/to/unseen")
 	p.fill("name", name)
@@ -115,12 +114,12 @@ func TestSyncOfASelectionDeletesNothingElse(t *testing.T) {
 	p := visit(t, s, "#/files/sync"+s.between(name+"/from", name+"/to")+"&item=a/", inTimeZone("Asia/Tokyo"))
 	defer p.do(inTimeZone(""))
 	p.fill("deletes", "ALL")
-	p.press("Dry run")
+	p.dryRun()
 	p.fill("name", name)
 	p.fill("schedule", "cron")
 	p.fill("cron", "at night")
 	p.press("Sync now: delete 1 file")
-	p.shows(".preview [role=alert]", "")
+	p.blames("cron", "")
 	p.fill("cron", "0 3 1 1 *")
 	p.press("Sync now: delete 1 file")
 	p.shows(".summary", "Completed")
@@ -187,7 +186,7 @@ func TestCopyKeepsEmptyFolders(t *testing.T) {
 		t.Run(c.to, func(t *testing.T) {
 			to := name + "/" + c.to
 			p := visit(t, s, "#/files/copy"+s.between(name+"/a", to)+c.items)
-			p.press("Dry run")
+			p.dryRun()
 			p.press("Copy now")
 			p.shows(".summary", "Completed")
 			p.shows(".runs", c.result)
@@ -268,15 +267,15 @@ func TestMoveIntoASubfolderButNotIntoItself(t *testing.T) {
 	p := visit(t, s, "")
 	for _, refused := range []string{s.between(name, name), s.between(name, name+"/sub") + "&item=sub/", s.between(name+"/missing", name+"/sub")} {
 		p.goTo("#/files/move" + refused)
-		p.until(`!document.querySelector('.preview [role=alert]')`)
 		p.press("Dry run")
-		p.shows(".preview [role=alert]", "")
-		p.wantControls(".preview")
+		p.shows("dialog [role=alert]", "")
+		p.hasNoPreview()
+		p.press("Cancel")
 	}
 	p.goTo("#/files" + s.between(name, name+"/sub"))
 	p.press("Select file")
 	p.press("Move …")
-	p.press("Back to the files") // keeps the selection
+	p.press("Cancel") // keeps the selection
 	p.fill("to", s.files+"/"+name+"/"+oddName)
 	p.press("Move …") // takes the typed place
 	p.press("Dry run")
@@ -300,9 +299,9 @@ func TestMoveASelectionUpAndDown(t *testing.T) {
 		s.between(name, name+"/a") + "&item=a/":       "select items that do not contain it",
 	} {
 		p.goTo("#/files/move" + query)
-		p.until(`!document.querySelector('.preview [role=alert]')`)
 		p.press("Dry run")
-		p.shows(".preview [role=alert]", advice)
+		p.blames("destination", advice)
+		p.press("Cancel")
 	}
 	for _, root := range []string{s.files + "/" + name + "/", name + ":"} {
 		for _, move := range []struct{ from, to string }{{"a/", ""}, {"", "a/"}} {
@@ -353,8 +352,8 @@ func TestStartClearsOnlyOwnOldCompletedCopies(t *testing.T) {
 	p.shows("tbody", "model.bin")
 	start := func(verb string) string {
 		p.goTo("#/files/" + strings.ToLower(verb) + ml.between("from", verb))
-		p.shows("main", "A dry run comes first")
-		p.press("Dry run")
+		p.shows("dialog h2", "New "+strings.ToLower(verb))
+		p.dryRun()
 		p.press(verb + " now")
 		p.shows(".summary", "Completed")
 		return value[string](p, `location.hash.split('/').pop()`)
@@ -382,8 +381,8 @@ func TestCanceledDryRunIsNoResult(t *testing.T) {
 	p.until(`window.draft`)
 	_, err := s.CancelSync(t.Context(), value[string](p, `window.draft`))
 	check(t, err)
-	p.shows(".preview [role=alert]", "stopped before its end")
-	p.wantControls(".preview")
+	p.shows("dialog [role=alert]", "stopped before its end")
+	p.hasNoPreview()
 }
 
 // A failure holds back the deletions of one run only, so the user must see them.
@@ -429,15 +428,13 @@ func TestBrowseALargeFolderBesideAFailure(t *testing.T) {
 	p.tabTo("many/")
 	p.do(chromedp.KeyEvent(kb.Enter))
 	p.shows("#from", "f199")
-	p.do(chromedp.KeyEvent(kb.Tab), chromedp.KeyEvent(" "))
+	p.tabTo("Select f000")
+	p.do(chromedp.KeyEvent(" "))
 	p.press("Next")
 	p.press("Select f200")
 	p.shows(".bulk", "2 items selected")
 	p.press("Previous")
 	p.until(`%s?.checked`, control("Select f000"))
-	p.fill("fromName", "f150")
-	p.do(evaluate(`document.querySelector('[name=fromName]').focus()`), chromedp.KeyEvent(kb.Enter))
-	p.shows("#from li:first-child", "f150")
 	for _, text := range []string{"many/", name + "/", "file root"} {
 		p.press("Up from the source")
 		p.shows("#from", text)
@@ -460,16 +457,17 @@ func TestAddOffersPlacesAndRecognizesAFolder(t *testing.T) {
 	p := visit(t, s, "#/add")
 	for _, offered := range []string{s.files + "/", name + ":"} {
 		p.fill("urls", folder+"a%2F"+name)
-		p.press(offered)
+		p.press("Browse for the destination")
+		if value[string](p, `document.querySelector('[name=destination]').value`) != "" {
+			p.press("Up")
+		}
+		p.pick(offered)
 		p.press("Download")
 		p.shows(".badge", "Completed")
-		p.press("Add")
+		p.press("New")
 	}
 	p.fill("urls", folder)
 	p.fill("destination", name+":all")
-	p.press("Download")
-	p.press("Copy the files in the folder")
-	p.press("Dry run")
 	p.press("Copy now")
 	p.shows(".summary", "Completed")
 	s.wantFiles(t, "", map[string]string{"a_" + name: name, name + "-remote/a_" + name: name, name + "-remote/all/" + name: name})
@@ -487,7 +485,61 @@ func TestPreviewKeepsSpacesInNames(t *testing.T) {
 	p.shows("#to", "a  b")
 	p.press("Select all")
 	p.press("Sync …")
-	p.shows("dl", "a  b")
+	p.shows(".names", "a  b")
 	p.press("Dry run")
 	p.shows(".changed", "a  b")
+}
+
+// wantNames waits until the source pane has these rows, in this order.
+func (p *tab) wantNames(names ...string) {
+	p.t.Helper()
+	p.until(`[...document.querySelectorAll('#from .entry')].map((e) => e.innerText).join() === %q`, strings.Join(names, ","))
+}
+
+func TestSortAndFilterAFolder(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("sorted")
+	s.write(t, name+"/z/file")
+	for age, file := range []string{"Scan-10", "scan-2", "notes", "scan-1000"} {
+		s.write(t, name+"/"+file)
+		check(t, os.Chtimes(filepath.Join(s.files, name, file), time.Time{}, time.Unix(1e9-int64(age), 0)))
+	}
+	p := visit(t, s, "#/files"+s.between(name, name+"/z"))
+	p.wantNames("z/", "notes", "scan-2", "Scan-10", "scan-1000")
+	p.press("Sort the source by size") // A longer name makes a larger file.
+	p.wantNames("z/", "scan-1000", "Scan-10", "scan-2", "notes")
+	p.press("Sort the source by modified")
+	p.wantNames("z/", "Scan-10", "scan-2", "notes", "scan-1000")
+	p.press("Sort the source by modified")
+	p.wantNames("z/", "scan-1000", "notes", "scan-2", "Scan-10")
+	p.fill("fromFilter", "SCAN-1")
+	p.wantNames("scan-1000", "Scan-10")
+	p.shows(".bulk", "also what the filter hides")
+	p.press("Select these 2")
+	p.press("Copy …")
+	p.press("Copy now")
+	p.shows(".summary", "Completed")
+	s.wantFiles(t, name, map[string]string{"z/Scan-10": "Scan-10", "z/scan-1000": "scan-1000", "z/scan-2": ""})
+}
+
+func TestPartlyLoadedFolderSaysSo(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	names := make([]string, 5002)
+	for n := range names {
+		names[n] = fmt.Sprintf("f%04d", n)
+	}
+	p := visit(t, s, "#/files?from="+folderServer(t, nil, names...).GetUrl())
+	p.shows("#from .partial", "Only a part of this folder is loaded")
+	p.fill("fromFilter", "f5001")
+	p.shows("#from", "None of the loaded names matches")
+	p.fill("fromName", "f5000")
+	p.do(evaluate(`document.querySelector('[name=fromName]').focus()`), chromedp.KeyEvent(kb.Enter))
+	p.wantNames("f5001")
+	p.shows("#from .partial", "2 names from “f5000” on")
+	p.press("Back to the first name")
+	p.press("Load more")
+	p.wantNames("f5001")
+	p.until(`!document.querySelector('.partial')`)
 }

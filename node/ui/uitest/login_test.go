@@ -48,7 +48,7 @@ func TestAddAnSFTPPartner(t *testing.T) {
 	p.shows(".outcome", "Uploaded 1 of 1")
 	partner.wantFiles(t, "", map[string]string{"out/b.csv": "uploaded"})
 
-	p.press("Add")
+	p.press("New")
 	p.fill("urls", url+"a.csv")
 	p.fill("destination", s.files+"/"+name)
 	p.press("Download")

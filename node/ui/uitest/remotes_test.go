@@ -58,6 +58,7 @@ func TestAddTestEditAndRemoveARemote(t *testing.T) {
 	p.goTo("#/files/copy?from=" + name + ":&to=" + s.files + "/" + name)
 	p.press("Dry run") // its report does not keep the remote in use
 	p.shows(".preview", "1 file would be added")
+	p.press("Cancel")
 
 	p.press("Remotes")
 	p.press("Remove " + name)

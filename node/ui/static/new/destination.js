@@ -32,7 +32,7 @@ export function remember(folder) {
 export function suggestedFor(folder, source) {
   const name = nameOf(source.slice(0, -1));
   const suggested = !folder || !name || folder.endsWith(`/${name}/`) ? folder : asFolder(below(folder, name));
-  return suggested === source ? '' : suggested;
+  return suggested === source ? `${source.slice(0, -1)}-copy/` : suggested;
 }
 
 export function usableAdvice(places) {
@@ -42,9 +42,12 @@ export function usableAdvice(places) {
   return `Use a folder in ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format([...offered, ...others])}`;
 }
 
-// checkDestination refuses a relative path, for which the server would ask for a URL.
+// checkDestination refuses a relative path and an unknown remote, for which the server would ask for a URL.
 export function checkDestination(place, places) {
-  if (/^\/|^[\w-]+:/.test(place)) return;
-  const cause = place ? `“${place}” is not a full path.` : 'The destination is missing.';
-  throw new Failure(400, { field: 'destination', message: `${cause} ${usableAdvice(places)}` });
+  const refuse = (cause) => new Failure(400, { field: 'destination', message: `${cause} ${usableAdvice(places)}` });
+  if (place.startsWith('/') || isURL(place)) return;
+  if (!place) throw refuse('The destination is missing.');
+  const remote = place.match(/^([\w-]+):/)?.[1];
+  if (!remote) throw refuse(`“${place}” is not a full path.`);
+  if (!places.some((known) => known.place === `${remote}:`)) throw refuse(`There is no remote named ${remote}.`);
 }

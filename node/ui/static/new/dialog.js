@@ -126,10 +126,13 @@ class Job {
   submit = (event) => {
     event.preventDefault();
     allowNotices(this.draft.values);
-    this.#perform(() => this.#start(this.closed));
+    this.#perform(() => this.#start());
   };
 
-  dryRun = () => this.#perform(() => previewFolder(this, this.draft.values, this.closed));
+  dryRun = () => this.#perform(async () => {
+    await this.#recognizeFolder();
+    await previewFolder(this, this.draft.values, this.closed);
+  });
 
   // perform runs one action at a time. An action that has started the work returns the address that shows it.
   async #perform(action) {
@@ -171,30 +174,35 @@ class Job {
     this.focus(name);
   }
 
-  async #start(signal) {
+  async #start() {
     const { draft } = this;
     if (draft.kind === 'upload') return this.#upload();
-    const [source] = draft.sources;
-    const typed = draft.values;
-    if (draft.kind === 'list') return startDownloads(this, typed, signal);
-    if (draft.kind === 'folder') {
-      // A web page may end in a slash too.
-      const mayBePage = /^https?:/i.test(source) && typed.verb === 'copy' && !isNamed(typed) && !draft.browsed && !this.preview && !typed.headers;
-      const start = mayBePage && !await isFolder(source) ? startDownloads : startFolder;
-      return start(this, typed, signal);
-    }
-    if (!await isFolder(source)) return startDownloads(this, typed, signal);
+    await this.#recognizeFolder();
+    const start = draft.kind !== 'folder' || await this.#isWebPage() ? startDownloads : startFolder;
+    return start(this, draft.values, this.closed);
+  }
+
+  // recognizeFolder adds the slash to a source that is a folder, which also changes the options of the form.
+  async #recognizeFolder() {
+    const { sources: [source], kind, values } = this.draft;
+    if (kind === 'list' || source === asFolder(source) || !await isFolder(source)) return;
     this.set('urls', asFolder(source));
-    if (typed.startTime || fileFields.some(({ name }) => typed[name])) {
+    if (values.startTime || fileFields.some(({ name }) => values[name])) {
       throw new Failure(400, { field: 'urls', message: 'This is a folder, which has other options than a file. Check them, and start again.' });
     }
-    this.#check();
-    return startFolder(this, draft.values, signal);
+  }
+
+  // The address of a web page may end in a slash too. A server that needs headers cannot be asked without them.
+  async #isWebPage() {
+    const { sources: [source], browsed, values } = this.draft;
+    const isPlainCopy = values.verb === 'copy' && !isNamed(values) && !values.headers;
+    return /^https?:/i.test(source) && isPlainCopy && !browsed && !this.preview && !await isFolder(source);
   }
 
   async #upload() {
     const folder = asFolder(this.draft.destination.trim());
-    if (!await upload((message) => this.say(message), folder, this.draft.files)) return undefined;
+    const say = (message, failed) => (this.closed.aborted ? this.#page.say(message, failed) : this.say(message));
+    if (!await upload(say, folder, this.draft.files)) return undefined;
     remember(folder);
     return may('PlaceService/ListEntries') && !mayHaveSecret(folder) ? address('files', null, { from: folder }) : address('activity');
   }

@@ -30,7 +30,9 @@ export function problemOf(failure, { values, kind, places }) {
   const subject = failure.field || failure.code;
   const name = subject in values ? subject : culprits.find(([field, pattern]) => field in values && pattern.test(subject))?.[0];
   if (name !== 'destination') return { name, message: failure.message };
-  const usable = usableAdvice(places);
-  const advice = { 'path.denied': usable, 'remote.not_found': usable, 'dest.invalid': kind === 'folder' ? selectionAdvice : usable };
+  const advice = {
+    'path.denied': 'Choose another folder.', // The server has named the allowed ones.
+    'dest.invalid': kind === 'folder' ? selectionAdvice : usableAdvice(places),
+  };
   return { name, message: failure.withAdvice(advice).message };
 }

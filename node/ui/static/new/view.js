@@ -35,7 +35,7 @@ export function view(job) {
         how && part('When', h('div', { class: 'inline' }, fields.when.map(shown))),
         how && part('Then', h('div', { class: 'inline' }, fields.then.map(shown))),
         how && h('details', { key: 'more', class: 'more' },
-          h('summary', { 'aria-label': 'More options' }, icon('down', 's'), 'More options ',
+          h('summary', {}, icon('down', 's'), 'More options ',
             h('span', { class: 'soft' }, `· existing files, ${kind === 'folder' ? 'name, filters' : 'checksum, groups'}, rate limit`)),
           h('div', {}, fields.more.map(shown)))),
       job.preview && h('section', { key: 'preview', class: 'preview', tabindex: -1, 'aria-labelledby': 'new-preview' },
@@ -141,7 +141,8 @@ function summaryOf({ draft, preview }, values) {
   if (draft.kind === 'upload') return 'Keep this tab open during the upload.';
   const destructive = draft.kind === 'folder' && needsDryRun(values);
   if (isRepeated(values)) {
-    const schedule = scheduleText(scheduleOf(values)).replace(/^(Cron)|^./, (start, cron) => (cron ? 'by cron' : start.toLowerCase()));
+    const text = scheduleText(scheduleOf(values));
+    const schedule = text.startsWith('Cron') ? 'as the expression says' : text[0].toLowerCase() + text.slice(1);
     return `Runs ${values.run ? 'now, then ' : ''}${schedule}.${destructive ? ' Scheduled runs have no dry run.' : ''}`;
   }
   if (destructive) return preview ? '' : 'A dry run comes first. It changes nothing.';
@@ -153,7 +154,8 @@ function buttons(job, values) {
   const { draft, preview } = job;
   const cancel = h('button', { key: 'cancel', type: 'button', onclick: job.close }, 'Cancel');
   const main = (text, tone = 'primary') => h('button', { key: 'main', class: tone, onclick: ignoreDoubleClick }, text);
-  if (draft.kind === 'upload') return [cancel, main('Upload')];
+  const hide = h('button', { key: 'cancel', type: 'button', onclick: job.close }, 'Continue in the background');
+  if (draft.kind === 'upload') return [job.status ? hide : cancel, main('Upload')];
   if (isDownload(draft)) return [cancel, main('Download')];
   const isFolder = draft.kind === 'folder';
   if (isFolder && needsDryRun(values) && !preview) return [cancel, main('Dry run')];
