@@ -228,9 +228,9 @@ func (p *tab) text(selector string) string {
 	return text
 }
 
-// control is the expression for the button or link with this name. An open dialog hides all others.
+// control is the expression for the button or link with this name. The last open dialog hides all others.
 func control(name string) string {
-	return fmt.Sprintf(`[...(document.querySelector('dialog') ?? document).querySelectorAll('button, a, summary, input')]
+	return fmt.Sprintf(`[...([...document.querySelectorAll('dialog')].at(-1) ?? document).querySelectorAll('button, a, summary, input')]
 		.find((e) => !e.disabled && (e.ariaLabel ?? e.innerText) === %q)`, name)
 }
 
