@@ -5,13 +5,15 @@ import { ask, closeDialogs, field } from './lib/dialog.js';
 import { $, h, render } from './lib/dom.js';
 import { decoded } from './lib/format.js';
 import { bird, icon } from './lib/icons.js';
+import { handleKey, showShortcuts } from './lib/keys.js';
+import { healthBadge, loadNodes } from './lib/nodes.js';
 import { Page, loadModule } from './lib/page.js';
 import { caller, identify, may, namespaceAddress } from './lib/session.js';
 import { address, facts } from './lib/widgets.js';
 
 // The header links to an entry if the caller may call one of its methods.
 const entries = {
-  activity: { label: 'Activity', shape: 'pulse', methods: ['TransferService/ListTransfers', 'SyncService/ListSyncs'] },
+  activity: { label: 'Activity', shape: 'pulse', methods: ['TransferService/ListTransfers'] },
   files: { label: 'Files', shape: 'folder', methods: ['PlaceService/ListEntries'] },
   remotes: { label: 'Remotes', shape: 'globe', methods: ['RemoteService/ListRemotes'] },
   cluster: { label: 'Cluster', shape: 'nodes', methods: ['ClusterService/ListNodes', 'ClusterService/ListHosts', 'ClusterService/ListLinks'] },
@@ -21,7 +23,7 @@ const entries = {
 // of #/SECTION/ID; a module is loaded when it is first shown. A section without a list is a part
 // of an entry, and #/SECTION leads there with the given parameters.
 const sections = {
-  activity: { list: './transfers/list.js' },
+  activity: { list: './activity/list.js' },
   files: { list: './files/browse.js', detail: './files/browse.js' },
   remotes: { list: './remotes/list.js' },
   cluster: { list: './cluster/overview.js' },
@@ -38,10 +40,12 @@ const sections = {
 };
 const themes = [['', 'Auto'], ['light', 'Light'], ['dark', 'Dark']];
 const themeKey = 'godwit-theme';
+const healthInterval = 3000; // ms
 const hiddenTimeout = 10_000; // ms until a hidden page stops its requests
 
 let route;
 let page;
+let healthWatch;
 
 // currentRoute reads the address, and replaces one that leads to an entry.
 function currentRoute() {
@@ -80,11 +84,19 @@ const mayCreate = () => may('TransferService/CreateTransfer') || may('SyncServic
 // role allows.
 async function prepare(signal) {
   await identify(signal);
+  healthWatch ??= watchHealth();
   drawHeader();
   const first = Object.keys(entries).find(mayEnter);
   if (!location.hash && first && first !== route.entry) location.replace(`#/${first}`);
   if (route.dialog) showNew();
   route.dialog = undefined;
+}
+
+async function watchHealth() {
+  if (!document.hidden) await loadNodes();
+  drawHeader();
+  page.changed();
+  setTimeout(watchHealth, healthInterval);
 }
 
 function showNew() {
@@ -118,7 +130,9 @@ function accountMenu() {
     h('div', { key: 'menu', id: 'account', class: 'card pad', popover: true },
       caller && identity(),
       field({ name: 'theme', label: 'Theme', value: theme, options: themes, onchange: (event) => useTheme(event.target.value) }),
-      token.get() && h('button', { key: 'out', onclick: signOut }, 'Sign out')),
+      h('p', { key: 'buttons', class: 'buttons' },
+        h('button', { onclick: showShortcuts }, 'Shortcuts'),
+        token.get() && h('button', { onclick: signOut }, 'Sign out'))),
   ];
 }
 
@@ -131,8 +145,9 @@ function drawHeader() {
   render($('.top'), [
     h('a', { class: 'brand', href: '#/activity' }, bird, 'godwit'),
     h('nav', { 'aria-label': 'Sections' }, Object.keys(entries).filter(mayEnter).map(entryLink)),
+    healthBadge(),
     accountMenu(),
-    mayCreate() && h('button', { key: 'new', class: 'primary', onclick: showNew }, icon('plus', 's'), 'New'),
+    mayCreate() && h('button', { key: 'new', id: 'new', class: 'primary', onclick: showNew }, icon('plus', 's'), 'New'),
   ]);
 }
 
@@ -176,6 +191,7 @@ document.addEventListener('visibilitychange', () => {
   else page.start();
 });
 window.addEventListener('hashchange', open);
+document.addEventListener('keydown', handleKey);
 $('.skip').onclick = (event) => {
   event.preventDefault();
   $('main').focus();

@@ -86,9 +86,16 @@ async function failureOf(response) {
 
 // call sends one request: call('TransferService/GetTransfer', { id }).
 export async function call(method, request = {}, signal) {
-  const response = await send(`godwit.v1.${method}`, { method: 'POST', body: JSON.stringify(request), signal });
-  return response.json().catch((error) => { throw signal?.aborted ? error : connectionLost(); });
+  return bodyOf(await send(`godwit.v1.${method}`, { method: 'POST', body: JSON.stringify(request), signal }), signal);
 }
+
+// read requests a GET route, without its empty parameters.
+export async function read(path, params, signal) {
+  const query = new URLSearchParams(Object.entries(params).filter(([, value]) => value));
+  return bodyOf(await send(`v1/${path}?${query}`, { signal }), signal);
+}
+
+const bodyOf = (response, signal) => response.json().catch((error) => { throw signal?.aborted ? error : connectionLost(); });
 
 // listAll returns the items in one field of all pages of a list.
 export async function listAll(method, field, signal) {

@@ -6,6 +6,7 @@
 import { Failure, call } from './api.js';
 import { $, h, render } from './dom.js';
 import { icon } from './icons.js';
+import { keepingFocus } from './keys.js';
 import { namespaceAddress } from './session.js';
 
 const drawInterval = 250; // ms between two redraws, at least
@@ -24,6 +25,7 @@ export class Page {
   #outdated = false;
   #wake;
   #outcome; // of the last action
+  reloads = 0; // how often reload has been called
 
   // prepare(signal) runs before the screen, and its failures are handled like those of run.
   constructor({ section, module, id, params }, prepare) {
@@ -125,6 +127,7 @@ export class Page {
   // reload makes a screen that polls load its data again.
   reload() {
     this.#outdated = true;
+    this.reloads++;
     this.#wake?.();
   }
 
@@ -139,7 +142,7 @@ export class Page {
     if (this.closed.aborted || !this.#shown) return;
     this.#drawTime = performance.now();
     document.title = `${this.#screen.title(this)} – godwit`;
-    render($('main'), [this.#screen.view(this), this.#outcomeView()]);
+    keepingFocus(() => render($('main'), [this.#screen.view(this), this.#outcomeView()]));
   }
 
   #outcomeView() {

@@ -88,7 +88,7 @@ export function searchBox(page, label, addressOf) {
     clearTimeout(page.searchTimer);
     page.searchTimer = setTimeout(() => target.isConnected && location.replace(addressOf(target.value.trim())), searchDelay);
   };
-  return h('input', { key: 'search', type: 'search', name: 'search', 'aria-label': label, placeholder: 'Search', value: page.params.get('search') ?? '', oninput });
+  return h('input', { key: 'search', type: 'search', name: 'search', 'aria-label': label, placeholder: label, value: page.params.get('search') ?? '', oninput });
 }
 
 // pager links to the first and the next page of a list.

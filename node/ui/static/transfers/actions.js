@@ -52,5 +52,5 @@ async function act(page, action, transfers, filter) {
   const { changed, refused } = await bulk({ ...request, ...values });
   const problems = new Set(Object.values(refused).map((error) => error.message));
   page.say([`${action}: ${changed} of ${matched} done.`, ...problems].join(' '), problems.size > 0);
-  if (action === 'Delete' && changed > 0 && page.id) location.hash = '#/transfers';
+  if (action === 'Delete' && changed > 0 && page.id) location.hash = '#/activity';
 }

@@ -2,12 +2,15 @@
 
 import { actionButton, badge } from '../lib/widgets.js';
 
-export function statusBadge(set) {
-  if (set.running) return badge('running', 'Running');
-  if (set.error) return badge('failed', 'Failed');
-  if (set.counts.failed > 0) return badge('failed', 'Incomplete');
-  return set.runTime ? badge('completed', 'Completed') : badge('idle', 'Not run yet');
+// statusOf returns a tone and a text.
+export function statusOf(set) {
+  if (set.running) return ['running', 'Running'];
+  if (set.error) return ['failed', 'Failed'];
+  if (set.counts.failed > 0) return ['failed', 'Incomplete'];
+  return set.runTime ? ['completed', 'Completed'] : ['idle', 'Not run yet'];
 }
+
+export const statusBadge = (set) => badge(...statusOf(set));
 
 const runWarning = { text: 'The run replaces the files of the set that have changed on the server or at the destination, and removes surplus versions. There is no dry run.' };
 

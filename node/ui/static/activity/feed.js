@@ -1,0 +1,174 @@
+// Keeps the data of Activity current. The lists of syncs, groups and warm sets are read from the state store, so
+// no list is polled. A list is read again when the summary has changed, which the nodes keep in memory, when
+// some of its work runs or is due, and when the user has acted or come back.
+
+import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
+import { observe } from '../lib/rate.js';
+import { may } from '../lib/session.js';
+import { listsOf } from './query.js';
+
+const tick = 200; // ms between two looks at whether a list is due
+const absence = 10_000; // ms after which a user's input counts as coming back
+const maxWork = 1000; // of each kind, which is the largest page of the API
+const maxMembers = 100;
+
+// The lists of work other than transfers, by the field of their response.
+const workLists = {
+  syncs: 'SyncService/ListSyncs',
+  completionGroups: 'CompletionService/ListCompletionGroups',
+  groups: 'GroupService/ListGroups',
+  warmSets: 'WarmService/ListWarmSets',
+};
+
+// follow loads the data into the page until a request fails.
+export async function follow(page) {
+  page.changes = 0;
+  page.unfolded ??= new Map(); // the filters of groups, by the key of their row
+  page.parts ??= new Map();
+  noticeUser(page);
+  const loaded = new Set();
+  const done = (source) => {
+    if (!loaded.has(source) && loaded.add(source).size > sources.length) page.ready();
+    page.changed();
+  };
+  await Promise.race([watchSummary(page, done), ...sources.map((source) => keepCurrent(page, source, done))]);
+}
+
+async function watchSummary(page, done) {
+  let before;
+  for await (const { summary } of watch('summary', {}, page.signal)) {
+    if (!summary) continue;
+    const counts = JSON.stringify([summary.transfers, summary.attentionCodes, summary.incomplete]);
+    page.summary = summary;
+    // The first summary counts as a change too, because a list may have been read before it.
+    if (counts !== before) page.changes++;
+    before = counts;
+    done(watchSummary);
+  }
+  throw connectionLost();
+}
+
+function noticeUser(page) {
+  let last = Date.now();
+  const notice = () => {
+    if (Date.now() - last < absence) return;
+    last = Date.now();
+    page.changes++;
+  };
+  for (const type of ['focus', 'pointermove', 'pointerdown', 'keydown']) window.addEventListener(type, notice, { signal: page.signal });
+}
+
+// keepCurrent loads a source whenever it may have changed. A slow server is asked less often.
+async function keepCurrent(page, source, done) {
+  const { signal } = page;
+  for (let outdated = true; ;) {
+    const { changes, reloads } = page;
+    const start = Date.now();
+    await source.load(page, outdated, signal);
+    done(source);
+    const earliest = start + Math.max(source.interval(page), 4 * (Date.now() - start));
+    const due = source.due(page);
+    do {
+      await new Promise((resolve) => { setTimeout(resolve, tick); });
+      signal.throwIfAborted();
+      outdated = page.changes !== changes || page.reloads !== reloads;
+    } while (page.reloads === reloads && (Date.now() < earliest || (!outdated && Date.now() < due)));
+  }
+}
+
+async function listTransfers(request, signal) {
+  const list = await read('transfers', request, signal);
+  for (const t of list.transfers) if (t.status !== 'IDLE') observe(t);
+  return list;
+}
+
+const membership = (list) => list?.transfers.map((t) => t.id + t.status).join();
+
+// While only progress changes, loadTransfers reads just the list with the running transfers.
+async function loadTransfers(page, outdated, signal) {
+  const [[first, request], ...others] = Object.entries(listsOf(page.query));
+  const lists = { ...page.lists, [first]: await listTransfers(request, signal) };
+  if (outdated || membership(lists[first]) !== membership(page.lists[first]) || !lists[first].transfers.some(isRunning)) {
+    await Promise.all(others.map(async ([name, other]) => { lists[name] = await listTransfers(other, signal); }));
+  }
+  page.lists = lists;
+}
+
+const isRunning = (t) => t.status === 'RUNNING';
+
+function transfersDue(page) {
+  const transfers = Object.values(page.lists).flatMap((list) => list.transfers);
+  if (transfers.some(isRunning)) return 0;
+  return Math.min(...transfers.map((t) => Date.parse(t.retryTime)).filter((time) => time > Date.now()));
+}
+
+// The page searches in a complete list itself, because it also knows titles and the names of remotes.
+async function listWork(field, search, signal) {
+  if (!may(workLists[field])) return { [field]: [] };
+  if (field === 'warmSets') return call(workLists[field], { pageSize: maxWork }, signal);
+  const request = { pageSize: maxWork, orderBy: 'create_time desc' };
+  const newest = await call(workLists[field], request, signal);
+  return search && newest.nextPageToken ? call(workLists[field], { ...request, search }, signal) : newest;
+}
+
+async function loadWork(page, _, signal) {
+  const responses = await Promise.all(Object.keys(workLists).map((field) => listWork(field, page.query.search, signal)));
+  page.work = Object.assign({}, ...responses);
+  page.workIsCut = responses.some((response) => response.nextPageToken);
+  for (const sync of page.work.syncs.filter(isRunning)) {
+    sync.id = `sync/${sync.name}/${sync.run}`; // the key of its speed samples
+    observe(sync);
+  }
+}
+
+const nextRun = ({ nextRunTime, paused }) => (nextRunTime && !paused ? Date.parse(nextRunTime) : Infinity);
+
+// A group changes without its members while it delivers its task, at growing intervals.
+function groupDue({ status, members, task }) {
+  const finished = members.completed + members.failed + members.canceled === members.total;
+  const delivering = status === 'TRIGGERED' || (status === 'ENABLED' && finished) || ['PENDING', 'RUNNING'].includes(task?.status);
+  return delivering ? Date.now() + 1000 * (task?.attempts ?? 0) ** 2 : Infinity;
+}
+
+const workDue = ({ work }) => Math.min(
+  ...work.syncs.map((sync) => (isRunning(sync) ? 0 : nextRun(sync))),
+  ...work.warmSets.map((set) => (set.running ? 0 : nextRun(set))),
+  ...work.completionGroups.map(groupDue));
+
+// Above 100 items the interval grows, so that many cost the server no more than few.
+function workInterval({ work }) {
+  const items = Object.keys(workLists).reduce((sum, field) => sum + work[field].length, 0);
+  return 2000 * Math.max(1, items / 100);
+}
+
+// loadMembers returns the first members of a completion group, or those of a transfer group in the order in which they run.
+async function loadMembers({ completionGroup, group }, signal) {
+  if (completionGroup) return listTransfers({ completionGroup, pageSize: maxMembers }, signal);
+  const { members } = await call('GroupService/GetGroup', { name: group }, signal);
+  const list = await listTransfers({ group, status: 'IDLE,QUEUED,RUNNING,PAUSED', pageSize: maxMembers }, signal);
+  const place = new Map(members.order.map((member, i) => [member, i]));
+  list.transfers.sort((a, b) => (place.get(a.id) ?? place.size) - (place.get(b.id) ?? place.size));
+  return list;
+}
+
+async function loadParts(page, _, signal) {
+  const parts = new Map();
+  await Promise.all([...page.unfolded].map(async ([key, filter]) => {
+    try {
+      parts.set(key, await loadMembers(filter, signal));
+    } catch (error) {
+      if (!(error instanceof Failure) || error.transient) throw error;
+      page.unfolded.delete(key); // the group was deleted
+    }
+  }));
+  page.parts = parts;
+}
+
+const partsDue = ({ parts }) => ([...parts.values()].some((list) => list.transfers.some(isRunning)) ? 0 : Infinity);
+
+// interval is the least time between two loads, and due the time of the next load if nothing else changes.
+const sources = [
+  { load: loadTransfers, interval: () => 1000, due: transfersDue },
+  { load: loadWork, interval: workInterval, due: workDue },
+  { load: loadParts, interval: () => 1000, due: partsDue },
+];

@@ -1,0 +1,142 @@
+// Completion groups and transfer groups as rows of Activity. A group shows some of its running members, and unfolds into all.
+
+import { explain } from '../lib/advice.js';
+import { h } from '../lib/dom.js';
+import { count, tally } from '../lib/format.js';
+import { icon } from '../lib/icons.js';
+import { rate } from '../lib/rate.js';
+import { actionButton, address } from '../lib/widgets.js';
+import { meter, remark, share } from './cells.js';
+import { transferRow } from './transfers.js';
+
+const maxRunning = 3; // members below a folded group
+const maxUnfolded = 20;
+
+// withMembers completes the row of a group. filter selects its transfers.
+function withMembers(page, row, filter, total) {
+  const [[field, name]] = Object.entries(filter);
+  const running = (page.lists.active ?? page.lists.page).transfers.filter((t) => t[field] === name && t.status === 'RUNNING');
+  const unfolded = page.unfolded.has(row.key);
+  const listed = unfolded && page.parts.get(row.key)?.transfers;
+  const brief = row.section === 'running' && !page.query.flat ? running.toReversed().slice(0, maxRunning) : [];
+  const rates = running.map(rate).filter((value) => value !== undefined);
+  const nodes = [...new Set(running.map((t) => t.owner?.node))];
+  const onclick = () => {
+    if (!page.unfolded.delete(row.key)) page.unfolded.set(row.key, filter);
+    page.reload();
+    page.draw();
+  };
+  const toggle = h('button', { key: 'Members', 'aria-label': `Members of ${name}`, 'aria-expanded': String(unfolded), onclick });
+  return {
+    ...row,
+    name,
+    kind: 'Group',
+    kinds: ['groups'],
+    texts: [],
+    rate: rates.length > 0 ? rates.reduce((sum, value) => sum + value) : undefined,
+    node: nodes.length > 1 ? count(nodes.length, 'node') : nodes[0],
+    members: (listed ? listed.slice(0, maxUnfolded) : brief).map((t) => transferRow(page, t)),
+    moreMembers: listed?.length > maxUnfolded && h('a', { class: 'link', href: address('activity', null, filter) }, `Show all transfers of ${name}`),
+    actions: [...row.actions, total > 0 && toggle],
+  };
+}
+
+// completionStatus returns the section, the tone and the status of a completion group.
+function completionStatus(g, retried) {
+  if (g.status === 'OPEN') return g.autoEnableAfter ? ['scheduled', 'scheduled', 'Open'] : ['attention', 'idle', 'Not enabled'];
+  if (g.status === 'ENABLED') return ['running', 'running', 'Running'];
+  if (g.task?.status === 'DEAD_LETTER') return ['attention', 'failed', `Not delivered after ${count(g.task.attempts, 'attempt')}`];
+  if (g.status === 'TRIGGERED' || ['PENDING', 'RUNNING'].includes(g.task?.status)) return ['running', 'running', 'Running its task'];
+  if (g.status === 'FAILED' && g.task?.status !== 'SUCCEEDED') return [retried ? 'ended' : 'attention', 'failed', 'Failed'];
+  return ['ended', 'completed', 'Done'];
+}
+
+const conditions = { ALL_SUCCEEDED: () => 'when all succeed', QUORUM: ({ quorum }) => `when ${quorum} have succeeded` };
+
+// taskTag says what the task of a completion group does, or has done.
+function taskTag(g) {
+  const [present, past, object] = (g.webhook && ['Calls', 'Called', g.webhook.url.split('/')[2]])
+    || (g.exec && ['Runs', 'Ran', g.exec])
+    || (g.submit && ['Starts', 'Started', 'further transfers'])
+    || [];
+  const condition = conditions[g.policy]?.(g) ?? 'when all have ended';
+  const text = g.task?.status === 'SUCCEEDED' ? `${past} ${object}` : `${present} ${object} ${condition}`;
+  return present && h('span', { class: 'tag move', title: text }, icon('bolt', 's'), h('bdi', {}, text));
+}
+
+function completionState(g, status) {
+  const { total, completed, failed, canceled } = g.members;
+  const finished = completed + failed + canceled;
+  const losses = tally({ failed, canceled });
+  const whole = [count(total, 'transfer'), losses].filter(Boolean).join(', ');
+  if (status === 'Running') return meter(g.id, (100 * finished) / Math.max(1, total), share(finished, whole));
+  return remark(status, `${completed} of ${count(total, 'transfer')} succeeded`, losses, g.error && explain(g.error));
+}
+
+const deletion = { text: 'This deletes the record of the group. Its transfers and their files are kept.' };
+
+function completionActions(page, g, section, retried) {
+  const button = (text, verb, confirm) => actionButton(page, {
+    text, subject: g.id, method: `CompletionService/${verb}CompletionGroup`, request: { id: g.id }, confirm,
+  });
+  const ended = g.status === 'DONE' || g.status === 'FAILED';
+  const redeliver = () => actionButton(page, { text: 'Redeliver', subject: g.id, method: 'TaskService/RedeliverTask', request: { id: g.task.id } });
+  const retry = ended && g.members.failed > 0 && !retried && button('Retry', 'Retry');
+  return [
+    g.status === 'OPEN' && button('Enable', 'Enable'),
+    g.task?.status === 'DEAD_LETTER' ? redeliver() : retry,
+    ended && section === 'attention' && button('Delete', 'Delete', deletion),
+  ];
+}
+
+const enableTime = (g) => Date.parse(g.createTime) + 1000 * parseFloat(g.autoEnableAfter);
+
+export function completionRow(page, g) {
+  const { completionGroups, warmSets } = page.work;
+  const retried = g.members.failed > 0 && completionGroups.some(({ parent }) => parent === g.id);
+  const [section, tone, status] = completionStatus(g, retried);
+  return withMembers(page, {
+    key: `sets/${g.id}`,
+    // Each run of a warm set has a group, for which the row of the set stands.
+    minor: tone !== 'failed' && warmSets.some(({ name }) => g.id.startsWith(`warm-${name}-`)),
+    section,
+    href: address('sets', g.id),
+    tone,
+    status,
+    route: taskTag(g),
+    state: completionState(g, status),
+    created: g.createTime,
+    time: section === 'scheduled' ? new Date(enableTime(g)).toISOString() : g.finishTime ?? g.createTime,
+    actions: completionActions(page, g, section, retried),
+  }, { completionGroup: g.id }, g.members.total);
+}
+
+// queueStatus returns the section, the tone and the status of a transfer group.
+function queueStatus({ error, paused, members }) {
+  if (error) return ['attention', 'failed', 'Failed'];
+  if (paused) return ['attention', 'paused', 'Paused'];
+  if (members.running > 0) return ['running', 'running', 'Running'];
+  if (members.queued > 0) return ['running', 'idle', 'Queued'];
+  return members.total > 0 ? ['scheduled', 'scheduled', 'Waiting'] : ['ended', 'idle', 'No unfinished transfers'];
+}
+
+export function queueRow(page, g) {
+  const [section, tone, status] = queueStatus(g);
+  const { total, running, queued, paused } = g.members ?? {};
+  const limit = g.behavior === 'SERIALIZED' ? 1 : g.limit;
+  const counts = tally({ running, queued, paused });
+  const verb = g.paused ? 'Resume' : 'Pause';
+  return withMembers(page, {
+    key: `groups/${g.name}`,
+    queue: section === 'running' ? g.name : undefined,
+    section,
+    href: address('groups', g.name),
+    tone,
+    status,
+    route: limit > 0 ? `${limit} at a time` : 'No limit',
+    state: section === 'running' ? counts : remark(status, g.error && explain(g.error), counts, g.timetable),
+    created: g.createTime,
+    time: section === 'scheduled' ? undefined : g.updateTime,
+    actions: [actionButton(page, { text: verb, subject: g.name, method: `GroupService/${verb}Group`, request: { name: g.name } })],
+  }, { group: g.name }, total);
+}

@@ -1,0 +1,52 @@
+// The figures and the speed chart above the list. They describe the whole namespace, whatever the list selects.
+
+import { samplesOf, speedChart } from '../lib/chart.js';
+import { h } from '../lib/dom.js';
+import { count, speed, tally } from '../lib/format.js';
+import { nodes } from '../lib/nodes.js';
+import { needsAttention } from '../transfers/describe.js';
+import { sectionOf } from './transfers.js';
+
+// attentionOf counts what needs attention. The summary counts only errors, and one page of the list has the other transfers.
+export function attentionOf({ summary, lists: { held } }, work) {
+  const waiting = held.transfers.filter((t) => sectionOf(t) === 'attention' && !needsAttention(t));
+  const troubled = work.filter((row) => row.section === 'attention');
+  const errors = summary.needsAttention + troubled.filter((row) => row.tone === 'failed').length;
+  const all = summary.needsAttention + waiting.length + troubled.length;
+  const more = held.nextPageToken ? '+' : '';
+  return { all, errors, others: all - errors, more, text: all.toLocaleString() + more };
+}
+
+const figure = (label, value, note, tone = '') => h('dl', { class: 'figure' },
+  h('dt', {}, label), h('dd', { class: `big ${tone}` }, value), h('dd', {}, h('small', { title: note }, note)));
+
+function attentionNote({ errors, others, more }) {
+  const waiting = others > 0 && `${others.toLocaleString()}${more} ${others === 1 ? 'waits' : 'wait'} for you`;
+  return [tally({ failed: errors }), waiting].filter(Boolean).join(', ') || 'Nothing waits for you';
+}
+
+function speedNote({ download = 0, upload = 0, copy = 0 }) {
+  const parts = [['↓', download], ['↑', upload], ['copies', copy]].filter(([, rate]) => Number(rate) > 0);
+  const busy = nodes.filter(({ rate }) => Number(rate) > 0).length;
+  if (parts.length === 0) return 'Nothing is moving';
+  return parts.length === 1 && busy > 1 ? `on ${count(busy, 'node')}` : parts.map(([label, rate]) => `${label} ${speed(rate)}`).join(', ');
+}
+
+const outages = { DEAD: 'down, work taken over', SUSPECT: 'does not respond' };
+
+function events() {
+  return nodes.filter(({ state, stateTime }) => outages[state] && stateTime)
+    .map(({ name, state, stateTime }) => ({ time: Date.parse(stateTime), text: `${name} ${outages[state]}` }))
+    .sort((a, b) => a.time - b.time);
+}
+
+export function summaryView({ summary }, attention) {
+  const { RUNNING: running, QUEUED: queued } = summary.transfers;
+  const [number, unit] = speed(Object.values(summary.rates).reduce((sum, rate) => sum + Number(rate), 0)).split(' ');
+  const samples = samplesOf(summary.rateHistory);
+  return h('section', { key: 'summary', class: 'card strip', 'aria-label': 'Summary' },
+    figure('Needs attention', attention.text, attentionNote(attention), attention.all > 0 ? 'warn' : ''),
+    figure('Files in transit', running.toLocaleString(), queued > 0 ? `${queued.toLocaleString()} queued` : 'None are queued'),
+    figure('Speed', [`${number} `, h('small', {}, unit)], speedNote(summary.rates)),
+    speedChart({ label: 'Total speed in the last 15 minutes', samples, events: events() }));
+}

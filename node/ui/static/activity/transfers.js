@@ -1,0 +1,93 @@
+// A transfer as a row of Activity.
+
+import { needsLogin } from '../lib/advice.js';
+import { h } from '../lib/dom.js';
+import { bytes, capitalized, duration, lower, secondsBetween } from '../lib/format.js';
+import { rate } from '../lib/rate.js';
+import { may } from '../lib/session.js';
+import { address } from '../lib/widgets.js';
+import { isCopyName } from '../syncs/title.js';
+import { buttons } from '../transfers/actions.js';
+import { amount, destination, done, ended, name, needsAttention, percent, statusText, timeLeft, total, why } from '../transfers/describe.js';
+import { downloadButton } from '../transfers/download.js';
+import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js';
+
+// A retry would meet the same file, or could make a server execute a request twice.
+const notForRetry = ['dest.exists', 'upload.maybe_duplicate'];
+
+// sectionOf follows "godwit status": a transfer needs attention if it does not proceed without a user.
+export function sectionOf(t) {
+  if (t.status === 'FAILED' && !t.acknowledgeTime) return 'attention';
+  if (ended(t)) return 'ended';
+  if (isSetAside(t.error)) return 'attention';
+  if (t.status === 'IDLE') return t.upload?.stream ? 'scheduled' : 'attention';
+  if (t.status !== 'PAUSED') return 'running';
+  const has = (reason) => t.pauseReasons.includes(reason);
+  const interrupted = has('SYSTEM_POLICY') && !t.waitReason;
+  return interrupted || has('APPLICATION') || has('RECOVERABLE_ERROR') ? 'attention' : 'scheduled';
+}
+
+export function transferRow(page, t) {
+  const section = sectionOf(t);
+  return {
+    key: `transfers/${t.id}`,
+    transfer: t,
+    section,
+    name: name(t),
+    href: address('transfers', t.id),
+    note: partOf(t),
+    kind: capitalized(t.kind),
+    tone: toneOf(t, section),
+    status: statusText(t.status),
+    route: route(sourceOf(t), end({ ...t.destination, url: destination(t) })),
+    state: stateOf(t, section),
+    rate: rate(t),
+    left: timeLeft(t, rate(t)),
+    node: t.owner?.node,
+    formerNode: t.attemptHistory.findLast(({ node }) => node && node !== t.owner?.node)?.node,
+    created: t.createTime,
+    time: section === 'scheduled' ? t.retryTime : t.finishTime ?? t.updateTime ?? t.createTime,
+    size: total(t),
+    actions: actionsOf(page, t, section),
+  };
+}
+
+function toneOf(t, section) {
+  if (needsAttention(t)) return 'attention';
+  return section === 'scheduled' ? 'scheduled' : lower(t.status);
+}
+
+function sourceOf(t) {
+  if (t.upload?.form) return h('span', {}, 'a form');
+  return t.upload?.spooled || !t.source ? h('span', {}, 'a stream') : end(t.source);
+}
+
+// partOf links to the work to which a transfer belongs.
+function partOf(t) {
+  const members = (key) => t[key] && h('a', { href: address('activity', null, { [key]: t[key] }), title: `All transfers of ${t[key]}` }, t[key]);
+  const sync = t.sync && (isCopyName(t.sync)
+    ? h('a', { href: address('copies', t.sync) }, 'a copy or move')
+    : h('a', { href: address('syncs', t.sync) }, t.sync));
+  return [sync, members('completionGroup'), members('group')].filter(Boolean).map((link) => [' in ', link]);
+}
+
+function stateOf(t, section) {
+  const status = section === 'scheduled' ? 'Waiting' : statusText(t.status);
+  if (t.status === 'COMPLETED') {
+    const seconds = secondsBetween(t.createTime, t.finishTime);
+    return remark(status, why(t) || (seconds < 1 ? amount(t) : `${amount(t)} in ${duration(seconds)}`));
+  }
+  if (section !== 'running') return remark(status, why(t), !ended(t) && done(t) > 0 && amount(t));
+  if (total(t) === undefined) return remark(status, amount(t), why(t));
+  if (t.status === 'QUEUED' || t.waitReason) return meter(name(t), percent(t), remark(status, why(t)), 'soft');
+  return meter(name(t), percent(t), share(bytes(done(t)), bytes(total(t))));
+}
+
+function actionsOf(page, t, section) {
+  const offer = (...names) => buttons(page, [t], { names });
+  if (section !== 'attention') return [...offer('Pause', 'Resume', 'Retry'), downloadButton(page, t)];
+  const open = (text) => may('TransferService/UpdateTransfer') && remedy(text, address('transfers', t.id), `${text} ${name(t)}`);
+  if (needsLogin(t.error)) return [open('Log in'), ...offer('Acknowledge')];
+  if (isSetAside(t.error) || notForRetry.includes(t.error?.code)) return [open('Explain'), ...offer('Acknowledge')];
+  return offer('Start', 'Resume', 'Retry', 'Acknowledge');
+}

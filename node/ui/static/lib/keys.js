@@ -1,0 +1,67 @@
+// Keyboard shortcuts. A row of a list takes part if it has the attribute data-row, which identifies it.
+
+import { ask } from './dialog.js';
+import { $, h } from './dom.js';
+
+const offKey = 'godwit-shortcuts-off';
+
+const currentRow = () => document.activeElement?.closest('[data-row]');
+const allRows = () => [...document.querySelectorAll('[data-row]')];
+const focusRow = (row) => row?.querySelector('a')?.focus();
+const clickInRow = (selector) => currentRow()?.querySelector(selector)?.click();
+
+function step(distance) {
+  const rows = allRows();
+  const index = rows.indexOf(currentRow());
+  focusRow(index < 0 ? rows[0] : rows[index + distance]);
+}
+
+function search() {
+  const box = $('main [type=search]');
+  if (box) box.focus();
+  else location.assign('#/activity');
+}
+
+// The browser itself handles the keys without an action.
+const shortcuts = {
+  '/': { text: 'Search', action: search },
+  n: { text: 'New', action: () => $('#new')?.click() },
+  j: { text: 'Next row', action: () => step(1) },
+  k: { text: 'Previous row', action: () => step(-1) },
+  Enter: { text: 'Open the row' },
+  x: { text: 'Select the transfer', action: () => clickInRow('[type=checkbox]') },
+  p: { text: 'Pause or resume', action: () => clickInRow('[data-action=Pause], [data-action=Resume]') },
+  Escape: { text: 'Close a dialog, or leave the search' },
+  '?': { text: 'Show this list', action: showShortcuts },
+};
+
+export async function showShortcuts() {
+  const values = await ask({
+    title: 'Keyboard shortcuts',
+    content: h('dl', { class: 'facts' },
+      Object.entries(shortcuts).map(([key, { text }]) => h('div', {}, h('dt', {}, h('kbd', {}, key)), h('dd', {}, text)))),
+    fields: [{ name: 'on', label: 'Use these shortcuts', type: 'checkbox', checked: !localStorage.getItem(offKey) }],
+    action: 'Save',
+  });
+  if (values) localStorage.setItem(offKey, values.on ? '' : 'true');
+}
+
+export function handleKey(event) {
+  const { key, target } = event;
+  if (event.ctrlKey || event.metaKey || event.altKey || $('dialog[open]')) return;
+  if (key === 'Escape' && target.type === 'search') $('main').focus();
+  const typing = target.matches('textarea, select, input:not([type=checkbox], [type=radio])');
+  const action = shortcuts[key]?.action;
+  if (typing || !action || localStorage.getItem(offKey)) return;
+  event.preventDefault();
+  action();
+}
+
+// keepingFocus calls draw. A row that moves or loses the focused button would otherwise send the focus to the top of the page.
+export function keepingFocus(draw) {
+  const key = currentRow()?.dataset.row;
+  draw();
+  if (key && document.activeElement === document.body) {
+    allRows().find((row) => row.dataset.row === key)?.querySelector('a')?.focus({ preventScroll: true });
+  }
+}

@@ -1,0 +1,29 @@
+// The nodes of the cluster, which every node knows without the state store, and the badge with their health.
+
+import { Failure, call } from './api.js';
+import { h } from './dom.js';
+import { count } from './format.js';
+import { icon } from './icons.js';
+import { may } from './session.js';
+
+const method = 'ClusterService/ListNodes';
+
+export let nodes = []; // empty for a caller who may not list them
+
+export async function loadNodes() {
+  try {
+    if (may(method)) ({ nodes } = await call(method));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error; // the screen reports a lost server
+  }
+}
+
+// A single node has a badge only while it cannot work.
+export function healthBadge() {
+  const healthy = nodes.filter((node) => node.state === 'ALIVE' && !node.impairment).length;
+  const well = healthy === nodes.length;
+  if (well && nodes.length <= 1) return null;
+  const all = count(nodes.length, 'node');
+  const trouble = nodes.length === 1 ? 'Not ready' : `${healthy} of ${all}`;
+  return h('a', { key: 'health', class: well ? 'tag ok' : 'tag warn', href: '#/cluster' }, icon(well ? 'ok' : 'warn', 's'), well ? all : trouble);
+}
