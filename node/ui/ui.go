@@ -51,6 +51,7 @@ var files = sync.OnceValue(func() map[string]file {
 		if err != nil {
 			return err
 		}
+		plain = withoutComments(plain)
 		var gzipped bytes.Buffer
 		w := gzip.NewWriter(&gzipped)
 		_, err = w.Write(plain)
@@ -63,6 +64,20 @@ var files = sync.OnceValue(func() map[string]file {
 	}
 	return all
 })
+
+// withoutComments removes the indentation and the comments that fill a line, which are a sixth of the
+// compressed size. It keeps all line breaks, so that the line numbers in a browser are those of the source.
+func withoutComments(source []byte) []byte {
+	var lines []string
+	for line := range strings.SplitSeq(string(source), "\n") {
+		line = strings.TrimSpace(line)
+		if strings.HasPrefix(line, "//") || (strings.HasPrefix(line, "/*") && strings.Index(line, "*/") == len(line)-len("*/")) {
+			line = ""
+		}
+		lines = append(lines, line)
+	}
+	return []byte(strings.Join(lines, "\n"))
+}
 
 // Handler serves the page below [Path].
 func Handler() http.Handler {

@@ -22,6 +22,7 @@ const maxFirstLoad = 60_000
 var (
 	staticImport = regexp.MustCompile(`(?m)^import .* from '(.+)';$`)
 	screenModule = regexp.MustCompile(`(?:list|detail|dialog): '(.+?)'`)
+	laterImport  = regexp.MustCompile(`loadModule\('(.+?)'\)`)
 	linkedFile   = regexp.MustCompile(`(?:href|src)="([^#"]+)"`)
 )
 
@@ -78,9 +79,29 @@ func TestEachScreenLoadsFastOverASlowLink(t *testing.T) {
 		}
 		maps.Copy(used, sizes)
 	}
+	for _, f := range files() {
+		for _, match := range laterImport.FindAllSubmatch(f.plain, -1) {
+			load(t, path.Clean(string(match[1])), used)
+		}
+	}
 	for name := range files() {
 		if _, counted := used[name]; !counted {
 			t.Errorf("no screen loads %s, or this test does not recognize its import", name)
+		}
+	}
+}
+
+func TestOnlyCommentsAreLeftOut(t *testing.T) {
+	const source = "// A comment.\n  f('a//b'); // stays\n/* A comment. */\n/* a */ b { } /* c */\n"
+	const want = "\nf('a//b'); // stays\n\n/* a */ b { } /* c */\n"
+	if got := string(withoutComments([]byte(source))); got != want {
+		t.Errorf("%q is served as %q, want %q", source, got, want)
+	}
+	for name, f := range files() {
+		for line := range strings.Lines(string(f.plain)) {
+			if strings.Count(line, "`")%2 == 1 {
+				t.Errorf("%s has a string of several lines, which would lose its indentation: %s", name, line)
+			}
 		}
 	}
 }

@@ -41,16 +41,6 @@ export function moment(time) {
   return at.toDateString() === new Date().toDateString() ? clock : `${dateFormat.format(at)} ${clock}`;
 }
 
-// schedule says when a sync or a warm set runs.
-export const schedule = ({ every, cron }) => (every ? `every ${duration(parseFloat(every))}` : cron ? cronText(cron) : 'on request');
-
-const zonePrefix = /^(?:CRON_)?TZ=(\S+)\s+/;
-export const zoneOf = (cron) => cron.match(zonePrefix)?.[1];
-const cronText = (cron) => `cron ${cron.replace(zonePrefix, '')} (${zoneOf(cron) ?? 'server time'})`;
-
-// inZone gives a time zone to a cron expression that has none.
-export const inZone = (cron, zone) => (!zone || zonePrefix.test(cron) ? cron : `CRON_TZ=${zone} ${cron}`);
-
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 
 // tally is "3 new, 1 failed" for { new: 3, changed: 0, failed: 1 }. It omits the parts of the skipped count.

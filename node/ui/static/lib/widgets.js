@@ -54,16 +54,6 @@ export const chip = (text, n, href, current) => h('a', { key: text, href, 'aria-
 export const facts = (entries) => h('dl', { class: 'facts' }, entries.filter(([, value]) => value)
   .map(([label, value]) => h('div', {}, h('dt', {}, label), h('dd', {}, value))));
 
-export const timeline = (events) => h('ol', { class: 'timeline' },
-  events.map(([time, text]) => h('li', {}, h('time', {}, moment(time)), h('span', {}, text))));
-
-// chart draws numbers, oldest first. Screen readers skip it, so put the same facts in text.
-export function chart(numbers, kind) {
-  const most = Math.max(1, ...numbers);
-  const points = numbers.map((n, i) => `${(i / Math.max(1, numbers.length - 1)) * 1000},${99 - (n / most) * 97}`).join(' ');
-  return h('svg', { class: `chart ${kind}`, viewBox: '0 0 1000 100', preserveAspectRatio: 'none', 'aria-hidden': 'true' }, h('polyline', { points }));
-}
-
 // table has a row for each item. A column is [heading, classes, cell(item)]. The class "name" marks
 // the row header. Narrow windows have no headings; there, cells of the class "labeled" show theirs.
 export function table({ label, kind, columns, items, key }) {
@@ -89,12 +79,6 @@ export function searchBox(page, label, addressOf) {
     page.searchTimer = setTimeout(() => target.isConnected && location.replace(addressOf(target.value.trim())), searchDelay);
   };
   return h('input', { key: 'search', type: 'search', name: 'search', 'aria-label': label, placeholder: label, value: page.params.get('search') ?? '', oninput });
-}
-
-// pager links to the first and the next page of a list.
-export function pager(section, params, next) {
-  const to = (pageToken) => address(section, null, { ...Object.fromEntries(params), pageToken });
-  return h('p', { class: 'pages' }, params.get('pageToken') && h('a', { href: to('') }, 'First page'), next && h('a', { href: to(next) }, 'Next page'));
 }
 
 // actionButton calls a method of the API, and is absent if the caller's role forbids that.

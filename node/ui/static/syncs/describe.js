@@ -1,29 +1,21 @@
 // The status and progress of a sync, and its actions, as the list and the detail screen show them.
 
 import { explain } from '../lib/advice.js';
-import { call, listAll } from '../lib/api.js';
+import { call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, count, tally } from '../lib/format.js';
+import { loadModule } from '../lib/page.js';
 import { may } from '../lib/session.js';
 import { actionButton, badge, bar } from '../lib/widgets.js';
-import { runPreviewed } from './run.js';
 import { titleOf } from './title.js';
 
 const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed', CANCELED: 'canceled' };
-
-export const listSyncs = (signal) => listAll('SyncService/ListSyncs', 'syncs', signal);
-
-// pollDelay stretches an interval for more than 100 syncs, so that many cost the server no more than few.
-export const pollDelay = (interval, syncs) => interval * Math.max(1, syncs.length / 100);
 
 // pageOrigin is the label "origin" of this page's copies and moves. Any client may use names like theirs.
 export const pageOrigin = 'godwit-ui';
 
 // finishedOnce reports a copy or move of this page that has nothing left to do.
 export const finishedOnce = (sync) => sync.oneOff && sync.template?.labels.origin === pageOrigin && sync.status === 'COMPLETED' && !sync.paused;
-
-// As in the alerts, pausing a sync acknowledges its trouble.
-export const needsAttention = (sync) => !sync.paused && (sync.overdue || sync.silent || ['INCOMPLETE', 'FAILED', 'NEEDS_APPROVAL'].includes(sync.status));
 
 // These functions take a sync, which describes its last run, or one of its earlier runs.
 export const active = (run) => run.status === 'RUNNING' || run.status === 'PAUSED';
@@ -56,6 +48,9 @@ export const syncButton = (page, sync, text, verb, options = {}) => actionButton
 
 export const mayDestroy = (sync) => !sync.onlyDryRuns
   && (sync.removeSource || Boolean(sync.archiveDir) || ['OWN', 'ALL'].includes(sync.delete) || !['FAIL', 'SKIP'].includes(sync.ifExists));
+
+// Only a click needs the code that shows a dry run, so no screen waits for it.
+const runPreviewed = async (...request) => (await loadModule('./syncs/run.js')).runPreviewed(...request);
 
 // runButton requests a run, which also resumes a paused one.
 const runButton = (page, sync, text) => startButton(page, sync, text, async () => {

@@ -1,14 +1,13 @@
-// Copies and moves are syncs with generated names. The page titles them by what they copy, and lists them apart.
+// Copies and moves are syncs with generated names. The page titles them by what they copy.
 
 import { count, fileName } from '../lib/format.js';
-import { address, link } from '../lib/widgets.js';
+import { address } from '../lib/widgets.js';
 
 export const isCopyName = (name) => /^(get|cp|mv|copy|move)-[0-9a-f]{16}$/.test(name);
 export const isCopy = (sync) => Boolean(sync.oneOff) && isCopyName(sync.name);
 
 export const sectionOf = (sync) => (isCopy(sync) ? 'copies' : 'syncs');
 export const syncAddress = (sync, params) => address(sectionOf(sync), sync.name, params);
-export const syncLink = (sync) => link(syncAddress(sync), titleOf(sync));
 
 const maxLabel = 60; // characters, of up to 4 bytes each
 
