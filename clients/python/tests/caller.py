@@ -8,7 +8,7 @@ from servers import SECRET, TIMEOUT
 
 import godwit
 
-CONTENT = bytes(range(256)) * 16384
+CONTENT = bytes(range(256)) * 2048  # nginx refuses more than 1 MiB by default
 
 
 class StallingFile(io.BytesIO):
@@ -20,7 +20,7 @@ class StallingFile(io.BytesIO):
         if self.total >= 1.5 * len(CONTENT):
             print("stalled", flush=True)
             signal.pause()
-        block = super().read(size)
+        block = super().read(min(size, 65536))
         self.total += len(block)
         return block
 

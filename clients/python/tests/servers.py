@@ -1,7 +1,9 @@
-"""A cluster of godwit processes and a web server, all on loopback. The variable GODWIT names the program."""
+"""A cluster of godwit processes, proxies and a web server, all on loopback. The variable GODWIT names the program."""
 
 import collections
 import contextlib
+import getpass
+import http.client
 import os
 import socket
 import subprocess
@@ -13,6 +15,7 @@ import godwit
 
 SECRET = "whsec_" + "A" * 32
 TIMEOUT = 120
+PAUSE = 0.05
 
 
 def until(condition):
@@ -20,7 +23,7 @@ def until(condition):
     while not (result := condition()):
         if time.monotonic() > deadline:
             raise TimeoutError("the condition was never met")
-        time.sleep(0.05)
+        time.sleep(PAUSE)
     return result
 
 
@@ -87,52 +90,120 @@ class Cluster:
             process.wait()
 
 
-class Web(ThreadingHTTPServer):
-    """Serves each path as its own content, and records uploads and events. Paths below /held/ wait for release."""
+class Nginx:
+    """nginx in front of a cluster. Apart from the places of its files, all its settings are the defaults."""
 
+    def __init__(self, cluster):
+        [address] = free_addresses(1)
+        self.url = f"http://{address}"
+        kinds = "client_body", "proxy", "fastcgi", "uwsgi", "scgi"
+        config = cluster.folder / "nginx.conf"
+        config.write_text(f"""
+            daemon off; master_process off; user {getpass.getuser()}; pid nginx.pid; error_log nginx.log;
+            events {{}}
+            http {{
+                access_log off;
+                {" ".join(f"{kind}_temp_path nginx-{kind};" for kind in kinds)}
+                upstream godwit {{ {" ".join(f"server {api};" for api, _, _ in cluster.nodes.values())} }}
+                server {{ listen {address}; location / {{ proxy_pass http://godwit; }} }}
+            }}""")
+        self.process = subprocess.Popen(["nginx", "-e", "nginx.log", "-p", cluster.folder, "-c", config])
+
+    def close(self):
+        self.process.kill()
+        self.process.wait()
+
+
+class Server(ThreadingHTTPServer):
     request_queue_size = 128
 
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
+    def __init__(self, handler):
+        super().__init__(("127.0.0.1", 0), handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
+        threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+
+class Relay(Server):
+    """A proxy with faults. Each request takes the next one from faults: a status, a function that changes the body of
+    the response, or None."""
+
+    def __init__(self, target, *faults):
+        super().__init__(RelayHandler)
+        self.target = target.removeprefix("http://")
+        self.faults = list(faults)
+        self.request_headers = []
+
+
+class Web(Server):
+    """Serves each path as its own content, and records uploads and events. Paths below /held/ wait for release,
+    and those in statuses get that status."""
+
+    def __init__(self):
+        super().__init__(WebHandler)
+        self.statuses = {"/missing": 404}
+        self.downloads = collections.defaultdict(list)
         self.webhook = {"url": self.url + "/events", "secret": SECRET}
         self.release = threading.Event()
         self.uploads = collections.defaultdict(list)
         self.deliveries = []
-        threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
 
     def events(self, secret=SECRET):
         return [godwit.verify_webhook(secret, headers, body) for headers, body in self.deliveries]
 
     def close(self):
         self.release.set()
-        self.shutdown()
-        self.server_close()
+        super().close()
 
 
 class Handler(BaseHTTPRequestHandler):
-    def do_GET(self):
-        if self.path.startswith("/held/"):
-            self.server.release.wait()
-        self.respond(404 if self.path == "/missing" else 200, self.path.encode())
-
-    def do_PUT(self):
-        self.server.uploads[self.path].append(self.body())
-        self.respond(201)
-
-    def do_POST(self):
-        self.server.deliveries.append((self.headers, self.body()))
-        self.respond(413 if self.path.startswith("/limited/") else 200)
-
     def body(self):
         return self.rfile.read(int(self.headers["Content-Length"]))
 
-    def respond(self, status, body=b""):
+    def respond(self, status, body=b"", content_type="text/plain", length=None):
         with contextlib.suppress(ConnectionError):  # the node was killed
             self.send_response(status)
-            self.send_header("Content-Length", str(len(body)))
+            self.send_header("Content-Type", content_type)
+            self.send_header("Content-Length", str(length or len(body)))
             self.end_headers()
             self.wfile.write(body)
 
     def log_message(self, *args):
         pass
+
+
+class WebHandler(Handler):
+    def do_GET(self):
+        self.server.downloads[self.path].append(self.headers)
+        if self.path.startswith("/held/"):
+            self.server.release.wait()
+        length = 1000 if self.path == "/cut" else None
+        self.respond(self.server.statuses.get(self.path, 200), self.path.encode(), length=length)
+
+    def do_PUT(self):
+        self.server.uploads[self.path].append(self.body())
+        self.respond(self.server.statuses.get(self.path, 201))
+
+    def do_POST(self):
+        self.server.deliveries.append((self.headers, self.body()))
+        self.respond(200)
+
+
+class RelayHandler(Handler):
+    def do_POST(self):
+        self.server.request_headers.append(self.headers)
+        body = self.body()
+        fault = self.server.faults.pop(0) if self.server.faults else None
+        if isinstance(fault, int):
+            self.respond(fault, b"<h1>A page of the proxy</h1>", "text/html")
+            return
+        with contextlib.closing(http.client.HTTPConnection(self.server.target)) as connection:
+            connection.request(self.command, self.path, body, dict(self.headers))
+            response = connection.getresponse()
+            body = response.read()
+        self.respond(response.status, fault(body) if fault else body, response.headers["Content-Type"])
+
+    do_PUT = do_POST

@@ -1,37 +1,60 @@
+"""Each test runs against three nodes directly, and against two nodes behind nginx."""
+
 import contextlib
+import datetime
+import gzip
 import io
+import mmap
 import os
 import pathlib
 import pickle
+import re
 import socket
 import subprocess
 import sys
+import tarfile
 import tempfile
+import types
 import unittest
+import urllib.request
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import caller
-from servers import SECRET, TIMEOUT, Cluster, Web, until
+from servers import SECRET, TIMEOUT, Cluster, Nginx, Relay, Web, until
 
 import godwit
 
+MANUAL = pathlib.Path(__file__).parents[3] / "docs/python.md"
 
-class ClientTest(unittest.TestCase):
+
+class Cases:
+    """A subclass has the number of nodes as size, and the URLs for a client as servers()."""
+
     @classmethod
     def setUpClass(cls):
         folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(folder.cleanup)
-        cls.cluster = Cluster(pathlib.Path(folder.name))
+        cls.cluster = Cluster(pathlib.Path(folder.name), cls.size)
         cls.addClassCleanup(cls.cluster.kill)
 
     def setUp(self):
         self.cluster.start()
-        self.client = self.cluster.client()
+        self.client = self.connect(self.servers())
+        self.client.call("TransferService/GetSummary", {}, idempotent=True)  # a proxy may still be starting
         self.web = Web()
         self.addCleanup(self.web.close)
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.cluster.files))
         self.url = self.folder.as_uri()
+
+    def connect(self, servers, **options):
+        return godwit.Client(servers, **{"token": self.cluster.token, **options})
+
+    def relay(self, *faults):
+        relay = Relay(self.servers()[0], *faults)
+        self.addCleanup(relay.close)
+        return relay
 
     def raises(self, code, function, *args, **kwargs):
         with self.assertRaises(godwit.Error) as caught:
@@ -44,7 +67,7 @@ class ClientTest(unittest.TestCase):
 
     @contextlib.contextmanager
     def caller(self, mode, first_node="n0"):
-        servers = ",".join(map(self.cluster.url, [first_node, *self.cluster.nodes]))
+        servers = ",".join(self.servers(first_node))
         command = [sys.executable, caller.__file__, mode, servers, self.cluster.token, self.web.url, self.url]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
             try:
@@ -77,7 +100,7 @@ class ClientTest(unittest.TestCase):
         transfer = self.client.download(self.web.url + "/held/a", self.url + "/a")
         self.cluster.kill()
         self.raises("wait.timeout", self.client.wait, transfer["id"], timeout=0)
-        self.raises("server.unreachable", godwit.Client(self.cluster.url("n0"), retry_for=0).get, "a")
+        self.raises("server.unreachable", godwit.Client(self.servers(), retry_for=0).get, "a")
         with ThreadPoolExecutor() as pool:
             waiting = pool.submit(self.wait, transfer)
             self.web.release.set()
@@ -96,11 +119,86 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(self.web.uploads, want)
         self.assertRaises(TypeError, self.client.upload, "text or a path?", self.url + "/a")
 
+    def test_upload_of_files_that_cannot_seek(self):
+        path = self.folder / "source"
+        path.write_bytes(b"content")
+        with tarfile.open(self.folder / "archive", "w") as archive:
+            archive.add(path, "member")
+        with (
+            path.open("rb") as file,
+            mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as mapped,
+            tempfile.SpooledTemporaryFile() as spooled,
+            tarfile.open(self.folder / "archive", "r|") as archive,
+        ):
+            spooled.write(b"content")
+            spooled.seek(0)
+            contents = {
+                "/mapped": mapped,
+                "/spooled": spooled,
+                "/member": archive.extractfile(archive.next()),
+                "/bare": only_read(b"content"),
+                "/gzip": gzip.GzipFile(fileobj=only_read(gzip.compress(b"content"))),
+            }
+            for name, content in contents.items():
+                self.wait(self.client.upload(content, self.web.url + name))
+            self.assertRaisesRegex(ValueError, "seek", self.client.upload, mapped, self.url + "/a")
+        self.assertEqual(self.web.uploads, dict.fromkeys(contents, [b"content"]))
+
+    def test_upload_of_a_response(self):
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(self.web.url + "/cut") as response:
+            self.raises("size.short", self.client.upload, response, self.url + "/a")
+        with opener.open(self.web.url + "/whole") as response:
+            self.wait(self.client.upload(response, self.url + "/a"))
+        self.assertEqual((self.folder / "a").read_text(), "/whole")
+
+    def test_interrupted_upload(self):
+        limited = self.connect(self.relay(None, None, 413).url)
+        self.raises("request.too_large", limited.upload, b"a", self.url + "/refused")
+        file = InterruptedFile(b"content")
+        self.assertRaises(KeyboardInterrupt, self.client.upload, file, self.url + "/interrupted")
+        self.assertEqual([t["status"] for t in self.client.transfers(search=self.folder.name)], ["CANCELED"] * 2)
+        self.wait(self.client.upload(file, self.url + "/interrupted"))
+        self.assertEqual((self.folder / "interrupted").read_text(), "content")
+
+        file = InterruptedFile(b"content")
+        self.assertRaises(KeyboardInterrupt, self.client.upload, file, self.url + "/named", id="named")
+        self.wait(self.client.upload(file, self.url + "/named", id="named"))
+
+    def test_large_upload_gets_more_time_for_its_response(self):
+        with mock.patch("socket.socket.settimeout") as settimeout:
+            self.client.upload(bytes(1 << 19), self.url + "/a")
+        settimeout.assert_any_call(60.5)
+
+    def test_upload_that_has_failed(self):
+        self.web.statuses["/a"] = 404
+        with contextlib.suppress(godwit.Failed):
+            self.client.upload(b"a", self.web.url + "/a", id="failed")
+        self.raises("http.status", self.client.wait, "failed", timeout=TIMEOUT)
+        self.web.statuses.clear()
+        self.raises("http.status", self.client.upload, b"a", self.web.url + "/a", id="failed")
+        self.wait(self.client.upload(b"a", self.web.url + "/a", id="failed", retry_failed=True))
+        self.assertEqual(self.web.uploads, {"/a": [b"a", b"a"]})
+
+    def test_program_of_the_manual_after_a_failure(self):
+        program = re.search(r"```python\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
+        program = program.replace('["http://n1:7480", "http://n2:7480"]', repr(self.servers()))
+        program = re.sub(r"https://(ci\.)?example\.com", self.web.url, program).replace("s3://lake", self.url)
+        variables = {"token": self.cluster.token, "secret": SECRET}
+        self.web.statuses["/may.csv"] = 404
+        self.raises("http.status", exec, program, variables)
+        self.raises("transfer.some_failed", self.client.wait_group, "may", timeout=TIMEOUT)
+        self.web.statuses.clear()
+        for _ in range(2):
+            exec(program, variables)
+        self.assertEqual((self.folder / "may.csv").read_text(), "/may.csv")
+        self.assertEqual(len(self.web.downloads["/may.csv"]), 2)
+
     def test_upload_through_a_node_that_is_not_the_owner(self):
         request = {"transfer": {"destination": {"url": self.web.url + "/a"}, "upload": {"stream": True}}}
         transfer = self.client.call("TransferService/CreateTransfer", request)
         other = min(self.cluster.nodes.keys() - {transfer["owner"]["node"]})
-        url = f"{self.cluster.url(other)}/v1/transfers/{transfer['id']}/content"
+        url = f"{self.servers(other)[0]}/v1/transfers/{transfer['id']}/content"
         login = f"Authorization: Bearer {self.cluster.token.strip()}"
         subprocess.check_output(["curl", "-fsS", "--noproxy", "*", "-H", login, "-T", "-", url], input=b"chunked")
         self.wait(transfer)
@@ -127,22 +225,67 @@ class ClientTest(unittest.TestCase):
         self.raises("transfer.canceled", self.client.upload, b"a", self.url + "/a", **fields)
 
     def test_timeout_of_a_wait_applies_to_a_silent_node(self):
-        with socket.create_server(("127.0.0.1", 0)) as silent, mock.patch("godwit._MIN_POLL_TIMEOUT", 0.01):
-            client = godwit.Client(f"http://127.0.0.1:{silent.getsockname()[1]}")
+        with socket.create_server(("127.0.0.1", 0)) as silent, mock.patch("godwit._service._MIN_NODE_TIMEOUT", 0.01):
+            client = godwit.Client(url_of(silent))
             for wait in client.wait, client.wait_group, client.wait_sync:
                 with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
                     self.raises("wait.timeout", wait, "a", timeout=0)
                 self.assertEqual(connect.call_args.args[1], 0.01)
 
+    def test_wait_asks_each_node(self):
+        self.wait(self.client.upload(b"a", self.url + "/a", id="ended"))
+        with socket.socket() as down:
+            down.bind(("127.0.0.1", 0))
+            client = self.connect([url_of(down), self.relay(404).url, *self.servers()])
+            self.assertEqual(client.wait("ended", timeout=0)["status"], "COMPLETED")
+            client = self.connect([url_of(down), self.servers()[0]])
+            with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+                client.wait("ended", timeout=40)
+            self.assertLessEqual(connect.call_args_list[0].args[1], 20, "one of two nodes may use half of the time")
+
+    def test_wait_outlasts_the_pages_of_a_proxy(self):
+        self.wait(self.client.upload(b"a", self.url + "/a", id="proxied"))
+        client = self.connect(self.relay(404, 401, 500, 200, 302, None, 401).url)
+        with self.assertLogs("godwit") as logs:
+            client.wait("proxied")
+        self.assertEqual(len(logs.output), 1, logs.output)
+        self.assertIn("proxy", self.raises("server.incompatible", client.get, "proxied").message)
+
+    def test_token_is_renewed(self):
+        path = self.folder / "token"
+        self.raises("client.invalid", self.connect, self.servers(), token=path)
+        for token in path, path.read_text:
+            path.write_text("expired")
+            client = self.connect(self.servers(), token=token)
+            self.raises("auth.required", client.get, "unknown")
+            path.write_text(self.cluster.token)
+            self.raises("transfer.not_found", client.wait, "unknown")
+
+    def test_fields_of_python_types_and_of_the_request(self):
+        id = uuid.UUID(int=1)
+        time = datetime.datetime(2100, 1, 1, 2, tzinfo=datetime.timezone(datetime.timedelta(hours=2)))
+        fields = {"start_time": time, "attention_ttl": datetime.timedelta(hours=1)}
+        self.client.download(self.web.url + "/a", self.url + "/a", id=id, start=False, **fields)
+        transfer = self.client.get(id)
+        self.assertEqual((transfer["status"], transfer["startTime"]), ("IDLE", "2100-01-01T00:00:00Z"))
+        self.assertEqual(transfer["attentionTtl"], "3600s")
+        self.client.cancel(id)
+
+        self.client.create_group("nightly")
+        self.client.download(self.web.url + "/b", self.url + "/b", completion_group="nightly")
+        self.client.enable_group("nightly")
+        self.client.wait_group("nightly", timeout=TIMEOUT)
+        self.assertEqual(self.client.create_group("nightly", again=True)["status"], "OPEN")
+
     def test_errors(self):
         self.assertRaisesRegex(TypeError, "as_uri", self.client.download, self.web.url, self.folder / "a")
-        self.raises("request.too_large", godwit.Client(self.web.url + "/limited").upload, b"a", self.url + "/a")
         error = self.raises("path.denied", self.client.upload, b"", self.cluster.folder.as_uri() + "/a")
         self.assertEqual(error.field, "transfer.destination.url")
         self.raises("transfer.not_found", self.client.wait, "unknown")
         self.raises("sync.not_found", self.client.wait_sync, "unknown")
-        self.raises("auth.required", godwit.Client(self.cluster.url("n0")).get, "a")
+        self.raises("auth.required", godwit.Client(self.servers()).get, "a")
         self.raises("server.incompatible", godwit.Client(self.web.url).get, "a")
+        self.raises("server.incompatible", godwit.Client(self.web.url, retry_for=0).wait, "a")
         self.raises("client.invalid", godwit.Client, "127.0.0.1:7480")
         error = self.raises("http.status", self.wait, self.client.download(self.web.url + "/missing", self.url + "/a"))
         self.assertEqual(pickle.loads(pickle.dumps(error)).result["status"], "FAILED")
@@ -173,6 +316,47 @@ class ClientTest(unittest.TestCase):
             self.client.wait_sync("mirror", sync["run"], timeout=TIMEOUT)
             self.assertEqual((self.folder / "out" / name).read_text(), name)
 
+    def sync(self, name, **fields):
+        sync = self.client.sync(self.url + "/in/", f"{self.url}/{name}/", name=name, **fields)
+        return self.client.wait_sync(name, sync["run"], timeout=TIMEOUT)
+
+    def fill(self, *names):
+        (self.folder / "in").mkdir()
+        for name in names:
+            (self.folder / "in" / name).write_text(name)
+
+    def test_dry_run_blocks_nothing(self):
+        self.fill("a")
+        for name, fields in {"once": {}, "daily": {"every": datetime.timedelta(days=1)}}.items():
+            self.sync(name, dry_run=True, **fields)
+            self.assertFalse((self.folder / name / "a").exists())
+            self.sync(name, **fields)
+            self.assertEqual((self.folder / name / "a").read_text(), "a")
+            dry_run = self.sync(name, dry_run=True, delete="ALL", **fields)
+            self.assertEqual(self.client.wait_sync(name)["run"], dry_run["run"])
+            self.assertEqual(self.sync(name, **fields)["delete"], "DELETE_UNSPECIFIED")
+            self.raises("id.conflict", self.sync, name, delete="ALL", **fields)
+            self.assertEqual(self.sync(name, delete="ALL", replace=True, **fields)["delete"], "ALL")
+
+    def test_dry_run_does_not_hide_a_failed_run(self):
+        self.fill("a", "b")
+        self.raises("transfer.some_failed", self.sync, "hidden", checksums={"a": "sha256:" + "0" * 64})
+        self.sync("hidden", dry_run=True)
+        error = self.raises("transfer.some_failed", self.client.wait_sync, "hidden")
+        [entry] = self.client.sync_report("hidden", error.result["run"], outcomes=["FAILED"])
+        self.assertEqual((entry["path"], entry["error"]["code"]), ("a", "checksum.mismatch"))
+
+    def test_sync_report(self):
+        self.fill("a", "b")
+        self.sync("report")
+        relay = self.relay(lambda body: body[: body.rindex(b"\x02\0\0")])  # drops the frame that ends the stream
+        entries = self.connect(relay.url).sync_report("report")
+        self.assertEqual([(e["path"], e["outcome"]) for e in entries], [("a", "NEW"), ("b", "NEW")])
+        self.assertEqual(["Godwit-Retry-Age" in headers for headers in relay.request_headers], [False, True])
+        self.raises("sync.not_found", self.client.sync_report, "unknown")
+        error = self.raises("server.incompatible", self.client.call, "SyncService/ListSyncEntries", {"name": "report"})
+        self.assertIn("sync_report", error.message)
+
     def test_canceled_sync(self):
         self.client.sync(self.web.url + "/held/", self.url + "/out/", name="held")
         self.client.cancel_sync("held")
@@ -191,3 +375,61 @@ class ClientTest(unittest.TestCase):
         self.raises("auth.required", godwit.verify_webhook, secret, {}, body)
         self.raises("auth.required", godwit.verify_webhook, secret, headers, body, tolerance=0)
         self.raises("secret.invalid", godwit.verify_webhook, "", headers, body)
+
+    def test_events_in_the_binary_format(self):
+        self.web.statuses["/a"] = 404
+        fields = {"id": "binary", "webhook": {**self.web.webhook, "format": "BINARY"}, "retry_failed": True}
+        self.client.download(self.web.url + "/a", self.url + "/a", **fields)
+        until(self.web.events)
+        self.web.statuses.clear()
+        self.client.download(self.web.url + "/a", self.url + "/a", **fields)
+        until(lambda: len(self.web.deliveries) == 2)
+        events = self.web.events()
+        got = [(event["type"], event["subject"], event["data"]["status"]) for event in events]
+        self.assertEqual(got, [("godwit.transfer.finished", "binary", status) for status in ("FAILED", "COMPLETED")])
+        self.assertNotEqual(events[0]["id"], events[1]["id"])
+
+
+class Direct(Cases, unittest.TestCase):
+    size = 3
+
+    def servers(self, first="n0"):
+        return [self.cluster.url(name) for name in sorted(self.cluster.nodes, key=lambda name: name != first)]
+
+
+class BehindNginx(Cases, unittest.TestCase):
+    size = 2
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.nginx = Nginx(cls.cluster)
+        cls.addClassCleanup(cls.nginx.close)
+
+    def servers(self, first=None):
+        return [self.nginx.url]
+
+    def test_upload_beyond_the_size_limit(self):
+        self.raises("request.too_large", self.client.upload, bytes(3 << 20), self.url + "/a")
+        self.assertEqual([t["status"] for t in self.client.transfers(search=self.folder.name)], ["CANCELED"])
+
+
+class InterruptedFile(io.BytesIO):
+    """Gets Ctrl-C once, in the middle of the second reading; the first one computes the checksum."""
+
+    total = 0
+
+    def read(self, size):
+        block = super().read(1)
+        self.total += len(block)
+        if block and self.total == len(self.getvalue()) + 3:
+            raise KeyboardInterrupt
+        return block
+
+
+def only_read(content):
+    return types.SimpleNamespace(read=io.BytesIO(content).read)
+
+
+def url_of(listener):
+    return f"http://127.0.0.1:{listener.getsockname()[1]}"

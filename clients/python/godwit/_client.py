@@ -1,0 +1,256 @@
+"""The methods for transfers, completion groups and syncs."""
+
+import os
+import ssl
+import uuid
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from ._content import Content, Readable, open_content
+from ._errors import Error, Object, failure
+from ._node import Node, parse
+from ._service import Service, Token
+
+Place = str | Object
+"""A URL, REMOTE:PATH, or an Endpoint object of the API."""
+
+ID = str | uuid.UUID
+
+
+class Client:
+    """Calls one node or a cluster. It may be shared by threads.
+
+    servers is a list of URLs, or a string with commas. If a node fails, a call goes to the next one, for up to
+    retry_for seconds. socket_timeout is how many seconds a node may be silent. ssl_context has the CA and the
+    client certificate, if the service needs them.
+
+    A token that expires can be given as a pathlib.Path or as a function. It is then read for each request.
+    """
+
+    def __init__(
+        self,
+        servers: str | Sequence[str],
+        *,
+        token: Token | None = None,
+        namespace: str | None = None,
+        ssl_context: ssl.SSLContext | None = None,
+        retry_for: float = 120,
+        socket_timeout: float = 60,
+    ) -> None:
+        self._service = Service(servers, token, namespace, ssl_context, retry_for, socket_timeout)
+
+    def download(
+        self,
+        source: Place,
+        destination: Place,
+        *,
+        id: ID | None = None,
+        retry_failed: bool = False,
+        start: bool = True,
+        replace: bool = False,
+        **fields: Any,
+    ) -> Object:
+        """Start a transfer between any two places that the service can reach. Only wait() tells its outcome.
+
+        If the transfer with this id has failed, retry_failed runs it again.
+        """
+        transfer = {"source": _endpoint(source), "destination": _endpoint(destination), **fields}
+        # With an id, a request whose response was lost cannot create a second transfer.
+        transfer["id"] = id or uuid.uuid4()
+        return self._create({"transfer": transfer, "start": start, "replace": replace}, retry_failed)
+
+    def upload(
+        self,
+        content: bytes | os.PathLike[str] | Readable,
+        destination: Place,
+        *,
+        id: ID | None = None,
+        retry_failed: bool = False,
+        **fields: Any,
+    ) -> Object:
+        """Send bytes, a path or the rest of a binary file. Return the transfer once the service has the content.
+
+        The SHA-256 of the content is part of the request, so other content under the same id is an id.conflict.
+        Raise Failed if the transfer was canceled, or if it has failed and retry_failed is not set.
+        An interrupted upload is canceled, unless it has an id with which the call can be repeated.
+        """
+        with open_content(content) as opened:
+            fields["id"] = id or uuid.uuid4()
+            fields["destination"] = _endpoint(destination)
+            fields["checksums"] = {"sha256": opened.sha256.hexdigest(), **fields.get("checksums", {})}
+            fields["upload"] = {**fields.get("upload", {}), "stream": True}
+            if "expectedSize" not in fields:
+                fields.setdefault("expected_size", opened.size)
+            try:
+                created = self._create({"transfer": fields}, retry_failed)
+                transfer = self._service.retry(lambda node: _put_content(node, created["id"], opened))
+            except BaseException:
+                if not id:
+                    request = {"id": fields["id"], "reason": "the upload was interrupted"}
+                    self._service.try_briefly(lambda node: node.post("TransferService/CancelTransfer", request))
+                raise
+        if transfer["status"] in ("FAILED", "CANCELED"):
+            raise failure(f"transfer {transfer['id']}", transfer)
+        return _with_secret(transfer, created)
+
+    def get(self, id: ID) -> Object:
+        """Return the current state of a transfer."""
+        return self.call("TransferService/GetTransfer", {"id": id}, idempotent=True)
+
+    def transfers(self, **filters: Any) -> Iterator[Object]:
+        """List transfers, with filters such as kinds=["upload"] or completion_group="nightly"."""
+        while True:
+            page = self.call("TransferService/ListTransfers", filters, idempotent=True)
+            yield from page.get("transfers", [])
+            if not page.get("nextPageToken"):
+                return
+            filters["page_token"] = page["nextPageToken"]
+
+    def wait(self, id: ID, *, timeout: float | None = None) -> Object:
+        """Return a transfer when it has completed. Raise Failed if it fails or is canceled.
+
+        All waits outlast an outage of the service, and raise Timeout after timeout seconds. With 0 they look once,
+        at the first node that responds. Each silent node can add five seconds.
+        """
+        ends = ("COMPLETED", "FAILED", "CANCELED")
+        transfer = self._service.poll(lambda node: node.post("TransferService/GetTransfer", {"id": id}), ends, timeout)
+        if transfer["status"] != "COMPLETED":
+            raise failure(f"transfer {id}", transfer)
+        return transfer
+
+    def cancel(self, id: ID) -> Object:
+        """Cancel a transfer, unless it has ended."""
+        return self.call("TransferService/CancelTransfer", {"id": id}, idempotent=True)
+
+    def create_group(self, id: ID, *, again: bool = False, **fields: Any) -> Object:
+        """Create a completion group. Transfers join it with completion_group=id until it is enabled.
+
+        again replaces a group with this id that has ended.
+        """
+        request = {"completionGroup": {"id": id, **fields}, "again": again}
+        return self.call("CompletionService/CreateCompletionGroup", request, idempotent=True)
+
+    def enable_group(self, id: ID) -> Object:
+        """Close a completion group to new members, so that it can end."""
+        return self.call("CompletionService/EnableCompletionGroup", {"id": id}, idempotent=True)
+
+    def wait_group(self, id: ID, *, timeout: float | None = None) -> Object:
+        """Return a group when its task has succeeded and all members, or its quorum, have completed.
+
+        A group that has ended keeps its outcome, even if a failed member is retried later.
+        """
+        method = "CompletionService/GetCompletionGroup"
+        group = self._service.poll(lambda node: node.post(method, {"id": id}), ("DONE", "FAILED"), timeout)
+        members = group.get("members", {})
+        complete = group["policy"] == "QUORUM" or members.get("completed", 0) == members.get("total", 0)
+        if group["status"] != "DONE" or not complete:
+            raise failure(f"completion group {id}", group)
+        return group
+
+    def sync(self, source: Place, destination: Place, *, name: ID, replace: bool = False, **fields: Any) -> Object:
+        """Create a sync of two folders unless it exists, and request a run. The result has its number as "run".
+
+        replace changes the settings of an existing sync. With dry_run=True they apply only to that dry run.
+        """
+        template = {**fields.pop("template", {}), "source": _endpoint(source), "destination": _endpoint(destination)}
+        dry_run = bool(fields.get("dry_run") or fields.get("dryRun"))
+        request = {"sync": {"name": name, "template": template, **fields}, "run": True, "replace": replace or dry_run}
+        try:
+            return self.call("SyncService/CreateSync", request, idempotent=True)
+        except Error as error:
+            # The service stores a dry run that has a schedule, and the real sync takes its place.
+            if error.code != "id.conflict" or not self._only_makes_dry_runs(name):
+                raise
+        return self.call("SyncService/CreateSync", {**request, "replace": True}, idempotent=True)
+
+    def wait_sync(self, name: ID, run: int = 0, *, timeout: float | None = None) -> Object:
+        """Return a sync when a run has completed, by default the one that was requested last.
+
+        Raise Failed if any file has failed, or if deletions need approval. Without a number, a dry run counts only
+        if the last real run has completed as well.
+        """
+        runs = [run] if run else []
+
+        def look(node: Node) -> Object:
+            if not runs:
+                runs.extend(_last_runs(node, name))
+            for number in runs:
+                state = node.first_message("SyncService/WatchSync", {"name": name, "run": number})
+                if state["status"] != "COMPLETED":
+                    break
+            return state
+
+        ends = ("COMPLETED", "INCOMPLETE", "FAILED", "CANCELED", "NEEDS_APPROVAL", "IDLE")
+        sync = self._service.poll(look, ends, timeout)
+        if sync["status"] != "COMPLETED":
+            raise failure(f"sync {name}", sync)
+        return sync
+
+    def sync_report(self, name: ID, run: int = 0, **filters: Any) -> Iterator[Object]:
+        """List the files of a run, by default of the last run or dry run. A filter is outcomes=["NEW", "FAILED"]."""
+        request = {"name": name, "run": run, **filters}
+        # The whole report is received first, so that another node can take over without repeating entries.
+        pages = self._service.retry(lambda node: list(node.stream("SyncService/ListSyncEntries", request)))
+        return (entry for page in pages for entry in parse(page).get("entries", []))
+
+    def cancel_sync(self, name: ID) -> Object:
+        """End the current run of a sync. Copied files stay."""
+        return self.call("SyncService/CancelSync", {"name": name}, idempotent=True)
+
+    def call(self, method: str, request: Object, *, idempotent: bool = False) -> Object:
+        """Call any method without a stream, such as "TransferService/RetryTransfer".
+
+        Unless it is idempotent, the call is repeated only if a node has refused the connection.
+        """
+        return self._service.retry(lambda node: node.post(method, request), idempotent)
+
+    def _create(self, request: Object, retry_failed: bool) -> Object:
+        created = self.call("TransferService/CreateTransfer", request, idempotent=True)
+        if retry_failed and created["status"] == "FAILED":
+            retried = self._service.retry(lambda node: _retry_failed(node, created["id"]))
+            return _with_secret(retried, created)
+        return created
+
+    def _only_makes_dry_runs(self, name: ID) -> bool:
+        return bool(self.call("SyncService/GetSync", {"name": name}, idempotent=True).get("onlyDryRuns"))
+
+
+def _endpoint(place: Place) -> Object:
+    if isinstance(place, os.PathLike):
+        raise TypeError("a place is a URL; for a path on the service's machine, pass path.as_uri()")
+    return {"url": place} if isinstance(place, str) else place
+
+
+def _with_secret(transfer: Object, created: Object) -> Object:
+    """Only the response to CreateTransfer has the generated secret of a webhook."""
+    return {**transfer, "webhook": created["webhook"]} if "webhook" in created else transfer
+
+
+def _put_content(node: Node, id: str, content: Content) -> Object:
+    return _change(node, id, "IDLE", lambda: node.put(id, content))
+
+
+def _retry_failed(node: Node, id: str) -> Object:
+    return _change(node, id, "FAILED", lambda: node.post("TransferService/RetryTransfer", {"id": id}))
+
+
+def _change(node: Node, id: str, status: str, send: Callable[[], Object]) -> Object:
+    """Send a request only while a transfer has a status, so that an attempt whose response was lost can be repeated."""
+    transfer = node.post("TransferService/GetTransfer", {"id": id})
+    if transfer["status"] != status:
+        return transfer
+    try:
+        return send()
+    except Error as error:
+        if error.code == "state.conflict":  # another attempt was faster
+            error.retryable = True
+        raise
+
+
+def _last_runs(node: Node, name: ID) -> list[int]:
+    """Return the number of the run that was requested last. For a dry run, that of the last real run comes first."""
+    requested = node.first_message("SyncService/WatchSync", {"name": name})
+    numbers = [requested.get("run", 0)]
+    if requested.get("previewRun") and (real := node.post("SyncService/GetSync", {"name": name}).get("run")):
+        numbers.insert(0, real)
+    return numbers
