@@ -2,12 +2,14 @@
 
     GodwitOperator(task_id="fetch", source="https://example.com/{{ ds }}.csv", destination="s3://lake/{{ ds }}.csv")
 
-Workers and the triggerer need the variable GODWIT_SERVER, and GODWIT_TOKEN if the service requires a token.
+Workers and the triggerer need the variable GODWIT_SERVER. If the service requires a token, they also need
+GODWIT_API_TOKEN_FILE or GODWIT_TOKEN. GODWIT_NAMESPACE is optional.
 """
 
 import asyncio
 import hashlib
 import os
+import pathlib
 from collections.abc import AsyncIterator
 from typing import Any
 
@@ -16,13 +18,17 @@ from airflow.triggers.base import BaseTrigger, TriggerEvent
 
 import godwit
 
+POLL_SECONDS = 5
+
 
 def connect() -> godwit.Client:
-    return godwit.Client(os.environ["GODWIT_SERVER"], token=os.environ.get("GODWIT_TOKEN"))
+    token_file = os.environ.get("GODWIT_API_TOKEN_FILE")
+    token = pathlib.Path(token_file) if token_file else os.environ.get("GODWIT_TOKEN")
+    return godwit.Client(os.environ["GODWIT_SERVER"], token=token, namespace=os.environ.get("GODWIT_NAMESPACE"))
 
 
 class GodwitTrigger(BaseTrigger):
-    """Fires when a transfer has ended."""
+    """Fires when a transfer has ended, and cancels the transfer if its task is stopped."""
 
     def __init__(self, transfer_id: str) -> None:
         super().__init__()
@@ -33,37 +39,127 @@ class GodwitTrigger(BaseTrigger):
 
     async def run(self) -> AsyncIterator[TriggerEvent]:
         client = connect()
-        while True:
-            try:
-                await asyncio.to_thread(client.wait, self.transfer_id, timeout=0)
-            except godwit.Timeout:
-                await asyncio.sleep(5)
-                continue
-            except godwit.Failed:
-                pass  # the operator raises the error
-            yield TriggerEvent(self.transfer_id)
-            return
+        try:
+            while not await asyncio.to_thread(self.has_ended, client):
+                await asyncio.sleep(POLL_SECONDS)
+        except asyncio.CancelledError:
+            # Airflow also cancels a trigger when the triggerer stops. Another triggerer then takes over.
+            if not await self.task_is_deferred():
+                request = {"id": self.transfer_id, "reason": "the Airflow task was stopped"}
+                await asyncio.to_thread(client.call, "TransferService/CancelTransfer", request, idempotent=True)
+            raise
+        yield TriggerEvent(self.transfer_id)
+
+    def has_ended(self, client: godwit.Client) -> bool:
+        try:
+            client.wait(self.transfer_id, timeout=0)
+        except godwit.Timeout:
+            return False
+        except godwit.Failed:
+            pass  # the operator raises the error
+        return True
+
+    async def task_is_deferred(self) -> bool:
+        # Only the triggerer needs these modules, and they would slow down the parsing of each DAG.
+        from airflow.sdk.execution_time.task_runner import RuntimeTaskInstance
+        from asgiref.sync import sync_to_async
+
+        ti = self.task_instance
+        states = await sync_to_async(RuntimeTaskInstance.get_task_states)(
+            dag_id=ti.dag_id, task_ids=[ti.task_id], run_ids=[ti.run_id], map_index=ti.map_index
+        )
+        return "deferred" in states.get(ti.run_id, {}).values()
 
 
 class GodwitOperator(BaseOperator):
-    """Copies one file, without occupying a worker. A retry of the task resumes the same transfer."""
+    """Copies one file, without occupying a worker, and returns the destination.
 
-    template_fields = ("source", "destination")
+    A retry of the task joins or resumes the transfer of the previous attempt. Clear fetches the file again, so by
+    default an existing file is replaced; if_exists may also be "FAIL" or "SKIP". headers are for the source or the
+    destination, if only one of them is on a server. checksums is like {"sha256": "HEX"}. options has any other fields
+    of a transfer, such as {"limit_rate": 1_000_000}.
+    """
 
-    def __init__(self, *, source: str, destination: str, **kwargs: Any) -> None:
+    template_fields = ("source", "destination", "headers", "checksums", "options")
+
+    def __init__(
+        self,
+        *,
+        source: godwit.Place,
+        destination: godwit.Place,
+        if_exists: str = "OVERWRITE",
+        headers: dict[str, str] | None = None,
+        checksums: dict[str, str] | None = None,
+        options: dict[str, Any] | None = None,
+        **kwargs: Any,
+    ) -> None:
         super().__init__(**kwargs)
         self.source = source
         self.destination = destination
+        self.if_exists = if_exists
+        self.headers = headers or {}
+        self.checksums = checksums or {}
+        self.options = options or {}
+        self.running_context: Context | None = None
 
     def execute(self, context: Context) -> None:
-        key = repr((self.dag_id, self.task_id, context["run_id"], self.source, self.destination))
-        transfer_id = "airflow-" + hashlib.sha256(key.encode()).hexdigest()[:32]
-        client = connect()
-        transfer = client.download(self.source, self.destination, id=transfer_id)
-        if transfer["status"] == "FAILED":
-            client.call("TransferService/RetryTransfer", {"id": transfer_id})
-        self.defer(trigger=GodwitTrigger(transfer_id), method_name="finish")
+        self.running_context = context
+        transfer = self.continue_previous(context)
+        if not transfer:
+            self.cancel_transfers(context, "the Airflow task has started again")
+            transfer = self.submit(context, id=f"airflow-{context['ti'].id}")  # each attempt has its own ti.id
+        self.log.info("Waiting for transfer %s", transfer["id"])
+        # Airflow applies execution_timeout only to the time in a worker.
+        self.defer(trigger=GodwitTrigger(transfer["id"]), method_name="finish", timeout=self.execution_timeout)
 
-    def finish(self, context: Context, event: str) -> str:
+    def finish(self, context: Context, event: str) -> godwit.Place:
         connect().wait(event)
         return self.destination
+
+    def resume_execution(self, next_method: str, next_kwargs: dict[str, Any] | None, context: Context) -> Any:
+        try:
+            return super().resume_execution(next_method, next_kwargs, context)
+        except Exception:  # the time is up or the trigger has failed, and there may be no trigger to cancel
+            self.cancel_transfers(context, "the Airflow task has failed")
+            raise
+
+    def on_kill(self) -> None:
+        if self.running_context:
+            self.cancel_transfers(self.running_context, "the Airflow task was stopped")
+
+    def continue_previous(self, context: Context) -> godwit.Object | None:
+        """Join or resume the transfer of the previous attempt, if there is one since the last Clear."""
+        if context["ti"].try_number == 1:  # a deleted DAG run may have had the same run_id
+            return None
+        previous = next(connect().transfers(labels=self.labels_since_clear(context), newest_first=True), None)
+        if not previous or previous["status"] == "CANCELED":
+            return None
+        try:
+            # A failed transfer gets the current headers, which may have a renewed token.
+            return self.submit(context, id=previous["id"], retry_failed=True, replace=previous["status"] == "FAILED")
+        except godwit.Error as error:
+            if error.code != "id.conflict":  # the request has changed, or the result is gone
+                raise
+            return None
+
+    def submit(self, context: Context, **arguments: Any) -> godwit.Object:
+        fields = {
+            "if_exists": self.if_exists,
+            "headers": [{"name": name, "value": value} for name, value in self.headers.items()],
+            "checksums": self.checksums,
+            **self.options,
+            "labels": {**self.options.get("labels", {}), **self.labels_since_clear(context)},
+        }
+        return connect().download(self.source, self.destination, **fields, **arguments)
+
+    def cancel_transfers(self, context: Context, reason: str) -> None:
+        request = {"action": "CANCEL", "filter": {"labels": self.task_label(context)}, "reason": reason}
+        connect().call("TransferService/BulkTransfers", request, idempotent=True)
+
+    def task_label(self, context: Context) -> dict[str, str]:
+        key = repr((self.dag_id, self.task_id, context["run_id"], context["ti"].map_index))
+        return {"airflow-task": hashlib.sha256(key.encode()).hexdigest()[:32]}
+
+    def labels_since_clear(self, context: Context) -> dict[str, str]:
+        # Clear raises max_tries, and a retry does not.
+        return {**self.task_label(context), "airflow-max-tries": str(context["ti"].max_tries)}
