@@ -29,8 +29,11 @@ func newCluster(t *testing.T) [2]*server {
 	return [2]*server{first, second}
 }
 
-// bothHaveShards is true when the screen of the nodes shows that the cluster has formed.
-const bothHaveShards = `[...document.querySelectorAll('td.shards')].filter((e) => e.innerText > 0 && e.innerText < 1024).length === 2`
+// nodeCard is the selector of a node on the screen of the cluster.
+func nodeCard(name string) string { return fmt.Sprintf(".nodes [aria-label=%s]", name) }
+
+// bothHaveShards is true when the screen of the cluster shows that the cluster has formed.
+const bothHaveShards = `[...document.querySelectorAll('.shards')].filter((e) => e.innerText > 0 && e.innerText < 1024).length === 2`
 
 // The node of a download shows its load. When that node dies, the list shows the new node, and the
 // progress bar does not fall.
@@ -40,7 +43,7 @@ func TestOwnerIsKilled(t *testing.T) {
 	nodes := newCluster(t)
 	p := visit(t, nodes[0], "#/nodes")
 	p.until(bothHaveShards)
-	p.rowShows("n2", "0 of 32 slots in use")
+	p.shows(nodeCard("n2"), "0 of 32 slots in use")
 	var id string
 	for n := 0; ; n++ { // the ID decides which node has a transfer
 		if n == 20 {
@@ -54,7 +57,7 @@ func TestOwnerIsKilled(t *testing.T) {
 		_, err := nodes[0].Cancel(t.Context(), name, "") // the cluster would balance more downloads
 		check(t, err)
 	}
-	p.rowShows("n2", "1 of 32 slots in use")
+	p.shows(nodeCard("n2"), "1 of 32 slots in use")
 	p.goTo("#/transfers?search=" + id)
 	p.until(`document.querySelector('td.node')?.innerText === 'n2' && document.querySelector('progress')?.value >= 25`)
 	p.do(evaluate(`window.bars = []; setInterval(() => bars.push(document.querySelector('progress')?.value ?? bars.at(-1)), 10)`))
@@ -62,14 +65,23 @@ func TestOwnerIsKilled(t *testing.T) {
 	_, err := nodes[0].Update(t.Context(), &pb.UpdateTransferRequest{Id: id, Priority: pb.PriorityClass_HIGH})
 	check(t, err)
 	nodes[1].kill()
-	p.shows("td.node", "n1\nwas n2")
+	p.until(`/n2.*n1/s.test(document.querySelector('td.node')?.innerText)`)
 	release()
 	p.rowShows(id, "Completed")
 	if bars := value[[]int](p, `bars`); !slices.IsSorted(bars) || len(bars) == 0 {
 		t.Errorf("the bar fell: %v", bars)
 	}
 	p.press(id)
-	p.shows(".timeline", "n1 took over from n2")
+	p.shows(".timeline", "n1\t\nTook over from n2 and continued")
+	p.shows(".timeline", "n2\t\nStopped answering")
+	p.until(`document.querySelector('.ranges rect.c-run2') && document.querySelector('.ranges rect.c-run')`) // a color for each node
+	p.pictures("takeover")
+	p.press("Cluster")
+	p.shows(nodeCard("n2"), "Down")
+	p.shows(".loss", "n2 stopped answering at ")
+	p.pictures("cluster")
+	p.press("Show its transfers")
+	p.rowShows(id, "Completed")
 }
 
 func TestDrainFromThePage(t *testing.T) {
@@ -79,7 +91,7 @@ func TestDrainFromThePage(t *testing.T) {
 	p.press("Drain n2")
 	p.press("Drain")
 	p.shows(".outcome", "Drain n2: done")
-	p.rowShows("n1", "1024")
+	p.shows(nodeCard("n1"), "1024 shards")
 	p.press("Uncordon n2")
 	p.shows(".outcome", "Uncordon n2: done")
 }

@@ -30,7 +30,7 @@ func (p *tab) download(button string) string {
 // save returns the content of a file in a pane.
 func (p *tab) save(name string) string {
 	p.t.Helper()
-	content, err := os.ReadFile(filepath.Join(p.download("Save "+name), name))
+	content, err := os.ReadFile(filepath.Join(p.download("Download "+name), name))
 	check(p.t, err)
 	return string(content)
 }

@@ -18,7 +18,7 @@ func TestRetryTheFailedFilesOfAMove(t *testing.T) {
 	p.press("Move now")
 	p.shows(".summary", "Incomplete")
 	p.pictures("move")
-	p.press("Copies")
+	p.press("Activity")
 	p.rowShows(title, "1 failed")
 	p.pictures("copies")
 	p.press(title)
@@ -59,12 +59,12 @@ func TestEditKeepsOtherSettingsOfASync(t *testing.T) {
 		check(t, err)
 		return got
 	}
-	got := edit("cron", "0 4 29 2 *", "0 4 29 2 * (server time)")
+	got := edit("cron", "0 4 29 2 *", "0 4 29 2 *\nserver time")
 	if got.GetPaused() || got.GetFilter().GetMinSize() != 1 || !slices.Equal(got.GetFilter().GetExclude(), filter.GetExclude()) {
 		t.Errorf("after a new schedule, the sync is %v", got)
 	}
-	edit("cron", "CRON_TZ=Asia/Tokyo 0 5 29 2 *", "0 5 29 2 * (Asia/Tokyo)")
-	edit("cron", "0 6 29 2 *", "0 6 29 2 * (Asia/Tokyo)")
+	edit("cron", "CRON_TZ=Asia/Tokyo 0 5 29 2 *", "0 5 29 2 *\nTokyo time")
+	edit("cron", "0 6 29 2 *", "0 6 29 2 *\nTokyo time")
 	if got := edit("deletes", "ALL", "all files that the source does not have"); !got.GetPaused() {
 		t.Error("the schedule would delete files without a preview")
 	}

@@ -15,7 +15,7 @@ func TestHostsNameTheLimitThatHoldsWorkBack(t *testing.T) {
 	for _, name := range []string{"a", "b"} {
 		s.download(t, name, origin.URL("/"+name), name)
 	}
-	for _, text := range []string{"by request-rate", "0 of 4", "of 0.002", "default: "} {
+	for _, text := range []string{"limit of 0.002 requests per second (request-rate)", "0 of 4", "of 0.002", "default: "} {
 		p.shows(".hosts", text)
 	}
 }

@@ -90,7 +90,7 @@ func TestControlTheRunsOfASync(t *testing.T) {
 	p.press("Run " + name)
 	p.rowShows(name, "Running")
 	p.press(name)
-	p.shows(".run", "0 of 1 file")
+	p.shows(".underway", "0 of 1 file")
 	p.press("Pause " + name)
 	p.shows(".summary", "Paused")
 	p.press("Resume " + name)
@@ -109,13 +109,13 @@ func TestControlTheRunsOfASync(t *testing.T) {
 	p.shows(".outcomes", "Files of run 3")
 	p.press("New 1")
 	p.shows(".outcomes .files", "slow")
-	for run, text := range map[string]string{"#1": "Canceled", "#2": "dry run", "#3": "1 new"} {
+	for run, text := range map[string]string{"#1": "Canceled", "#2": "dry run", "#3": "Completed\n\t1\t0\t0"} {
 		p.rowShows(run, text)
 	}
 
 	p.press("Delete sync " + name)
 	p.press("Delete sync")
-	p.until(`document.querySelector('h1')?.innerText === 'Syncs' && !document.querySelector('main').innerText.includes(%q)`, name)
+	p.until(`document.querySelector('h1')?.innerText === 'Activity' && !document.querySelector('main').innerText.includes(%q)`, name)
 	if !s.has(name + "/to/slow") {
 		t.Error("the copied file is missing")
 	}
@@ -169,7 +169,7 @@ func TestApproveTheDeletionsOfASync(t *testing.T) {
 	p.press("Delete 3 files")
 	p.rowShows("#1", "Not approved")
 	p.rowShows("#2", "Completed")
-	p.rowShows("#2", "3 deleted")
+	p.rowShows("#2", "\t0\t3\t") // changed and deleted
 	if s.has(name+"/to/unseen") || !s.has(name+"/to/kept") {
 		t.Error("the destination differs from the source")
 	}

@@ -38,7 +38,7 @@ func TestWarmSet(t *testing.T) {
 	}
 	p := visit(t, s, "#/warm")
 	p.rowShows(name, "Incomplete")
-	p.rowShows(name, "every 6 h")
+	p.rowShows(name, "Every 6 hours")
 	p.press(name)
 	p.rowShows("weights.bin", "2.0 KiB")
 	p.press("Failed 1")
@@ -50,7 +50,7 @@ func TestWarmSet(t *testing.T) {
 	p.shows(".filters", "Unchanged 1")
 	p.press("Delete " + name)
 	p.press("Delete")
-	p.until(`document.querySelector('h1')?.innerText === 'Warm sets' && !document.querySelector('main').innerText.includes(%q)`, name)
+	p.until(`document.querySelector('h1')?.innerText === 'Activity' && !document.querySelector('main').innerText.includes(%q)`, name)
 	if !s.has(name + "/weights.bin") {
 		t.Error("the downloaded file is missing")
 	}

@@ -33,6 +33,8 @@ const warnings = {
   'hosts-differ': 'Its limits for hosts differ from those of other nodes.',
   'data-dir-full': 'Its data folder is full.',
 };
+const cordonHint = 'Cordon and Drain move the transfers of a node to the other nodes. If no other node can take them, '
+  + 'a cordoned node finishes the running transfers and pauses the rest.';
 
 const isDead = (n) => n.state === 'DEAD';
 const sum = (items, valueOf) => items.reduce((total, item) => total + Number(valueOf(item) ?? 0), 0);
@@ -70,6 +72,7 @@ export function nodesView(page) {
   return [
     dead.map((n) => lossNote(n, page.takeovers?.get(n.name) ?? [])),
     h('div', { key: 'nodes', class: 'nodes' }, nodes.map((n) => nodeCard(page, n, axes))),
+    may('ClusterService/CordonNode') && h('small', { key: 'hint' }, cordonHint),
   ];
 }
 
@@ -128,12 +131,9 @@ function load(n) {
   ];
 }
 
-const moveWarning = 'Its transfers resume on the other nodes.';
-const cordonHint = 'Moves its transfers to the other nodes. If none can take them, it finishes the running transfers and pauses the rest.';
-
 function buttons(page, { name, state, cordoned }) {
   const button = (text, confirm) => actionButton(page, { text, subject: name, method: `ClusterService/${text}Node`, request: { name }, confirm });
   if (state === 'DEAD') return null;
   if (cordoned || state === 'DRAINING') return button('Uncordon');
-  return [h('span', { title: cordonHint }, button('Cordon')), button('Drain', { text: moveWarning })];
+  return [button('Cordon'), button('Drain', { text: 'Its transfers resume on the other nodes.' })];
 }

@@ -2,13 +2,15 @@
 
 import { panel } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { address, empty, link, table } from '../lib/widgets.js';
-import { amount, name, statusBadge, why } from '../transfers/describe.js';
+import { address, bar, empty, link, table } from '../lib/widgets.js';
+import { amount, name, percent, statusBadge, total, why } from '../transfers/describe.js';
+
+const progress = (t) => total(t) !== undefined && h('span', { class: 'usage' }, bar(`Progress of ${name(t)}`, percent(t), 100), amount(t));
 
 const columns = [
   ['Name', 'name', (t) => link(address('transfers', t.id), t.status ? name(t) : t.id)],
   ['Status', 'status', (t) => t.status && [statusBadge(t), h('small', {}, why(t))]],
-  ['Size', 'number num', amount],
+  ['Progress', 'number', progress],
 ];
 
 // members lists the first transfers, and links to all those that filter selects. A transfer may have only its ID.

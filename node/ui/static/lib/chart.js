@@ -51,7 +51,7 @@ export function timeAxis(start, end, y, maxTicks) {
   const labels = [];
   for (let time = Math.ceil((start - zone) / step) * step + zone; time <= end; time += step) {
     const x = (100 * (time - start)) / (end - start);
-    labels.push(h('text', { x: percent(x), y, 'text-anchor': x > 95 ? 'end' : 'middle' }, format.format(time)));
+    labels.push(h('text', { x: percent(x), y, 'text-anchor': x > 95 ? 'end' : x < 5 ? 'start' : 'middle' }, format.format(time)));
   }
   return labels;
 }

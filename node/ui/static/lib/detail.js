@@ -10,7 +10,8 @@ const maxSegments = 48; // in a meter
 // head names the work. route is [kind, from, to].
 export function head({ name, tags, route: [kind, from, to], buttons }) {
   const crumb = h('a', { class: 'crumb', href: '#/activity', 'aria-label': 'Back to Activity' }, 'Activity /');
-  const ends = to && [' · ', from && h('bdi', {}, from), ' ', icon('to', 's', 'to'), ' ', h('bdi', {}, to)];
+  const origin = from ? [h('bdi', {}, from), ' ', icon('to', 's', 'to')] : 'to';
+  const ends = to && [' · ', origin, ' ', h('bdi', {}, to)];
   return h('div', { key: 'head', class: 'head' },
     h('div', {},
       h('div', { class: 'row' }, crumb, h('h1', {}, h('bdi', {}, name)), tags),
@@ -37,7 +38,7 @@ export const figures = (entries) => h('dl', { class: 'figures' }, entries.filter
   h('div', { class: 'figure' }, h('dt', {}, label), h('dd', { class: 'big' }, withUnit(value), remark && h('small', {}, remark))))));
 
 // remarks shows the sentences of the server, which begin in lower case.
-export const remarks = (sentences, tone = '') => h('ul', { class: `reasons ${tone}` }, sentences.filter(Boolean).map((text) => h('li', {}, text)));
+export const remarks = (sentences, tone) => h('ul', { class: `reasons ${tone || ''}` }, sentences.filter(Boolean).map((text) => h('li', {}, text)));
 
 export const steps = (...items) => h('ol', { class: 'steps' }, items);
 export const step = (mark, title, ...notes) => h('li', {}, mark, h('b', {}, title), notes.map((note) => note && h('small', {}, note)));
@@ -45,8 +46,8 @@ export const step = (mark, title, ...notes) => h('li', {}, mark, h('b', {}, titl
 // meter has a segment for each of a few things, and is a plain bar for many.
 export function meter(label, value, max) {
   if (max > maxSegments || max === 0) return bar(label, value, max);
-  const segment = (_, i) => h('rect', { class: i < value ? 'fill c-run' : 'fill c-track', x: i * 10, width: 8.5, height: 6 });
-  const shape = { class: 'segments', viewBox: `0 0 ${max * 10 - 1.5} 6`, preserveAspectRatio: 'none' };
+  const segment = (_, i) => h('rect', { class: i < value ? 'fill c-run' : 'fill c-track', x: i, y: -1, width: 1, height: 3 });
+  const shape = { class: 'segments', viewBox: `0 0 ${max} 1`, preserveAspectRatio: 'none' };
   return h('svg', { ...shape, role: 'img', 'aria-label': `${label}: ${value} of ${max}` }, Array.from({ length: max }, segment));
 }
 

@@ -3,7 +3,7 @@
 import { explain } from '../lib/advice.js';
 import { call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, count, tally } from '../lib/format.js';
+import { age, bytes, capitalized, count, duration, tally } from '../lib/format.js';
 import { loadModule } from '../lib/page.js';
 import { may } from '../lib/session.js';
 import { actionButton, badge, bar } from '../lib/widgets.js';
@@ -22,8 +22,18 @@ export const active = (run) => run.status === 'RUNNING' || run.status === 'PAUSE
 export const statusText = (run) => (run.status === 'IDLE' ? 'Not run yet' : capitalized(run.status));
 export const toneOf = (run) => tones[run.status];
 export const statusBadge = (run) => badge(toneOf(run), statusText(run));
-export const why = (run) => [run.overdue && 'overdue', run.dryRun && 'dry run', run.error ? explain(run.error) : run.reason].filter(Boolean).join('; ');
+export const why = (run) => [
+  run.silent && silence(run),
+  run.overdue && 'overdue',
+  run.dryRun && 'dry run',
+  run.error ? explain(run.error) : run.reason,
+].filter(Boolean).join('; ');
 export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
+
+function silence({ arrivalTime, expectEvery }) {
+  const since = arrivalTime ? `for ${age(arrivalTime)}` : 'yet';
+  return `no file has arrived ${since}, although one is expected every ${duration(parseFloat(expectEvery))}`;
+}
 
 // preview returns the dry run that was requested last, unless something has come after it.
 export const preview = (sync) => sync.runs.find((run) => run.run === sync.previewRun);

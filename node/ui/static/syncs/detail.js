@@ -5,6 +5,7 @@ import { call } from '../lib/api.js';
 import { dateText, figures, head, remarks, split, timeText } from '../lib/detail.js';
 import { $, h } from '../lib/dom.js';
 import { bytes, count, duration, speed, tally } from '../lib/format.js';
+import { nodes } from '../lib/nodes.js';
 import { placeOf } from '../lib/places.js';
 import { observe, rate } from '../lib/rate.js';
 import { badge, facts } from '../lib/widgets.js';
@@ -37,6 +38,7 @@ export async function run(page) {
 
 export function view(page) {
   const { sync } = page;
+  if (!sync.template) return unreadable(sync);
   const { source, destination } = sync.template;
   const kind = !isCopy(sync) ? 'Sync' : sync.removeSource ? 'Move' : 'Copy';
   return [
@@ -46,6 +48,12 @@ export function view(page) {
       [!isCopy(sync) && scheduleCard(sync), rulesCard(sync), afterCard(page)]),
   ];
 }
+
+// A sync whose record cannot be read has only a name and an error.
+const unreadable = (sync) => [
+  head({ name: sync.name, tags: statusBadge(sync), route: ['Sync'] }),
+  h('section', { class: 'card pad note' }, remarks([why(sync)], 'bad')),
+];
 
 // upToDate is false after a run that has completed but has left files out.
 function upToDate(sync) {
@@ -75,11 +83,6 @@ function buttons(page, sync) {
       done: () => location.assign('#/activity'),
     }),
   ];
-}
-
-function silenceText({ arrivalTime, expectEvery }) {
-  const since = arrivalTime ? `since ${dateText(arrivalTime)}` : 'yet';
-  return `No file has arrived ${since}, although one is expected every ${duration(parseFloat(expectEvery))}. Check the source.`;
 }
 
 function runningFigures(sync) {
@@ -114,10 +117,10 @@ function lastRun(sync) {
     facts([
       ['So far', active(sync) && tally(counts)],
       ['Current file', sync.progress?.currentFile],
+      ['Node', active(sync) && nodes.length > 1 && sync.node],
     ]),
-    remarks([why(sync)]),
+    remarks([why(sync)], (sync.silent || sync.overdue) && 'warn'),
     remarks([
-      sync.silent && silenceText(sync),
       sync.unlistedFolders > 0 && `${count(sync.unlistedFolders, 'folder')} could not be listed.`,
       sync.indexLost && 'The index was partly lost, so the run compared those files as a first run does.',
       ...sync.warnings,

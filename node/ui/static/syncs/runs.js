@@ -88,8 +88,9 @@ function result(sync, run) {
 }
 
 function runName(sync, run) {
-  const text = [`#${run.run} `, run.runTime && h('span', { class: 'soft' }, timeText(run.runTime))];
-  return run.hasReport ? h('a', { class: 'link', href: runAddress(sync, run), 'aria-label': `Files of run #${run.run}` }, text) : text;
+  const number = `#${run.run}`;
+  const report = run.hasReport && h('a', { class: 'link', href: runAddress(sync, run), 'aria-label': `Files of run ${number}` }, number);
+  return [report || number, ' ', run.runTime && timeText(run.runTime)];
 }
 
 const columns = (sync) => [

@@ -6,7 +6,7 @@ import { h } from '../lib/dom.js';
 import { bytes, count, duration, relative, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { placeOf } from '../lib/places.js';
-import { dayNames, partsOf, scheduleText, week, zoneOf, zoneText } from '../lib/schedule.js';
+import { dayNames, localZone, partsOf, scheduleText, week, zoneOf, zoneText } from '../lib/schedule.js';
 import { facts, when } from '../lib/widgets.js';
 import { isCopy, titleOf } from './title.js';
 
@@ -22,7 +22,8 @@ function weekView({ cron }) {
 // scheduleCard takes a sync or a warm set.
 export function scheduleCard(work) {
   const { cron, paused, nextRunTime, expectEvery } = work;
-  const next = nextRunTime && [`Next run ${dateText(nextRunTime)}, `, h('b', {}, relative(nextRunTime))];
+  const clock = cron && zoneOf(cron) !== localZone ? ' your time' : '';
+  const next = nextRunTime && [`Next run ${dateText(nextRunTime)}${clock}, `, h('b', {}, relative(nextRunTime))];
   return card('Schedule',
     h('p', { class: 'lead' }, scheduleText(work), cron && h('small', {}, zoneText(zoneOf(cron)))),
     weekView(work),

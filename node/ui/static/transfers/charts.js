@@ -42,18 +42,27 @@ export function bytesChart(t) {
   };
   const tick = (x, anchor) => h('text', { x: percent(x), y: top + 45, 'text-anchor': anchor }, x > 0 ? bytes((size * x) / 100) : '0');
   const label = `${bytes(done(t))} of ${bytes(size)} in ${count(ranges.length, 'range')}`;
-  return h('svg', { class: 'plot ranges', height: top + 48, role: 'img', 'aria-label': label },
+  const chart = h('svg', { class: 'plot ranges', height: top + 48, role: 'img', 'aria-label': label },
     Array.from({ length: cells }, cell),
     tick(0, 'start'),
     tick(50, 'middle'),
     tick(100, 'end'),
     takeover && takeoverLine(takeover, (100 * takeover.from) / size));
+  return [chart, takeover && h('small', { key: 'kept' }, keptText(t, takeover))];
 }
 
-const takeoverLine = ({ node, from, takenFrom }, x) => [
+const takeoverLine = ({ node }, x) => [
   h('line', { class: 'stroke c-move', x1: percent(x), x2: percent(x), y1: 2, y2: 54 }),
-  caption(x, 14, `${node} kept ${bytes(from)} from ${takenFrom.node}`, 'move'),
+  caption(x, 14, `${node} continued here`, 'move'),
 ];
+
+// The offset of a takeover is the first missing byte. Each further connection has left a range behind it, which is
+// kept too, but which no attempt records.
+function keptText(t, { from, takenFrom }) {
+  const kept = `The first ${bytes(from)} were kept from ${takenFrom.node}.`;
+  const oneRange = t.connections === 1 || t.direction === 'UPLOAD';
+  return oneRange ? kept : `${kept} If it had fetched later parts too, they were kept, but are shown as those of the next node.`;
+}
 
 // windowOf returns the times that the timeline covers. It looks ahead to the expected end, but not so far that the
 // past becomes too small. It grows in steps, or every change of the speed would move the whole chart.

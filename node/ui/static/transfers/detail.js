@@ -7,9 +7,9 @@ import { card, dateText, figures, head, panel, remarks, split, step, steps, time
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, duration, lower, secondsBetween, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
+import { nodes } from '../lib/nodes.js';
 import { placeOf } from '../lib/places.js';
 import { history, observe, rate } from '../lib/rate.js';
-import { may } from '../lib/session.js';
 import { address, facts, link, statusIcon } from '../lib/widgets.js';
 import { buttons } from './actions.js';
 import { bytesChart, timelineChart } from './charts.js';
@@ -25,13 +25,9 @@ const checksumNames = { sha256: 'SHA-256', sha512: 'SHA-512', sha384: 'SHA-384',
 export const title = (page) => name(page.transfer);
 
 export async function run(page) {
-  await Promise.all([explain(page), countNodes(page)]);
+  await explain(page);
   page.ready();
   await Promise.race([followTransfer(page), followGroup(page)]);
-}
-
-async function countNodes(page) {
-  if (may('ClusterService/ListNodes')) page.nodeCount ??= (await call('ClusterService/ListNodes', {}, page.signal)).nodes.length;
 }
 
 function take(page, t) {
@@ -79,7 +75,7 @@ async function followGroup(page) {
 export function view(page) {
   const t = page.transfer;
   const takeover = spansOf(t).findLast(({ takenFrom }) => takenFrom);
-  const withNodes = page.nodeCount > 1 || Boolean(takeover);
+  const withNodes = nodes.length > 1 || Boolean(takeover);
   const tags = [
     statusBadge(t),
     withNodes && !ended(t) && t.owner && h('span', { class: 'tag soft' }, `on ${t.owner.node}`),
@@ -125,7 +121,7 @@ function progress(page, t) {
       ['Restarts', t.progress?.restarts > 0 && String(t.progress.restarts)],
     ]),
     bytesChart(t),
-    remarks(reasons(page, t)),
+    remarks(reasons(page, t), t.status === 'RUNNING' && 'soft'),
     remarks(t.warnings.map(({ message }) => message), 'warn'));
 }
 
@@ -140,7 +136,8 @@ function speeds(t) {
   const rates = history(t);
   const peak = Math.max(...rates);
   if (ended(t) || rates.length < 3 || !(peak > 0)) return null;
-  const samples = rates.map((value, i) => ({ time: Date.now() - (rates.length - 1 - i) * 1000, rate: value }));
+  const all = rates.map((value, i) => ({ time: Date.now() - (rates.length - 1 - i) * 1000, rate: value }));
+  const samples = all.slice(rates.findIndex((value) => value > 0)); // the first rates are unknown, not zero
   const label = `In the last ${duration(rates.length - 1)}, with a peak of ${speed(peak)}`;
   return panel({ kind: 'speeds', title: 'Speed', beside: h('small', {}, label) }, speedChart({ label, samples }));
 }
