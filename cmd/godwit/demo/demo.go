@@ -70,7 +70,7 @@ most downloads gets kill -9 halfway. Afterwards every file is compared with its 
 that were downloaded twice are counted. The downloads form a completion group, which calls a webhook
 once when all have ended. Meanwhile the nodes sync a folder, which is compared too.
 
-With --ui you can watch in a browser. The demo then takes half a minute, and the remaining nodes run
+With --ui you can watch in a browser. The demo then takes under a minute, and the remaining nodes run
 until you press Ctrl-C. With --nodes 1 the killed node is restarted on the same data folder and
 resumes its downloads.
 

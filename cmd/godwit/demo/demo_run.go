@@ -15,7 +15,7 @@ import (
 )
 
 // groupID is the id of the completion group that all downloads are in.
-const groupID = "demo"
+const groupID = "dataset"
 
 // demoRun is the state of a running demo.
 type demoRun struct {

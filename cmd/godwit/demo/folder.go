@@ -13,7 +13,7 @@ import (
 
 // The folder that the demo syncs.
 const (
-	syncName       = "demo"
+	syncName       = "backup"
 	folderFiles    = 100
 	folderFileSize = 32 << 10
 	sourceFolder   = "files/folder"

@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// pagePace is how long the origin takes for a file if the web page is shown.
-	pagePace = 30 * time.Second
+	// pagePace is how long the origin takes for a file if the web page is shown. The speed chart gets a
+	// value every five seconds, and needs several before the kill.
+	pagePace = 45 * time.Second
 	// pageTimeout is how long the web page stays available.
 	pageTimeout = 24 * time.Hour
 )
@@ -35,7 +36,7 @@ func (p *demoRun) openPage(ctx context.Context) {
 // keepPage keeps the web page until the user interrupts the command.
 func (p *demoRun) keepPage(ctx context.Context) {
 	if p.ui {
-		p.notef("The demo has finished. The page is available until you press Ctrl-C.")
+		p.notef("The demo has finished, and the group has called its webhook. The page is available until you press Ctrl-C.")
 		<-ctx.Done()
 	}
 }
