@@ -72,6 +72,7 @@ func newSystem(cfg Config) *System {
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
 	s.cfg = cfg
 	s.records = cfg.recordStore()
+	s.records.Written = s.listed.Forget
 	stores := cfg.stores()
 	rules := access.Namespaces(cfg.rules)
 
@@ -95,6 +96,7 @@ func newSystem(cfg Config) *System {
 		ReadsLazily: cfg.Ended != nil,
 		Stores:      stores,
 		Throughput:  &s.throughput,
+		Recent:      &s.listed,
 		Timeout:     cfg.RouteTimeout,
 	})
 	checkTask := func(ns string, spec *task.Spec, format uint32) *errcode.Error {
@@ -348,6 +350,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Links:       cfg.Links,
 			Shortage:    cfg.Shortage,
 			Cordoned:    s.router.Cordoned,
+			DownSince:   s.router.DownSince,
 			Readers:     s.readers,
 			Crashed:     cfg.Crashed,
 			Trials:      make(chan struct{}, 1),

@@ -35,6 +35,8 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, s.lists.ServeMembers)
 	case router.KindStatus:
 		return serve(ctx, body, s.lists.ServeStatus)
+	case router.KindRates:
+		return serve(ctx, body, s.lists.ServeRates)
 	case router.KindRole:
 		return serve(ctx, body, s.nodes.ServeRole)
 	case router.KindHosts:

@@ -54,6 +54,7 @@ type System struct {
 	explainer  *explain.Explainer
 	lists      *lists.Lister
 	throughput lists.Throughput
+	listed     lists.Recent
 	hub        *watch.Hub
 	sharing    *watch.Sharing
 	readers    *fetch.Readers
@@ -65,6 +66,8 @@ type System struct {
 	hosts      *capacity.Hosts
 
 	failed chan error
+	// stopRates ends the reports of rates.
+	stopRates context.CancelFunc
 	// closing guards against a second Stop, which would panic in the library.
 	closing sync.Once
 }
@@ -91,6 +94,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 		return nil, err
 	}
 	s.links.Start(s.wakePaused, s.fail)
+	s.startRates()
 	if err := s.await(ctx, s.actors.Lease, &ownership.AwaitLease{}); err != nil {
 		s.shutdown()
 		return nil, err
@@ -104,6 +108,13 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// startRates makes the node record its rates and report them to the other nodes.
+func (s *System) startRates() {
+	ctx, cancel := context.WithCancel(panics.WithLogger(context.Background(), s.cfg.Logger))
+	s.stopRates = cancel
+	panics.Go(ctx, func() { s.lists.ReportRates(ctx) })
 }
 
 // AwaitLoaded returns when this node has loaded all its transfers.
@@ -193,6 +204,7 @@ func (s *System) shutdown() {
 		s.router.StopRetrying()
 		s.hub.Close()
 		s.links.Stop()
+		s.stopRates()
 		s.actors.Stop()
 		s.pool.Close()
 	})

@@ -36,6 +36,8 @@ type (
 	Page = index.Page
 	// Summary holds cluster-wide statistics for one namespace.
 	Summary = lists.Summary
+	// RateHistory has the rates of the last minutes.
+	RateHistory = lists.RateHistory
 	// Inspected describes the content at the source of a download.
 	Inspected = inspect.Inspected
 	// FoundResult is the result of [System.FindResult].

@@ -283,6 +283,9 @@ func (m *machine) request(whole bool) {
 
 // addAttempt adds a request to the history. It copies the history, because snapshots share it.
 func (m *machine) addAttempt(a Attempt) {
+	if m.LastRanOn(a.Node) {
+		m.recordEnd(time.Time{}, "") // no other node has taken over, as after a restart
+	}
 	old := m.History[max(0, len(m.History)+1-maxHistory):]
 	m.History = append(slices.Clone(old), a)
 }
@@ -293,6 +296,15 @@ func (m *machine) recordAttempt(status int, err *errcode.Error) {
 		m.History = slices.Clone(m.History)
 		m.History[n-1].Status = status
 		m.History[n-1].Err = err
+	}
+}
+
+// recordEnd sets when and why the node of the last request has stopped.
+func (m *machine) recordEnd(at time.Time, why EndReason) {
+	if n := len(m.History); n > 0 && m.History[n-1].EndReason != why {
+		m.History = slices.Clone(m.History)
+		m.History[n-1].Ended = at
+		m.History[n-1].EndReason = why
 	}
 }
 

@@ -13,6 +13,9 @@ import (
 // onRecovered takes over a transfer from a previous owner, whose last steps are unknown. The first
 // write of the record claims it for this node.
 func (m *machine) onRecovered(ev Recovered) {
+	if m.running() && !ev.LostAt.IsZero() && !m.LastRanOn(m.c.Node) {
+		m.recordEnd(ev.LostAt, NodeDied)
+	}
 	if m.Gen.Upload == (UploadRef{}) && !m.uploads() && !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered {
 		m.MaybeBegun = true
 	}
@@ -122,6 +125,9 @@ func (m *machine) onRevoked(ev Revoked) {
 	}
 	switch m.Phase {
 	case PhaseRunning, PhaseVerifying:
+		if ev.Leaving != "" && m.LastRanOn(m.c.Node) {
+			m.recordEnd(m.c.Now, ev.Leaving)
+		}
 		m.halt()
 		m.queue(time.Time{})
 	case PhaseCompleting:

@@ -81,14 +81,21 @@ type (
 	// Recovered reports that the transfer was taken over from another incarnation (run of a node's
 	// process), so any steps after the last write of the record are unknown. If Hold is set, the
 	// transfer is paused until it is resumed. Died means that the previous incarnation ended
-	// abnormally.
-	Recovered struct{ Hold, Died bool }
+	// abnormally. If it was another node that has died, LostAt is when that node stopped responding.
+	Recovered struct {
+		Hold, Died bool
+		LostAt     time.Time
+	}
 	// Granted reports that the transfer has a slot.
 	Granted struct{}
 	// Revoked withdraws the slot, for example when the node stops, and the transfer is queued
 	// again. Unsent means that the last Send was not started. Withdrawn means that content in memory
-	// was being published, and that this can no longer succeed.
-	Revoked struct{ Unsent, Withdrawn bool }
+	// was being published, and that this can no longer succeed. Leaving is set if the transfer goes to
+	// another node.
+	Revoked struct {
+		Unsent, Withdrawn bool
+		Leaving           EndReason
+	}
 	// Opened answers Open.
 	Opened struct {
 		Response  content.Response

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"slices"
 	"time"
 
 	"godwit/transfer/content"
@@ -138,7 +139,23 @@ type Attempt struct {
 	// Status is the HTTP status, 0 without a response; Err is why the response was not used.
 	Status int
 	Err    *errcode.Error
+	// Ended and EndReason say when and why Node stopped, if the running transfer went to another node.
+	Ended     time.Time
+	EndReason EndReason
 }
+
+// EndReason is why a running transfer has left a node.
+type EndReason string
+
+// The values of EndReason.
+const (
+	// NodeDied means that the node stopped responding.
+	NodeDied EndReason = "died"
+	// NodeDrained means that the node gave away all its work.
+	NodeDrained EndReason = "drained"
+	// NodeBalanced means that the cluster spread its work more evenly.
+	NodeBalanced EndReason = "balanced"
+)
 
 // maxHistory is the number of requests in the history.
 const maxHistory = 16
@@ -283,6 +300,16 @@ func (s *State) Dormant() bool {
 
 // clean reports whether all uploads are removed.
 func (s *State) clean() bool { return len(s.Garbage) == 0 && !s.MaybeBegun }
+
+// TakenFrom returns the last node that the running transfer has left, or "" if there is none.
+func (s *State) TakenFrom() string {
+	for _, a := range slices.Backward(s.History) {
+		if a.EndReason != "" {
+			return a.Node
+		}
+	}
+	return ""
+}
 
 // LastRanOn reports whether the transfer last ran on the given node.
 func (s *State) LastRanOn(node string) bool {

@@ -44,6 +44,8 @@ type Store struct {
 	Formats *Formats
 	// Role is the role of this node; see [Store.Writer].
 	Role recordpb.Owner_Role
+	// Written is called after each attempt to write a record. It may be nil.
+	Written func(key string)
 }
 
 // Write writes a record and returns its new version. It returns ErrFenced if another owner has
@@ -141,6 +143,9 @@ func (w *Store) WriteOnce(ctx context.Context, key string, old storage.Version, 
 		version, err = storage.Settle(ctx, w.Records, key, body, old, err)
 	}
 	w.Meter.StateWrite(op, writeResult(err), time.Since(began))
+	if w.Written != nil {
+		w.Written(key)
+	}
 	return version, err
 }
 

@@ -184,6 +184,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *message.LinksChanged:
 		s.onLinksChanged(ctx)
 	case *message.KeysChanged:
+		s.forgetShown()
 		s.readUnreadable(ctx)
 	case *message.StopAll:
 		s.onStopAll(ctx, msg)

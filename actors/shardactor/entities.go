@@ -29,6 +29,8 @@ type entityRow struct {
 	timer *time.Timer
 	// expiry is shared with the actor.
 	expiry record.Expiry
+	// shown is the response for lists while the entity has no actor, or nil.
+	shown []byte
 }
 
 func (r *entityRow) id() string { return r.at.ID }
@@ -82,6 +84,7 @@ func (s *shard) start(ctx actor.Context, r *entityRow) {
 	if !s.mayStart(&r.row) {
 		return
 	}
+	r.shown = nil
 	cfg := s.cfg
 	start := entity.Start{At: r.at, Reports: ctx.Self(), Expiry: &r.expiry}
 	_, start.WasUnreadable = s.unreadable[r.at]
@@ -106,7 +109,19 @@ func (c *Config) newEntity(start entity.Start) actor.Actor {
 }
 
 func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {
-	s.deliverEntity(ctx, s.findOrAdd(msg.At), msg, ctx.Sender())
+	r := s.findOrAdd(msg.At)
+	if msg.Listed && r.shown != nil {
+		ctx.Respond(&message.Result{Body: r.shown})
+		return
+	}
+	s.deliverEntity(ctx, r, msg, ctx.Sender())
+}
+
+// forgetShown drops the responses for lists, whose secrets may be sealed with a key that is being retired.
+func (s *shard) forgetShown() {
+	for _, r := range s.entities {
+		r.shown = nil
+	}
 }
 
 func (s *shard) deliverEntity(ctx actor.Context, r *entityRow, msg any, sender *actor.PID) {
@@ -144,6 +159,7 @@ func (s *shard) onEntityIdle(ctx actor.Context, msg *entity.Idle) {
 	r.stop(ctx)
 	ctx.Send(s.cfg.Registry, &entity.Listed{At: msg.At, Gone: msg.Absent})
 	r.absent = msg.Absent
+	r.shown = msg.Shown
 	s.summarizeEntity(r, msg)
 	r.schedule(ctx, msg.Until)
 }
@@ -195,6 +211,7 @@ func (s *shard) stopMonitoring(r *entityRow) {
 // response. If the node stays, a batch first gets some time to record its progress.
 func (s *shard) stopEntities(ctx actor.Context, msg *message.StopAll) {
 	for _, r := range s.entities {
+		r.shown = nil
 		r.schedule(ctx, time.Time{})
 		switch {
 		case !r.isActive():

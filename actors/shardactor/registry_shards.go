@@ -124,10 +124,11 @@ func (run *shardRow) isRunBy(pid *actor.PID) bool { return run.pid != nil && run
 // stopRequest returns the request that releases a shard. Transfers have more time to finish their parts
 // if the node continues to run.
 func (r *registry) stopRequest() *message.StopAll {
-	if self := r.topology.Member(r.self.Node); r.stopping || self == nil || self.Draining || self.State == placement.Draining {
+	self := r.topology.Member(r.self.Node)
+	if r.stopping || self == nil || self.Draining || self.State == placement.Draining {
 		return &message.StopAll{Grace: r.cfg.HandoverGrace}
 	}
-	return &message.StopAll{Grace: r.cfg.RebalanceGrace, NodeStays: true}
+	return &message.StopAll{Grace: r.cfg.RebalanceGrace, NodeStays: true, Balancing: !self.Cordoned && self.Impairment == ""}
 }
 
 // load starts loading shards. Shards with interrupted transfers do not wait for other shards.

@@ -75,6 +75,8 @@ type transferActor struct {
 	probe *filemove.Probe
 	// leaving means that the transfer is being released to its next owner.
 	leaving bool
+	// leavingReason is why, or "" on a node without a cluster.
+	leavingReason transfer.EndReason
 	// syncing means that the slot was released early, and the transfer is counted in
 	// Config.Syncing.
 	syncing bool

@@ -56,6 +56,8 @@ type Config struct {
 	AwaitLease func(ctx context.Context) error
 	// LeaseIsLate reports whether work is suspended until the state store accepts a renewal. It may be nil.
 	LeaseIsLate func() bool
+	// DownSince returns when a node stopped responding, or zero if that is not known. It may be nil.
+	DownSince func(node string) time.Time
 	// Crashed is the only incarnation that is considered to have crashed if OnDemand is set.
 	Crashed string
 	// Trials is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds

@@ -20,6 +20,12 @@ type partsFinished struct{}
 func (t *transferActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	t.leaving = true
 	switch {
+	case msg.Balancing:
+		t.leavingReason = transfer.NodeBalanced
+	case !t.cfg.Alone:
+		t.leavingReason = transfer.NodeDrained
+	}
+	switch {
 	case !t.Owns():
 		t.released(ctx)
 	case msg.Grace > 0 && t.state.Phase == transfer.PhaseRunning && (t.state.Gen.Resumable || t.uploads()):
@@ -55,7 +61,7 @@ func (t *transferActor) finishParts(ctx actor.Context, grace time.Duration) {
 
 func (t *transferActor) handOver(ctx actor.Context) {
 	t.stopAwaitingTrial()
-	_ = t.apply(ctx, transfer.Revoked{Unsent: t.unsent()})
+	_ = t.apply(ctx, transfer.Revoked{Unsent: t.unsent(), Leaving: t.leavingReason})
 	t.Queue(stopSelf{})
 	t.Step(ctx)
 }

@@ -111,7 +111,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 		}
 		held := !mine && t.cfg.Holds(t.rec)
 		t.spans.TakeOver(t.rec, &t.state, held)
-		_ = t.apply(ctx, transfer.Recovered{Hold: held, Died: msg.died})
+		_ = t.apply(ctx, transfer.Recovered{Hold: held, Died: msg.died, LostAt: t.lostAt(owner.GetNode())})
 	}
 	t.Recovered = false
 	t.Own(ctx)

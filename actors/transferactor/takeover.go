@@ -94,6 +94,20 @@ func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, sta
 	return afterRelease
 }
 
+// lostAt returns when the previous owner stopped responding, or zero if the transfer has come for another
+// reason. The time of the last record stands in if this node has not seen the owner die.
+func (t *transferActor) lostAt(owner string) time.Time {
+	if t.takeoverReason != afterDeath {
+		return time.Time{}
+	}
+	if t.cfg.DownSince != nil {
+		if down := t.cfg.DownSince(owner); down.After(t.state.Updated) {
+			return down
+		}
+	}
+	return t.state.Updated
+}
+
 // runs reports whether the event shows that the server has responded.
 func runs(ev transfer.Event) bool {
 	switch ev.(type) {

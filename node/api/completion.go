@@ -87,7 +87,7 @@ func (s *service) ListCompletionGroups(ctx context.Context, req *connect.Request
 	if err != nil {
 		return nil, err
 	}
-	page, next, err := completions.page(ctx, s.pages, req.Msg, s.sets.Completions,
+	page, next, err := completions.orderedPage(ctx, s.pages, req.Msg, completionOrdering, s.sets.Completions,
 		func(c actors.Completion) bool { return match(string(c.State.Phase)) })
 	if err != nil {
 		return nil, err

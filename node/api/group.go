@@ -41,7 +41,7 @@ func (s *service) GetGroup(ctx context.Context, req *connect.Request[pb.GetGroup
 }
 
 func (s *service) ListGroups(ctx context.Context, req *connect.Request[pb.ListGroupsRequest]) (*connect.Response[pb.ListGroupsResponse], error) {
-	page, next, err := groups.page(ctx, s.pages, req.Msg, s.sets.Groups, func(actors.Group) bool { return true })
+	page, next, err := groups.orderedPage(ctx, s.pages, req.Msg, groupOrdering, s.sets.Groups, func(actors.Group) bool { return true })
 	if err != nil {
 		return nil, err
 	}

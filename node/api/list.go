@@ -62,6 +62,8 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 		Group:           caller.Qualify(ctx, req.GetGroup()),
 		CompletionGroup: caller.Qualify(ctx, req.GetCompletionGroup()),
 		Unacknowledged:  req.GetUnacknowledged(),
+		TopLevel:        req.GetTopLevel(),
+		TakenFrom:       req.GetTakenFrom(),
 	}
 	if req.GetAllNamespaces() {
 		if err := apigate.AccessOf(ctx).CheckAllNamespaces(); err != nil {
@@ -138,10 +140,16 @@ var orders = map[string]actors.Order{
 	"id":         actors.ByID,
 }
 
+// splitOrder returns the field that order_by names, in lower case and without underscores, and its direction.
+func splitOrder(orderBy string) (field string, descending bool) {
+	field, descending = strings.CutSuffix(strings.TrimSpace(orderBy), " desc")
+	return strings.ToLower(strings.ReplaceAll(strings.TrimSpace(field), "_", "")), descending
+}
+
 // order returns the sort order that a request specifies.
 func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *errcode.Error) {
-	name, descending := strings.CutSuffix(strings.TrimSpace(req.GetOrderBy()), " desc")
-	by, known := orders[strings.ToLower(strings.ReplaceAll(strings.TrimSpace(name), "_", ""))]
+	name, descending := splitOrder(req.GetOrderBy())
+	by, known := orders[name]
 	switch {
 	case !known || (name == "" && descending):
 		return by, false, &errcode.Error{

@@ -5,6 +5,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -19,6 +20,7 @@ func (s *service) GetSummary(ctx context.Context, _ *connect.Request[pb.GetSumma
 		DownloadRate:   found.Received,
 		UploadRate:     found.Sent,
 		Rates:          found.Rates,
+		RateHistory:    translate.ToRateHistory(found.History),
 		Incomplete:     !found.Complete,
 	}
 	for n, status := range pb.Transfer_Status_name {

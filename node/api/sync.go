@@ -229,7 +229,7 @@ func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.List
 		listed = syncWithNamespace
 		out.AllNamespaces = new(true)
 	}
-	out.Syncs, out.NextPageToken, err = listed.page(ctx, s.pages, req.Msg, s.syncs.List, func(state *syncs.State) bool {
+	out.Syncs, out.NextPageToken, err = listed.orderedPage(ctx, s.pages, req.Msg, syncOrdering, s.syncs.List, func(state *syncs.State) bool {
 		return !state.Draft && wanted(syncKind.show(state).GetStatus().String())
 	})
 	if err != nil {

@@ -2909,7 +2909,7 @@ components:
           description: 'Present together with end_time: "died" (the node stopped responding), "drained" (the node was drained, cordoned, impaired or shut down) or "balanced" (the cluster spread its work more evenly). The next attempt, once there is one, names the node that took over.'
           type: string
         endTime:
-          description: 'Only on the last attempt of a node from which another node took the running transfer: when that node stopped. After a death, this is the last time at which the node was known to work.'
+          description: 'Only on the last attempt of a node from which another node took the running transfer: when that node stopped. After a death, this is when the node was found not to respond.'
           format: date-time
           type: string
         error:

@@ -45,6 +45,10 @@ func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 			Offset:     a.Offset,
 			Node:       a.Node,
 		}
+		if a.EndReason != "" {
+			m.EndTime = moment(a.Ended)
+			m.EndReason = new(string(a.EndReason))
+		}
 		if a.Err != nil {
 			m.Error = ErrorIn(ns, a.Err)
 		}

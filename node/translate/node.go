@@ -11,15 +11,18 @@ import (
 // ToNode returns the API message for a member.
 func ToNode(n actors.NodeStatus) *pb.Node {
 	m := &pb.Node{
-		Name:       n.Name,
-		State:      enumValue[pb.Node_State](pb.Node_State_value, string(n.State)),
-		ApiAddr:    n.APIAddr,
-		RemoteAddr: n.RemoteAddr,
-		GossipAddr: n.GossipAddr,
-		Epoch:      int64(n.Epoch),
-		Shards:     int32(n.Shards),
-		Transfers:  &pb.NodeTransfers{Running: int32(n.Running), Queued: int32(n.Queued)},
-		Version:    n.Version,
+		Name:        n.Name,
+		State:       enumValue[pb.Node_State](pb.Node_State_value, string(n.State)),
+		ApiAddr:     n.APIAddr,
+		RemoteAddr:  n.RemoteAddr,
+		GossipAddr:  n.GossipAddr,
+		Epoch:       int64(n.Epoch),
+		Shards:      int32(n.Shards),
+		Transfers:   &pb.NodeTransfers{Running: int32(n.Running), Queued: int32(n.Queued)},
+		Version:     n.Version,
+		Rate:        n.Rate,
+		RateHistory: ToRateHistory(n.History),
+		StateTime:   moment(n.Since),
 	}
 	if l := n.Load; l != nil {
 		m.Load = &pb.NodeLoad{
@@ -42,6 +45,14 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 		m.Warnings = strings.Fields(n.Warnings)
 	}
 	return m
+}
+
+// ToRateHistory returns the API message for past rates, or nil if nothing has moved.
+func ToRateHistory(h actors.RateHistory) *pb.RateHistory {
+	if h.Rates == nil {
+		return nil
+	}
+	return &pb.RateHistory{EndTime: moment(h.End), Interval: span(h.Interval), Rates: h.Rates}
 }
 
 // ToLink returns the API message for a network link.

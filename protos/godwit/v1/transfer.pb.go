@@ -1827,7 +1827,7 @@ type Attempt struct {
 	Error *Error `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
 	Node  string `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`
 	// Only on the last attempt of a node from which another node took the running transfer: when that
-	// node stopped. After a death, this is the last time at which the node was known to work.
+	// node stopped. After a death, this is when the node was found not to respond.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// Present together with end_time: "died" (the node stopped responding), "drained" (the node was
 	// drained, cordoned, impaired or shut down) or "balanced" (the cluster spread its work more evenly).

@@ -32,7 +32,8 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 	if err != nil {
 		return errcode.Errorf(errcode.Internal, "encode %s: %v", op, err)
 	}
-	answer, err := through.Request(ctx, &message.EntityRequest{At: at, Op: op, Body: body})
+	listed := op == message.OpGet && ctx.Value(forList{}) != nil
+	answer, err := through.Request(ctx, &message.EntityRequest{At: at, Op: op, Body: body, Listed: listed})
 	if waitsForRecord(at.Kind, op) {
 		err = record.AsOutage(err)
 	}

@@ -66,6 +66,8 @@ type (
 		Until time.Time
 		// Version is the version of the entity's record.
 		Version storage.Version
+		// Shown is the response to a list, if the entity has done nothing since. Otherwise it is nil.
+		Shown []byte
 	}
 	// Released reports that the entity is ready to move to another node.
 	Released struct{ At record.Address }

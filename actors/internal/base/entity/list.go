@@ -18,6 +18,9 @@ type Lister interface {
 	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
 }
 
+// forList is the key that marks the context in which a page is read.
+type forList struct{}
+
 // Page reads a page of entities with get, and omits those that were deleted meanwhile. An entity that
 // was set aside is represented by the result of setAside. Page reports whether there are more.
 func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after string, limit int, missing errcode.Code,
@@ -28,7 +31,7 @@ func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after str
 		return nil, false, err
 	}
 	found := make([]*T, len(ids))
-	group, ctx := errgroup.WithContext(ctx)
+	group, ctx := errgroup.WithContext(context.WithValue(ctx, forList{}, true))
 	group.SetLimit(ParallelRequests)
 	for i, id := range ids {
 		group.Go(panics.Func(ctx, func() error {

@@ -50,6 +50,10 @@ type Shell struct {
 
 	cfg   *Config
 	logic Logic
+	// lister is the sender of the last request if that was for a list, and shown is its response until
+	// anything else happens.
+	lister *actor.PID
+	shown  []byte
 }
 
 // New returns the actor that runs a logic.
@@ -132,6 +136,11 @@ func (e *Shell) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 	if !ok {
 		return
 	}
+	e.lister = nil
+	e.shown = nil
+	if r.Listed {
+		e.lister = sender
+	}
 	if err := e.logic.HandleRequest(ctx, r, sender); err != nil {
 		owner.Refuse(ctx, sender, err)
 	}
@@ -152,6 +161,7 @@ func Unreadable(op string) *errcode.Error {
 
 // Execute implements owner.Logic.
 func (e *Shell) Execute(ctx actor.Context, effect any) {
+	e.shown = nil
 	switch effect.(type) {
 	case Save:
 		e.save(ctx)
@@ -164,6 +174,7 @@ func (e *Shell) Execute(ctx actor.Context, effect any) {
 
 // OnResult implements owner.Logic.
 func (e *Shell) OnResult(ctx actor.Context, msg any) {
+	e.shown = nil
 	switch msg := msg.(type) {
 	case *recordLoaded:
 		e.onLoaded(ctx, msg)
@@ -183,6 +194,7 @@ func (e *Shell) OnIdle(ctx actor.Context, lastSeen int) {
 			Absent:   e.Record.Version == "",
 			Until:    until,
 			Version:  e.Record.Version,
+			Shown:    e.shown,
 		})
 	}
 }
@@ -207,6 +219,9 @@ func (e *Shell) Answer(to *actor.PID, show func() proto.Message) {
 			body, err := proto.Marshal(shown)
 			if err != nil {
 				panic(err)
+			}
+			if to == e.lister {
+				e.shown = body
 			}
 			return &message.Result{Body: body}
 		},

@@ -15,6 +15,9 @@ type EntityRequest struct {
 	At   record.Address
 	Op   string
 	Body []byte
+	// Listed marks an OpGet for a list. The shard repeats the last such response of an entity that has
+	// been idle since, so that repeating a list reads no records.
+	Listed bool
 }
 
 // TransferID implements ForTransfer.

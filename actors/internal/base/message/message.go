@@ -93,6 +93,8 @@ type StopAll struct {
 	// NodeStays means that the shard is moving while the node keeps running. The shard's transfers
 	// then keep running until the shard is ready to leave.
 	NodeStays bool
+	// Balancing means that the node could keep the shard: it is neither cordoned nor impaired.
+	Balancing bool
 }
 
 // LinksChanged reports that transfers that waited for a link, or for the node, may be able to run.

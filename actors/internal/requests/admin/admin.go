@@ -40,6 +40,11 @@ type NodeStatus struct {
 	Shards, Running, Queued int
 	// Load is the node's last reported load, or nil.
 	Load *placement.Load
+	// Rate is in bytes per second, and nil if the node does not respond. History has its past values.
+	Rate    *int64
+	History lists.RateHistory
+	// Since is when this node saw the member enter its state.
+	Since time.Time
 }
 
 // drainPoll is the interval for checking a draining node.
@@ -61,7 +66,7 @@ func (a *Nodes) List(ctx context.Context) ([]NodeStatus, error) {
 	out := make([]NodeStatus, len(topology.Members))
 	var group errgroup.Group
 	for i, m := range topology.Members {
-		out[i].Member = m
+		out[i] = NodeStatus{Member: m, History: a.Lister.NodeRates(m.Name), Since: a.Router.StateSince(m.Name)}
 		if m.Serves() {
 			group.Go(panics.Func(ctx, func() error {
 				a.fillStatus(ctx, &out[i])
@@ -83,6 +88,10 @@ func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
 		n.Shards = int(st.GetShards())
 		n.Running = int(st.GetTransfers()[string(transfer.PhaseRunning)])
 		n.Queued = int(st.GetTransfers()[string(transfer.PhaseQueued)])
+		n.Rate = new(int64)
+		for _, rate := range st.GetRates() {
+			*n.Rate += rate
+		}
 		return
 	}
 	// A node that does not respond may still own shards.

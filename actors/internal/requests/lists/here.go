@@ -73,21 +73,44 @@ func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.
 	for range min(parallelReads, len(entries)) {
 		group.Go(panics.Func(ctx, func() error {
 			for i := next.Add(1) - 1; i < int64(len(entries)); i = next.Add(1) - 1 {
-				out[i] = l.recorded(ctx, entries[i])
-				if out[i] != nil {
-					continue
+				snap, err := l.recall(ctx, entries[i])
+				if err != nil && err.Code != errcode.NotFound {
+					return err
 				}
-				switch res := l.get(ctx, entries[i].ID); {
-				case res.Err == nil:
-					out[i] = res.Snapshot
-				case res.Err.Code != errcode.NotFound:
-					return res.Err
-				}
+				out[i] = snap
 			}
 			return nil
 		}))
 	}
 	return out, group.Wait()
+}
+
+// recall is like read, but reads a transfer at rest only once.
+func (l *Lister) recall(ctx context.Context, e *index.Entry) (*record.Snapshot, *errcode.Error) {
+	if e.Runs() || e.Fault != nil || l.cfg.Recent == nil {
+		return l.read(ctx, e)
+	}
+	snap, keep := l.cfg.Recent.find(e)
+	if snap != nil {
+		return snap, nil
+	}
+	snap, err := l.read(ctx, e)
+	if err == nil && snap.State.Phase == e.Phase() { // otherwise the transfer is changing
+		keep(snap)
+	}
+	return snap, err
+}
+
+// read returns the transfer of an entry.
+func (l *Lister) read(ctx context.Context, e *index.Entry) (*record.Snapshot, *errcode.Error) {
+	if snap := l.recorded(ctx, e); snap != nil {
+		return snap, nil
+	}
+	res := l.get(ctx, e.ID)
+	if res.Err != nil {
+		return nil, res.Err
+	}
+	return res.Snapshot, nil
 }
 
 // recorded returns a transfer as recorded. It returns nil if the shard may have a newer state,
@@ -147,6 +170,8 @@ func listCall(q index.Query) *clusterpb.ListCall {
 		Group:           q.Group,
 		CompletionGroup: q.CompletionGroup,
 		Unacknowledged:  q.Unacknowledged,
+		TopLevel:        q.TopLevel,
+		TakenFrom:       q.TakenFrom,
 		Destination:     q.Destination,
 		Search:          q.Search,
 		NeedsAttention:  q.NeedsAttention,
@@ -168,6 +193,8 @@ func queryFrom(c *clusterpb.ListCall) index.Query {
 		Group:           c.GetGroup(),
 		CompletionGroup: c.GetCompletionGroup(),
 		Unacknowledged:  c.GetUnacknowledged(),
+		TopLevel:        c.GetTopLevel(),
+		TakenFrom:       c.GetTakenFrom(),
 		Destination:     c.GetDestination(),
 		Search:          c.GetSearch(),
 		NeedsAttention:  c.GetNeedsAttention(),

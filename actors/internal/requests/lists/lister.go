@@ -33,6 +33,8 @@ type Config struct {
 	ReadsLazily bool
 	Stores      ends.Stores
 	Throughput  *Throughput
+	// Recent must be told about all writes of Records. It may be nil.
+	Recent *Recent
 	// Timeout is how long a list waits for transfers that move between nodes.
 	Timeout time.Duration
 }
@@ -46,10 +48,13 @@ type Cluster interface {
 }
 
 // Lister lists the transfers and entities of a cluster. It is safe for concurrent use.
-type Lister struct{ cfg Config }
+type Lister struct {
+	cfg  Config
+	past pastRates
+}
 
 // New returns a Lister.
-func New(cfg Config) *Lister { return &Lister{cfg: cfg} }
+func New(cfg Config) *Lister { return &Lister{cfg: cfg, past: pastRates{began: time.Now()}} }
 
 // awaitRecords waits, without a timeout, until this node has read all records that a query covers.
 // Timeouts apply only to nodes that do not respond.

@@ -28,6 +28,8 @@ type Summary struct {
 	Received, Sent int64
 	// Rates has the bytes per second for each [request.Kind].
 	Rates map[string]int64
+	// History has the past values of the sum of Rates.
+	History RateHistory
 	// Complete reports whether every shard was counted and no count is based on an unverified
 	// summary.
 	Complete bool
@@ -59,7 +61,9 @@ func (l *Lister) Summary(ctx context.Context) (Summary, error) {
 		}
 	}
 	_ = group.Wait()
-	return sum(results), ctx.Err()
+	out := sum(results)
+	out.History = l.ratesIn(caller.Namespace(ctx))
+	return out, ctx.Err()
 }
 
 func sum(results []*clusterpb.StatusResult) Summary {

@@ -26,6 +26,19 @@ func (t *Throughput) Transferred(ns string, kind request.Kind, n int64) {
 // Total returns the sum of all bytes that Transferred has counted.
 func (t *Throughput) Total() int64 { return t.total.Load() }
 
+// byNamespace returns the bytes per second that Transferred has counted, without the idle namespaces.
+func (t *Throughput) byNamespace() map[string]int64 {
+	rates := map[string]int64{}
+	for i := range t.byKind {
+		for ns, m := range t.byKind[i].meters.Range {
+			if rate := m.(*rateMeter).perSecond(); rate > 0 {
+				rates[ns.(string)] += rate
+			}
+		}
+	}
+	return rates
+}
+
 // Received counts n bytes that a transfer of a namespace has received.
 func (t *Throughput) Received(ns string, n int64) { t.received.add(ns, n) }
 

@@ -90,7 +90,7 @@ func (e *Ended) Needed(keys []string, q *Query, end *Cursor) []string {
 	if request.IsDerivedID(q.Search) { // each put searches for the series of its id, and would read all uploads
 		return slices.DeleteFunc(keys, func(key string) bool { return !strings.Contains(key, q.Search) })
 	}
-	if len(q.Labels) > 0 || len(q.Kinds) > 0 || q.Search != "" || q.Order == BySize {
+	if len(q.Labels) > 0 || len(q.Kinds) > 0 || q.Search != "" || q.TakenFrom != "" || q.Order == BySize {
 		return keys // only the records can tell
 	}
 	var page []Cursor
@@ -113,7 +113,7 @@ func (e *Ended) Needed(keys []string, q *Query, end *Cursor) []string {
 func (e *Ended) mayMatch(key string, q *Query) bool {
 	t := e.transfers[key].traits.Value()
 	switch {
-	case !Kind{t.status, t.direction, namespace.Of(record.IDOfKey(key))}.matches(q),
+	case !kindOf(record.IDOfKey(key), t.status, t.direction, t.completionGroup).matches(q),
 		q.Group != "" && q.Group != t.group,
 		q.CompletionGroup != "" && q.CompletionGroup != t.completionGroup,
 		q.Unacknowledged && t.acknowledged,

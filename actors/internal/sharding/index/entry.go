@@ -9,7 +9,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -65,6 +64,8 @@ type common struct {
 	host                   string
 	login                  request.Login
 	group, completionGroup string
+	// takenFrom is the result of [transfer.State.TakenFrom].
+	takenFrom string
 	// attention is the code of the error that needs a user's attention, "" for none.
 	attention errcode.Code
 	// labels has the labels in the format of [request.LabelText].
@@ -79,13 +80,14 @@ func EntryOf(s *transfer.State) Entry {
 	return Entry{
 		ID: s.Spec.ID,
 		common: unique.Make(common{
-			Kind:            Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)},
+			Kind:            kindOf(s.Spec.ID, s.Phase.Status(), s.Spec.Direction, s.Spec.CompletionGroup),
 			priority:        s.Spec.Priority,
 			listedKind:      s.Spec.ListedKind(),
 			host:            string(s.Spec.HostKey()),
 			login:           loginOf(s),
 			group:           s.Spec.Group,
 			completionGroup: s.Spec.CompletionGroup,
+			takenFrom:       s.TakenFrom(),
 			attention:       attentionOf(s),
 			labels:          request.LabelText(s.Spec.Labels),
 			untouched:       s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
@@ -255,7 +257,7 @@ func FaultyEntry(id string, fault *errcode.Error) Entry {
 		size:  content.UnknownSize,
 		Fault: fault,
 		common: unique.Make(common{
-			Kind:      Kind{transfer.PhaseFailed.Status(), request.Download, namespace.Of(id)},
+			Kind:      kindOf(id, transfer.PhaseFailed.Status(), request.Download, ""),
 			attention: fault.Code,
 		}),
 	}

@@ -123,7 +123,7 @@ func (x *Index) count(e *Entry, by int32) {
 	x.totals[total] += int(by)
 	if x.meter != nil {
 		x.meter.Transfers(k.Status, string(k.Direction), x.totals[total])
-		x.meter.NamespaceTransfers(k.Namespace, k.Status, string(k.Direction), x.ordered.count(k))
+		x.meter.NamespaceTransfers(k.Namespace, k.Status, string(k.Direction), x.countWithNested(k))
 	}
 	key := attentionKey{k.Namespace, string(e.common.Value().attention)}
 	if key.code == "" {
@@ -133,6 +133,13 @@ func (x *Index) count(e *Entry, by int32) {
 	if x.attention[key] == 0 {
 		delete(x.attention, key)
 	}
+}
+
+// countWithNested returns the number of entries of a kind, whether or not they are nested.
+func (x *Index) countWithNested(k Kind) int {
+	other := k
+	other.Nested = !k.Nested
+	return x.ordered.count(k) + x.ordered.count(other)
 }
 
 // RemoveShard removes the transfers of a shard.

@@ -11,6 +11,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 )
 
 // Compare compares two positions in the order of the query.
@@ -26,10 +27,22 @@ type Kind struct {
 	Status    string
 	Direction request.Direction
 	Namespace string
+	// Nested means that the transfer is part of other work. A list without such transfers need not
+	// look at any of them.
+	Nested bool
+}
+
+// kindOf returns the kind of a transfer.
+func kindOf(id, status string, direction request.Direction, completionGroup string) Kind {
+	_, ofSync := syncs.SyncOfTransfer(id)
+	return Kind{Status: status, Direction: direction, Namespace: namespace.Of(id), Nested: ofSync || completionGroup != ""}
 }
 
 // matches reports whether a query selects entries of a kind.
 func (k Kind) matches(q *Query) bool {
+	if q.TopLevel && k.Nested {
+		return false
+	}
 	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
 }
 
@@ -40,6 +53,7 @@ func (e *Entry) Matches(q *Query) bool {
 		q.Group != "" && q.Group != c.group,
 		q.CompletionGroup != "" && q.CompletionGroup != c.completionGroup,
 		len(q.Kinds) > 0 && !slices.Contains(q.Kinds, string(c.listedKind)),
+		q.TakenFrom != "" && q.TakenFrom != c.takenFrom,
 		q.Unacknowledged && e.acknowledged,
 		q.NeedsAttention && c.attention == "",
 		q.AttentionCode != "" && q.AttentionCode != string(c.attention),

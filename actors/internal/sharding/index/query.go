@@ -23,6 +23,10 @@ type Query struct {
 	// acknowledged.
 	Group, CompletionGroup string
 	Unacknowledged         bool
+	// TopLevel omits the members of completion groups and the files of syncs.
+	TopLevel bool
+	// TakenFrom is a result of [transfer.State.TakenFrom], "" for any.
+	TakenFrom string
 	// Destination is canonical, "" for any.
 	Destination string
 	// Destinations are canonical, and select transfers that have any of them. An empty list selects

@@ -16,12 +16,11 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
-// summaryFormat must be raised when the entry of an ended transfer gets another field. Records
-// with older summaries are then read once more.
+// summaryFormat must be raised when the entry of an ended transfer gets another field for which
+// earlier records have a value. Records with older summaries are then read once more.
 const summaryFormat = 2
 
 // Summary has the data that a node needs about one version of a record that has ended and has no
@@ -98,6 +97,7 @@ func (s *Summary) encode() *recordpb.EndedRecord {
 		m.TransferKind = string(c.listedKind)
 		m.Group = c.group
 		m.CompletionGroup = c.completionGroup
+		m.TakenFrom = c.takenFrom
 		m.Attention = string(c.attention)
 		m.Labels = c.labels
 		m.Created = e.created
@@ -120,12 +120,13 @@ func decodeSummary(m *recordpb.EndedRecord) Summary {
 		s.Entry = &Entry{
 			ID: m.GetId(),
 			common: unique.Make(common{
-				Kind:            Kind{m.GetStatus(), request.Direction(m.GetDirection()), namespace.Of(m.GetId())},
+				Kind:            kindOf(m.GetId(), m.GetStatus(), request.Direction(m.GetDirection()), m.GetCompletionGroup()),
 				priority:        request.Priority(m.GetPriority()),
 				host:            m.GetHost(),
 				listedKind:      request.Kind(m.GetTransferKind()),
 				group:           m.GetGroup(),
 				completionGroup: m.GetCompletionGroup(),
+				takenFrom:       m.GetTakenFrom(),
 				attention:       errcode.Code(m.GetAttention()),
 				labels:          m.GetLabels(),
 			}),

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// term is a value by which transfers are selected: a label, a group, or the need for attention.
+// term is a value by which transfers are selected: a label, a group, a former node, or the need for attention.
 type term struct{ field, value string }
 
 // The fields of terms.
@@ -13,13 +13,14 @@ const (
 	fieldLabel           = "label"
 	fieldGroup           = "group"
 	fieldCompletionGroup = "completion group"
+	fieldTakenFrom       = "taken from"
 	fieldAttention       = "attention"
 )
 
 // terms returns the terms under which an entry is found.
 func (e *Entry) terms() []term {
 	c := e.common.Value()
-	terms := fixedTerms(c.group, c.completionGroup, c.attention != "")
+	terms := fixedTerms(c.group, c.completionGroup, c.takenFrom, c.attention != "")
 	for label := range strings.SplitSeq(c.labels, "\n") {
 		if label != "" {
 			terms = append(terms, term{fieldLabel, label})
@@ -30,7 +31,7 @@ func (e *Entry) terms() []term {
 
 // terms returns terms that every match of a query has.
 func (q *Query) terms() []term {
-	terms := fixedTerms(q.Group, q.CompletionGroup, q.NeedsAttention || q.AttentionCode != "")
+	terms := fixedTerms(q.Group, q.CompletionGroup, q.TakenFrom, q.NeedsAttention || q.AttentionCode != "")
 	for key, value := range q.Labels {
 		if value != "" { // else transfers without the label match, too
 			terms = append(terms, term{fieldLabel, key + "=" + value})
@@ -39,13 +40,16 @@ func (q *Query) terms() []term {
 	return terms
 }
 
-func fixedTerms(group, completionGroup string, attention bool) []term {
+func fixedTerms(group, completionGroup, takenFrom string, attention bool) []term {
 	var terms []term
 	if group != "" {
 		terms = append(terms, term{fieldGroup, group})
 	}
 	if completionGroup != "" {
 		terms = append(terms, term{fieldCompletionGroup, completionGroup})
+	}
+	if takenFrom != "" {
+		terms = append(terms, term{fieldTakenFrom, takenFrom})
 	}
 	if attention {
 		terms = append(terms, term{field: fieldAttention})

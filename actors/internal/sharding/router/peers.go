@@ -45,6 +45,7 @@ const (
 	KindEntities = "entities"
 	KindMembers  = "census"
 	KindHosts    = "hosts"
+	KindRates    = "rates"
 	KindRelay    = "relay"
 	KindRevoked  = "revoked"
 	KindLostPage = "lost-page"

@@ -52,7 +52,7 @@ func (rt *Router) ServeEntity(ctx context.Context, c *clusterpb.EntityCall) (*cl
 	default:
 		return nil, errors.New("this version does not know entities of the kind " + c.GetKind())
 	}
-	res := rt.Local(ctx, &message.EntityRequest{At: at, Op: c.GetOp(), Body: c.GetBody()})
+	res := rt.Local(ctx, &message.EntityRequest{At: at, Op: c.GetOp(), Body: c.GetBody(), Listed: c.GetListed()})
 	out := &clusterpb.EntityResult{Body: res.Body, Holder: res.Holder}
 	if res.Err != nil {
 		out.Error = record.EncodeError(res.Err)

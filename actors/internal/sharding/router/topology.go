@@ -1,6 +1,8 @@
 package router
 
 import (
+	"time"
+
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
@@ -16,6 +18,8 @@ type routes struct {
 	alone, cordoned bool
 	// storeLost has the members that have lost the store while others have it.
 	storeLost map[string]bool
+	// since has the time at which each member entered its state.
+	since map[string]time.Time
 }
 
 // SetTopology sets the members of the cluster; alone means that there is no cluster. It reports
@@ -28,14 +32,48 @@ func (rt *Router) SetTopology(t placement.Topology, alone bool) (uncordoned bool
 		alone:     alone,
 		cordoned:  self != nil && t.Retains(self),
 		storeLost: map[string]bool{},
+		since:     map[string]time.Time{},
 	}
 	for _, m := range t.Members {
+		next.since[m.Name] = rt.routes.Load().enteredAt(&m)
 		if m.Serves() && m.Impairment == placement.NoStore && t.Sidelined(&m) {
 			next.storeLost[m.Name] = true
 		}
 	}
 	before := rt.routes.Swap(next)
 	return before != nil && before.cordoned && !next.cordoned
+}
+
+// enteredAt returns when a member of the next topology has entered its state. A suspect member that is
+// declared dead keeps its time, because that is when it stopped responding. r may be nil.
+func (r *routes) enteredAt(m *placement.Member) time.Time {
+	if r == nil {
+		return time.Now()
+	}
+	before := r.topology.Member(m.Name)
+	if before == nil || before.Incarnation != m.Incarnation {
+		return time.Now()
+	}
+	if before.State == m.State || (!before.Reachable() && !m.Reachable()) {
+		return r.since[m.Name]
+	}
+	return time.Now()
+}
+
+// StateSince returns when this node saw a member enter its state, or zero for an unknown member.
+func (rt *Router) StateSince(name string) time.Time {
+	if r := rt.routes.Load(); r != nil {
+		return r.since[name]
+	}
+	return time.Time{}
+}
+
+// DownSince is like [Router.StateSince], but returns zero for a member that responds.
+func (rt *Router) DownSince(name string) time.Time {
+	if m, err := rt.Member(name); err != nil || m.Reachable() {
+		return time.Time{}
+	}
+	return rt.StateSince(name)
 }
 
 // Topology returns the current topology, which must not be changed, or nil if none is known yet.

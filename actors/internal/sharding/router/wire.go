@@ -41,7 +41,7 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 		err = rt.Call(ctx, to, KindTurn, &clusterpb.TurnCall{Id: msg.ID, Group: msg.Group, Granted: msg.Granted}, &res)
 	case *message.EntityRequest:
 		var res clusterpb.EntityResult
-		call := &clusterpb.EntityCall{Kind: string(msg.At.Kind), Id: msg.At.ID, Op: msg.Op, Body: msg.Body}
+		call := &clusterpb.EntityCall{Kind: string(msg.At.Kind), Id: msg.At.ID, Op: msg.Op, Body: msg.Body, Listed: msg.Listed}
 		if err = rt.Call(ctx, to, KindEntity, call, &res); err == nil {
 			return entityResult(&res)
 		}

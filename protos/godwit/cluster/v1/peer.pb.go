@@ -2617,7 +2617,9 @@ type EntityCall struct {
 	Id   string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	Op   string `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
 	// The request message; its type depends on op.
-	Body          []byte `protobuf:"bytes,4,opt,name=body,proto3" json:"body,omitempty"`
+	Body []byte `protobuf:"bytes,4,opt,name=body,proto3" json:"body,omitempty"`
+	// The call reads the entity for a list.
+	Listed        bool `protobuf:"varint,5,opt,name=listed,proto3" json:"listed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2678,6 +2680,13 @@ func (x *EntityCall) GetBody() []byte {
 		return x.Body
 	}
 	return nil
+}
+
+func (x *EntityCall) GetListed() bool {
+	if x != nil {
+		return x.Listed
+	}
+	return false
 }
 
 type EntityResult struct {
@@ -4415,13 +4424,14 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\vconnections\x18\x05 \x01(\x03R\vconnections\x12!\n" +
 	"\frequest_rate\x18\x06 \x01(\x01R\vrequestRate\x12\x1a\n" +
 	"\brefusals\x18\a \x01(\x03R\brefusals\x12@\n" +
-	"\awaiting\x18\b \x03(\v2&.godwit.cluster.v1.HostsResult.WaitingR\awaiting\"T\n" +
+	"\awaiting\x18\b \x03(\v2&.godwit.cluster.v1.HostsResult.WaitingR\awaiting\"l\n" +
 	"\n" +
 	"EntityCall\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x0e\n" +
 	"\x02op\x18\x03 \x01(\tR\x02op\x12\x12\n" +
-	"\x04body\x18\x04 \x01(\fR\x04body\"\x87\x01\n" +
+	"\x04body\x18\x04 \x01(\fR\x04body\x12\x16\n" +
+	"\x06listed\x18\x05 \x01(\bR\x06listed\"\x87\x01\n" +
 	"\fEntityResult\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12-\n" +
 	"\x05error\x18\x02 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
