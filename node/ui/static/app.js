@@ -125,8 +125,8 @@ function identity() {
 function accountMenu() {
   const theme = document.documentElement.dataset.theme;
   return [
-    h('button', { key: 'account', class: 'quiet account', popovertarget: 'account' },
-      h('span', { class: 'unseen' }, 'Namespace and account: '), h('bdi', {}, caller?.namespace), icon('down', 's')),
+    h('button', { key: 'account', class: 'quiet account', popovertarget: 'account', 'aria-label': `Account: ${caller?.namespace ?? ''}` },
+      h('bdi', {}, caller?.namespace), icon('down', 's')),
     h('div', { key: 'menu', id: 'account', class: 'card pad', popover: true },
       caller && identity(),
       field({ name: 'theme', label: 'Theme', value: theme, options: themes, onchange: (event) => useTheme(event.target.value) }),

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 	"testing"
 )
 
@@ -27,11 +28,11 @@ func TestServerGoneAndBack(t *testing.T) {
 
 	// A screen that has not been loaded yet is missing until the page is reloaded.
 	s.kill()
-	p.press("Syncs")
+	p.press("Remotes")
 	p.shows("main", "The server is down")
 	s.start(t)
 	p.pressAndLoad("Reload")
-	p.shows("main", "There are no syncs yet")
+	p.shows("main", "There are no remotes yet")
 }
 
 // A hidden page costs its node nothing.
@@ -42,7 +43,10 @@ func TestHiddenPageEndsItsStream(t *testing.T) {
 	p := visit(t, s, "#/transfers?search="+name)
 	p.shows("main", "Nothing matches")
 	p.do(evaluate(`
-		window.fetch = new Proxy(fetch, { apply: (real, self, [url, init]) => { window.stream = init.signal; return real(url, init); } });
+		window.fetch = new Proxy(fetch, { apply: (real, self, [url, init]) => {
+			if (url.searchParams.has('watch')) window.stream = init.signal;
+			return real(url, init);
+		} });
 		window.setTimeout = new Proxy(setTimeout, { apply: (real, self, [f, ms]) => real(f, ms === 10000 ? 0 : ms) });
 		window.hide = (yes) => {
 			Object.defineProperty(document, 'hidden', { value: yes, configurable: true });
@@ -55,6 +59,42 @@ func TestHiddenPageEndsItsStream(t *testing.T) {
 	s.idle(t, name, name)
 	p.do(evaluate(`hide(false)`))
 	p.shows("tbody", name)
+}
+
+func TestOldAddresses(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "")
+	for old, want := range map[string]string{
+		"transfers?status=FAILED": "activity?status=FAILED&kind=transfers",
+		"copies":                  "activity?kind=copies",
+		"syncs?search=x":          "activity?search=x&kind=syncs",
+		"warm":                    "activity?kind=warm",
+		"sets":                    "activity?kind=groups",
+		"nodes":                   "cluster?section=nodes",
+		"hosts":                   "cluster?section=hosts",
+		"links":                   "cluster?section=links",
+	} {
+		p.goTo("#/" + old)
+		entry, _, _ := strings.Cut(want, "?")
+		p.until(`location.hash === '#/%s' && document.querySelector('h1')?.innerText.toLowerCase() === %q`, want, entry)
+	}
+	p.wantControls("header nav", "Activity", "Files", "Remotes", "Cluster")
+	p.goTo("#/add")
+	p.shows("dialog", "From")
+}
+
+func TestBackClosesADialog(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	id := unique("back")
+	s.idle(t, id, id)
+	p := visit(t, s, "#/activity?search="+id)
+	p.press(id)
+	p.press("Cancel " + id)
+	p.shows("dialog", "Cancel "+id)
+	p.do(evaluate(`history.back()`))
+	p.until(`document.querySelector('dialog') === null`)
+	p.rowShows(id, "Not started")
 }
 
 // behindProxy returns the node as a proxy serves it, below a prefix.

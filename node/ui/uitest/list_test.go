@@ -33,7 +33,11 @@ func (s *server) idleMany(t *testing.T, prefix string, count int) {
 	}
 }
 
-// The page draws the same number of rows however many transfers there are, and takes little time for it.
+// apiCalls is the expression for the names of the API calls that the page has finished, in order.
+const apiCalls = `performance.getEntriesByType('resource').filter((e) => e.initiatorType === 'fetch')
+	.map((e) => new URL(e.name).pathname.split('/').pop())`
+
+// The page draws the same number of rows and makes the same calls however much work there is, and takes little time for it.
 func TestManyTransfers(t *testing.T) {
 	if speedtest.Current() < speedtest.TierLong {
 		t.Skip("creates 100,000 transfers and measures processor time; set GODWIT_TEST_LONG=1")
@@ -41,9 +45,12 @@ func TestManyTransfers(t *testing.T) {
 	const many = 100_000
 	s := newServer(t, "n1")
 	s.idleMany(t, "t", many)
+	for n := range 200 {
+		s.createSync(t, &pb.Sync{Name: fmt.Sprint("sync-", n), Cron: "0 3 29 2 *"}, &pb.Endpoint{Url: nowhere})
+	}
 	p := visit(t, s, "", command(performance.Enable, performance.EnableParams{TimeDomain: performance.EnableTimeDomainThreadTicks}))
 	defer p.do(command(performance.Disable, cdp.Empty{}))
-	p.until(`document.querySelectorAll('tbody tr').length === 100`)
+	p.until(`document.querySelectorAll('tbody tr').length === 20`)
 	for _, m := range call(p, performance.GetMetrics, cdp.Empty{}).Metrics {
 		if m.Name != "TaskDuration" {
 			continue
@@ -53,7 +60,14 @@ func TestManyTransfers(t *testing.T) {
 			t.Errorf("that is more than %v", firstPaint)
 		}
 	}
-	p.until(`document.querySelector('.filters b').innerText.replace(/\D/g, '') === '%d'`, many)
+	calls := value[[]string](p, apiCalls+`.filter((name) => name !== 'ListNodes')`)
+	t.Logf("the page has made %d calls", len(calls))
+	if len(calls) > 11 {
+		t.Errorf("the page has made the calls %q, want the caller, six lists of transfers and four of other work", calls)
+	}
+	p.goTo("#/transfers")
+	p.until(`document.querySelectorAll('tbody tr').length === 100`)
+	p.until(`document.querySelector('[name=status]').value.replace(/\D/g, '') === '%d'`, many)
 }
 
 // The list has pages of 100. An action on all matches includes other pages, so the page first says
@@ -70,6 +84,7 @@ func TestPagesAndAllMatches(t *testing.T) {
 	p.until(`document.querySelectorAll('tbody tr').length === 20`)
 	p.press("First page")
 	p.until(`document.querySelectorAll('tbody tr').length === 100`)
+	p.press("Select " + prefix + "-119")
 	p.press("Select all on this page")
 	p.shows(".bulk", "100 selected")
 	p.press("Select all matches")
@@ -108,31 +123,31 @@ func TestFindTransfers(t *testing.T) {
 	s.idle(t, "one", "one.iso")
 	s.idle(t, "two", "two.iso")
 	p := visit(t, s, "")
-	p.shows(".filters", "All 2")
-	p.until(`/^\d+ (s|min)$/.test(document.querySelector('tbody .age').innerText)`)
+	p.shows(".tabs", "Attention 2")
+	p.until(`/^\d+ (s|min)$/.test(document.querySelector('tbody .left').innerText)`)
 	third := s.transfer("three", nowhere+"three", "three.iso")
 	third.Group = "images"
 	_, err := s.Create(t.Context(), third, false)
 	check(t, err)
-	p.until(`document.querySelector('tbody tr').innerText.includes('three.iso')`)
+	p.rowShows("three.iso", "in images")
 	const only = `document.querySelectorAll('tbody tr').length === 1 && document.querySelector('tbody').innerText.includes(%q)`
-	p.press("images")
+	p.until(`(document.querySelector('.name small a').click(), true)`)
 	p.until(only, "three.iso")
-	p.press("Show all")
+	p.press("Remove the filter Transfer group images")
 	p.until(`document.querySelectorAll('tbody tr').length === 3`)
 	p.do(chromedp.SendKeys(chromedp.CSS("[type=search]"), "TWO"))
 	p.until(only+` && location.hash.includes('TWO')`, "two.iso")
 	if got := value[string](p, `document.activeElement.type`); got != "search" {
 		t.Errorf("the focus has moved from the search field to %q", got)
 	}
-	p.until(`document.querySelector('.filters a').href.includes('search=TWO')`)
+	p.until(`document.querySelector('.tabs a').href.includes('search=TWO')`)
 	// The response to a search does not overwrite what the user has typed since.
 	p.do(evaluate(`document.activeElement.value = 'TWO.is'; location.hash = '#/transfers?search=TWO.'`))
-	p.until(`document.querySelector('.filters a').href.includes('search=TWO.')`)
+	p.until(`document.querySelector('.tabs a').href.includes('search=TWO.')`)
 	if got := value[string](p, `document.activeElement.value`); got != "TWO.is" {
 		t.Errorf("the search field has %q", got)
 	}
-	p.press("Not started 3")
+	p.fill("status", "Not started (3)")
 	p.until(`location.hash.includes('search=TWO') && location.hash.includes('status=IDLE')`)
 }
 

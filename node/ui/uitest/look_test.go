@@ -12,7 +12,6 @@ import (
 	"github.com/chromedp/cdproto/accessibility"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
-	"github.com/chromedp/chromedp/kb"
 
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
@@ -24,10 +23,12 @@ const previewScreen = "files/sync?from=lab:results/&to=archive:2026/"
 
 // screens has the address of each screen, with a text that shows that it has loaded.
 var screens = map[string]string{
-	"transfers": "ubuntu", "transfers/failed": "History", "add": "Destination", "sets": "nightly", "nodes": "slots in use",
-	"syncs": "Review", "syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
-	"warm": "every 6 h", "warm/models": "weights.bin", "links": "GiB used", "remotes": "read-only", "hosts": "all nodes together",
-	"files?from=lab:results/&to=archive:2026/": "summary.pdf", previewScreen: "Result of the dry run",
+	"activity": "Wants your approval", "activity?kind=transfers": "film.mp4", "activity?search=nothing": "Nothing matches",
+	"transfers/failed": "History", "transfers/running": "What happens next", "add": "Destination",
+	"sets/nightly": "Completion group", "groups/images": "Transfer group",
+	"syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
+	"warm/models": "weights.bin", "cluster": "GiB used", "remotes": "read-only",
+	"files?from=lab:results/&to=archive:2026/": "summary.pdf", previewScreen: "A dry run comes first",
 }
 
 // newFullServer returns a node that has something for each screen.
@@ -77,61 +78,96 @@ func (s *server) createRemotes(t *testing.T) {
 	}
 }
 
-// Each screen fits on a phone, is readable in both themes, and has a name for each control.
+// Each screen fits on a phone, is readable in both themes, has a name for each control, and passes axe-core.
 func TestEveryScreen(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	p := visit(t, newFullServer(t), "")
 	defer p.do(theme(""))
+	hasAxe := p.loadAxe()
 	controls := 0
+	inspect := func(name string) {
+		controls += p.namedControls(name)
+		for _, look := range []struct {
+			width int64
+			theme string
+			axe   bool
+		}{{320, "dark", false}, {390, "dark", true}, {768, "light", false}, {1366, "light", true}} {
+			p.do(chromedp.EmulateViewport(look.width, 768), theme(look.theme))
+			p.fits()
+			faults := value[[]string](p, poorContrast)
+			if hasAxe && look.axe {
+				faults = append(faults, value[[]string](p, seriousFindings)...)
+			}
+			for _, fault := range faults {
+				t.Errorf("%s at %d px, %s: %s", name, look.width, look.theme, fault)
+			}
+			p.picture(fmt.Sprintf("%s-%d", name, look.width))
+		}
+	}
 	for address, text := range screens {
+		// Another screen comes first, so that the text cannot be that of the previous address.
+		p.goTo("#/transfers/no-such-transfer")
+		p.shows("h1", "cannot be shown")
 		p.goTo("#/" + address)
-		path, _, _ := strings.Cut(address, "?")
-		p.until(`document.querySelector('[aria-current=page]')?.hash === '#/%s'`, strings.Split(path, "/")[0])
-		p.shows("main", text)
+		p.shows("body", text)
 		if address == previewScreen {
 			p.fill("deletes", "ALL")
 			p.press("Dry run")
 			p.shows(".deleted", "draft.pdf")
 		}
-		controls += p.namedControls(address)
-		for _, look := range []struct {
-			width int64
-			theme string
-		}{{320, "dark"}, {390, "light"}, {768, "dark"}, {1366, "light"}} {
-			p.do(chromedp.EmulateViewport(look.width, 768), theme(look.theme))
-			p.fits()
-			for _, poor := range value[[]string](p, poorContrast) {
-				t.Errorf("%s, %v: %s", address, look, poor)
-			}
-			p.picture(fmt.Sprintf("%s-%d", strings.ReplaceAll(path, "/", "-"), look.width))
-		}
+		inspect(strings.NewReplacer("/", "-", "?", "-", "=", "-", "&", "-", ":", "").Replace(address))
 	}
+	p.goTo("#/activity")
+	p.press("Members of nightly")
+	p.press("Select later.bin")
+	p.toggleAccount()
+	inspect("selection")
+	p.press("Shortcuts")
+	inspect("shortcuts")
 	if controls < 150 {
 		t.Errorf("only %d controls were found", controls)
 	}
 	p.goTo("#/transfers")
-	p.shows("tbody", "ubuntu")
-	for _, text := range []string{"Download from http://127.0.0.1", "to …/2026/may", "for the sync archive"} {
-		p.shows("tbody", text)
-	}
+	p.rowShows("ubuntu", "127.0.0.1")
+	p.rowShows("ubuntu", "KiB/s")
+	p.rowShows("film.mp4 in archive", "…/2026/may/")
 	for _, cell := range value[[]string](p, crampedNumbers) {
-		t.Errorf("at 1366 px, %q wraps or overflows its cell", cell)
+		t.Errorf("at 1366 px, %q overflows its cell", cell)
 	}
-	p.keyboardOnly()
 }
 
-// crampedNumbers puts the widest values into a row of the list, and returns the values that do not
-// fit on one line.
+// loadAxe adds axe-core to the page. If its file is missing, the subtest of that name is skipped.
+func (p *tab) loadAxe() (loaded bool) {
+	p.t.Helper()
+	script, err := os.ReadFile(os.Getenv("GODWIT_TEST_AXE"))
+	p.t.Run("axe-core", func(t *testing.T) {
+		if err != nil {
+			speedtest.Missing(t, fmt.Errorf("GODWIT_TEST_AXE must name the file axe.min.js of the npm package axe-core: %w", err))
+		}
+	})
+	if err == nil {
+		p.do(evaluate("%s", script))
+	}
+	return err == nil
+}
+
+// seriousFindings runs axe-core. It must not load the style sheets again, which the content policy forbids.
+const seriousFindings = `axe.run({ preload: false, resultTypes: ['violations'] }).then(({ violations }) => violations
+	.filter(({ impact }) => impact === 'serious' || impact === 'critical')
+	.flatMap(({ id, nodes }) => nodes.map((node) => id + ': ' + node.html + ': ' + node.failureSummary)))`
+
+// crampedNumbers puts the widest values into a running row, and returns the values that do not fit.
 const crampedNumbers = `Object.entries({
-	'.progress small': '100 %% of 1023.9 MiB', '.speed': '1023.9 MiB/s', '.left': '23 h 59 min', '.age': '59 min',
+	'.state': '1023.9 MiB of 1023.9 MiB', '.speed': '1023.9 MiB/s', '.left': '59 min',
 }).filter(([selector, text]) => {
-	const e = document.querySelector('tbody ' + selector);
-	const range = document.createRange();
-	range.selectNode(e.insertBefore(document.createTextNode(text), e.firstChild));
-	const lines = [...range.getClientRects()];
-	e.firstChild.remove();
-	return lines.length !== 1 || lines[0].right > e.closest('td').getBoundingClientRect().right;
+	const cell = document.querySelector('.running-rows tbody ' + selector);
+	const probe = cell.cloneNode();
+	probe.append(cell.querySelector('progress')?.cloneNode() ?? '', text);
+	cell.replaceWith(probe);
+	const cramped = probe.scrollWidth > probe.clientWidth;
+	probe.replaceWith(cell);
+	return cramped;
 }).map(([, text]) => text)`
 
 // theme makes the browser prefer a color scheme.
@@ -210,39 +246,4 @@ func (p *tab) namedControls(address string) (controls int) {
 // interactive are the roles of controls, as JSON strings.
 var interactive = []string{
 	`"button"`, `"link"`, `"checkbox"`, `"combobox"`, `"textbox"`, `"searchbox"`, `"spinbutton"`, `"progressbar"`, `"DisclosureTriangle"`, `"dialog"`, `"image"`, `"table"`, `"navigation"`,
-}
-
-// keyboardOnly opens a transfer and a dialog without a mouse, and goes back.
-func (p *tab) keyboardOnly() {
-	p.do(chromedp.Reload())
-	p.shows("main", "ubuntu")
-	p.tabTo("Skip to the content")
-	p.do(chromedp.KeyEvent(kb.Enter))
-	p.until(`document.activeElement.id === 'main'`)
-	p.tabTo("ubuntu-26.04-server.iso")
-	p.do(chromedp.KeyEvent(kb.Enter))
-	p.shows("h1", "ubuntu")
-	p.tabTo("Cancel ubuntu-26.04-server.iso")
-	p.do(chromedp.KeyEvent(kb.Enter))
-	p.shows("dialog", "Cancel ubuntu")
-	p.do(chromedp.KeyEvent(kb.Escape))
-	p.until(`document.querySelector('dialog') === null`)
-	if got := value[string](p, `document.activeElement.ariaLabel`); got != "Cancel ubuntu-26.04-server.iso" {
-		p.t.Errorf("after the dialog the focus is on %q", got)
-	}
-}
-
-// tabTo presses Tab until the control with this name has the focus, which must be visible.
-func (p *tab) tabTo(name string) {
-	p.t.Helper()
-	for range 100 {
-		p.do(chromedp.KeyEvent(kb.Tab))
-		if value[string](p, `document.activeElement.ariaLabel ?? document.activeElement.innerText`) == name {
-			if value[string](p, `getComputedStyle(document.activeElement).outlineStyle`) == "none" {
-				p.t.Errorf("the focus on %s is not visible", name)
-			}
-			return
-		}
-	}
-	p.t.Fatalf("Tab does not lead to %q", name)
 }

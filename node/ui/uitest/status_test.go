@@ -26,24 +26,26 @@ func TestFindSyncsAndThoseThatNeedAttention(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "n1")
 	const unnamed = "sync-0123456789abcdef"
-	for _, name := range []string{"broken", "late", unnamed} {
-		s.createSync(t, &pb.Sync{Name: name}, folderServer(t, nil, "403-a", "good"))
+	for name, files := range map[string][]string{"broken": {"403-a", "good"}, "late": {"good"}, unnamed: {"good"}} {
+		s.createSync(t, &pb.Sync{Name: name}, folderServer(t, nil, files...))
+		s.runSync(t, name)
 	}
-	s.runSync(t, "broken")
-	const listed = `[...document.querySelectorAll('.syncs th a')].map((e) => e.innerText).join() === %q`
+	const listed = `[...document.querySelectorAll('tbody th > a')].map((e) => e.innerText).sort().join() === %q`
 	p := visit(t, s, "#/syncs")
-	p.until(listed, "broken,late")
-	p.press("One-off 1")
+	p.until(listed, "broken,late,"+unnamed)
+	p.fill("kind", "One-off syncs")
 	p.until(listed, unnamed)
-	p.press("Named 2")
-	p.until(listed, "broken,late")
+	p.fill("kind", "All kinds")
+	p.until(listed, "broken,late,"+unnamed)
 	p.fill("search", "LATE/to")
 	p.until(listed, "late")
 
-	p.do(amend("ListSyncs", "message.syncs[1].overdue = true"))
-	p.press("Transfers")
-	p.press("Needs attention 2")
-	p.press("2 syncs")
+	p.goTo("#/syncs?show=attention")
+	p.until(listed, "broken")
+	p.do(amend("ListSyncs", "message.syncs.find((sync) => sync.name === 'late').overdue = true"))
+	p.press("Activity")
+	p.press("Attention 2")
+	p.until(listed, "broken,late")
 	p.rowShows("broken", "Incomplete")
 	p.rowShows("late", "overdue")
 }
@@ -52,8 +54,8 @@ func TestImpairmentOfANode(t *testing.T) {
 	t.Parallel()
 	p := visit(t, sharedServer(t), "")
 	p.do(amend("ListNodes", "message.nodes[0].impairment = 'no-store'"))
-	p.press("Nodes")
-	p.rowShows("n1", "cannot use the state store")
+	p.press("Not ready")
+	p.shows("main", "cannot use the state store")
 }
 
 func TestProgressOfAPlainPUT(t *testing.T) {

@@ -37,6 +37,12 @@ func (s *server) token(t *testing.T, role string) string {
 	return token.GetSecret()
 }
 
+// toggleAccount opens or closes the menu with the namespace and the role.
+func (p *tab) toggleAccount() {
+	p.t.Helper()
+	p.do(evaluate(`document.querySelector('.account').click()`))
+}
+
 func (p *tab) signIn(token string) {
 	p.t.Helper()
 	p.fill("token", token)
@@ -59,6 +65,7 @@ func TestSignInAndSwitchTheNamespace(t *testing.T) {
 	p.shows("dialog", "rejected this token")
 	p.signIn(testToken)
 	p.shows("tbody", "default.bin")
+	p.toggleAccount()
 	p.shows(".identity", "root")
 	if value[bool](p, `localStorage.getItem('godwit-token') !== null`) {
 		t.Error("the token was remembered, although the user did not ask for that")
@@ -78,6 +85,7 @@ func TestSignInAndSwitchTheNamespace(t *testing.T) {
 	if mine != pb.Transfer_CANCELED || other != pb.Transfer_IDLE {
 		t.Errorf("the transfer of ml is %v, that of default %v", mine, other)
 	}
+	p.toggleAccount()
 	p.pressAndLoad("Sign out")
 	p.shows("dialog", "Sign in")
 }
@@ -92,9 +100,12 @@ func TestRoleDecidesWhatIsOffered(t *testing.T) {
 	p.signIn(ml.token(t, "viewer"))
 	p.pressAndLoad("Go to your namespace")
 	p.shows("tbody", "model.bin")
+	p.toggleAccount()
 	p.shows(".identity", "Namespace\nml\nRole\nviewer")
-	p.wantControls("header nav", "Transfers", "Copies", "Syncs", "Remotes", "Warm sets", "Groups", "Links")
-	p.wantControls("tbody", "model.bin")
+	p.wantControls("header nav", "Activity", "Remotes", "Cluster")
+	p.wantControls("tbody", "mirror", "Review", "model.bin")
+	p.toggleAccount()
+	p.wantControls("header >", "godwit", "ml")
 	p.press("model.bin")
 	p.shows("main", "History")
 	p.wantControls("main .buttons")
@@ -125,11 +136,11 @@ func TestRoleDecidesWhatIsOffered(t *testing.T) {
 	p.wantControls("main", "box", "Test")
 
 	// A monitor cannot list transfers, so the page opens another screen.
+	p.toggleAccount()
 	p.pressAndLoad("Sign out")
 	p.signIn(s.token(t, "monitor"))
-	p.shows("h1", "Links")
-	p.wantControls("header nav", "Links", "Hosts", "Nodes")
-	p.press("Nodes")
-	p.shows("tbody", "slots in use")
-	p.wantControls("tbody")
+	p.shows("h1", "Cluster")
+	p.wantControls("header nav", "Cluster")
+	p.shows("main", "slots in use")
+	p.wantControls("main")
 }

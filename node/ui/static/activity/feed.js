@@ -28,24 +28,33 @@ export async function follow(page) {
   noticeUser(page);
   const loaded = new Set();
   const done = (source) => {
-    if (!loaded.has(source) && loaded.add(source).size > sources.length) page.ready();
+    if (!loaded.has(source) && loaded.add(source).size === sources.length) page.ready();
     page.changed();
   };
-  await Promise.race([watchSummary(page, done), ...sources.map((source) => keepCurrent(page, source, done))]);
+  // The lists are read after the first summary, so that each later change shows in another summary.
+  const messages = watch('summary', {}, page.signal);
+  await readSummary(page, messages);
+  await Promise.race([followSummary(page, messages), ...sources.map((source) => keepCurrent(page, source, done))]);
 }
 
-async function watchSummary(page, done) {
-  let before;
-  for await (const { summary } of watch('summary', {}, page.signal)) {
-    if (!summary) continue;
-    const counts = JSON.stringify([summary.transfers, summary.attentionCodes, summary.incomplete]);
-    page.summary = summary;
-    // The first summary counts as a change too, because a list may have been read before it.
-    if (counts !== before) page.changes++;
-    before = counts;
-    done(watchSummary);
+const countsOf = (summary) => JSON.stringify([summary?.transfers, summary?.attentionCodes, summary?.incomplete]);
+
+async function readSummary(page, messages) {
+  let summary;
+  while (!summary) {
+    const { value, done } = await messages.next();
+    if (done) throw connectionLost();
+    summary = value.summary;
   }
-  throw connectionLost();
+  if (countsOf(summary) !== countsOf(page.summary)) page.changes++;
+  page.summary = summary;
+}
+
+async function followSummary(page, messages) {
+  for (;;) {
+    await readSummary(page, messages);
+    page.changed();
+  }
 }
 
 function noticeUser(page) {

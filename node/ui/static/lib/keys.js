@@ -16,10 +16,13 @@ function step(distance) {
   focusRow(index < 0 ? rows[0] : rows[index + distance]);
 }
 
+const searchField = () => $('main [type=search]');
+let wantsSearch = false; // on a screen that is still loading
+
 function search() {
-  const box = $('main [type=search]');
-  if (box) box.focus();
-  else location.assign('#/activity');
+  wantsSearch = !searchField();
+  if (wantsSearch) location.assign('#/activity');
+  else searchField().focus();
 }
 
 // The browser itself handles the keys without an action.
@@ -49,7 +52,10 @@ export async function showShortcuts() {
 export function handleKey(event) {
   const { key, target } = event;
   if (event.ctrlKey || event.metaKey || event.altKey || $('dialog[open]')) return;
-  if (key === 'Escape' && target.type === 'search') $('main').focus();
+  if (key === 'Escape' && target.type === 'search') {
+    event.preventDefault(); // The browser would clear the search.
+    $('main').focus();
+  }
   const typing = target.matches('textarea, select, input:not([type=checkbox], [type=radio])');
   const action = shortcuts[key]?.action;
   if (typing || !action || localStorage.getItem(offKey)) return;
@@ -61,6 +67,7 @@ export function handleKey(event) {
 export function keepingFocus(draw) {
   const key = currentRow()?.dataset.row;
   draw();
+  if (wantsSearch && searchField()) search();
   if (key && document.activeElement === document.body) {
     allRows().find((row) => row.dataset.row === key)?.querySelector('a')?.focus({ preventScroll: true });
   }

@@ -1,0 +1,102 @@
+package uitest
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+const focusedName = `(document.activeElement.ariaLabel ?? document.activeElement.innerText)`
+
+// keys types text, or presses a key such as [kb.Enter].
+func (p *tab) keys(text string) {
+	p.t.Helper()
+	p.do(chromedp.KeyEvent(text))
+}
+
+// tabTo presses Tab until the control with this name has the focus, which must be visible.
+func (p *tab) tabTo(name string) {
+	p.t.Helper()
+	for range 100 {
+		p.keys(kb.Tab)
+		if value[string](p, focusedName) == name {
+			if value[string](p, `getComputedStyle(document.activeElement).outlineStyle`) == "none" {
+				p.t.Errorf("the focus on %s is not visible", name)
+			}
+			return
+		}
+	}
+	p.t.Fatalf("Tab does not lead to %q", name)
+}
+
+func (p *tab) focuses(name string) {
+	p.t.Helper()
+	p.until(focusedName+` === %q`, name)
+}
+
+// A user without a mouse finds, pauses, selects, opens and adds transfers, and turns the shortcuts off.
+func TestByKeyboardAlone(t *testing.T) {
+	t.Parallel()
+	origin, _ := stalling(t)
+	s := newServer(t, "n1")
+	s.download(t, "film", origin.URL("/film"), "film.mp4")
+	s.idle(t, "later", "later.bin")
+	p := visit(t, s, "")
+	p.shows(".running-rows", "film.mp4")
+	p.tabTo("Skip to the content")
+	p.keys(kb.Enter)
+	p.until(`document.activeElement.id === 'main'`)
+
+	// The focus follows a row into another section.
+	p.keys("jjkj")
+	p.focuses("film.mp4")
+	p.keys("p")
+	p.rowShows("film.mp4", "Paused")
+	p.focuses("film.mp4")
+
+	// The letters of a search are not shortcuts.
+	p.keys("/later.bin")
+	p.until(`document.querySelectorAll('tbody tr').length === 1 && location.hash.endsWith('later.bin')`)
+	p.keys(kb.Escape + "jx")
+	p.shows(".bulk", "1 selected")
+	p.tabTo("Cancel later.bin")
+	p.keys(kb.Enter)
+	p.shows("dialog", "Cancel later.bin")
+	p.keys(kb.Escape)
+	p.until(`document.querySelector('dialog') === null`)
+	p.focuses("Cancel later.bin")
+
+	p.keys("j" + kb.Enter)
+	p.shows("h1", "later.bin")
+	p.tabTo("Cancel later.bin")
+	p.keys(kb.Enter)
+	p.shows("dialog", "Cancel later.bin")
+	p.tabTo("Cancel permanently")
+	p.keys(kb.Enter)
+	p.shows(".badge", "Canceled")
+	if got := s.get(t, "later").GetStatus(); got != pb.Transfer_CANCELED {
+		t.Errorf("after the dialog the transfer is %v, want it canceled", got)
+	}
+
+	p.keys("n")
+	p.until(`document.activeElement.name === 'urls'`)
+	p.keys(origin.URL("/added.iso"))
+	p.tabTo("Download")
+	p.keys(kb.Enter)
+	p.shows("h1", "added.iso")
+
+	// The search is also reached from a screen that has none.
+	p.keys("/")
+	p.until(`document.activeElement.type === 'search'`)
+	p.keys(kb.Escape + "?")
+	p.until(`document.activeElement.name === 'on'`)
+	p.keys(" " + kb.Enter)
+	p.until(`document.querySelector('dialog') === null`)
+	p.keys("j")
+	if got := value[string](p, `document.activeElement.id`); got != "main" {
+		t.Errorf("although the shortcuts are off, j has moved the focus to %q", value[string](p, focusedName))
+	}
+}
