@@ -78,7 +78,7 @@ func TestOldAddresses(t *testing.T) {
 		entry, _, _ := strings.Cut(want, "?")
 		p.until(`location.hash === '#/%s' && document.querySelector('h1')?.innerText.toLowerCase() === %q`, want, entry)
 	}
-	p.wantControls("header nav", "Activity", "Files", "Remotes", "Cluster")
+	p.wantControls(".top nav", "Activity", "Files", "Remotes", "Cluster")
 	p.goTo("#/add")
 	p.shows("dialog", "From")
 }

@@ -81,5 +81,5 @@ func TestProgressOfAPlainPUT(t *testing.T) {
 	p := visit(t, s, "#/transfers?search="+id)
 	p.until(`document.querySelector('tbody progress')?.position >= 0.2`)
 	p.press(id)
-	p.until(`document.querySelector('.run progress')?.position >= 0.2`)
+	p.until(`parseInt(document.querySelector('.figures dd')?.innerText) >= 20`)
 }

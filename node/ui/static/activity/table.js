@@ -1,8 +1,7 @@
 // One section of Activity as a table. All sections have the same columns, so that they read as one list.
 
-import { clockText, dayText } from '../lib/chart.js';
 import { h } from '../lib/dom.js';
-import { age, duration, moment, secondsBetween, speed } from '../lib/format.js';
+import { age, clockText, dayText, duration, isToday, moment, secondsBetween, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { link, statusIcon } from '../lib/widgets.js';
 import { soft } from './cells.js';
@@ -15,7 +14,7 @@ function ahead(time) {
   return seconds < 1 ? 'now' : `in ${largestUnit(duration(seconds))}`;
 }
 
-const endedAt = (time) => (new Date(time).toDateString() === new Date().toDateString() ? clockText(time) : dayText(time));
+const endedAt = (time) => (isToday(time) ? clockText(time) : dayText(time));
 
 // The headings of the state and of the time, and how the time is written.
 const layouts = {

@@ -2,18 +2,12 @@
 // so that a chart fills any width and its text never stretches. Times are in milliseconds since 1970.
 
 import { h } from './dom.js';
+import { clockText, dayText, secondText } from './format.js';
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200, 86_400]; // seconds
 const day = 86_400_000;
 
-const twoDigits = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' };
-const minuteFormat = new Intl.DateTimeFormat([], twoDigits);
-const secondFormat = new Intl.DateTimeFormat([], { ...twoDigits, second: '2-digit' });
-const dayFormat = new Intl.DateTimeFormat([], { day: 'numeric', month: 'short' });
-
-export const clockText = (time) => minuteFormat.format(new Date(time));
-export const dayText = (time) => dayFormat.format(new Date(time));
 export const percent = (x) => `${x.toFixed(2)}%`;
 
 // scale divides the values from zero to most into round steps, at most maxSteps of them. The ticks count in
@@ -46,12 +40,12 @@ export const valueAxis = ({ ticks }, y) => ticks.map(({ value, text }) => [
 export function timeAxis(start, end, y, maxTicks) {
   const least = (end - start) / maxTicks;
   const step = 1000 * timeSteps.find((seconds) => seconds * 1000 >= least) || Math.ceil(least / day) * day;
-  const format = step < 60_000 ? secondFormat : step < day ? minuteFormat : dayFormat;
+  const format = step < 60_000 ? secondText : step < day ? clockText : dayText;
   const zone = new Date(start).getTimezoneOffset() * 60_000; // times are round on the user's clock
   const labels = [];
   for (let time = Math.ceil((start - zone) / step) * step + zone; time <= end; time += step) {
     const x = (100 * (time - start)) / (end - start);
-    labels.push(h('text', { x: percent(x), y, 'text-anchor': x > 95 ? 'end' : x < 5 ? 'start' : 'middle' }, format.format(time)));
+    labels.push(h('text', { x: percent(x), y, 'text-anchor': x > 95 ? 'end' : x < 5 ? 'start' : 'middle' }, format(time)));
   }
   return labels;
 }

@@ -1,7 +1,7 @@
 // The parts of a screen that shows one piece of work, or the cluster.
 
-import { clockText, dayText } from './chart.js';
 import { h } from './dom.js';
+import { clockText, dayText, isToday } from './format.js';
 import { icon } from './icons.js';
 import { bar } from './widgets.js';
 
@@ -50,8 +50,6 @@ export function meter(label, value, max) {
   const shape = { class: 'segments', viewBox: `0 0 ${max} 1`, preserveAspectRatio: 'none' };
   return h('svg', { ...shape, role: 'img', 'aria-label': `${label}: ${value} of ${max}` }, Array.from({ length: max }, segment));
 }
-
-const isToday = (time) => new Date(time).toDateString() === new Date().toDateString();
 
 // dateText is "today at 02:00" or "11 Nov at 02:00".
 export const dateText = (time) => `${isToday(time) ? 'today' : dayText(time)} at ${clockText(time)}`;

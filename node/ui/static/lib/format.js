@@ -31,15 +31,19 @@ export function relative(time) {
 }
 
 // Making a formatter costs more than drawing a row.
-const clockFormat = new Intl.DateTimeFormat([], { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
+const twoDigits = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' };
+const minuteFormat = new Intl.DateTimeFormat([], twoDigits);
+const secondFormat = new Intl.DateTimeFormat([], { ...twoDigits, second: '2-digit' });
+const dayFormat = new Intl.DateTimeFormat([], { day: 'numeric', month: 'short' });
 const dateFormat = new Intl.DateTimeFormat();
 
+export const clockText = (time) => minuteFormat.format(new Date(time));
+export const secondText = (time) => secondFormat.format(new Date(time));
+export const dayText = (time) => dayFormat.format(new Date(time));
+export const isToday = (time) => new Date(time).toDateString() === new Date().toDateString();
+
 // moment is a time of day, with the date unless that is today.
-export function moment(time) {
-  const at = new Date(time);
-  const clock = clockFormat.format(at);
-  return at.toDateString() === new Date().toDateString() ? clock : `${dateFormat.format(at)} ${clock}`;
-}
+export const moment = (time) => (isToday(time) ? secondText(time) : `${dateFormat.format(new Date(time))} ${secondText(time)}`);
 
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 

@@ -1,8 +1,8 @@
 // The charts of one transfer: which bytes are stored, and which node has fetched them at what time.
 
-import { byteScale, caption, clockText, curve, marker, percent, plot, timeAxis, valueAxis } from '../lib/chart.js';
+import { byteScale, caption, curve, marker, percent, plot, timeAxis, valueAxis } from '../lib/chart.js';
 import { h } from '../lib/dom.js';
-import { bytes, count, duration } from '../lib/format.js';
+import { bytes, clockText, count, duration } from '../lib/format.js';
 import { done, sending, total } from './describe.js';
 import { endReasons, spansOf } from './history.js';
 
