@@ -58,6 +58,7 @@ func TestOwnerIsKilled(t *testing.T) {
 		check(t, err)
 	}
 	p.shows(nodeCard("n2"), "1 of 32 slots in use")
+	p.until(`document.querySelector('%s path.area')?.getBBox().height > 0`, nodeCard("n2")) // its speed has left the baseline
 	p.goTo("#/transfers?search=" + id)
 	p.until(`document.querySelector('td.node')?.innerText === 'n2' && document.querySelector('progress')?.value >= 25`)
 	p.do(evaluate(`window.bars = []; setInterval(() => bars.push(document.querySelector('progress')?.value ?? bars.at(-1)), 10)`))

@@ -1,7 +1,6 @@
 package uitest
 
 import (
-	"fmt"
 	"net/http"
 	"testing"
 
@@ -27,15 +26,13 @@ func TestRedeliver(t *testing.T) {
 	s.download(t, id, origin.URL("/one"), id)
 	_, err = s.AddTransfers(t.Context(), id, id)
 	check(t, err)
-	p := visit(t, s, "#/sets")
-	group := fmt.Sprintf(`.set:has(a[href$="=%s"])`, id)
+	p := visit(t, s, "#/sets/"+id)
 	p.press("Enable " + id)
-	p.shows(group, "1 of 1 transfer finished")
-	p.shows(group, "Delivery: dead letter after 1 attempt")
-	p.press("Deliveries of " + id)
+	p.shows(".figures", "Finished\n1 of 1 transfer")
+	p.shows(".steps", "Not delivered after 1 attempt")
 	p.shows(".timeline", "410")
 	p.press("Redeliver " + id)
-	p.shows(group, "Delivery: succeeded")
+	p.shows(".steps", "Delivered ")
 	if len(calls) != 2 {
 		t.Errorf("%d deliveries", len(calls))
 	}
@@ -55,14 +52,14 @@ func TestOrderOfAGroup(t *testing.T) {
 		_, err := s.Create(t.Context(), member, true)
 		check(t, err)
 	}
-	p := visit(t, s, "#/sets")
-	const order = `[...document.querySelectorAll('.order a')].map((e) => e.innerText).join('') === %q`
-	p.press("Order of " + name)
+	p := visit(t, s, "#/sets?search="+name)
+	const order = `[...document.querySelectorAll('.members tbody a')].map((e) => e.innerText).join('') === %q`
+	p.press(name)
 	p.until(order, "abc")
 	p.press("Up c")
 	p.until(order, "acb")
 	p.press("Down a")
 	p.until(order, "cab")
 	p.press("Resume " + name)
-	p.shows(".set:has(.order)", "Active")
+	p.shows(".head", "Active")
 }

@@ -53,9 +53,10 @@ func TestFindSyncsAndThoseThatNeedAttention(t *testing.T) {
 func TestImpairmentOfANode(t *testing.T) {
 	t.Parallel()
 	p := visit(t, sharedServer(t), "")
-	p.do(amend("ListNodes", "message.nodes[0].impairment = 'no-store'"))
+	p.do(amend("ListNodes", "message.nodes[0].impairment = 'no-store'; message.nodes[0].cause = 'the disk is gone'"))
 	p.press("Not ready")
-	p.shows("main", "cannot use the state store")
+	p.shows(nodeCard("n1"), "Impaired")
+	p.shows(nodeCard("n1"), "cannot use the state store.\nthe disk is gone")
 }
 
 func TestProgressOfAPlainPUT(t *testing.T) {

@@ -88,7 +88,7 @@ func TestControlTheRunsOfASync(t *testing.T) {
 	p := visit(t, s, "#/syncs")
 	p.rowShows(name, "Not run yet")
 	p.press("Run " + name)
-	p.rowShows(name, "Running")
+	p.rowShows(name, "0 of 1 file")
 	p.press(name)
 	p.shows(".underway", "0 of 1 file")
 	p.press("Pause " + name)

@@ -50,7 +50,7 @@ func TestWarmSet(t *testing.T) {
 	p.shows(".filters", "Unchanged 1")
 	p.press("Delete " + name)
 	p.press("Delete")
-	p.until(`document.querySelector('h1')?.innerText === 'Activity' && !document.querySelector('main').innerText.includes(%q)`, name)
+	p.until(`document.querySelector('h1')?.innerText === 'Activity' && !document.querySelector('a[href="#/warm/%s"]')`, name)
 	if !s.has(name + "/weights.bin") {
 		t.Error("the downloaded file is missing")
 	}

@@ -74,11 +74,12 @@ function windowOf(spans, arrival) {
   return [start, start + 1.25 ** Math.ceil(Math.log(length) / Math.log(1.25))];
 }
 
-// timelineChart shows the stored bytes over time, and withNodes a lane for each node. arrival is the expected end.
-export function timelineChart(t, arrival, withNodes) {
+// timelineChart shows the stored bytes over time, and withNodes a lane for each node. expected is the time of the end.
+export function timelineChart(t, expected, withNodes) {
   const spans = spansOf(t);
   const last = spans.at(-1);
   if (!last || last.to === 0 || last.end - spans[0].start < 2000) return null;
+  const arrival = expected > last.end ? expected : undefined; // all bytes may be there while the file is verified
   const [start, end] = windowOf(spans, arrival);
   const sizes = byteScale(total(t) ?? last.to, 4);
   const x = (time) => Math.min(100, (100 * (time - start)) / (end - start));

@@ -95,7 +95,10 @@ const destinationOf = (t) => placeOf({ ...t.destination, url: destination(t) });
 const folderOf = (place) => place.replace(/(?<=[/:])[^/:]*$/, '');
 
 // arrivalOf is the time at which a running transfer is expected to end, if there is a useful estimate.
-const arrivalOf = (t) => (timeLeft(t, rate(t)) ? Date.now() + ((total(t) - done(t)) / rate(t)) * 1000 : undefined);
+function arrivalOf(t) {
+  const current = rate(t);
+  return timeLeft(t, current) ? Date.now() + ((total(t) - done(t)) / current) * 1000 : undefined;
+}
 
 // reasons replaces those of the server that may advise commands. The history has the whole message of an error.
 function reasons(page, t) {
