@@ -35,6 +35,13 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 	return s.intake.FindResult(ctx, spec, adopt)
 }
 
+// CheckResult fails with id.conflict if the result of a completed transfer is gone. See
+// [inspect.Inspector.CheckResult].
+func (s *System) CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot) error {
+	spec.Site = done.State.Spec.Site
+	return s.inspector.CheckResult(ctx, &spec, &done.State)
+}
+
 // Spool stores content for an upload, and returns its URL and its length in bytes. If a transfer
 // has this URL as its source and is marked as spooled, the content is removed when the transfer
 // completes, is canceled or is deleted. See [spool.Spool.Keep].

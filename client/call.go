@@ -31,10 +31,14 @@ func call[Answer proto.Message](ctx context.Context, c *Client, op operation, re
 	return answer.(Answer), nil
 }
 
+// firstAttemptKey is the key of the time at which a call that is being repeated has begun.
+type firstAttemptKey struct{}
+
 func (c *Client) call(ctx context.Context, op operation, req proto.Message) (proto.Message, error) {
 	r := newReconnect(c)
-	for {
-		answer, waited, err := c.try(ctx, r.next(), op, req)
+	began := time.Now()
+	for attempt := ctx; ; attempt = context.WithValue(ctx, firstAttemptKey{}, began) {
+		answer, waited, err := c.try(attempt, r.next(), op, req)
 		if err == nil {
 			r.ok()
 			return answer, nil

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -99,7 +101,17 @@ func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Respons
 			return nil, err
 		}
 	}
-	return s.method(req).CallUnary(ctx, connect.NewRequest(&message{req}))
+	return s.method(req).CallUnary(ctx, newUnaryRequest(ctx, req))
+}
+
+// newUnaryRequest tells the server the age of a call that is being repeated. The server would otherwise refuse
+// to return a transfer that the first attempt has created, if a consumer has already taken its file.
+func newUnaryRequest(ctx context.Context, req proto.Message) *connect.Request[message] {
+	request := connect.NewRequest(&message{req})
+	if began, repeated := ctx.Value(firstAttemptKey{}).(time.Time); repeated {
+		request.Header().Set("Godwit-Retry-Age", strconv.FormatInt(time.Since(began).Milliseconds(), 10))
+	}
+	return request
 }
 
 // stream calls a server-streaming method.

@@ -12,8 +12,8 @@ import (
 
 // Create creates a transfer, and starts it if start is true. It is idempotent by id: if the id
 // exists with the same settings, it returns the existing transfer; with different settings it fails
-// with "id.conflict". If the id is empty, the client generates one, so that a lost response cannot
-// create two transfers.
+// with "id.conflict". It fails likewise if that transfer had completed before the call, and its result is
+// gone. If the id is empty, the client generates one, so that a lost response cannot create two transfers.
 func (c *Client) Create(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
 	if t.GetId() == "" {
 		t = proto.CloneOf(t)

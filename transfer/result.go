@@ -6,6 +6,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/parts"
+	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -52,4 +53,22 @@ func (s *State) Remembered() *current.Remembered {
 	}
 	r.Checksums = append(r.Checksums, s.Spec.Checksums()...)
 	return r
+}
+
+// CheckResult fails with id.conflict unless the destination of a completed transfer still has its result, as far as the
+// size shows. A destination that is hidden contradicts nothing.
+func (s *State) CheckResult(there current.Destination) error {
+	keptOtherFile := s.Skipped && s.Spec.IfExists == request.IfExistsSkip
+	// A web server that only accepts uploads may describe a page of its own. See TestStreamToAWebServer in package node.
+	anySize := there.Hidden || there.Size < 0 || keptOtherFile || s.Spec.Destination.Scheme().TakesHTTPOptions()
+	if !there.Missing && (anySize || there.Size == s.Done()) {
+		return nil
+	}
+	return &errcode.Error{
+		Code:    errcode.IDConflict,
+		Op:      "create transfer",
+		Subject: s.Spec.ID,
+		Field:   "id",
+		Message: "transfer " + s.Spec.ID + " has completed, but its result is gone or has another size; use another id, or delete that transfer",
+	}
 }

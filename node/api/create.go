@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strconv"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -12,6 +14,7 @@ import (
 	"godwit/internal/caller"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -24,13 +27,7 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 		return nil, e
 	}
 	start := req.Msg.Start == nil || req.Msg.GetStart()
-	var snap *record.Snapshot
-	var err error
-	if req.Msg.GetReplace() {
-		snap, err = s.engine.Replace(ctx, w.Spec, start)
-	} else {
-		snap, _, err = s.engine.Create(ctx, w.Spec, start)
-	}
+	snap, err := s.create(ctx, w, start, req.Msg.GetReplace())
 	if errors.As(err, &e) {
 		err = translate.WithField(e, "transfer.")
 	}
@@ -40,6 +37,40 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 	return connect.NewResponse(w.show(snap)), nil
 }
 
+// create creates a transfer, or returns the one with its id unless the result of that one is gone.
+func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
+	if replace {
+		snap, err = s.engine.Replace(ctx, w.Spec, start)
+	} else {
+		snap, _, err = s.engine.Create(ctx, w.Spec, start)
+	}
+	// A command that derives an id requires stronger proof, and chooses the next id itself.
+	if err != nil || snap.State.Phase != transfer.PhaseCompleted || w.HasDerivedID() {
+		return snap, err
+	}
+	// A consumer may take a small file before a call whose response was lost is repeated. That call has succeeded.
+	if snap.State.Finished.After(w.firstSent) {
+		return snap, nil
+	}
+	return snap, s.engine.CheckResult(ctx, w.Spec, snap)
+}
+
+// retryAgeHeader has the milliseconds since a client began the first attempt of a call. retryAgeMargin is added
+// for the time that the last attempt has spent on its way.
+const (
+	retryAgeHeader = "Godwit-Retry-Age"
+	retryAgeMargin = 2 * time.Second
+)
+
+// firstSent returns when the first attempt of a call was sent.
+func firstSent(header http.Header) time.Time {
+	age, err := strconv.ParseUint(header.Get(retryAgeHeader), 10, 32)
+	if err != nil {
+		return time.Now()
+	}
+	return time.Now().Add(-time.Duration(age)*time.Millisecond - retryAgeMargin)
+}
+
 // wanted is a transfer that is to be created.
 type wanted struct {
 	request.Spec
@@ -47,6 +78,8 @@ type wanted struct {
 	generated TransferSecrets
 	// brief allows a brief message unless the transfer has ended.
 	brief bool
+	// firstSent is when the client first sent the request.
+	firstSent time.Time
 }
 
 // wanted validates a requested transfer and fills in its defaults.
@@ -75,7 +108,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		}
 		spec.Source.Place = place.Of(url)
 	}
-	w := &wanted{}
+	w := &wanted{firstSent: firstSent(header)}
 	id := caller.Qualify(ctx, spec.ID)
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
 		w.generated.Resolver = s.secrets.generate("resolver of transfer "+id, func() string { return s.secrets.ofTransfer(ctx, id).Resolver })

@@ -75,7 +75,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 
 // createOne creates one transfer. It returns an error if another node must handle the whole call.
 func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.CreateTransferResult, error) {
-	snap, _, err := s.engine.Create(ctx, w.Spec, start)
+	snap, err := s.create(ctx, w, start, false)
 	if err == nil {
 		return &pb.CreateTransferResult{Transfer: w.show(snap)}, nil
 	}

@@ -34,6 +34,8 @@ type Engine interface {
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
 	// FindResult finds the completed transfer whose result is current.
 	FindResult(ctx context.Context, spec request.Spec, adopt bool) (actors.FoundResult, error)
+	// CheckResult fails with id.conflict if the result of a completed transfer, which spec repeats, is gone.
+	CheckResult(ctx context.Context, spec request.Spec, done *record.Snapshot) error
 	// Explain returns a transfer, together with sentences that explain why it is not running.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
 	// Describe describes the content of a download. It waits for the source's response.

@@ -80,6 +80,8 @@ func (f *fakeEngine) FindResult(context.Context, request.Spec, bool) (actors.Fou
 	return actors.FoundResult{}, f.err
 }
 
+func (f *fakeEngine) CheckResult(context.Context, request.Spec, *record.Snapshot) error { return nil }
+
 func (f *fakeEngine) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
 	f.mu.Lock()
 	delete(f.snaps, spec.ID)

@@ -45,7 +45,7 @@ func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last
 		},
 	}
 	if last.WritesFile() {
-		if e.there, err = describeUploaded(ctx, copied); err != nil {
+		if e.there, err = describeResult(ctx, copied); err != nil {
 			return false, err
 		}
 	}
@@ -67,15 +67,15 @@ func isAboutWrite(h place.Header) bool {
 	return strings.HasPrefix(h.Name, "Content-") || strings.HasPrefix(h.Name, "If-")
 }
 
-// describeUploaded describes the file of an upload without opening it.
-func describeUploaded(ctx context.Context, f filemove.File) (current.Destination, error) {
+// describeResult describes the file of a transfer without opening it.
+func describeResult(ctx context.Context, f filemove.File) (current.Destination, error) {
 	info, err := f.Backend.Stat(ctx, f.At)
 	switch {
 	case err == nil:
 		return current.Destination{Size: info.Size, Modified: info.ModTime}, nil
-	case errcode.IsMissing(err), errors.Is(err, backend.ErrFolder):
+	case isMissing(err), errors.Is(err, backend.ErrFolder):
 		return current.Destination{Missing: true}, nil
-	case isRefusal(err, f.At.Scheme()):
+	case errors.Is(err, backend.ErrNotPermitted), isRefusal(err, f.At.Scheme()):
 		return current.Destination{Hidden: true}, nil
 	}
 	return current.Destination{}, err
@@ -99,7 +99,7 @@ func readUploaded(ctx context.Context, f filemove.File, there *current.Destinati
 	}
 	unreadable := err != nil
 	// Some servers remove a file once it has been read.
-	if *there, err = describeUploaded(ctx, f); err != nil {
+	if *there, err = describeResult(ctx, f); err != nil {
 		return err
 	}
 	there.Unreadable = unreadable

@@ -1,0 +1,35 @@
+package inspect
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// CheckResult returns the error of [transfer.State.CheckResult] for the completed transfer done, or the error
+// of a destination that cannot be reached. spec repeats the request of done, and has the login. The source is not
+// asked, and no access rules are applied.
+func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *transfer.State) error {
+	if spec.Direction == request.Upload && !done.WritesFile() {
+		return nil
+	}
+	result, err := in.resultFile(ctx, spec, done)
+	if err != nil {
+		return backend.AsError(err)
+	}
+	there, err := describeResult(ctx, result)
+	if err != nil {
+		return backend.AsError(err)
+	}
+	return done.CheckResult(there)
+}
+
+func (in *Inspector) resultFile(ctx context.Context, spec *request.Spec, done *transfer.State) (filemove.File, error) {
+	if spec.Direction == request.Upload {
+		return in.uploadedFile(ctx, spec, done)
+	}
+	return filemove.File{Backend: in.Stores.For(ctx).DestinationStore(spec), At: backend.At(spec.Destination.URL())}, nil
+}
