@@ -133,6 +133,7 @@ func newSystem(cfg Config) *System {
 		Spool:      s.spool,
 		Records:    s.records,
 		ResultKeys: cfg.ResultKeys,
+		Node:       cfg.Node,
 	}
 	s.syncs = &syncactor.Requests{
 		Endings:       &syncactor.Endings{},

@@ -63,6 +63,8 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		})
 	case router.KindRevoked:
 		return serve(ctx, body, s.router.ServeRevoked)
+	case router.KindReceiving:
+		return serve(ctx, body, s.intake.ServeReceiving)
 	case router.KindLostPage:
 		return serve(ctx, body, s.recovery.serveLostPage)
 	case router.KindOwners:

@@ -1,6 +1,10 @@
 package node
 
 import (
+	"crypto/md5"
+	"crypto/sha256"
+	"crypto/sha512"
+	"encoding/base64"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,6 +15,8 @@ import (
 	"testing/iotest"
 	"time"
 
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
 
@@ -106,4 +112,105 @@ func TestListByKind(t *testing.T) {
 func (b *badNode) awaitTransfer(id string) answer {
 	b.t.Helper()
 	return b.until("TransferService/GetTransfer", fmt.Sprintf(`{"id": %q}`, id), func(a answer) bool { return a.field("finishTime") != nil })
+}
+
+func TestPutVerifiesDigests(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		b := startBad(t, nil)
+		encode := base64.StdEncoding.EncodeToString
+		md5Sum := md5.Sum([]byte("hello"))
+		sha256Sum := sha256.Sum256([]byte("hello"))
+		sha512Sum := sha512.Sum512([]byte("hello"))
+		for i, headers := range [][]string{
+			{"Content-MD5", encode(md5Sum[:])},
+			{"Content-Digest", "sha-256=:" + encode(sha256Sum[:]) + ":"},
+			{"Content-Digest", "unixsum=:AAA=:, sha-512=:" + encode(sha512Sum[:]) + ":"},
+		} {
+			id := fmt.Sprint("s", i)
+			b.want("", createTransfer, streamTo(id, "file://"+b.root+"/"+id, ""))
+			b.putContent(errcode.Checksum, id, "hello", headers[0], "sha-256=:00:")
+			for _, wrong := range []string{"hallo", "", strings.Repeat("x", 1<<20)} {
+				b.putContent(errcode.Mismatch, id, wrong, headers...)
+			}
+			if left, _ := os.ReadDir(b.state.SpoolDir()); len(left) > 0 {
+				t.Errorf("after wrong content for %q, the spool has %v", headers, left)
+			}
+			b.putContent("", id, "hello", headers...)
+			b.awaitTransfer(id)
+			time.Sleep(time.Minute) // for the removal of the spooled content
+			if got, err := os.ReadFile(b.root + "/" + id); string(got) != "hello" {
+				t.Errorf("with %q, the file has %.20q, %v; want hello", headers, got, err)
+			}
+		}
+	})
+}
+
+// beginPut sends the first bytes of a stream's content. The channel gets the status of the response, or 0.
+func beginPut(t *testing.T, c *http.Client, api, id string) (*io.PipeWriter, chan int) {
+	r, w := io.Pipe()
+	status := make(chan int, 1)
+	req, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+api+"/v1/transfers/"+id+"/content", r)
+	go func() {
+		defer close(status)
+		if res, err := c.Do(req); err == nil {
+			_ = res.Body.Close()
+			status <- res.StatusCode
+		}
+	}()
+	_, _ = w.Write([]byte("first"))
+	return w, status
+}
+
+func TestIdleStreamGivesUpItsDestination(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		b := startBad(t, nil)
+		to := "file://" + b.root + "/file"
+		b.want("", createTransfer, streamTo("refused", to, ""))
+		b.want("", createTransfer, streamTo("stalled", to, ""))
+		if got := b.awaitTransfer("refused"); got.field("status") != "CANCELED" || !strings.Contains(got.body, "transfer stalled needed its destination") {
+			t.Errorf("the displaced stream is %s, want it canceled with a reason", got.body)
+		}
+		b.putContent(errcode.State, "refused", "late")
+
+		stalled, status := beginPut(t, httpClient(b.Node), b.Addr(), "stalled")
+		later := streamTo("later", to, `, "startTime": "2999-01-01T00:00:00Z"`)
+		b.want(errcode.DestBusy, createTransfer, later)
+		time.Sleep(time.Minute)
+		_ = stalled.Close()
+		if got := <-status; got != http.StatusBadRequest {
+			t.Errorf("a PUT whose body stalls gets the status %d, want 400", got)
+		}
+		b.want("", createTransfer, later)
+		b.putContent("", "later", "accepted")
+		b.want(errcode.DestBusy, createTransfer, streamTo("last", to, ""))
+	})
+}
+
+func TestStreamThatAnotherNodeReceivesKeepsItsDestination(t *testing.T) {
+	simulate(t, func(s *simulation) {
+		c := s.startNodes(2)
+		to := &pb.Endpoint{Url: "file://" + s.shared.root + "/file"}
+		create := func(id string) (*pb.Transfer, error) {
+			return c.Create(s.Context(), &pb.Transfer{Id: id, Destination: to, Upload: &pb.Upload{Stream: new(true)}}, true)
+		}
+		_, err := create("first")
+		s.check(err)
+		body, status := beginPut(s.T, s.servers.Client(), "10.0.0.2:7480", "first")
+		// Only the node that owns the first stream refuses a second writer, so some ids are accepted.
+		id := ""
+		for i := 0; client.CodeOf(err) != string(errcode.DestBusy) && i < 20; i++ {
+			id = fmt.Sprint("next", i)
+			if _, err = create(id); err == nil {
+				_, err = c.Cancel(s.Context(), id, "")
+			}
+		}
+		if got := s.get(c, "first"); err == nil || got.GetStatus() != pb.Transfer_IDLE {
+			s.Fatalf("while it receives content, the stream is %s, and a second one gives %v; want IDLE and dest.busy", got.GetStatus(), err)
+		}
+		_ = body.CloseWithError(io.ErrClosedPipe)
+		<-status
+		if _, err := create(id); err != nil || s.get(c, "first").GetStatus() != pb.Transfer_CANCELED {
+			s.Errorf("after its client has left, a second stream gives %v, want the first one canceled", err)
+		}
+	})
 }

@@ -21,6 +21,8 @@ func (s *State) CheckSupply(size int64) *errcode.Error {
 	switch {
 	case !s.Spec.Stream:
 		return m.conflict(supplyOp, "it has a source; create a transfer with upload.stream instead")
+	case s.Phase == PhaseCanceled && s.CancelReason != "":
+		return m.conflict(supplyOp, "it was canceled: "+s.CancelReason)
 	case s.Phase.Terminal():
 		return m.conflict(supplyOp, "it has ended")
 	case !s.AwaitsContent():

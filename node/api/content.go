@@ -69,8 +69,8 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 	}
 	status := known.Code.Info().HTTP
 	wrongSize := known.Code == errcode.SizeShort || known.Code == errcode.SizeExceeded
-	if wrongSize && r.Method == http.MethodPut {
-		status = http.StatusBadRequest // the caller is the source, and would retry after a server error
+	if r.Method == http.MethodPut && (wrongSize || known.Code == errcode.Mismatch || known == errBodyCut) {
+		status = http.StatusBadRequest // the caller is the source, so the fault is not that of a server
 	}
 	if known.Code == errcode.NoResult {
 		if snap, err := s.engine.Get(ctx, id); err == nil && snap.State.Phase == transfer.PhaseCanceled {

@@ -48,7 +48,11 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 	if e != nil {
 		return nil, e
 	}
-	content := &sentContent{body: body}
+	digests, e := sentDigests(r.Header)
+	if e != nil {
+		return nil, e
+	}
+	content := &sentContent{body: body, digests: digests}
 	snap, err := s.streams.Supply(r.Context(), id, content, r.ContentLength)
 	if err != nil {
 		return nil, cmp.Or(content.err, err)
@@ -56,11 +60,15 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 	return translate.JSONCodec("json").Marshal(translate.ToMessage(snap))
 }
 
-// sentContent bounds the body of a request, and remembers why it is incomplete.
+// errBodyCut does not wrap its cause, because callers of io.ReadFull take io.ErrUnexpectedEOF for the end.
+var errBodyCut = errcode.Errorf(errcode.Reset, "the request body was cut off or timed out; send the content again")
+
+// sentContent bounds and verifies the body of a request, and remembers why it is unusable.
 type sentContent struct {
-	body io.Reader
-	size int64
-	err  error
+	body    io.Reader
+	digests map[string]sentDigest
+	size    int64
+	err     error
 }
 
 // Read implements [io.Reader].
@@ -70,12 +78,18 @@ func (c *sentContent) Read(p []byte) (int, error) {
 	}
 	n, err := c.body.Read(p)
 	c.size += int64(n)
+	for _, d := range c.digests {
+		_, _ = d.Write(p[:n]) // never fails
+	}
 	switch {
 	case c.size > maxSpooled:
 		c.err = errSpoolLimit()
-	case err != nil && !errors.Is(err, io.EOF):
-		// The cause is not wrapped, because callers of io.ReadFull take io.ErrUnexpectedEOF for the end.
-		c.err = errcode.Errorf(errcode.Reset, "the request body was cut off or timed out; send the content again")
+	case errors.Is(err, io.EOF):
+		for _, d := range c.digests {
+			c.err = cmp.Or(c.err, d.verify())
+		}
+	case err != nil:
+		c.err = errBodyCut
 	}
 	return n, cmp.Or(c.err, err)
 }

@@ -31,6 +31,9 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if err != nil {
 		return acquired{}, err
 	}
+	if last.GetUpload().GetStream() && last.GetStatus() == pb.Transfer_IDLE {
+		last = nil // it cannot be resumed, and the node decides whether it gives up the destination
+	}
 	if q.holdsSavedPage(ctx, last, want) {
 		want.IfExists = pb.ExistsPolicy_OVERWRITE
 	}

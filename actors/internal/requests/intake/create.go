@@ -38,6 +38,10 @@ type Intake struct {
 	ResultKeys func() [][]byte
 	// ClusterID identifies a state store that can go back in time, and is otherwise "".
 	ClusterID string
+	// Node is the name of this node.
+	Node string
+
+	receiving openRequests
 }
 
 // Create records a new transfer and, if start is set, starts it. The spec must come from
@@ -86,6 +90,9 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 		return nil, false, err
 	}
 	res, err := in.Router.Request(ctx, msg)
+	if errcode.Has(err, errcode.DestBusy) && in.displaceStream(ctx, &t.Spec) {
+		res, err = in.Router.Request(ctx, msg)
+	}
 	if err != nil {
 		return nil, false, err
 	}

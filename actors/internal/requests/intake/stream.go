@@ -12,6 +12,8 @@ import (
 // Supply stores the content of a stream and starts its transfer. The size is in bytes, and negative if it is
 // unknown. If r fails, the transfer keeps waiting for content.
 func (in *Intake) Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.Snapshot, error) {
+	in.receiving.add(id)
+	defer in.receiving.remove(id)
 	snap, err := in.Router.Get(ctx, id)
 	if err != nil {
 		return nil, err

@@ -49,6 +49,8 @@ const (
 	KindRelay    = "relay"
 	KindRevoked  = "revoked"
 	KindLostPage = "lost-page"
+	// KindReceiving asks whether a node is receiving content for a stream.
+	KindReceiving = "receiving"
 	// KindCreateWithAccount means the same as KindCreate. Only nodes of 0.5.0 send it.
 	KindCreateWithAccount = "create-with-account"
 )
