@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"iter"
+	"strings"
+	"time"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -78,11 +80,16 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 		return translate(ctx, "watch transfers", "", err), true
 	}
 	defer s.Close()
+	began := time.Now()
 	for s.Receive() {
 		w.retry.ok()
 		if t := s.Msg().Message.(*pb.WatchTransfersResponse).GetTransfer(); w.update(t) && !yield(t, nil) {
 			return nil, false
 		}
+	}
+	// A proxy closes a stream that has nothing to send. That time must not count as an outage of the server.
+	if time.Since(began) >= w.retry.c.cfg.CallTimeout && strings.HasPrefix(s.ResponseHeader().Get("Content-Type"), "application/connect") {
+		w.retry.ok()
 	}
 	if err := s.Err(); err != nil {
 		return translate(ctx, "watch transfers", "", err), true

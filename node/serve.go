@@ -11,6 +11,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/node/api"
+	"godwit/node/apigate"
 	"godwit/node/config"
 	"godwit/node/ui"
 )
@@ -76,6 +77,7 @@ func (n *Node) openAPI() error {
 		Protocols:         new(http.Protocols),
 		HTTP2:             &http.HTTP2Config{SendPingTimeout: pingAfter},
 		BaseContext:       func(net.Listener) context.Context { return panics.WithLogger(context.Background(), n.cfg.Logger) },
+		ConnContext:       apigate.WithConn,
 		ErrorLog:          slog.NewLogLogger(n.cfg.Logger.Handler(), slog.LevelDebug),
 	}
 	if n.role.foreground {

@@ -2,11 +2,13 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"path"
+	"strconv"
 	"strings"
 
 	"godwit/actors"
@@ -59,8 +61,7 @@ func (s *service) findFile(ctx context.Context, name string) (backend.Backend, b
 	return b, at, err
 }
 
-// serveFile responds with a whole file. The response has no length: a backend may report only after the last
-// byte that the file has changed, and the client must still see that failure.
+// serveFile responds with a whole file, and with its length if the backend knows it.
 func (s *service) serveFile(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := s.untilClosing(r.Context())
 	defer cancel()
@@ -79,7 +80,36 @@ func (s *service) serveFile(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return nil, err
 		}
-		return resp.Body, nil
+		if resp.Length < 0 {
+			return resp.Body, nil
+		}
+		w.Header().Set("Content-Length", strconv.FormatInt(resp.Length, 10))
+		return &confirmedBody{ReadCloser: resp.Body, left: resp.Length}, nil
 	}
 	serveRanges(w, r, actors.Content{Size: content.UnknownSize, Name: path.Base(at.Path())}, open, refuse)
+}
+
+// confirmedBody holds back its last bytes until it has ended without an error. A backend may report only after the
+// last byte that the file has changed, and a client that had the whole length would not see that failure.
+type confirmedBody struct {
+	io.ReadCloser
+	left int64
+}
+
+// Read implements [io.Reader].
+func (b *confirmedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	b.left -= int64(n)
+	if b.left == 0 && err == nil {
+		var more int64
+		more, err = io.CopyN(io.Discard, b.ReadCloser, 1)
+		b.left -= more
+	}
+	switch ended := errors.Is(err, io.EOF); {
+	case b.left < 0, ended && b.left > 0:
+		return 0, errcode.Errorf(errcode.SourceChanged, "the file does not have the size that its server has reported")
+	case err != nil && !ended:
+		return 0, err
+	}
+	return n, err
 }

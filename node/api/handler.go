@@ -135,7 +135,7 @@ func New(cfg Config) http.Handler {
 		open.Handle("GET "+ui.Path, cfg.Page)
 		open.Handle("GET /{$}", ui.Redirect(guarded))
 	}
-	return cfg.Audit.Handler(apigate.EndAfterChunks(apigate.GuardBrowser(cfg.LoopbackHosts, open)))
+	return apigate.ResetIfCut(cfg.Audit.Handler(apigate.EndAfterChunks(apigate.GuardBrowser(cfg.LoopbackHosts, open))))
 }
 
 // routes returns the handler for authenticated requests, and the names of its services. Every route

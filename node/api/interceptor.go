@@ -42,7 +42,7 @@ func (i interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) con
 		began := time.Now()
 		ctx, cancel := i.untilClosing(ctx)
 		defer cancel()
-		return i.ended(ctx, conn.Spec(), began, next(ctx, conn))
+		return i.ended(ctx, conn.Spec(), began, keptAlive(ctx, conn, next))
 	}
 }
 

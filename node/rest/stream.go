@@ -15,9 +15,11 @@ import (
 )
 
 const (
-	// keepAliveInterval is how often an idle event stream sends a comment, because proxies and
+	// KeepAliveInterval is how often a quiet stream sends something that its reader ignores, because proxies and
 	// browsers close silent ones.
-	keepAliveInterval = 15 * time.Second
+	KeepAliveInterval = 15 * time.Second
+	// BufferingHeader with the value "no" keeps nginx from holding back the messages of a stream.
+	BufferingHeader = "X-Accel-Buffering"
 	// writeTimeout is how long a client may go without reading.
 	writeTimeout = time.Minute
 )
@@ -28,6 +30,10 @@ type stream struct {
 	control *http.ResponseController
 	format  format
 	begun   bool
+	// list means that the stream may end without a further line. The spaces of keepAlive would then be a last line that
+	// is not JSON, so the line break after each message is held back, in the field held.
+	list bool
+	held string
 }
 
 // run writes the messages of a source until it ends, and returns its error.
@@ -50,7 +56,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 			}
 		})
 	})
-	alive := time.NewTicker(keepAliveInterval)
+	alive := time.NewTicker(KeepAliveInterval)
 	defer alive.Stop()
 	for {
 		var err error
@@ -61,9 +67,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 			}
 			err = s.write(message)
 		case <-alive.C:
-			if s.begun && s.format == formatEvents {
-				err = s.send(":\n\n")
-			}
+			err = s.keepAlive()
 		}
 		if err != nil {
 			cancel()
@@ -87,7 +91,24 @@ func (s *stream) write(message []byte) error {
 	if s.format == formatEvents {
 		return s.send("data: " + string(message) + "\n\n")
 	}
-	return s.send(string(message) + "\n")
+	if !s.list {
+		return s.send(string(message) + "\n")
+	}
+	text := s.held + string(message)
+	s.held = "\n"
+	return s.send(text)
+}
+
+// keepAlive sends a comment, or a space that becomes part of a line. An empty line would break readers that
+// parse each line as JSON.
+func (s *stream) keepAlive() error {
+	switch {
+	case !s.begun:
+		return nil // the status is not known yet
+	case s.format == formatEvents:
+		return s.send(":\n\n")
+	}
+	return s.send(" ")
 }
 
 func (s *stream) send(text string) error {
@@ -97,7 +118,7 @@ func (s *stream) send(text string) error {
 			formatLines:  "application/x-ndjson",
 			formatEvents: "text/event-stream",
 		}[s.format])
-		s.w.Header().Set("X-Accel-Buffering", "no") // nginx would buffer the stream
+		s.w.Header().Set(BufferingHeader, "no")
 	}
 	// The error is ignored, because only tests have connections without deadlines.
 	_ = s.control.SetWriteDeadline(time.Now().Add(writeTimeout))
@@ -107,18 +128,31 @@ func (s *stream) send(text string) error {
 	return s.control.Flush()
 }
 
-// end tells browsers that the stream is complete: they would reconnect otherwise.
-func (s *stream) end() {
+// end completes the stream. It tells browsers so, which would reconnect otherwise.
+func (s *stream) end() error {
 	if s.format == formatEvents {
-		_ = s.send("event: end\ndata: {}\n\n") // the reader may be gone
+		return s.send("event: end\ndata: {}\n\n")
 	}
+	return s.sendHeld()
 }
 
 // fail writes an error as the last message.
-func (s *stream) fail(e *connect.Error) {
-	if message, err := s.message("error", explain(e)); err == nil {
-		_ = s.write(message) // the reader may be gone
+func (s *stream) fail(e *connect.Error) error {
+	message, err := s.message("error", explain(e))
+	if err != nil {
+		return err
 	}
+	if err := s.write(message); err != nil {
+		return err
+	}
+	return s.sendHeld()
+}
+
+func (s *stream) sendHeld() error {
+	if s.held == "" {
+		return nil
+	}
+	return s.send(s.held)
 }
 
 // explain returns the API's message for an error.

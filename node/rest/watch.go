@@ -67,17 +67,18 @@ func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte
 		apigate.Refuse(w, r, e.Code.Info().HTTP, e)
 		return
 	}
-	s := &stream{w: w, control: http.NewResponseController(w), format: f}
+	s := &stream{w: w, control: http.NewResponseController(w), format: f, list: methodOf(g.route.procedure).IsStreamingServer()}
 	err := s.run(r.Context(), from)
-	if err == nil {
-		s.end()
-		return
+	switch method := path.Base(g.route.procedure); {
+	case err == nil:
+		err = s.end()
+	case s.begun:
+		err = s.fail(g.Failure(r.Context(), method, err))
+	default:
+		err = connect.NewErrorWriter().Write(w, r, g.Failure(r.Context(), method, err))
 	}
-	failure := g.Failure(r.Context(), path.Base(g.route.procedure), err)
-	if s.begun {
-		s.fail(failure)
-	} else {
-		_ = connect.NewErrorWriter().Write(w, r, failure) // the client may be gone
+	if err != nil {
+		panic(http.ErrAbortHandler) // a proxy that has only been slow would take the stream for complete
 	}
 }
 

@@ -12,10 +12,11 @@ export const fingerprintView = (url, fingerprint) => [`The fingerprint of ${host
 
 // tryListing returns the failure of listing an endpoint, or undefined.
 export async function tryListing(place, signal) {
-  const responses = stream('PlaceService/ListEntries', { place }, signal);
   try {
-    await responses.next();
-    await responses.return();
+    // A response without entries only keeps the connection open.
+    for await (const { entries } of stream('PlaceService/ListEntries', { place }, signal)) {
+      if (entries.length > 0) break;
+    }
     return undefined;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

@@ -1,0 +1,89 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/internal/panics"
+	"godwit/node/rest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+)
+
+// fillers has the first filler of each stream that is kept open: a message that tells its reader nothing new.
+// WatchTransfers has none: a node that listens for peers repeats the states every few seconds, and the Go client reconnects.
+var fillers = map[string]proto.Message{
+	godwitv1connect.PlaceServiceListEntriesProcedure:     &pb.ListEntriesResponse{},
+	godwitv1connect.PlaceServiceComparePlacesProcedure:   &pb.ComparePlacesResponse{},
+	godwitv1connect.PlaceServicePlanRemovalProcedure:     &pb.PlanRemovalResponse{},
+	godwitv1connect.SyncServiceListSyncEntriesProcedure:  &pb.ListSyncEntriesResponse{},
+	godwitv1connect.SyncServiceVerifySyncProcedure:       &pb.ListSyncEntriesResponse{},
+	godwitv1connect.SyncServiceWatchSyncProcedure:        nil,
+	godwitv1connect.TransferServiceReadTransferProcedure: &pb.ReadTransferResponse{},
+}
+
+// keptAlive serves a stream so that a proxy neither holds back its messages nor closes it while it is quiet.
+func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next connect.StreamingHandlerFunc) error {
+	conn.ResponseHeader().Set(rest.BufferingHeader, "no")
+	filler, fills := fillers[conn.Spec().Procedure]
+	if !fills {
+		return next(ctx, conn)
+	}
+	filled := &filledConn{StreamingHandlerConn: conn, busy: make(chan struct{}, 1), filler: filler}
+	filling, stop := context.WithCancel(ctx)
+	ended := panics.Start(ctx, func() error { return filled.fill(filling) })
+	defer func() {
+		stop()
+		<-ended // a broken stream also fails the call
+	}()
+	return next(ctx, filled)
+}
+
+// filledConn is a stream that sends its filler while it is quiet.
+type filledConn struct {
+	connect.StreamingHandlerConn
+	// busy is full while a goroutine uses the stream or the fields below.
+	busy   chan struct{}
+	filler proto.Message
+	quiet  bool
+}
+
+// Send implements [connect.StreamingHandlerConn].
+func (c *filledConn) Send(message any) error {
+	c.busy <- struct{}{}
+	defer func() { <-c.busy }()
+	c.quiet = false
+	// Readers keep the last state and the last counts, which an empty filler would erase.
+	switch m := message.(type) {
+	case *pb.Sync:
+		c.filler = m
+	case *pb.ComparePlacesResponse:
+		if m.GetCounts() != nil {
+			c.filler = &pb.ComparePlacesResponse{Counts: proto.CloneOf(m.GetCounts())}
+		}
+	}
+	return c.StreamingHandlerConn.Send(message)
+}
+
+// fill sends the filler after each interval without a message, until ctx ends or the stream breaks.
+func (c *filledConn) fill(ctx context.Context) (err error) {
+	ticker := time.NewTicker(rest.KeepAliveInterval)
+	defer ticker.Stop()
+	for err == nil {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+		c.busy <- struct{}{}
+		if c.quiet && c.filler != nil {
+			err = c.StreamingHandlerConn.Send(c.filler)
+		}
+		c.quiet = true
+		<-c.busy
+	}
+	return err
+}

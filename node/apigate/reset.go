@@ -1,0 +1,42 @@
+package apigate
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+)
+
+type connKey struct{}
+
+// WithConn is the ConnContext of a server whose handler uses [ResetIfCut].
+func WithConn(ctx context.Context, conn net.Conn) context.Context {
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	return context.WithValue(ctx, connKey{}, conn)
+}
+
+// ResetIfCut resets the TCP connection of an HTTP/1.0 request unless its handler returns. In HTTP/1.0, which
+// nginx speaks by default, a response without a length ends where its connection is closed. Without the reset,
+// a response that is aborted, or whose process is killed, would look complete.
+func ResetIfCut(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		conn, isTCP := r.Context().Value(connKey{}).(*net.TCPConn)
+		if !isTCP || r.ProtoAtLeast(1, 1) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		// The calls on conn fail only if it is already closed.
+		_ = conn.SetLinger(0)
+		cut := true
+		defer func() {
+			if cut {
+				_ = conn.Close() // the server would first send the alert of TLS for an orderly end
+			}
+		}()
+		next.ServeHTTP(w, r)
+		cut = false
+		_ = conn.SetLinger(-1)
+	})
+}
