@@ -232,7 +232,7 @@ func TestOpenAPIExamples(t *testing.T) {
 	}
 	for name, schema := range d.schemas {
 		for _, field := range schema.Required {
-			if !d.proven[name+"."+field] {
+			if !d.proven[name+"."+field] && !ofEventOrLine.MatchString(name) {
 				t.Errorf("no example shows that %s.%s is required", name, field)
 			}
 		}

@@ -14,6 +14,11 @@ info:
 
     Streams follow the Connect protocol: media type application/connect+json, each message in an
     envelope of one byte of flags and four bytes of length, big endian; the last envelope has flag 2.
+    A quiet stream may repeat its last state, or send a message without content.
+
+    CreateTransfer and CreateTransfers fail with id.conflict for the field transfer.id if the transfer with that id
+    has completed, and its result is gone. A client that repeats a call after a lost response sends the header
+    Godwit-Retry-Age, with the milliseconds since its first attempt. A transfer that has ended since then is returned as it is.
   license:
     identifier: Apache-2.0
     name: Apache-2.0
@@ -2055,7 +2060,10 @@ paths:
                 $ref: '#/components/schemas/CompletionGroup'
             application/x-ndjson:
               schema:
-                type: string
+                anyOf:
+                  - $ref: '#/components/schemas/CompletionGroup'
+                  - $ref: '#/components/schemas/ErrorLine'
+                description: One line.
             text/event-stream:
               schema:
                 type: string
@@ -2115,7 +2123,10 @@ paths:
           content:
             application/x-ndjson:
               schema:
-                type: string
+                anyOf:
+                  - $ref: '#/components/schemas/Entry'
+                  - $ref: '#/components/schemas/ErrorLine'
+                description: One line.
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
@@ -2330,7 +2341,10 @@ paths:
                 $ref: '#/components/schemas/Summary'
             application/x-ndjson:
               schema:
-                type: string
+                anyOf:
+                  - $ref: '#/components/schemas/OverviewLine'
+                  - $ref: '#/components/schemas/ErrorLine'
+                description: One line.
             text/event-stream:
               schema:
                 type: string
@@ -2407,7 +2421,10 @@ paths:
                 $ref: '#/components/schemas/Sync'
             application/x-ndjson:
               schema:
-                type: string
+                anyOf:
+                  - $ref: '#/components/schemas/Sync'
+                  - $ref: '#/components/schemas/ErrorLine'
+                description: One line.
             text/event-stream:
               schema:
                 type: string
@@ -2456,7 +2473,10 @@ paths:
           content:
             application/x-ndjson:
               schema:
-                type: string
+                anyOf:
+                  - $ref: '#/components/schemas/SyncEntry'
+                  - $ref: '#/components/schemas/ErrorLine'
+                description: One line.
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
@@ -2645,7 +2665,10 @@ paths:
                 $ref: '#/components/schemas/ListTransfersResponse'
             application/x-ndjson:
               schema:
-                type: string
+                anyOf:
+                  - $ref: '#/components/schemas/OverviewLine'
+                  - $ref: '#/components/schemas/ErrorLine'
+                description: One line.
             text/event-stream:
               schema:
                 type: string
@@ -2656,7 +2679,7 @@ paths:
         - Reading
   /v1/transfers/{id}:
     get:
-      description: Calls GetTransfer. With watch, the route sends WatchTransfersResponse whenever the transfer changes, until the transfer has ended.
+      description: Calls GetTransfer. With watch, the route sends {"transfer":…} whenever the transfer changes, until the transfer has ended.
       operationId: fetchTransfer
       parameters:
         - description: Required.
@@ -2674,7 +2697,10 @@ paths:
                 $ref: '#/components/schemas/Transfer'
             application/x-ndjson:
               schema:
-                type: string
+                anyOf:
+                  - $ref: '#/components/schemas/WatchTransfersResponse'
+                  - $ref: '#/components/schemas/ErrorLine'
+                description: One line.
             text/event-stream:
               schema:
                 type: string
@@ -2717,7 +2743,8 @@ paths:
     put:
       description: |
         Sends the whole content of a transfer that was created with upload.stream, and starts that transfer.
-        An interrupted request changes nothing, and can be repeated.
+        The headers Content-MD5 and Content-Digest (sha-256, sha-512) are verified. A request that is interrupted or
+        has a wrong digest gets status 400, changes nothing, and can be repeated.
       operationId: putContent
       parameters:
         - in: path
@@ -2833,17 +2860,173 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - Reading
+webhooks:
+  godwit.completion_group.failed:
+    post:
+      description: A completion group with webhookOnFailure cannot meet its policy.
+      operationId: onGroupFailed
+      parameters:
+        - $ref: '#/components/parameters/webhookId'
+        - $ref: '#/components/parameters/webhookTimestamp'
+        - $ref: '#/components/parameters/webhookSignature'
+      requestBody:
+        content:
+          application/cloudevents+json:
+            schema:
+              $ref: '#/components/schemas/GroupFailedEvent'
+        required: true
+      responses:
+        2XX:
+          description: The event is accepted.
+        "410":
+          description: No further attempt is made.
+        default:
+          description: The event is sent again later, with the same id.
+      security: []
+  godwit.completion_group.finished:
+    post:
+      description: A completion group has met its policy.
+      operationId: onGroupFinished
+      parameters:
+        - $ref: '#/components/parameters/webhookId'
+        - $ref: '#/components/parameters/webhookTimestamp'
+        - $ref: '#/components/parameters/webhookSignature'
+      requestBody:
+        content:
+          application/cloudevents+json:
+            schema:
+              $ref: '#/components/schemas/GroupFinishedEvent'
+        required: true
+      responses:
+        2XX:
+          description: The event is accepted.
+        "410":
+          description: No further attempt is made.
+        default:
+          description: The event is sent again later, with the same id.
+      security: []
+  godwit.notification:
+    post:
+      description: A text for people, sent to a channel of the node's configuration.
+      operationId: onNotification
+      parameters:
+        - $ref: '#/components/parameters/webhookId'
+        - $ref: '#/components/parameters/webhookTimestamp'
+        - $ref: '#/components/parameters/webhookSignature'
+      requestBody:
+        content:
+          application/cloudevents+json:
+            schema:
+              $ref: '#/components/schemas/NotificationEvent'
+        required: true
+      responses:
+        2XX:
+          description: The event is accepted.
+        "410":
+          description: No further attempt is made.
+        default:
+          description: The event is sent again later, with the same id.
+      security: []
+  godwit.sync.finished:
+    post:
+      description: A run of a sync has ended, or files of an inbox or outbox have arrived.
+      operationId: onSyncFinished
+      parameters:
+        - $ref: '#/components/parameters/webhookId'
+        - $ref: '#/components/parameters/webhookTimestamp'
+        - $ref: '#/components/parameters/webhookSignature'
+      requestBody:
+        content:
+          application/cloudevents+json:
+            schema:
+              $ref: '#/components/schemas/SyncFinishedEvent'
+        required: true
+      responses:
+        2XX:
+          description: The event is accepted.
+        "410":
+          description: No further attempt is made.
+        default:
+          description: The event is sent again later, with the same id.
+      security: []
+  godwit.transfer.attention:
+    post:
+      description: A recoverable status has paused a transfer, which asks its resolver.
+      operationId: onTransferAttention
+      parameters:
+        - $ref: '#/components/parameters/webhookId'
+        - $ref: '#/components/parameters/webhookTimestamp'
+        - $ref: '#/components/parameters/webhookSignature'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/TransferAttentionEvent'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ResolutionData'
+          description: The transfer resumes.
+        default:
+          description: The resolver is asked again later.
+      security: []
+  godwit.transfer.finished:
+    post:
+      description: A transfer has ended, with any outcome.
+      operationId: onTransferFinished
+      parameters:
+        - $ref: '#/components/parameters/webhookId'
+        - $ref: '#/components/parameters/webhookTimestamp'
+        - $ref: '#/components/parameters/webhookSignature'
+      requestBody:
+        content:
+          application/cloudevents+json:
+            schema:
+              $ref: '#/components/schemas/TransferFinishedEvent'
+        required: true
+      responses:
+        2XX:
+          description: The event is accepted.
+        "410":
+          description: No further attempt is made.
+        default:
+          description: The event is sent again later, with the same id.
+      security: []
 components:
   parameters:
     watch:
       description: |
         Streams changes as JSON lines, or as server-sent events with the same objects as data if the Accept
         header is text/event-stream. If the stream fails, its last object has "error". An event stream
-        ends with the event "end".
+        ends with the event "end". While nothing changes, spaces are sent before the next line.
       in: query
       name: watch
       schema:
         type: boolean
+    webhookId:
+      description: The id of the event.
+      in: header
+      name: webhook-id
+      required: true
+      schema:
+        type: string
+    webhookSignature:
+      description: '"v1," and the Base64 of the HMAC-SHA256 of ID.TIMESTAMP.BODY, as in Standard Webhooks.'
+      in: header
+      name: webhook-signature
+      required: true
+      schema:
+        type: string
+    webhookTimestamp:
+      description: The time of this attempt, in Unix seconds.
+      in: header
+      name: webhook-timestamp
+      required: true
+      schema:
+        type: string
   responses:
     Failure:
       content:
@@ -2901,6 +3084,31 @@ components:
           type: integer
       required:
         - name
+      type: object
+    ArrivalData:
+      properties:
+        crc64nvme:
+          description: 16 hexadecimal digits.
+          type: string
+        modTime:
+          format: date-time
+          type: string
+        path:
+          description: Relative to the destination.
+          type: string
+        rawPath:
+          description: The exact path, if it is not valid UTF-8.
+          format: byte
+          type: string
+        size:
+          format: int64
+          type: integer
+        sourceChanged:
+          description: The source had changed after it was copied, and was not removed.
+          type: boolean
+      required:
+        - path
+        - size
       type: object
     Attempt:
       description: Attempt is one request that opened the source.
@@ -3857,6 +4065,47 @@ components:
           description: The name of this error in the WebErrorStatus enumeration.
           type: string
       type: object
+    ErrorLine:
+      description: The last line of a stream that has failed. What came before it is incomplete.
+      properties:
+        error:
+          $ref: '#/components/schemas/Error'
+      required:
+        - error
+      type: object
+    Event:
+      description: |
+        The attributes of a CloudEvent. With the format JSON, its media type is application/json. With the format BINARY,
+        the body is only the data, and the attributes are headers whose names begin with "ce-".
+      properties:
+        datacontenttype:
+          description: Always application/json.
+          type: string
+        id:
+          description: The same in each attempt to deliver this event.
+          type: string
+        namespace:
+          description: Absent in the default namespace.
+          type: string
+        source:
+          description: '"/clusters/ID" or "godwit", followed by "/namespaces/NAME" outside the default namespace.'
+          type: string
+        specversion:
+          description: Always 1.0.
+          type: string
+        subject:
+          description: The id of the transfer or the completion group, or the name of the sync.
+          type: string
+        time:
+          format: date-time
+          type: string
+      required:
+        - specversion
+        - id
+        - source
+        - time
+        - datacontenttype
+      type: object
     ExplainSyncRequest:
       additionalProperties: false
       examples:
@@ -4160,6 +4409,87 @@ components:
       required:
         - name
       type: object
+    GroupFailedData:
+      properties:
+        error:
+          $ref: '#/components/schemas/Error'
+        id:
+          type: string
+        labels:
+          additionalProperties:
+            type: string
+          type: object
+        members:
+          properties:
+            canceled:
+              format: int64
+              type: integer
+            completed:
+              format: int64
+              type: integer
+            failed:
+              format: int64
+              type: integer
+            total:
+              format: int64
+              type: integer
+          type: object
+        status:
+          description: Always FAILED.
+          type: string
+        unsuccessful:
+          description: The ids of up to 100 members that have failed or were canceled.
+          items:
+            type: string
+          type: array
+      required:
+        - id
+        - status
+        - error
+        - members
+        - unsuccessful
+      type: object
+    GroupFailedEvent:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - properties:
+            data:
+              $ref: '#/components/schemas/GroupFailedData'
+            type:
+              const: godwit.completion_group.failed
+              type: string
+          required:
+            - type
+            - data
+          type: object
+      description: A completion group with webhookOnFailure cannot meet its policy.
+    GroupFinishedData:
+      allOf:
+        - $ref: '#/components/schemas/CompletionGroup'
+        - properties:
+            transfers:
+              description: The members. Absent in a summary.
+              items:
+                $ref: '#/components/schemas/Transfer'
+              type: array
+            transfersUrl:
+              description: In a summary, the URL of ListTransfers.
+              type: string
+          type: object
+    GroupFinishedEvent:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - properties:
+            data:
+              $ref: '#/components/schemas/GroupFinishedData'
+            type:
+              const: godwit.completion_group.finished
+              type: string
+          required:
+            - type
+            - data
+          type: object
+      description: A completion group has met its policy.
     GroupMembers:
       properties:
         order:
@@ -5128,6 +5458,37 @@ components:
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
       type: object
+    NotificationData:
+      properties:
+        completionGroup:
+          type: string
+        expires:
+          format: date-time
+          type: string
+        tag:
+          description: The notification replaces earlier ones with this tag.
+          type: string
+        text:
+          type: string
+        transfer:
+          type: string
+      required:
+        - text
+      type: object
+    NotificationEvent:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - properties:
+            data:
+              $ref: '#/components/schemas/NotificationData'
+            type:
+              const: godwit.notification
+              type: string
+          required:
+            - type
+            - data
+          type: object
+      description: A text for people, sent to a channel of the node's configuration.
     OpenLinkRequest:
       additionalProperties: false
       examples:
@@ -5147,6 +5508,16 @@ components:
           type: string
       required:
         - name
+      type: object
+    OverviewLine:
+      description: A line with one of these fields.
+      properties:
+        page:
+          $ref: '#/components/schemas/ListTransfersResponse'
+        summary:
+          $ref: '#/components/schemas/Summary'
+        transfer:
+          $ref: '#/components/schemas/Transfer'
       type: object
     Owner:
       properties:
@@ -5465,6 +5836,21 @@ components:
           type: array
       type: object
       x-go-name: RemoveEntriesAnswer
+    ResolutionData:
+      additionalProperties: false
+      properties:
+        headers:
+          items:
+            properties:
+              name:
+                type: string
+              value:
+                type: string
+            type: object
+          type: array
+        url:
+          type: string
+      type: object
     Response:
       properties:
         actualUrl:
@@ -6211,6 +6597,72 @@ components:
           format: int64
           type: string
       type: object
+    SyncFinishedData:
+      properties:
+        counts:
+          additionalProperties:
+            format: int64
+            type: integer
+          description: The files by their outcome in lower case, and as extra, verified, arrived and removed.
+          type: object
+        destination:
+          description: For an inbox or outbox, the URL of the folder.
+          type: string
+        files:
+          description: For an inbox or outbox, the files that have arrived.
+          items:
+            $ref: '#/components/schemas/ArrivalData'
+          type: array
+        finishTime:
+          format: date-time
+          type: string
+        name:
+          type: string
+        part:
+          description: For an inbox or outbox, the number of this event in its run, from 1.
+          type: integer
+        reason:
+          description: Why the run has not completed, or an empty string.
+          type: string
+        report:
+          description: The path of the method that lists the files of the run.
+          type: string
+        run:
+          format: int64
+          type: integer
+        startTime:
+          format: date-time
+          type: string
+        status:
+          description: The status of the run, as in Sync. An early event of a move has RUNNING.
+          type: string
+        unlistedFolders:
+          format: int64
+          type: integer
+        warnings:
+          items:
+            type: string
+          type: array
+      required:
+        - name
+        - run
+        - status
+        - counts
+      type: object
+    SyncFinishedEvent:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - properties:
+            data:
+              $ref: '#/components/schemas/SyncFinishedData'
+            type:
+              const: godwit.sync.finished
+              type: string
+          required:
+            - type
+            - data
+          type: object
+      description: A run of a sync has ended, or files of an inbox or outbox have arrived.
     SyncPreview:
       description: SyncPreview names a dry run that has ended. A run that is bound to it replaces, deletes and removes only the files that the dry run has reported, in the versions that it has seen. Any other such file fails with sync.not_previewed. The request fails with state.conflict if the dry run has expired or was replaced, or has compared other folders. Both fields must be set.
       properties:
@@ -6741,6 +7193,57 @@ components:
           description: The transfer runs only while a client follows it, either by naming it in WatchTransfers or by reading its content. It is paused 30 s after the last such client has disconnected.
           type: boolean
       type: object
+    TransferAttentionData:
+      properties:
+        attentionDeadline:
+          format: date-time
+          type: string
+        code:
+          description: The stable code of the error.
+          type: string
+        id:
+          type: string
+        source:
+          description: The URL without its query.
+          type: string
+        statusCode:
+          description: The HTTP status that has paused the transfer.
+          type: integer
+      required:
+        - id
+        - source
+        - statusCode
+        - code
+        - attentionDeadline
+      type: object
+    TransferAttentionEvent:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - properties:
+            data:
+              $ref: '#/components/schemas/TransferAttentionData'
+            type:
+              const: godwit.transfer.attention
+              type: string
+          required:
+            - type
+            - data
+          type: object
+      description: A recoverable status has paused a transfer, which asks its resolver.
+    TransferFinishedEvent:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - properties:
+            data:
+              $ref: '#/components/schemas/Transfer'
+            type:
+              const: godwit.transfer.finished
+              type: string
+          required:
+            - type
+            - data
+          type: object
+      description: A transfer has ended, with any outcome.
     UncordonNodeRequest:
       additionalProperties: false
       examples:

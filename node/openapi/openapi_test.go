@@ -113,6 +113,9 @@ func checkMethod(t *testing.T, doc document, service protoreflect.ServiceDescrip
 	}
 }
 
+// ofEventOrLine matches the schemas that TestOpenAPIDescribesEventsAndLines in package node compares with real ones.
+var ofEventOrLine = regexp.MustCompile(`(Event|Data|Line)$`)
+
 func TestSchemasAreTheMessages(t *testing.T) {
 	doc := parse(t)
 	known := map[string]bool{"Failure": true}
@@ -132,7 +135,7 @@ func TestSchemasAreTheMessages(t *testing.T) {
 		check(file.Messages())
 	}
 	for name := range doc.Components.Schemas {
-		if !known[name] {
+		if !known[name] && !ofEventOrLine.MatchString(name) {
 			t.Errorf("%s is described but does not exist", name)
 		}
 	}

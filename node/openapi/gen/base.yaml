@@ -17,6 +17,11 @@ info:
 
     Streams follow the Connect protocol: media type application/connect+json, each message in an
     envelope of one byte of flags and four bytes of length, big endian; the last envelope has flag 2.
+    A quiet stream may repeat its last state, or send a message without content.
+
+    CreateTransfer and CreateTransfers fail with id.conflict for the field transfer.id if the transfer with that id
+    has completed, and its result is gone. A client that repeats a call after a lost response sends the header
+    Godwit-Retry-Age, with the milliseconds since its first attempt. A transfer that has ended since then is returned as it is.
 servers: [{url: "http://127.0.0.1:7480"}]
 security: [{token: []}]
 tags: [{name: Reading, description: "The same calls by GET, for curl and browsers."}]
@@ -50,7 +55,8 @@ paths:
       operationId: putContent
       description: |
         Sends the whole content of a transfer that was created with upload.stream, and starts that transfer.
-        An interrupted request changes nothing, and can be repeated.
+        The headers Content-MD5 and Content-Digest (sha-256, sha-512) are verified. A request that is interrupted or
+        has a wrong digest gets status 400, changes nothing, and can be repeated.
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
       requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
@@ -67,7 +73,11 @@ components:
       description: |
         Streams changes as JSON lines, or as server-sent events with the same objects as data if the Accept
         header is text/event-stream. If the stream fails, its last object has "error". An event stream
-        ends with the event "end".
+        ends with the event "end". While nothing changes, spaces are sent before the next line.
+    webhookId: {name: webhook-id, in: header, required: true, schema: {type: string}, description: The id of the event.}
+    webhookTimestamp: {name: webhook-timestamp, in: header, required: true, schema: {type: string}, description: "The time of this attempt, in Unix seconds."}
+    webhookSignature:
+      {name: webhook-signature, in: header, required: true, schema: {type: string}, description: '"v1," and the Base64 of the HMAC-SHA256 of ID.TIMESTAMP.BODY, as in Standard Webhooks.'}
   securitySchemes:
     token: {type: http, scheme: bearer, description: Needed only if the node was started with --api-token-file.}
   responses:
@@ -88,3 +98,101 @@ components:
               type: {type: string, const: godwit.v1.Error}
               value: {type: string, description: "The Error message in binary, as unpadded Base64."}
               debug: {$ref: "#/components/schemas/Error"}
+    ErrorLine:
+      type: object
+      description: The last line of a stream that has failed. What came before it is incomplete.
+      required: [error]
+      properties:
+        error: {$ref: "#/components/schemas/Error"}
+    OverviewLine:
+      type: object
+      description: A line with one of these fields.
+      properties:
+        summary: {$ref: "#/components/schemas/Summary"}
+        page: {$ref: "#/components/schemas/ListTransfersResponse"}
+        transfer: {$ref: "#/components/schemas/Transfer"}
+    Event:
+      type: object
+      description: |
+        The attributes of a CloudEvent. With the format JSON, its media type is application/json. With the format BINARY,
+        the body is only the data, and the attributes are headers whose names begin with "ce-".
+      required: [specversion, id, source, time, datacontenttype]
+      properties:
+        specversion: {type: string, description: Always 1.0.}
+        id: {type: string, description: The same in each attempt to deliver this event.}
+        source: {type: string, description: '"/clusters/ID" or "godwit", followed by "/namespaces/NAME" outside the default namespace.'}
+        subject: {type: string, description: "The id of the transfer or the completion group, or the name of the sync."}
+        namespace: {type: string, description: Absent in the default namespace.}
+        time: &time {type: string, format: date-time}
+        datacontenttype: {type: string, description: Always application/json.}
+    GroupFinishedData:
+      allOf:
+        - $ref: "#/components/schemas/CompletionGroup"
+        - type: object
+          properties:
+            transfers: {type: array, items: {$ref: "#/components/schemas/Transfer"}, description: The members. Absent in a summary.}
+            transfersUrl: {type: string, description: "In a summary, the URL of ListTransfers."}
+    GroupFailedData:
+      type: object
+      required: [id, status, error, members, unsuccessful]
+      properties:
+        id: &string {type: string}
+        status: {type: string, description: Always FAILED.}
+        error: {$ref: "#/components/schemas/Error"}
+        members: {type: object, properties: {total: &number {type: integer, format: int64}, completed: *number, failed: *number, canceled: *number}}
+        unsuccessful: {type: array, items: *string, description: The ids of up to 100 members that have failed or were canceled.}
+        labels: {type: object, additionalProperties: *string}
+    SyncFinishedData:
+      type: object
+      required: [name, run, status, counts]
+      properties:
+        name: *string
+        run: *number
+        status: {type: string, description: "The status of the run, as in Sync. An early event of a move has RUNNING."}
+        reason: {type: string, description: "Why the run has not completed, or an empty string."}
+        counts:
+          type: object
+          additionalProperties: *number
+          description: The files by their outcome in lower case, and as extra, verified, arrived and removed.
+        unlistedFolders: *number
+        startTime: *time
+        finishTime: *time
+        report: {type: string, description: The path of the method that lists the files of the run.}
+        warnings: {type: array, items: *string}
+        destination: {type: string, description: "For an inbox or outbox, the URL of the folder."}
+        part: {type: integer, description: "For an inbox or outbox, the number of this event in its run, from 1."}
+        files: {type: array, items: {$ref: "#/components/schemas/ArrivalData"}, description: "For an inbox or outbox, the files that have arrived."}
+    ArrivalData:
+      type: object
+      required: [path, size]
+      properties:
+        path: {type: string, description: Relative to the destination.}
+        rawPath: {type: string, format: byte, description: "The exact path, if it is not valid UTF-8."}
+        size: *number
+        modTime: *time
+        crc64nvme: {type: string, description: 16 hexadecimal digits.}
+        sourceChanged: {type: boolean, description: "The source had changed after it was copied, and was not removed."}
+    NotificationData:
+      type: object
+      required: [text]
+      properties:
+        text: *string
+        tag: {type: string, description: The notification replaces earlier ones with this tag.}
+        expires: *time
+        completionGroup: *string
+        transfer: *string
+    TransferAttentionData:
+      type: object
+      required: [id, source, statusCode, code, attentionDeadline]
+      properties:
+        id: *string
+        source: {type: string, description: The URL without its query.}
+        statusCode: {type: integer, description: The HTTP status that has paused the transfer.}
+        code: {type: string, description: The stable code of the error.}
+        attentionDeadline: *time
+    ResolutionData:
+      type: object
+      additionalProperties: false
+      properties:
+        url: *string
+        headers: {type: array, items: {type: object, properties: {name: *string, value: *string}}}

@@ -39,13 +39,14 @@ func postOperation(method protoreflect.MethodDescriptor) object {
 func getOperation(route rest.Route, method protoreflect.MethodDescriptor) object {
 	description := "Calls " + string(method.Name()) + "."
 	content := object{"application/json": object{"schema": reference(method.Output())}}
+	lines := object{"schema": object{"description": "One line.", "anyOf": []object{schemaRef(route.Line), schemaRef("ErrorLine")}}}
 	if method.IsStreamingServer() {
-		content = object{"application/x-ndjson": text}
+		content = object{"application/x-ndjson": lines}
 	}
 	parameters := parametersOf(route.Path, method.Input().Fields())
 	if route.Watch != "" {
 		description += " With watch, the route sends " + route.Watch + "."
-		content["application/x-ndjson"] = text
+		content["application/x-ndjson"] = lines
 		content["text/event-stream"] = text
 		parameters = append(parameters, object{"$ref": "#/components/parameters/watch"})
 	}

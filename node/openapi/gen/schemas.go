@@ -130,8 +130,10 @@ func reference(message protoreflect.MessageDescriptor) object {
 			"description": "Seconds followed by s, such as 3600s.",
 		}
 	}
-	return object{"$ref": "#/components/schemas/" + string(message.Name())}
+	return schemaRef(string(message.Name()))
 }
+
+func schemaRef(name string) object { return object{"$ref": "#/components/schemas/" + name} }
 
 // comment returns the leading comment of a declaration on one line.
 func comment(d protoreflect.Descriptor) string {

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"strings"
+
+	"godwit/internal/webhook"
+)
+
+// event is a request that a node sends. Its schema is NAMEEvent, and base.yaml has the schemas that are no messages.
+type event struct {
+	eventType               webhook.EventType
+	name, data, description string
+}
+
+var events = []event{
+	{webhook.EventTransferFinished, "TransferFinished", "Transfer", "A transfer has ended, with any outcome."},
+	{webhook.EventCompletionFinished, "GroupFinished", "GroupFinishedData", "A completion group has met its policy."},
+	{webhook.EventCompletionFailed, "GroupFailed", "GroupFailedData", "A completion group with webhookOnFailure cannot meet its policy."},
+	{webhook.EventSyncFinished, "SyncFinished", "SyncFinishedData", "A run of a sync has ended, or files of an inbox or outbox have arrived."},
+	{webhook.EventNotification, "Notification", "NotificationData", "A text for people, sent to a channel of the node's configuration."},
+	{eventAttention, "TransferAttention", "TransferAttentionData", "A recoverable status has paused a transfer, which asks its resolver."},
+}
+
+// eventAttention is the only event whose response has a body, and that has only one format.
+const eventAttention = "godwit.transfer.attention"
+
+// addEvents describes each event as a webhook, and adds its schema.
+func addEvents(doc *document) {
+	doc.Webhooks = object{}
+	for _, e := range events {
+		own := object{"type": object{"type": "string", "const": e.eventType}, "data": schemaRef(e.data)}
+		doc.Components["schemas"][e.name+"Event"] = object{
+			"description": e.description,
+			"allOf":       []object{schemaRef("Event"), {"type": "object", "required": []string{"type", "data"}, "properties": own}},
+		}
+		doc.Webhooks[string(e.eventType)] = object{"post": e.operation()}
+	}
+}
+
+func (e event) operation() object {
+	body := object{"schema": schemaRef(e.name + "Event")}
+	content := object{webhook.EventContentType: body}
+	responses := object{
+		"2XX":     object{"description": "The event is accepted."},
+		"410":     object{"description": "No further attempt is made."},
+		"default": object{"description": "The event is sent again later, with the same id."},
+	}
+	if e.eventType == eventAttention {
+		content = object{webhook.JSONContentType: body}
+		responses = object{
+			"200":     object{"description": "The transfer resumes.", "content": object{"application/json": object{"schema": schemaRef("ResolutionData")}}},
+			"default": object{"description": "The resolver is asked again later."},
+		}
+	}
+	var parameters []object
+	for name := range strings.FieldsSeq("webhookId webhookTimestamp webhookSignature") {
+		parameters = append(parameters, object{"$ref": "#/components/parameters/" + name})
+	}
+	return object{
+		"operationId": "on" + e.name,
+		"description": e.description,
+		"security":    []object{},
+		"parameters":  parameters,
+		"requestBody": object{"required": true, "content": content},
+		"responses":   responses,
+	}
+}
