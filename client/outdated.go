@@ -186,6 +186,21 @@ func (s *server) checkHostLimits(ctx context.Context, req proto.Message) error {
 	return err
 }
 
+// checkFeed refuses to turn a move into an outbox that keeps its source on a server of release 0.5.0. That server
+// refuses such an outbox in other requests, but in this one it would drop the option and make a mirror.
+func (c *Client) checkFeed(ctx context.Context, op operation, req *pb.UpdateSyncRequest) error {
+	fields := req.GetUpdateMask().GetPaths()
+	keepsSource := slices.Contains(fields, "remove_source") && !req.GetSync().GetRemoveSource()
+	if !keepsSource || !slices.Contains(fields, "outbox") || !req.GetSync().GetOutbox() {
+		return nil
+	}
+	_, err := c.NameSync(ctx, &pb.NameSyncRequest{}) // the method is as new as feeds
+	if code := CodeOf(err); code != codePath && code != CodeIncompatible {
+		return nil
+	}
+	return &Error{Op: op.name, ID: op.id, Code: codeOutdated, Message: "the server runs a version that does not support an outbox which keeps its source"}
+}
+
 // hasHostLimits reports whether a place in the request of a stream has limits.
 func hasHostLimits(req proto.Message) bool {
 	switch req := req.(type) {

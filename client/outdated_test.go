@@ -25,6 +25,8 @@ func earlierServer(t *testing.T) (url string, executed *atomic.Int64) {
 		switch {
 		case strings.Contains(r.URL.Path, "TeamService"):
 			_ = connect.NewErrorWriter().Write(w, r, refusal(connect.CodeNotFound, "request.path", "no such method", false))
+		case strings.HasSuffix(r.URL.Path, "/NameSync"):
+			_ = connect.NewErrorWriter().Write(w, r, refusal(connect.CodeNotFound, "request.path", "no such method", false))
 		case bytes.Contains(body, []byte(`"totalRate"`)):
 			_ = connect.NewErrorWriter().Write(w, r, refusal(connect.CodeInvalidArgument, "request.json", "unknown field totalRate", false))
 		case bytes.Contains(body, []byte(`"hostLimits"`)):
@@ -127,6 +129,15 @@ func TestEarlierServerDoesNotIgnoreHostLimits(t *testing.T) {
 	for _, err := range c.PlanRemoval(t.Context(), &pb.PlanRemovalRequest{Place: limited}) {
 		wantOutdated(t, err)
 	}
+	if got := executed.Load(); got != 0 {
+		t.Errorf("the earlier server executed %d requests, want 0", got)
+	}
+}
+
+func TestEarlierServerDoesNotTurnAFeedIntoAMirror(t *testing.T) {
+	earlier, executed := earlierServer(t)
+	_, err := connectIn(t, "default", earlier).UpdateSync(t.Context(), &pb.Sync{Name: "s", Outbox: true}, "outbox", "remove_source")
+	wantOutdated(t, err)
 	if got := executed.Load(); got != 0 {
 		t.Errorf("the earlier server executed %d requests, want 0", got)
 	}

@@ -28,7 +28,11 @@ func (c *Client) NameSync(ctx context.Context, req *pb.NameSyncRequest) (string,
 // "filter.exclude". The other settings and the index are kept.
 func (c *Client) UpdateSync(ctx context.Context, values *pb.Sync, fields ...string) (*pb.Sync, error) {
 	req := &pb.UpdateSyncRequest{Sync: values, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
-	return call[*pb.Sync](ctx, c, operation{name: "update sync", id: values.GetName()}, req)
+	op := operation{name: "update sync", id: values.GetName()}
+	if err := c.checkFeed(ctx, op, req); err != nil {
+		return nil, err
+	}
+	return call[*pb.Sync](ctx, c, op, req)
 }
 
 // Sync returns a sync with its current or last run. An unknown name fails with "sync.not_found".

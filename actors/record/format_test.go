@@ -40,6 +40,7 @@ func TestFormatOfIgnorableOptions(t *testing.T) {
 	}{
 		"none":        {syncs.Spec{}, 1, 4},
 		"update":      {syncs.Spec{Options: syncs.Options{Update: true}}, 1, 5},
+		"feed":        {syncs.Spec{Options: syncs.Options{Outbox: true, KeepRuns: 1}}, 1, 11},
 		"folder":      {syncs.Spec{Filter: syncs.Filter{Files: []string{"a/"}}}, 1, 5},
 		"no metadata": {syncs.Spec{Template: request.Spec{NoMetadata: true}}, 5, 5},
 		"azure":       {syncs.Spec{Options: syncs.Options{Update: true}, Template: request.Spec{Source: place.EndAt("az://c/")}}, 7, 7},

@@ -59,10 +59,12 @@ const (
 	formatStreams = 10
 	// FormatHistory is the format of syncs with done files or a chosen length of their history, and of bound runs of some paths.
 	FormatHistory = formatStreams
+	// formatFeeds is the format of syncs with settings for a feed, which readers of format 10 would ignore.
+	formatFeeds = 11
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
 	LastReleaseFormat = formatStreams
 	// NewestFormat is the newest format that this version knows.
-	NewestFormat = formatStreams
+	NewestFormat = formatFeeds
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
@@ -124,6 +126,9 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
+	if s.IsFeed() {
+		return formatFeeds
+	}
 	if s.KeepRuns != 0 || s.DoneFile != "" {
 		return max(template, FormatHistory)
 	}

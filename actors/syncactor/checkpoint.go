@@ -54,7 +54,7 @@ func (w *worker) needsCheckpoint(call syncs.Call) bool {
 	switch c := call.(type) {
 	case syncs.PollBatches:
 		creates := slices.ContainsFunc(c.Requests, func(r syncs.BatchRequest) bool { return r.Op == syncs.CreateBatch })
-		return creates && c.Pass.Spec.RemoveSource && c.Pass.Spec.Task != nil && !w.checkpointed.covers(&c.Pass.Run)
+		return creates && c.Pass.Spec.DeliversOnce() && c.Pass.Spec.Task != nil && !w.checkpointed.covers(&c.Pass.Run)
 	case syncs.Announce:
 		return true
 	case syncs.WrapUp:

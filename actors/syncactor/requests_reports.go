@@ -102,7 +102,7 @@ func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.S
 		if err != nil {
 			return nil, err
 		}
-		return s.pagesOf(&state.State).Verify(ctx, state.Index, &rules.Filter, m, content), nil
+		return s.pagesOf(&state.State).Verify(ctx, state.Index, rules, m, content), nil
 	})
 }
 

@@ -36,6 +36,8 @@ func (c *moveCase) partnerActs() {
 				a.resent++
 			}
 		}
+	case kind == 2 && c.spec.IsFeed(): // a feed does not read a file whose size and time have long been the same
+		c.write(name, text, preservedTime.Add(-time.Duration(len(c.versions))*time.Hour))
 	case kind == 2:
 		c.write(name, text, preservedTime)
 	case kind == 3: // a new file takes the name
@@ -111,10 +113,13 @@ func namesOf(all files, folder, text string) (names []string) {
 	return names
 }
 
-// waiting returns the files in the inbox.
+// waiting returns the files in the inbox, except those that a feed has delivered.
 func (c *moveCase) waiting() files {
 	all := maps.Clone(c.source)
 	maps.DeleteFunc(all, func(name, _ string) bool { return !strings.HasPrefix(name, inboxDir) || isProbe(name) })
+	if c.spec.IsFeed() {
+		maps.DeleteFunc(all, c.hasArrived)
+	}
 	return all
 }
 

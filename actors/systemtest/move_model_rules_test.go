@@ -64,6 +64,7 @@ func (c *moveCase) checkStep() {
 	destination := c.destination
 	c.source = c.from.files()
 	c.destination = c.to.files()
+	c.checkSourceKept(source)
 	if c.written == "" && maps.Equal(source, c.source) && maps.Equal(destination, c.destination) {
 		return
 	}
@@ -215,7 +216,7 @@ func (c *moveCase) announce(f announcedFile, id string, unsure bool) {
 func (c *moveCase) checkSuccess(before files, names map[string]int) {
 	for _, text := range before {
 		renamed := c.versions[text].names != names[text]
-		if !renamed && len(namesOf(c.source, inboxDir, text)) > 0 {
+		if !renamed && len(namesOf(c.waiting(), inboxDir, text)) > 0 {
 			c.violate("the run has succeeded, but %s is still in the inbox", text)
 		}
 	}

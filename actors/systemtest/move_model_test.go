@@ -235,6 +235,9 @@ func (c *moveCase) play() {
 		c.round()
 	}
 	c.calmDown()
+	if c.spec.IsFeed() {
+		c.rerunFeed()
+	}
 	c.checkEnd()
 	if c.violation != "" {
 		c.fail("%s", c.violation)

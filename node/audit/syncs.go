@@ -19,10 +19,10 @@ func (l *line) describeSync(m *pb.Sync) {
 	l.addDetail("cron", m.GetCron())
 	l.addPlace("backupDir", m.GetBackupDir())
 	l.addDetail("backupSuffix", m.GetBackupSuffix())
+	l.addFlag("outbox", m.GetOutbox())
 	switch {
 	case m.GetRemoveSource() || m.GetArchiveDir() != "":
 		l.addFlag("removeSource", true)
-		l.addFlag("outbox", m.GetOutbox())
 		l.addPlace("archiveDir", m.GetArchiveDir())
 	case m.GetDelete() != pb.Sync_DELETE_UNSPECIFIED:
 		l.addDetail("delete", m.GetDelete().String())

@@ -296,7 +296,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	add(s.Paused, "The sync is paused; no run starts or proceeds until it is resumed.")
 	add(run == nil, "The sync has not run yet.")
 	if run != nil {
-		add(true, "Run %d %s.", run.Number, runActivity(run))
+		add(true, "Run %d %s.", run.Number, runActivity(&s.Spec, run))
 		add(run.Counts.Removed > 0 && !run.DryRun, "It has removed %s from the source.", counted(run.Counts.Removed, "file"))
 		add(run.Reason != "", "Reason: %s.", run.Reason)
 		for _, limit := range limits {
@@ -310,7 +310,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 		add(!run.Status.Ended() && s.Spec.Template.Connections > 0, "The run is limited to %s at a time (--connections).", counted(int64(s.Spec.Template.Connections), "file"))
 	}
 	if earlier := failedBefore(s, run); earlier != nil {
-		add(true, "Run %d %s.", earlier.Number, runActivity(earlier))
+		add(true, "Run %d %s.", earlier.Number, runActivity(&s.Spec, earlier))
 		if earlier.Err != nil {
 			add(true, "Its error: %s.", earlier.Err.Text())
 		}
@@ -339,7 +339,7 @@ func failedBefore(s *syncs.State, run *syncs.Run) *syncs.Run {
 // counted returns a number with its noun: "1 file", "2 files".
 func counted(n int64, noun string) string { return english.Plural(int(n), noun, "") }
 
-func runActivity(run *syncs.Run) string {
+func runActivity(spec *syncs.Spec, run *syncs.Run) string {
 	pending := counted(run.Counts.Pending.Files, "file")
 	counts := &run.Counts
 	switch {
@@ -363,7 +363,11 @@ func runActivity(run *syncs.Run) string {
 	case run.Status == syncs.StatusCanceled:
 		return "was canceled"
 	case run.Status == syncs.StatusPaused:
-		return fmt.Sprintf("is paused with %s left", counted(counts.Pending.Files+counts.Removable+counts.Done[syncs.Unstable].Files, "file"))
+		left := counts.Pending.Files + counts.Done[syncs.Unstable].Files
+		if spec.RemoveSource {
+			left += counts.Removable
+		}
+		return fmt.Sprintf("is paused with %s left", counted(left, "file"))
 	case run.Step == syncs.StepCopyDone:
 		return "is copying the markers (--done-file)"
 	case run.Step == syncs.StepRemove, run.Step == syncs.StepRemoveDone:

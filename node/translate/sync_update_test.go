@@ -39,6 +39,8 @@ func TestUpdateEqualsCreation(t *testing.T) {
 		{old: `"delete":"ALL","maxDelete":"5"`, field: "delete"},
 		{field: "exec"},
 		{field: "remove_source", values: moves, want: moves},
+		{field: "outbox", values: `"outbox":true`, want: `"outbox":true`},
+		{old: `"delete":"OWN"`, field: "outbox", values: `"outbox":true`, refusal: "omit --delete"},
 		{old: moves, field: "backup_suffix", values: timed, want: moves + "," + timed},
 		{old: moves + "," + timed, field: "backup_suffix", want: moves},
 		{old: moves + `,"ifExists":"OVERWRITE"`, field: "keep_runs", want: moves + `,"ifExists":"OVERWRITE"`},

@@ -28,6 +28,8 @@ const (
 type Probe struct {
 	// SharesNames tells the probe that the destination already has a file with the name of a source file.
 	SharesNames bool
+	// SparesSource forbids a marker at the source.
+	SparesSource bool
 	// Left is the location of a marker that could not be removed, or "".
 	Left string
 }
@@ -44,6 +46,9 @@ type markerPlan func(written, other File) (marker File, views []File)
 // server in front of the source, whose cache would hide a new marker there.
 func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan markerPlan) (bool, error) {
 	atSource := func() sighting {
+		if p.SparesSource {
+			return sighting{}
+		}
 		marker, views := plan(src, fileOf(dst))
 		return p.lookFor(ctx, marker, views, backend.CompleteOptions{Token: dst.Token, Replace: true})
 	}

@@ -85,6 +85,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			p.Proven = s.Proven
 			p.Superseded = s.Superseded
 			p.Verified = s.Verified
+			p.MissingSince = s.MissingSince
 			if s.HasCRC64 {
 				p.Crc64 = &s.CRC64
 			}
@@ -142,6 +143,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 				Announced:         p.GetAnnounced(),
 				Proven:            p.GetProven(),
 				Superseded:        p.GetSuperseded(),
+				MissingSince:      p.GetMissingSince(),
 			}
 		}
 		previous = e.Path

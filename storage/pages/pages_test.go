@@ -330,17 +330,17 @@ func TestVerify(t *testing.T) {
 		{Path: "touched", Version: content.Version{Size: 3, ModTime: epoch.Add(time.Hour)}},
 	}
 	const common = "denied/a failed list.denied, gone failed dest.missing, good unchanged, longer failed dest.changed, "
-	filter := new(syncs.Filter{Exclude: []string{"excluded"}}.Compile())
+	rules := &syncs.Rules{Filter: syncs.Filter{Exclude: []string{"excluded"}}.Compile()}
 	for content, want := range map[bool]string{
 		false: "adopted unchanged, " + common + "rotten unchanged, touched failed dest.changed",
 		true:  "adopted skipped, " + common + "rotten failed dest.changed, touched unchanged",
 	} {
-		if got := summary(must(collect(s.Verify(ctx, index, filter, d, content)))); got != want {
+		if got := summary(must(collect(s.Verify(ctx, index, rules, d, content)))); got != want {
 			t.Errorf("content %v: %s", content, got)
 		}
 	}
 	index[1].Name = "1-lost"
-	if _, err := collect(s.Verify(ctx, index, filter, d, false)); !IsLost(err) {
+	if _, err := collect(s.Verify(ctx, index, rules, d, false)); !IsLost(err) {
 		t.Errorf("verifying with a lost page: %v", err)
 	}
 }

@@ -108,7 +108,7 @@ type Destination interface {
 
 // Verify compares a destination with an index as [syncs.Audit] does, and reads the files whose
 // content has to be checked. An error, such as a lost page of the index, ends the sequence.
-func (s *Store) Verify(ctx context.Context, index syncs.Table, filter *syncs.Selection, d Destination, content bool) iter.Seq2[[]syncs.Entry, error] {
+func (s *Store) Verify(ctx context.Context, index syncs.Table, rules *syncs.Rules, d Destination, content bool) iter.Seq2[[]syncs.Entry, error] {
 	pages := func(yield func([]syncs.Entry, error) bool) {
 		for page, err := range s.Pages(ctx, index, Query{}) {
 			if !yield(page.Entries, err) {
@@ -127,7 +127,7 @@ func (s *Store) Verify(ctx context.Context, index syncs.Table, filter *syncs.Sel
 			chunk = nil
 			return len(entries) == 0 || yield(entries, nil)
 		}
-		for e, err := range syncs.Audit(filter, d.ListDestination(ctx, ""), pages, content) {
+		for e, err := range syncs.Audit(rules, d.ListDestination(ctx, ""), pages, content) {
 			if err != nil {
 				yield(nil, err)
 				return

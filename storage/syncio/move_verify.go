@@ -86,7 +86,12 @@ func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error 
 		return m.reader.sourceFailed(ctx, e, err)
 	}
 	unplanned := m.isUnplanned(e, f.Version)
-	start := filecopy.NewReader(io.LimitReader(f, was.Destination.Size), content.UnknownSize)
+	longer := e.Source.Size > was.Size()
+	var body io.Reader = f
+	if longer {
+		body = io.LimitReader(f, was.Size())
+	}
+	start := filecopy.NewReader(body, content.UnknownSize)
 	if !unplanned {
 		_, err = io.Copy(io.Discard, start)
 	}
@@ -96,9 +101,11 @@ func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error 
 		return m.stability.leaveUnstable(ctx, e, f.Version)
 	case err != nil:
 		return m.reader.sourceFailed(ctx, e, err)
-	case start.Len() != was.Destination.Size || start.CRC64() != was.CRC64:
-	case e.Source.Size == was.Destination.Size:
-		was.Source = filetree.Recorded(e.Source, f.Version)
+	case start.Len() != was.Size() || start.CRC64() != was.CRC64:
+	case !longer:
+		confirmed := m.rules.InSync(filetree.Recorded(e.Source, f.Version), was.Destination)
+		was.Source = confirmed.Source
+		was.Recent = confirmed.Recent
 		was.Superseded = false
 		e.Succeed(syncs.Unchanged, &was)
 	case e.MayHaveGrown():

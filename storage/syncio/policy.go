@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// policy has the input and output in which a [mirror] and a [move] differ. All other steps serve both.
+// policy has the input and output in which a [mirror], a [move] and a [feed] differ. The other steps serve all.
 type policy interface {
 	folderPolicy
 	filePolicy
@@ -19,8 +19,11 @@ type policy interface {
 
 // policyOf returns the policy of a run.
 func policyOf(rules *syncs.Rules) policy {
-	if rules.RemoveSource {
+	switch {
+	case rules.RemoveSource:
 		return move{}
+	case rules.IsFeed():
+		return feed{}
 	}
 	return mirror{}
 }

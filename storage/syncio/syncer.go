@@ -103,6 +103,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	s.checkRenames()
 	err = s.openArchive(backends)
 	s.overlap = &OverlapCheck{pair: s.pair, backup: s.backup, archive: s.archive}
+	s.overlap.Probe.SparesSource = rules.IsFeed()
 	return s, err
 }
 

@@ -15,10 +15,10 @@ func (m *machine) mayHaveMoved() bool {
 	return m.activity.spec.RemoveSource && (hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders))
 }
 
-// foundNothing reports whether the run of a move that has just ended has written no page and creates no task.
-// Nothing depends on the record of its end, so one write after the wrap-up is enough.
+// foundNothing reports whether the run of a move or a feed that has just ended has written no page and creates no
+// task. Nothing depends on the record of its end, so one write after the wrap-up is enough.
 func (m *machine) foundNothing(index Table) bool {
-	if !m.Spec.RemoveSource || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
+	if !m.Spec.DeliversOnce() || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
 		return false
 	}
 	before := &m.Runs[1]

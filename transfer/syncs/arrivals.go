@@ -52,8 +52,9 @@ func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 	return "", nil
 }
 
-// moves reports whether a run has the events of a move. The settings may have changed since its start.
-func (s *State) moves(run *Run) bool { return s.Spec.RemoveSource || run.Counts.Arrived > 0 }
+// moves reports whether a run has the events of a move, as that of a feed does. The settings may have changed
+// since its start.
+func (s *State) moves(run *Run) bool { return s.Spec.DeliversOnce() || run.Counts.Arrived > 0 }
 
 // owesEvents reports whether files may have arrived that no task names yet. The removal of the sync waits
 // for those tasks, because the sources may be gone.
@@ -126,7 +127,7 @@ type arrival struct {
 
 func arrivalOf(e *Entry) arrival {
 	synced := e.Synced
-	a := arrival{Path: e.Path, Size: max(synced.Destination.Size, synced.Source.Size), SourceChanged: synced.Superseded}
+	a := arrival{Path: e.Path, Size: synced.Size(), SourceChanged: synced.Superseded}
 	if !utf8.ValidString(e.Path) {
 		a.RawPath = []byte(e.Path)
 	}

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -72,15 +70,5 @@ func TestEventDoesNotReplaceTheProof(t *testing.T) {
 	rules := syncs.Rules{Run: 2, HandsOver: true}
 	if rules.Collectable(&e) {
 		t.Error("a copy that nobody could read counts as delivered")
-	}
-}
-
-func TestOutboxNeedsAMove(t *testing.T) {
-	var spec syncs.Spec
-	spec.Template.Source = place.EndAt("file:///from/")
-	spec.Template.Destination = place.EndAt("file:///to/")
-	spec.Outbox = true
-	if _, err := syncs.Normalize(spec); err == nil || err.Code != errcode.Field {
-		t.Errorf("the error is %v", err)
 	}
 }

@@ -5,8 +5,8 @@
 // last in sync. [Rules.Decide] chooses the action for each path. The clocks of two machines are
 // never compared, and an unchanged file costs no request.
 //
-// A run is a mirror or a move. The decisions in which they differ are listed in policy.go, and made in mirror.go
-// and move.go. The file move_states.go says when a move may remove a source.
+// A run is a mirror, a move or a feed. The decisions in which they differ are listed in policy.go, and made in
+// mirror.go, move.go and feed.go. The file move_states.go says when a move may remove a source.
 //
 // The resulting entries are divided into pages. Each page that has actions is executed by one
 // batch, which replaces the actions with their outcomes. The page then becomes part of the run's

@@ -21,7 +21,7 @@ type Synced struct {
 	Recent, RecentDestination bool
 	// Verified identifies the declared checksum that the content is known to have; 0 for none.
 	Verified uint64
-	// Arrived is the run of a move that has written the copy or compared its content, and whose event
+	// Arrived is the run of a move or a feed that has written the copy or compared its content, and whose event
 	// names the file. It is 0 for all other copies, which never allow the removal of a source.
 	Arrived int64
 	// Announced means that the copy was there when the event of that run named it.
@@ -30,7 +30,12 @@ type Synced struct {
 	Proven bool
 	// Superseded means that the source is known not to have the content any more.
 	Superseded bool
+	// MissingSince is the Unix time in seconds since which the runs of a feed have not found the source; 0 while it is there.
+	MissingSince int64
 }
+
+// Size returns the size of the content in bytes. The server of one end may not have told it.
+func (s *Synced) Size() int64 { return max(s.Source.Size, s.Destination.Size) }
 
 // Action is what a batch has to do for a path.
 type Action uint8

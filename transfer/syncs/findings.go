@@ -63,7 +63,7 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		add("--delete keeps %s that somebody has changed at the destination, or whose folder is a symbolic link in the source; "+
 			"see 'godwit sync report %s --only skipped'", files(run.Counts.Spared), namespace.Plain(spec.Name))
 	}
-	if found.Indexed > 0 && run.FolderErrorCount == 0 && !spec.RemoveSource && !run.Partial {
+	if found.Indexed > 0 && run.FolderErrorCount == 0 && !spec.DeliversOnce() && !run.Partial {
 		deletes := run.Counts.Deletable.Files+run.Counts.Done[Deleted].Files > 0
 		switch {
 		case listed.Source == 0 && !deletes:
@@ -96,7 +96,7 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		add("%d of the folders that only the destination has could not be listed, such as %.200q; "+
 			"exclude such folders to silence this warning", found.UnreadFolders, found.FirstUnread)
 	}
-	if found.UnusedChecksums > 0 && (!spec.RemoveSource || run.Number == 1) {
+	if found.UnusedChecksums > 0 && (!spec.DeliversOnce() || run.Number == 1) {
 		add("the source lacks %s that the checksum file lists, such as %.200q", files(found.UnusedChecksums), found.FirstUnused)
 	}
 	return append(warnings, renameWarnings(spec, run)...)

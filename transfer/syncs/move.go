@@ -42,7 +42,6 @@ func (move) decideAbsent(_ *Rules, e *Entry) {
 // decidePresent adopts no file by its size or time, which can only show a difference.
 func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	s := e.Source
-	d := e.Destination
 	delivered := r.Delivered(e)
 	switch {
 	case delivered && e.hasSyncedSource():
@@ -50,6 +49,16 @@ func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	case delivered && s.Kind == content.Regular && (s.Size == e.Synced.Destination.Size || e.MayHaveGrown()):
 		e.Action = Verify
 		e.Outcome = Changed
+	default:
+		r.decideArrival(e)
+	}
+}
+
+// decideArrival chooses the action for a source whose content has not been delivered.
+func (r *Rules) decideArrival(e *Entry) {
+	s := e.Source
+	d := e.Destination
+	switch {
 	case d == nil:
 		e.Action = Copy
 		e.Outcome = New

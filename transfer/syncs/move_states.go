@@ -89,6 +89,9 @@ func (r *Rules) Collectable(e *Entry) bool {
 
 // Delivered reports whether the content in e.Synced needs no other copy.
 func (r *Rules) Delivered(e *Entry) bool {
+	if r.IsFeed() {
+		return e.Synced != nil
+	}
 	return r.Collectable(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
@@ -113,7 +116,7 @@ func (e *Entry) removable() bool {
 // IsRemoving reports whether the removal is the pending action. After an interruption, the source may be aside or gone.
 func (e *Entry) IsRemoving() bool { return e.Action == RemoveSource }
 
-// MarkProven notes that the content of a copy was compared with its source. Only a move records that.
+// MarkProven notes that the content of a copy was compared with its source. A mirror does not record that.
 func (s *Synced) MarkProven() { s.Proven = s.isArrival() }
 
 // markAnnounced notes that the copy is there, and that the next event names it.

@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// policy has the decisions in which a [mirror] and a [move] differ. All other decisions hold for both.
+// policy has the decisions in which a [mirror], a [move] and a [feed] differ. The other decisions hold for all.
 type policy interface {
 	// inherit returns the record of the index that a run may rely on. Both may be nil.
 	inherit(was *Synced) *Synced
@@ -41,11 +41,21 @@ type policy interface {
 
 // policy returns the policy for these settings. A run has one policy, because a change of the settings cancels it.
 func (o *Options) policy() policy {
-	if o.RemoveSource {
+	switch {
+	case o.RemoveSource:
 		return move{}
+	case o.IsFeed():
+		return feed{}
 	}
 	return mirror{}
 }
+
+// IsFeed reports whether a sync delivers each version of a file once, and keeps its source.
+func (o *Options) IsFeed() bool { return o.Outbox && !o.RemoveSource }
+
+// DeliversOnce reports whether a sync is a move or a feed. Its events name the files that have arrived, and no later
+// run repairs their copies.
+func (o *Options) DeliversOnce() bool { return o.RemoveSource || o.Outbox }
 
 // A move shares the following behavior with some mirrors.
 
@@ -54,4 +64,4 @@ func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
 
 // CopiesListedVersion reports whether a file that has changed since the listing is left for later. Other
 // syncs copy whatever version they find.
-func (r *Rules) CopiesListedVersion() bool { return r.RemoveSource || r.StableFor > 0 }
+func (r *Rules) CopiesListedVersion() bool { return r.DeliversOnce() || r.StableFor > 0 }

@@ -58,7 +58,7 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	}
 	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting, Owed: last.owed()}
 	r.inheritMissed(&e, last)
-	if r.LooksUp() && r.policy().attempted(r, last) {
+	if (r.DeliversOnce() || r.Partial) && r.policy().attempted(r, last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 		e.Unrecorded = last.mayHavePublished()

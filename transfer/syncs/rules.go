@@ -104,7 +104,7 @@ type Rules struct {
 	Partial bool
 	// OneWay makes [Rules.Pairs] omit the files and folders that only the destination has.
 	OneWay bool
-	// HandsOver means that the copies of a move may have a recipient, who takes them away. That alone
+	// HandsOver means that the copies may have a recipient, who takes them away. That alone
 	// allows no removal; see [Rules.Collectable].
 	HandsOver bool
 	// AwaitsEvents means that a move takes turns with the recipient of its events.

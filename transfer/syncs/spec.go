@@ -103,6 +103,7 @@ type Options struct {
 	// RemoveSourceDirs also removes the empty folders of the source, including the source itself.
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
 	// Outbox means that a copy which has disappeared from the destination was collected by its recipient.
+	// Without RemoveSource, the sync is a feed.
 	Outbox bool `option:"outbox"`
 	// DoneFile is the text of a [DonePattern]; "" if files need no marker.
 	DoneFile string `option:"done_file"`
@@ -136,7 +137,7 @@ func (s *Spec) OneOff() bool {
 func (s *Spec) compareMode() CompareMode {
 	command, _, _ := strings.Cut(namespace.Plain(s.Name), "-")
 	switch {
-	case s.RemoveSource, s.IfExists == request.IfExistsSkip, s.IfExists == request.IfExistsFail:
+	case s.DeliversOnce(), s.IfExists == request.IfExistsSkip, s.IfExists == request.IfExistsFail:
 		return CompareOrFail
 	case s.OneOff() && (command == "cp" || command == "get"):
 		return CompareOrOverwrite
@@ -230,7 +231,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
 	// Some file servers report the size 0 for all files.
 	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())
-	if (s.RemoveSource || s.StableFor > 0) && sized && !f.IgnoreSize {
+	if (s.DeliversOnce() || s.StableFor > 0) && sized && !f.IgnoreSize {
 		f.Size = max(e.Source.Size, content.UnknownSize) // so that a file that grows is not published
 	}
 	if sum := s.Checksums[e.Path]; sum.Algorithm == "sha256" {

@@ -12,17 +12,19 @@ import (
 
 const maxStableFor = 30 * 24 * time.Hour
 
-// normalizeMove checks the settings of a sync that removes its source files.
+// normalizeMove checks the settings of a sync that removes its source files, and of a feed.
 func normalizeMove(s *Spec) *errcode.Error {
 	const field = "remove_source"
 	s.RemoveSource = s.RemoveSource || s.ArchiveDir != ""
 	switch {
 	case !s.RemoveSource && s.RemoveSourceDirs:
 		return errcode.Invalid(errcode.Field, "remove_source_dirs", "the option applies only to a sync that removes its source files")
-	case !s.RemoveSource && s.Outbox:
-		return errcode.Invalid(errcode.Field, "outbox", "the option applies only to a sync that removes its source files")
-	case !s.RemoveSource:
+	case !s.DeliversOnce():
 		return nil
+	case s.IsFeed() && s.Delete != "":
+		return errcode.Invalid(errcode.Field, "outbox", "a run would delete files that their recipient has not collected; omit --delete")
+	case s.IsFeed():
+		return normalizeReplacing(s)
 	case s.Delete != "":
 		return errcode.Invalid(errcode.Field, field, "the next run would delete the files that were moved; omit --delete")
 	case !writable(s.Template.Source.Scheme()):
@@ -30,13 +32,20 @@ func normalizeMove(s *Spec) *errcode.Error {
 			"files can be removed only from a source that is a path or begins with %s", place.Prefixes(writable))
 	case s.Links == LinksFollow:
 		return errcode.Invalid(errcode.Field, "links", "a move would remove the files that the links lead to; keep or skip the links")
+	}
+	return cmp.Or(normalizeReplacing(s), request.CheckMoveOptions(&s.Template, field))
+}
+
+// normalizeReplacing keeps a delivered file from being replaced by default, because it may be the only copy of its version.
+func normalizeReplacing(s *Spec) *errcode.Error {
+	switch {
 	case strings.Contains(s.BackupSuffix, timeVariable): // nothing is lost by overwriting
 	case s.Update && s.IfExists == "":
-		return errcode.Invalid(errcode.Field, "update", "a move replaces older files only with --if-exists overwrite")
+		return errcode.Invalid(errcode.Field, "update", "a move or an outbox replaces older files only with --if-exists overwrite")
 	default:
 		s.IfExists = cmp.Or(s.IfExists, request.IfExistsFail)
 	}
-	return request.CheckMoveOptions(&s.Template, field)
+	return nil
 }
 
 func normalizeArchiveDir(s *Spec) *errcode.Error {
@@ -81,25 +90,25 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 	}
 	moves := next.RemoveSource || next.ArchiveDir != ""
 	if s.RemoveSource && !moves {
-		next.Outbox = false
+		next.Outbox = next.Outbox && named("outbox")
 		next.RemoveSourceDirs = false
 	}
-	if moves && !named("if_exists") && s.IfExists == s.defaultIfExists() {
+	if (moves || next.Outbox) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
 		next.IfExists = "" // the default of a copy could cost the only copy of a moved file
 	}
 	return nil
 }
 
 func (s *Spec) defaultIfExists() request.IfExists {
-	if s.RemoveSource && !strings.Contains(s.BackupSuffix, timeVariable) {
+	if s.DeliversOnce() && !strings.Contains(s.BackupSuffix, timeVariable) {
 		return request.IfExistsFail
 	}
 	return request.IfExistsOverwrite
 }
 
-// handsOver reports whether a move may have a recipient, who takes the copies away.
+// handsOver reports whether a sync may have a recipient, who takes the copies away.
 func (s *Spec) handsOver() bool {
-	return s.RemoveSource && (s.Outbox || s.Task != nil || s.Every != 0 || s.Cron != "")
+	return s.Outbox || (s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != ""))
 }
 
 // awaitsEvents reports whether a sync is a move that takes turns with the recipient of its events.

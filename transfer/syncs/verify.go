@@ -9,11 +9,11 @@ import (
 
 // Audit compares the listing of a destination with the index. It yields an entry for each selected
 // file that was in sync. The outcome is Unchanged if the file matches, Failed if it does not, and
-// Skipped if neither can be proven.
+// Skipped if neither can be proven. The collected copies of a feed are left out.
 //
 // If an entry has the action Verify, the caller must read the file and call [Entry.VerifyCRC64]. If
 // read is true, an unchanged version is not accepted as proof that the file matches.
-func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entry, error], read bool) iter.Seq2[Entry, error] {
+func Audit(rules *Rules, destination iter.Seq[File], index iter.Seq2[[]Entry, error], read bool) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var folderErr *errcode.Error
 		listed := newListing(destination, "", func(_ string, err *errcode.Error) { folderErr = err })
@@ -24,17 +24,20 @@ func Audit(filter *Selection, destination iter.Seq[File], index iter.Seq2[[]Entr
 				return
 			}
 			for _, last := range entries {
-				if last.Synced == nil || !filter.SelectsPath(last.Path) {
+				if last.Synced == nil || !rules.Filter.SelectsPath(last.Path) {
 					continue
 				}
 				for listed.head != nil && listed.head.Path < last.Path {
 					listed.advance()
 				}
 				e := Entry{Path: last.Path, Synced: last.Synced, Outcome: Unchanged}
-				if found, known := listed.take(e.Path); known {
-					e.audit(found, read)
-				} else {
+				switch found, known := listed.take(e.Path); {
+				case !known:
 					e.Fail(folderErr)
+				case found == nil && rules.IsFeed():
+					continue
+				default:
+					e.audit(found, read)
 				}
 				if !yield(e, nil) {
 					return

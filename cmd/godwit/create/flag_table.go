@@ -211,7 +211,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.sync.Outbox,
 				in:    mvCmd | syncCmds,
 				on:    folders,
-				usage: "take a copy that has disappeared from DST for collected, and do not send it again",
+				usage: "deliver each version of a file once: a copy that has disappeared from DST was collected",
 			},
 			{
 				name:  "done-file",

@@ -46,8 +46,8 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 		return nil, cli.Usagef("--update replaces older files; it cannot be combined with --if-exists %s", b.ifExists)
 	case (b.sync.GetRemoveSource() || b.archiveDir != "") && b.delete != "":
 		return nil, cli.Usagef("--remove-source and --archive-dir cannot be combined with --delete: the next run would delete the copies")
-	case b.sync.GetOutbox() && !b.removesSource():
-		return nil, cli.Usagef("--outbox needs --remove-source; a sync that keeps its sources copies a missing file again")
+	case b.sync.GetOutbox() && b.delete != "":
+		return nil, cli.Usagef("--outbox cannot be combined with --delete: a run would delete files that their recipient has not collected")
 	case b.sync.GetMaxDelete() != "" && b.delete == "":
 		return nil, cli.Usagef("--max-delete needs --delete")
 	}
@@ -207,13 +207,14 @@ func optionalDuration(d cli.Duration) *durationpb.Duration {
 	return durationpb.New(d.Value())
 }
 
-// warnAboutSuffix explains why a move will not use its backup suffix.
+// warnAboutSuffix explains why a move or an outbox will not use its backup suffix.
 func (b *syncBuilder) warnAboutSuffix() {
 	rules := syncs.Rules{}
 	rules.RemoveSource = b.removesSource()
+	rules.Outbox = b.sync.GetOutbox()
 	rules.BackupSuffix = b.sync.GetBackupSuffix()
-	if rules.RemoveSource && rules.BackupSuffix != "" && !rules.KeepsAllBackups() && b.ifExists == "" {
-		b.App.Warn("this move replaces no file: without {time} in --backup-suffix, one backup would replace another; " +
+	if rules.DeliversOnce() && rules.BackupSuffix != "" && !rules.KeepsAllBackups() && b.ifExists == "" {
+		b.App.Warn("no file is replaced: without {time} in --backup-suffix, one backup would replace another; " +
 			"add {time}, or accept that with --if-exists overwrite")
 	}
 }

@@ -16,7 +16,7 @@ import (
 // confirmReversal asks before a sync replaces newer files or deletes files, if a known sync copies the other way.
 // Swapped arguments would otherwise replace the user's work with its backup.
 func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, want *pb.Sync) error {
-	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && !c.removesSource())
+	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && !c.removesSource() && !c.sync.GetOutbox())
 	if want.GetDryRun() || want.GetUpdate() || !overwrites {
 		return nil
 	}

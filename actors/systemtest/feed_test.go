@@ -1,0 +1,66 @@
+package systemtest
+
+import (
+	"testing"
+	"time"
+
+	"godwit/transfer/syncs"
+)
+
+func inFeed(t *testing.T, test func(*inbox)) {
+	inInbox(t, func(in *inbox) {
+		in.spec.RemoveSource = false
+		in.spec.Outbox = true
+		in.sweeps = true
+		test(in)
+	})
+}
+
+func TestFeedRemembersFilesThroughAnEmptyListing(t *testing.T) {
+	inFeed(t, func(in *inbox) {
+		in.put("a", "b")
+		in.start()
+		in.want(in.request(), syncs.StatusSucceeded, "a b", "a b")
+		in.change(func() {
+			in.from.unlink(inboxDir + "a")
+			in.from.unlink(inboxDir + "b")
+		})
+		in.want(in.request(), syncs.StatusSucceeded, "", "a b")
+		in.put("a", "c")
+		in.change(func() { in.from.write(inboxDir+"b", "b", time.Now()) })
+		run := in.request()
+		in.want(run, syncs.StatusSucceeded, "a b c", "a b c")
+		if warnings := syncs.Warnings(&in.spec, run); len(warnings) > 0 {
+			in.Errorf("the run warns %q; want no warning", warnings)
+		}
+	})
+}
+
+// Neither the size nor the time shows the second version.
+func TestFeedDeliversAVersionOfTheSameSecond(t *testing.T) {
+	inFeed(t, func(in *inbox) {
+		written := time.Now()
+		in.change(func() { in.from.write(inboxDir+"a", "1", written) })
+		in.start()
+		in.want(in.request(), syncs.StatusSucceeded, "1", "a")
+		in.change(func() { in.from.write(inboxDir+"a", "2", written) })
+		in.want(in.request(), syncs.StatusSucceeded, "2", "a a")
+		in.want(in.request(), syncs.StatusSucceeded, "2", "a a")
+	})
+}
+
+func TestCanceledFeedNamesItsArrivalsOnce(t *testing.T) {
+	inFeed(t, func(in *inbox) {
+		in.put("a", "b", "large")
+		in.stalls = "large"
+		in.start()
+		in.request()
+		in.empty()
+		if _, err := in.sys.Syncs().Cancel(in.Context(), "s"); err != nil {
+			in.Fatal(err)
+		}
+		in.want(in.after(time.Minute), syncs.StatusCanceled, "a b large", "a b")
+		in.change(func() { in.stalls = "" })
+		in.want(in.request(), syncs.StatusSucceeded, "a b large", "a b large")
+	})
+}

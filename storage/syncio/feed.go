@@ -1,0 +1,41 @@
+package syncio
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filetree"
+	"godwit/transfer/syncs"
+)
+
+// feed is the [policy] of an outbox that keeps its source. No later run repairs a copy, so it takes the care of a
+// [move], but it only ever reads the source.
+type feed struct{ move }
+
+// listOptions allows ranges, because the source of a feed is not emptied.
+func (feed) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
+
+// markSources marks nothing, because a file that a move has set aside would be renamed.
+func (feed) markSources(_ *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
+	return yield
+}
+
+func (feed) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
+	if e.Action != syncs.RecoverCopy {
+		return a.deliver(ctx, e)
+	}
+	delivered := e.Synced
+	err := a.recovery.recoverCopy(ctx, e)
+	if e.Synced == nil { // the source is missing, and may come back with the delivered version
+		e.Synced = delivered
+	}
+	return err
+}
+
+func (f feed) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
+	err := f.move.verify(ctx, a, e)
+	if e.Outcome == syncs.New && e.Synced != nil {
+		e.Outcome = syncs.Changed
+	}
+	return err
+}

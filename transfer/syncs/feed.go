@@ -1,0 +1,86 @@
+package syncs
+
+import (
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// FeedMemory is how long a feed remembers a delivered file that its source lacks. Forgetting it at once would
+// deliver everything again after one empty listing, and never forgetting it would let the index grow without bound.
+const FeedMemory = 30 * 24 * time.Hour
+
+// feed is the [policy] of an outbox that keeps its source. It makes and announces copies as a [move] does, and has no
+// step that removes a source. Its index has the last delivered version of each path, whether or not the copy is
+// still there.
+type feed struct{ move }
+
+// inherit also accepts the copies of a mirror, so that a mirror which becomes a feed does not deliver them again.
+func (feed) inherit(was *Synced) *Synced { return was }
+
+func (feed) decideAbsent(r *Rules, e *Entry) {
+	switch was := e.Synced; {
+	case was == nil:
+	case was.MissingSince == 0:
+		e.Synced = clone(was)
+		e.Synced.MissingSince = r.Started.Unix()
+	case r.Started.Sub(time.Unix(was.MissingSince, 0)) > FeedMemory:
+		e.Synced = nil
+	}
+	e.ignore()
+}
+
+func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
+	if e.Synced == nil || r.isRewrittenDoneFile(e) {
+		e.Synced = nil
+		r.decideArrival(e)
+		return
+	}
+	if e.Synced.MissingSince != 0 {
+		e.Synced = clone(e.Synced)
+		e.Synced.MissingSince = 0
+	}
+	was := e.Synced
+	hasChecksum := was.HasCRC64 && e.Source.Kind == content.Regular
+	doubtful := hasChecksum && (was.Recent || r.Compare == CompareChecksum)
+	mayBeSame := e.hasSyncedSource() || e.Source.Size < 0 || e.Source.Size == was.Size()
+	switch {
+	case e.hasSyncedSource() && !doubtful:
+		e.Succeed(Unchanged, was)
+		return
+	case hasChecksum && (mayBeSame || e.MayHaveGrown()):
+		e.Action = Verify
+		e.Outcome = Unchanged
+		return
+	}
+	r.decideArrival(e)
+	if e.Outcome == New {
+		e.Outcome = Changed
+	}
+}
+
+// isRewrittenDoneFile reports whether a delivered done file has been written again. Its content is usually the same,
+// but its recipient waits for it.
+func (r *Rules) isRewrittenDoneFile(e *Entry) bool {
+	return r.Filter.Done.Matches(e.Path) && modifiedAfter(e.Source, &e.Synced.Source)
+}
+
+func (feed) keepsEntry(last, e *Entry) bool { return mirror{}.keepsEntry(last, e) }
+
+func (feed) errDiffers() *errcode.Error {
+	return errcode.Errorf(errcode.DestExists, "the destination has another file with this name, and this version waits until that is collected; "+
+		"move that file away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
+}
+
+// mayOutdate excepts a delivered file that is only read again to confirm its version. It would wait for another
+// done file for ever.
+func (f feed) mayOutdate(e *Entry, doneFile *File) bool {
+	return f.move.mayOutdate(e, doneFile) && !e.hasSyncedSource()
+}
+
+func (feed) checkSourceShown(_, _ *Entry) *errcode.Error { return nil }
+
+func (feed) predict(*Rules, *Entry) {}
+
+func (feed) finalSteps(*Spec) []Step { return []Step{StepCopyDone} }
