@@ -44,7 +44,7 @@ func TestSectionsOfActivity(t *testing.T) {
 	s.createSync(t, &pb.Sync{Name: "nightly", Cron: "0 3 * * *"}, folderServer(t, nil, "good"))
 	s.createWarmSet(t, "models")
 	s.idle(t, "idle", "idle.iso") // last, because the page notices a new sync only together with a transfer
-	p.sectionLists("Needs attention", "failed.iso", "idle.iso", "mirror", "models")
+	p.sectionLists("Needs attention", "failed.iso", "idle.iso", "mirror", "models", "missing.bin")
 	p.sectionLists("Running", "running.iso")
 	p.sectionLists("Scheduled", "tomorrow.iso", "nightly")
 	p.sectionLists("Recently ended", "done.iso")
@@ -52,7 +52,7 @@ func TestSectionsOfActivity(t *testing.T) {
 		p.rowShows(name, remedy)
 	}
 	p.rowShows("nightly", "Every night at 03:00")
-	p.shows(".strip", "Needs attention\n4\n2 failed, 2 wait for you")
+	p.shows(".strip", "Needs attention\n5\n3 failed, 2 wait for you")
 	if text := strings.ToLower(p.text("body")); strings.Contains(text, "node") || strings.Contains(text, "n1") {
 		t.Errorf("the page speaks of the only node: %q", text)
 	}
@@ -143,7 +143,7 @@ func TestIdleActivityReadsNoList(t *testing.T) {
 	check(t, err)
 	p := visit(t, s, "")
 	p.rowShows("nightly", "Sync")
-	p.until(apiCalls + `.slice(-5).join() === Array(5).fill('ListNodes').join()`)
+	p.until(apiCalls + `.slice(-4).join() === Array(4).fill('ListNodes').join()`)
 
 	// A new sync changes no transfer, so it appears when the user comes back.
 	s.createSync(t, &pb.Sync{Name: "unnoticed"}, &pb.Endpoint{Url: nowhere})

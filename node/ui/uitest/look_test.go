@@ -159,7 +159,7 @@ const seriousFindings = `axe.run({ preload: false, resultTypes: ['violations'] }
 
 // crampedNumbers puts the widest values into a running row, and returns the values that do not fit.
 const crampedNumbers = `Object.entries({
-	'.state': '1023.9 MiB of 1023.9 MiB', '.speed': '1023.9 MiB/s', '.left': '59 min',
+	'.state': '1023.9 MiB of 1023.9 MiB', '.speed': '1023.9 MiB/s', '.left': '23 h 59 min',
 }).filter(([selector, text]) => {
 	const cell = document.querySelector('.running-rows tbody ' + selector);
 	const probe = cell.cloneNode();

@@ -4,7 +4,7 @@ import { explain } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
 import { count, tally } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
-import { rate } from '../lib/rate.js';
+import { polledRate } from '../lib/rate.js';
 import { actionButton, address } from '../lib/widgets.js';
 import { meter, remark, share } from './cells.js';
 import { transferRow } from './transfers.js';
@@ -19,7 +19,7 @@ function withMembers(page, row, filter, total) {
   const unfolded = page.unfolded.has(row.key);
   const listed = unfolded && page.parts.get(row.key)?.transfers;
   const brief = row.section === 'running' && !page.query.flat ? running.toReversed().slice(0, maxRunning) : [];
-  const rates = running.map(rate).filter((value) => value !== undefined);
+  const rates = running.map(polledRate).filter((value) => value !== undefined);
   const nodes = [...new Set(running.map((t) => t.owner?.node))];
   const onclick = () => {
     if (!page.unfolded.delete(row.key)) page.unfolded.set(row.key, filter);
@@ -69,6 +69,7 @@ function completionState(g, status) {
   const finished = completed + failed + canceled;
   const losses = tally({ failed, canceled });
   const whole = [count(total, 'transfer'), losses].filter(Boolean).join(', ');
+  if (g.status === 'OPEN') return remark(status, whole);
   if (status === 'Running') return meter(g.id, (100 * finished) / Math.max(1, total), share(finished, whole));
   return remark(status, `${completed} of ${count(total, 'transfer')} succeeded`, losses, g.error && explain(g.error));
 }

@@ -4,7 +4,7 @@ import { explain } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
 import { count, duration, tally } from '../lib/format.js';
 import { placeOf } from '../lib/places.js';
-import { rate } from '../lib/rate.js';
+import { polledRate } from '../lib/rate.js';
 import { scheduleSentence } from '../lib/schedule.js';
 import { address } from '../lib/widgets.js';
 import { mainButton, result, schedulePaused, selection, statusText, toneOf, why } from '../syncs/describe.js';
@@ -30,7 +30,7 @@ function sectionOf(sync) {
 export function syncRow(page, sync) {
   const { template, progress } = sync;
   const section = sectionOf(sync);
-  const speed = rate(sync);
+  const speed = polledRate(sync);
   const seconds = (progress?.bytesTotal - progress?.bytesDone) / speed;
   return {
     key: `syncs/${sync.name}`,

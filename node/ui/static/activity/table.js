@@ -7,11 +7,13 @@ import { link, statusIcon } from '../lib/widgets.js';
 import { soft } from './cells.js';
 import { changed } from './query.js';
 
-const largestUnit = (text) => text.split(' ', 2).join(' ');
+const withoutSeconds = (text) => text.replace(/(?<=min) \d+ s$/, '');
 
+// ahead rounds the time until a moment to its largest unit.
 function ahead(time) {
   const seconds = secondsBetween(Date.now(), time);
-  return seconds < 1 ? 'now' : `in ${largestUnit(duration(seconds))}`;
+  const unit = [86_400, 3600, 60, 1].find((length) => seconds >= length);
+  return unit ? `in ${duration(Math.round(seconds / unit) * unit)}` : 'now';
 }
 
 const endedAt = (time) => (isToday(time) ? clockText(time) : dayText(time));
@@ -67,7 +69,7 @@ function rowView(page, row, layout, group) {
     h('td', { class: 'route soft' }, row.route),
     h('td', { class: 'state', colspan: wide ? 2 : stateSpan(layout) }, row.state),
     running && !wide && h('td', { key: 'speed', class: 'speed num' }, withUnit(speed(row.rate))),
-    h('td', { key: 'left', class: running ? 'left num' : 'left num soft' }, running ? largestUnit(row.left || '') : timeCell(row)),
+    h('td', { key: 'left', class: running ? 'left num' : 'left num soft' }, running ? withoutSeconds(row.left || '') : timeCell(row)),
     running && cluster && h('td', { key: 'node', class: 'node soft' }, row.section === 'running' && nodeCell(row)),
     h('td', { key: 'act', class: 'act' }, actionsCell(row)));
 }

@@ -3,7 +3,7 @@
 import { needsLogin } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, duration, lower, secondsBetween } from '../lib/format.js';
-import { rate } from '../lib/rate.js';
+import { polledRate } from '../lib/rate.js';
 import { may } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
 import { isCopyName } from '../syncs/title.js';
@@ -41,8 +41,8 @@ export function transferRow(page, t) {
     status: statusText(t.status),
     route: route(sourceOf(t), end({ ...t.destination, url: destination(t) })),
     state: stateOf(t, section),
-    rate: rate(t),
-    left: timeLeft(t, rate(t)),
+    rate: polledRate(t),
+    left: timeLeft(t, polledRate(t)),
     node: t.owner?.node,
     formerNode: t.attemptHistory.findLast(({ node }) => node && node !== t.owner?.node)?.node,
     created: t.createTime,

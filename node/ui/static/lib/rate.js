@@ -26,6 +26,12 @@ export function rate(t) {
   return t.status === 'RUNNING' ? rateAt(seen.get(t.id) ?? [], performance.now()) : undefined;
 }
 
+// polledRate is the rate at the last observation. Unlike a watch, a slow poll is not a sign of a standstill.
+export function polledRate(t) {
+  const samples = seen.get(t.id) ?? [];
+  return t.status === 'RUNNING' ? rateAt(samples, samples.at(-1)?.now) : undefined;
+}
+
 function rateAt(samples, until) {
   const last = samples.findLast((s) => s.now <= until);
   if (!last) return undefined;
