@@ -126,12 +126,11 @@ components:
         time: &time {type: string, format: date-time}
         datacontenttype: {type: string, description: Always application/json.}
     GroupFinishedData:
-      allOf:
-        - $ref: "#/components/schemas/CompletionGroup"
-        - type: object
-          properties:
-            transfers: {type: array, items: {$ref: "#/components/schemas/Transfer"}, description: The members. Absent in a summary.}
-            transfersUrl: {type: string, description: "In a summary, the URL of ListTransfers."}
+      type: object
+      description: A CompletionGroup with its members.
+      properties: # the generator adds those of CompletionGroup
+        transfers: {type: array, items: {$ref: "#/components/schemas/Transfer"}, description: The members. Absent in a summary.}
+        transfersUrl: {type: string, description: "In a summary, the URL of ListTransfers."}
     GroupFailedData:
       type: object
       required: [id, status, error, members, unsuccessful]

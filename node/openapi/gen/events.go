@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"strings"
 
 	"godwit/internal/webhook"
@@ -26,6 +27,7 @@ const eventAttention = "godwit.transfer.attention"
 
 // addEvents describes each event as a webhook, and adds its schema.
 func addEvents(doc *document) {
+	addGroupFields(doc.Components["schemas"])
 	doc.Webhooks = object{}
 	for _, e := range events {
 		own := object{"type": object{"type": "string", "const": e.eventType}, "data": schemaRef(e.data)}
@@ -34,6 +36,17 @@ func addEvents(doc *document) {
 			"allOf":       []object{schemaRef("Event"), {"type": "object", "required": []string{"type", "data"}, "properties": own}},
 		}
 		doc.Webhooks[string(e.eventType)] = object{"post": e.operation()}
+	}
+}
+
+// addGroupFields completes GroupFinishedData. With allOf, or with a second copy of an enumeration, oapi-codegen
+// would rename the constants of CompletionGroup in existing clients.
+func addGroupFields(schemas object) {
+	properties := func(name string) object { return schemas[name].(object)["properties"].(object) }
+	for name, schema := range properties("CompletionGroup") {
+		field := maps.Clone(schema.(object))
+		delete(field, "enum")
+		properties("GroupFinishedData")[name] = field
 	}
 }
 
