@@ -170,4 +170,7 @@ func (p proxied) largeUploadGets(status int) {
 	if res.StatusCode != status {
 		p.t.Errorf("a PUT of 2 MiB got %s, want %d", res.Status, status)
 	}
+	if _, _, err := p.client.Spool(p.t.Context(), bytes.NewReader(make([]byte, 2<<20))); (err == nil) != (status == http.StatusAccepted) {
+		p.t.Errorf("Spool of 2 MiB gives %v, where a PUT gets %d", err, status)
+	}
 }

@@ -69,7 +69,8 @@ func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte
 	}
 	s := &stream{w: w, control: http.NewResponseController(w), format: f, list: methodOf(g.route.procedure).IsStreamingServer()}
 	err := s.run(r.Context(), from)
-	switch method := path.Base(g.route.procedure); {
+	method := path.Base(g.route.procedure)
+	switch {
 	case err == nil:
 		err = s.end()
 	case s.begun:
