@@ -25,7 +25,7 @@ export function scale(most, maxSteps, { size = 1, unit = '', whole = false } = {
 
 // byteScale is a scale in the unit that suits most, such as "MiB" or with the suffix "/s" "MiB/s".
 export function byteScale(most, maxSteps, suffix = '') {
-  const exponent = Math.floor(Math.log2(Math.max(1, most)) / 10);
+  const exponent = Math.floor(Math.log2(Math.max(1, most * 2.048)) / 10); // above 500, the next unit gives shorter labels
   const unit = byteUnits[exponent] + suffix;
   return scale(most, maxSteps, { size: 1024 ** exponent, unit, whole: exponent === 0 });
 }

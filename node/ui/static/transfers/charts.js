@@ -103,7 +103,10 @@ export function timelineChart(t, expected, withNodes) {
     t.status === 'RUNNING' && dot(last.end, last.to, 'run'));
 }
 
-const takeoverText = ({ start, takenFrom }) => (takenFrom.endTime ? `Taken over in ${duration((start - takenFrom.end) / 1000)}` : 'Taken over');
+function takeoverText({ start, takenFrom }) {
+  const gap = (start - takenFrom.end) / 1000;
+  return gap >= 1 ? `Taken over in ${duration(gap)}` : 'Taken over';
+}
 
 function lane(spans, node, y, x) {
   const own = spans.filter((span) => span.node === node);
@@ -117,7 +120,8 @@ function lane(spans, node, y, x) {
     height: 22,
     rx: 4,
   });
-  const reason = h('text', { class: `lab c-${endReason === 'died' ? 'bad' : 'move'}`, x: '100%', dx: -8, y: y + 15, 'text-anchor': 'end' }, endReasons[endReason]);
+  const reasonAt = x(end) <= 50 ? x(end) : 100;
+  const reason = caption(reasonAt, y + 15, endReasons[endReason], endReason === 'died' ? 'bad' : 'move');
   return [
     h('text', { class: 'lab', x: -8, y: y + 15, 'text-anchor': 'end' }, name),
     h('rect', { class: 'lane', width: '100%', y, height: 22, rx: 4 }),

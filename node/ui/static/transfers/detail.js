@@ -25,6 +25,7 @@ const checksumNames = { sha256: 'SHA-256', sha512: 'SHA-512', sha384: 'SHA-384',
 export const title = (page) => name(page.transfer);
 
 export async function run(page) {
+  page.watchTime = Date.now();
   await explain(page);
   page.ready();
   await Promise.race([followTransfer(page), followGroup(page)]);
@@ -85,7 +86,7 @@ export function view(page) {
   return [
     head({ name: name(t), tags, route, buttons: [downloadButton(page, t), editButton(page, t), buttons(page, [t])] }),
     split(
-      [loginForm(page, t), progress(page, t), timeline(t, withNodes), speeds(t)],
+      [loginForm(page, t), progress(page, t), timeline(t, withNodes), speeds(page, t)],
       [next(page, t), details(t, withNodes)]),
   ];
 }
@@ -134,9 +135,9 @@ function timeline(t, withNodes) {
   return panel({ kind: 'history', title: withNodes ? 'Timeline by node' : 'History', beside }, chart, historyTable(t, withNodes));
 }
 
-// speeds covers the time since the browser began to watch the transfer.
-function speeds(t) {
-  const rates = history(t);
+// speeds covers the time since this screen began to watch the transfer. An earlier gap would look like a standstill.
+function speeds({ watchTime }, t) {
+  const rates = history(t).slice(-1 - Math.floor((Date.now() - watchTime) / 1000));
   const peak = Math.max(...rates);
   if (ended(t) || rates.length < 3 || !(peak > 0)) return null;
   const all = rates.map((value, i) => ({ time: Date.now() - (rates.length - 1 - i) * 1000, rate: value }));

@@ -9,8 +9,8 @@ import { done } from './describe.js';
 // Why a node gave a transfer up, by Attempt.end_reason.
 export const endReasons = {
   died: 'stopped answering',
-  drained: 'handed its work over',
-  balanced: 'passed it on to spread the load',
+  drained: 'handed it over',
+  balanced: 'shared its load',
 };
 
 // spansOf returns the attempts with their times in milliseconds, and with the bytes that were stored at their start
