@@ -128,8 +128,8 @@ class Server(ThreadingHTTPServer):
 
 
 class Relay(Server):
-    """A proxy with faults. Each request takes the next one from faults: a status, a function that changes the body of
-    the response, or None."""
+    """A proxy with faults. Each request takes the next one from faults: a status, None, or a function that changes
+    the body of the response. If that function returns None, the response is lost."""
 
     def __init__(self, target, *faults):
         super().__init__(RelayHandler)
@@ -204,6 +204,9 @@ class RelayHandler(Handler):
             connection.request(self.command, self.path, body, dict(self.headers))
             response = connection.getresponse()
             body = response.read()
-        self.respond(response.status, fault(body) if fault else body, response.headers["Content-Type"])
+        if fault:
+            body = fault(body)
+        if body is not None:
+            self.respond(response.status, body, response.headers["Content-Type"])
 
     do_PUT = do_POST

@@ -210,6 +210,17 @@ class Cases:
         self.raises("id.conflict", self.client.upload, b"two", self.web.url + "/a", id="repeated")
         self.assertEqual(self.web.uploads, {"/a": [b"one"]})
 
+    def test_repeated_call_whose_result_is_gone(self):
+        def consume_and_lose_response(body):
+            self.client.wait("taken", timeout=TIMEOUT)
+            (self.folder / "a").unlink()
+
+        arguments = self.web.url + "/a", self.url + "/a"
+        # The client's own retry succeeds, although a consumer has taken the file before it.
+        transfer = self.connect(self.relay(consume_and_lose_response).url).download(*arguments, id="taken")
+        self.assertEqual(transfer["status"], "COMPLETED")
+        self.raises("id.conflict", self.client.download, *arguments, id="taken")
+
     def test_upload_of_a_file_that_was_not_rewound(self):
         file = io.BytesIO()
         file.write(b"content")
