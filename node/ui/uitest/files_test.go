@@ -123,7 +123,8 @@ func TestSyncOfASelectionDeletesNothingElse(t *testing.T) {
 	p.fill("cron", "0 3 1 1 *")
 	p.press("Sync now: delete 1 file")
 	p.shows(".summary", "Completed")
-	p.shows("main", "cron 0 3 1 1 * (Asia/Tokyo)")
+	p.shows("main", "Cron 0 3 1 1 *")
+	p.shows("main", "Tokyo time")
 	p.shows("main", "only 1 selected item")
 	created, err := s.Sync(t.Context(), name)
 	check(t, err)
@@ -131,7 +132,7 @@ func TestSyncOfASelectionDeletesNothingElse(t *testing.T) {
 		t.Errorf("the next run is at %v", next)
 	}
 	p.goTo("#/syncs?search=" + name)
-	p.shows(".syncs", "only 1 selected item")
+	p.shows(".work", "only 1 selected item")
 	s.wantFiles(t, name, map[string]string{"to/a/new": "from/a/new", "to/a/old": "", "to/other": "to/other"})
 }
 
@@ -349,7 +350,7 @@ func TestStartClearsOnlyOwnOldCompletedCopies(t *testing.T) {
 	}
 	p := visit(t, ml, "?namespace=ml")
 	p.signIn(testToken)
-	p.shows("tbody", "model.bin")
+	p.shows("main", "model.bin")
 	start := func(verb string) string {
 		p.goTo("#/files/" + strings.ToLower(verb) + ml.between("from", verb))
 		p.shows("dialog h2", "New "+strings.ToLower(verb))
@@ -363,7 +364,7 @@ func TestStartClearsOnlyOwnOldCompletedCopies(t *testing.T) {
 	p.do(amend("ListSyncs", backdate), advanceClock(365*24*time.Hour))
 	start("Move")
 	p.goTo("#/copies")
-	p.until(`document.querySelector('.syncs') && !document.querySelector('[href$=%q]')`, old)
+	p.until(`document.querySelector('[href$=%q]') && !document.querySelector('[href$=%q]')`, recent, old)
 	for name := range kept { // they precede old in the order of removal
 		_, err := ml.Sync(t.Context(), name)
 		check(t, err)
