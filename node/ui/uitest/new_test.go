@@ -128,6 +128,10 @@ func TestNewShowsEachErrorAtItsField(t *testing.T) {
 	p.fill("urls", s.files+"/"+unique("missing")+"/")
 	p.press("Copy now")
 	p.blames("urls", "")
+	p.fill("urls", nowhere+"file?signature=1")
+	p.press("Sync")
+	p.press("Dry run")
+	p.blames("urls", "only be fetched once")
 }
 
 func TestNewDownloadsInOrderAndReportsTheEnd(t *testing.T) {

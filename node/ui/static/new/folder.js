@@ -4,7 +4,7 @@ import { dryRun, sameLosses } from '../files/preview.js';
 import { randomName, settingsOf } from '../files/request.js';
 import { Failure, call, listAll } from '../lib/api.js';
 import { capitalized, secondsBetween, tally } from '../lib/format.js';
-import { asFolder, findFile, isEncoded, isFolder, nameOf } from '../lib/places.js';
+import { asFolder, findFile, isEncoded, isFolder, nameOf, parent } from '../lib/places.js';
 import { trustServer, tryListing } from '../remotes/hostkey.js';
 import { active, finishedOnce, mayDestroy, pageOrigin } from '../syncs/describe.js';
 import { scheduleOf } from '../syncs/options.js';
@@ -24,11 +24,14 @@ export const needsDryRun = ({ verb, ifExists, deletes }) => mayDestroy({ removeS
 
 // selectionOf returns the source folder and the items in it. A single file is the only item of its folder.
 async function selectionOf({ sources: [source], items }, signal) {
-  if (isEncoded(source) && source.includes('?')) {
-    throw new Failure(400, { field: 'urls', message: 'A link with a query can only be fetched once. Choose Copy and Now.' });
+  const hasQuery = isEncoded(source) && source.includes('?');
+  const isFile = hasQuery || (source !== asFolder(source) && !await isFolder(asFolder(source)) && await findFile(source, signal));
+  if (!isFile) return { from: asFolder(source), items };
+  const from = parent(source);
+  if (hasQuery || !await isFolder(from)) {
+    throw new Failure(400, { field: 'urls', message: 'This file is in no folder that can be listed, so it can only be fetched once. Choose Copy and Now.' });
   }
-  const isFile = source !== asFolder(source) && !await isFolder(asFolder(source)) && await findFile(source, signal);
-  return isFile ? { from: source.replace(/[^/:]*$/, ''), items: [nameOf(source)] } : { from: asFolder(source), items };
+  return { from, items: [nameOf(source)] };
 }
 
 async function settingsFor({ draft, hostKeys }, values, signal) {
