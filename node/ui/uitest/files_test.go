@@ -181,7 +181,7 @@ func TestCopyKeepsEmptyFolders(t *testing.T) {
 	check(t, os.Symlink("other", filepath.Join(s.files, name, "a/link")))
 	for _, c := range []struct{ to, items, result string }{
 		{"all", "", "1 skipped"},
-		{"one", "&item=empty/", "no files"},
+		{"one", "&item=empty/", "0 files copied"},
 		{"gone", "&item=empty/&item=missing/&item=link/", "2 vanished"},
 	} {
 		t.Run(c.to, func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestCopyKeepsEmptyFolders(t *testing.T) {
 			p.dryRun()
 			p.press("Copy now")
 			p.shows(".summary", "Completed")
-			p.shows(".runs", c.result)
+			p.shows("main", c.result)
 			if runs := p.text(".runs"); strings.Contains(runs, "skippedLinks") {
 				t.Errorf("a link counts twice: %s", runs)
 			}
