@@ -73,6 +73,17 @@ func TestSectionsOfActivity(t *testing.T) {
 	p.rowShows("weights.bin", "Completed")
 }
 
+// Progress changes no count of the summary, and is shown all the same.
+func TestProgressInTheSectionRunning(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1 << 30, Behavior: webtest.Behavior{Rate: 1 << 20}})
+	s := newServer(t, "n1")
+	s.download(t, "large", origin.URL("/large"), "large")
+	p := visit(t, s, "#/activity?section=running")
+	p.rowShows("large", "of 1.0 GiB")
+	p.until(`(window.states ??= new Set()).add(document.querySelector('tbody .state').innerText).size > 2`)
+}
+
 func TestFifteenRowsFitALaptop(t *testing.T) {
 	t.Parallel()
 	slow, _ := stalling(t)

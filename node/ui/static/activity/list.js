@@ -64,7 +64,8 @@ function isCluster(parts) {
 
 function nothing({ kind, section, search, filter }) {
   const showAll = h('a', { href: '#/activity' }, 'Show everything');
-  if (search || Object.keys(filter).length > 0) return empty('Nothing matches. ', showAll);
+  if (search) return empty('Nothing matches. The files inside a copied or synced folder are listed on the screen of that work. ', showAll);
+  if (Object.keys(filter).length > 0) return empty('Nothing matches. ', showAll);
   if (section) return empty(`${emptySections[section]} `, showAll);
   const hint = hints[kind] ?? (may('TransferService/CreateTransfer')
     && [h('a', { href: '#/add' }, 'Start a download, a copy or a sync'), '. It continues when you close this page.']);

@@ -52,7 +52,8 @@ function selects({ kind, search }, row) {
 
 // ownTransfers returns the transfers that have a row of their own. One may be in several lists, of which the first is the latest.
 function ownTransfers({ query, lists }) {
-  if (query.paged || query.kind) return lists.page?.transfers ?? [];
+  const latest = (t) => lists.active?.transfers.find(({ id }) => id === t.id) ?? t;
+  if (query.paged || query.kind) return lists.page?.transfers.map(latest) ?? [];
   const { active, running, queued, errors, ended, held, waiting = held } = lists;
   const topLevel = active.transfers.filter((t) => query.flat || !(t.sync || t.completionGroup));
   const all = [...topLevel, ...[running, queued, errors, ended, waiting].flatMap((list) => list.transfers)];

@@ -39,7 +39,7 @@ export function syncRow(page, sync) {
     section,
     name: titleOf(sync),
     href: syncAddress(sync),
-    kind: isCopy(sync) ? titleOf(sync).split(' ')[0] : 'Sync',
+    kind: kindOf(sync),
     tone: rowTone(sync, section),
     status: statusText(sync),
     route: template && route(folder(template.source), folder(template.destination)),
@@ -52,6 +52,11 @@ export function syncRow(page, sync) {
     size: Number(progress?.bytesTotal),
     actions: [actionOf(page, sync)],
   };
+}
+
+function kindOf(sync) {
+  if (!isCopy(sync)) return 'Sync';
+  return sync.removeSource ? 'Move' : 'Copy';
 }
 
 function rowTone(sync, section) {
