@@ -26,13 +26,13 @@ const (
 	maxTransfers = 32
 	// maxNodes is how many processes one machine can run.
 	maxNodes = 9
-	// connections is how many parts of a file are fetched at a time. A file has at least 16 parts,
+	// maxConnections is how many parts of a file are fetched at a time. A file has at least 16 parts,
 	// and a kill affects only those being fetched.
-	connections = 4
+	maxConnections = 4
 	// maxWaste is how many bytes of a transfer may be sent twice even if its node is not killed.
 	// These bytes are in the socket buffers when a connection is closed because another connection
 	// has reached its range.
-	maxWaste = connections * mebibyte / 2
+	maxWaste = maxConnections * mebibyte / 2
 	// defaultPace is how long the origin takes to send a file. It is long enough for a user to
 	// watch.
 	defaultPace = 9 * time.Second
@@ -98,6 +98,15 @@ checks pass.`,
 func (d *command) totalSize() int64 { return int64(d.transfers) * d.size }
 
 func (d *command) partSize() int64 { return min(d.size/16, 4*mebibyte) }
+
+// connections returns the connections of a download. With a single one, the web page can show exactly
+// which node has fetched which bytes.
+func (d *command) connections() int32 {
+	if d.ui {
+		return 1
+	}
+	return maxConnections
+}
 
 func (d *command) validate() error {
 	switch {

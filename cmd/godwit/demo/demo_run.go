@@ -117,7 +117,7 @@ func (p *demoRun) submit(ctx context.Context) (err error) {
 			Destination:     &pb.Endpoint{Url: place.FileURL(p.path("files/" + d.name))},
 			Digest:          "sha256",
 			PartSize:        p.partSize(),
-			Connections:     connections,
+			Connections:     p.connections(),
 		}, true)
 		if err != nil {
 			return err

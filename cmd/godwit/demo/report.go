@@ -70,7 +70,7 @@ func (p *demoRun) report() outcome {
 		if d.orphaned {
 			// The parts in flight are lost, and another node continues.
 			interrupted = true
-			maxRefetch += connections * p.partSize()
+			maxRefetch += maxConnections * p.partSize()
 			epochs = max(2, t.Epochs)
 			r.TakeoverSeconds = max(r.TakeoverSeconds, float64(d.resumed.Sub(p.killedAt).Milliseconds())/1000)
 		}
