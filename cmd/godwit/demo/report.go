@@ -9,6 +9,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer"
 )
 
 // outcome is the machine-readable result of a demo.
@@ -66,7 +67,7 @@ func (p *demoRun) report() outcome {
 		}
 		r.Transfers = append(r.Transfers, t)
 		maxRefetch := int64(maxWaste)
-		epochs := 1
+		epochs := 1 + balancedMoves(d.last)
 		if d.orphaned {
 			// The parts in flight are lost, and another node continues.
 			interrupted = true
@@ -86,6 +87,17 @@ func (p *demoRun) report() outcome {
 	expect(r.Sync.Status == "COMPLETED" && r.Sync.EqualFiles == folderFiles, "the sync ended as %s with %d of %d files", r.Sync.Status, r.Sync.EqualFiles, folderFiles)
 	r.OK = len(r.Problems) == 0
 	return r
+}
+
+// balancedMoves counts how often a download has left a healthy node. After a death, the cluster may also
+// move a few shards between the surviving nodes.
+func balancedMoves(t *pb.Transfer) (moves int) {
+	for _, attempt := range t.GetAttemptHistory() {
+		if attempt.GetEndReason() == string(transfer.NodeBalanced) {
+			moves++
+		}
+	}
+	return moves
 }
 
 // isSame reports whether the result has the server's content and the transfer has the right

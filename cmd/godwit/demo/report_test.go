@@ -42,7 +42,10 @@ func finishedDemo(t *testing.T) *demoRun {
 
 func TestDemoPromises(t *testing.T) {
 	for want, change := range map[string]func(p *demoRun, killed, other *download){
-		"": func(*demoRun, *download, *download) {},
+		"": func(_ *demoRun, _, d *download) {
+			d.owners = []string{"n2", "n3"}
+			d.last.AttemptHistory = []*pb.Attempt{{Node: "n2", EndReason: new("balanced")}, {Node: "n3"}}
+		},
 		"the sync ended as COMPLETED with 99 of 100 files":               func(p *demoRun, _, _ *download) { p.synced.EqualFiles-- },
 		"file-1.bin: the download ended as FAILED":                       func(_ *demoRun, d, _ *download) { d.last.Status = pb.Transfer_FAILED },
 		"file-1.bin: the download restarted at byte 0":                   func(_ *demoRun, d, _ *download) { d.last.Progress = &pb.Progress{Restarts: 1} },
