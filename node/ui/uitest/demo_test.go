@@ -74,7 +74,7 @@ func TestDemoTellsItsStory(t *testing.T) {
 	p.until(takeover)
 	taken := value[string](p, takeover+`.closest('tr').querySelector('a[href*="transfers/"]').hash`)
 	// The charts need a few values after the takeover.
-	p.until(takeover + `?.closest('tr').querySelector('progress')?.position > 0.7`)
+	p.until(takeover + `?.closest('tr').querySelector('progress')?.position > 0.65`)
 	p.illustrate("activity")
 
 	p.do(chromedp.EmulateViewport(1366, 800))
@@ -85,7 +85,7 @@ func TestDemoTellsItsStory(t *testing.T) {
 
 	p.do(chromedp.EmulateViewport(1366, 570))
 	p.goTo("#/cluster")
-	p.shows("main", "Took over")
+	p.shows("main", "stopped answering at")
 	p.illustrate("cluster")
 
 	p.goTo("#/activity")

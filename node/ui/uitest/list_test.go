@@ -65,6 +65,7 @@ func TestManyTransfers(t *testing.T) {
 	if len(calls) > 11 {
 		t.Errorf("the page has made the calls %q, want the caller, six lists of transfers and four of other work", calls)
 	}
+	p.wantCheapLoad(`document.querySelectorAll('tbody tr').length === 20`)
 	p.goTo("#/transfers")
 	p.until(`document.querySelectorAll('tbody tr').length === 100`)
 	p.until(`document.querySelector('[name=status]').value.replace(/\D/g, '') === '%d'`, many)
