@@ -79,7 +79,7 @@ func TestDemoTellsItsStory(t *testing.T) {
 
 	p.do(chromedp.EmulateViewport(1366, 800))
 	p.goTo(taken)
-	p.shows("main", "Taken over in")
+	p.shows("main", "Taken over from")
 	p.shows("main", "Stopped answering")
 	p.illustrate("transfer")
 
