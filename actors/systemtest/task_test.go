@@ -152,6 +152,27 @@ func TestTaskKinds(t *testing.T) {
 	})
 }
 
+func TestRefusedFollowUpDoesNotStopTheOthers(t *testing.T) {
+	t.Parallel()
+	inNodes(t, 1, 1, func(c *testCluster, _ *receiver) {
+		at := func(url string) func(*request.Spec) {
+			return func(s *request.Spec) { s.Destination.Place = place.Of(url) }
+		}
+		c.create(c.any(0), c.spec("earlier", at("file:///copies/g-001")), true)
+		c.await(c.any(0), "earlier")
+		template := c.spec("template", at("file:///copies/{name}"))
+		c.fired("g", 4, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Submit, Template: &template} })
+		settle(3 * time.Second)
+		got := c.getTask(c.taskOf("g"))
+		if len(got.Submitted) != 3 || got.Err == nil || got.Err.Code != errcode.DestExists || !strings.Contains(got.Err.Message, "member g-001") {
+			c.Fatalf("the task has created %v and reports %v; want three transfers, and dest.exists for g-001", got.Submitted, got.Err)
+		}
+		if output := got.History[0].Output; !strings.HasPrefix(output, "3 transfers created, 1 refused\ng-001: ") {
+			c.Errorf("the output is %q, want the counts and the refused member", output)
+		}
+	})
+}
+
 func TestCompletionTimes(t *testing.T) {
 	t.Parallel()
 	inThreeNodes(t, 64, func(c *testCluster, r *receiver) {

@@ -215,31 +215,46 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 }
 
 // submitAll creates a transfer for each completed member. Their ids are derived from task and
-// member, so that repeated attempts create no duplicates.
+// member, so that repeated attempts create no duplicates. A refused transfer does not stop the others.
 func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryOutcome) {
 	c, ids, err := d.groupOf(ctx, t)
 	if err != nil {
 		out.Attempt.Err = err
 		return
 	}
-	out.Attempt.Err = d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+	var refused task.Refusals
+	stopped := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
 		m := &member.State
 		if m.Phase != transfer.PhaseCompleted {
 			return d.checkEnded(ctx, c, m)
 		}
-		spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.ShownDestination(&m.Spec), t.CompletionGroup, t.ID))
-		if err != nil {
+		id, err := d.submit(ctx, t, m)
+		switch {
+		case err == nil:
+			out.Submitted = append(out.Submitted, id)
+		case ctx.Err() != nil, err.Code.Retryable(): // during an outage, each further member would wait for the same error
 			return err
+		default:
+			refused.Add(m.Spec.ID, err)
 		}
-		spec = spec.In(namespace.Of(t.ID))
-		spec.Traceparent = m.Spec.Traceparent
-		if _, _, err := d.Intake.CreateAccepted(ctx, spec, true, false); err != nil {
-			return backend.AsError(err)
-		}
-		out.Submitted = append(out.Submitted, spec.ID)
 		return nil
 	})
-	out.Attempt.Output = fmt.Sprintf("%d transfers created", len(out.Submitted))
+	out.Attempt.Err = cmp.Or(stopped, refused.Err())
+	out.Attempt.Output = refused.Output(len(out.Submitted))
+}
+
+// submit creates the transfer for one member, and returns its id.
+func (d *Deliverer) submit(ctx context.Context, t *task.State, m *transfer.State) (string, *errcode.Error) {
+	spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.ShownDestination(&m.Spec), t.CompletionGroup, t.ID))
+	if err != nil {
+		return "", err
+	}
+	spec = spec.In(namespace.Of(t.ID))
+	spec.Traceparent = m.Spec.Traceparent
+	if _, _, err := d.Intake.CreateAccepted(ctx, spec, true, false); err != nil {
+		return "", backend.AsError(err)
+	}
+	return spec.ID, nil
 }
 
 // sendNotice writes a notification to the log, or sends it to the webhook of its channel.
