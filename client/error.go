@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -116,7 +117,8 @@ func ErrorOf(t *pb.Transfer) error {
 	case pb.Transfer_FAILED:
 		return fromMessage("wait for transfer", t.GetId(), t.GetError())
 	case pb.Transfer_CANCELED:
-		return &Error{Op: "wait for transfer", ID: t.GetId(), Code: CodeCanceled, Message: t.GetCancelReason()}
+		why := cmp.Or(t.GetCancelReason(), "the transfer was canceled")
+		return &Error{Op: "wait for transfer", ID: t.GetId(), Code: CodeCanceled, Message: why}
 	default:
 		return nil
 	}

@@ -14,7 +14,7 @@ func TestDifferentFolderCopiesHaveDifferentNames(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFiles(t, ".", map[string]string{"a/x": "1"})
 	nameOf := func(options string) string {
-		out := w.cp(t, 0, append([]string{"-r", "a", "b"}, strings.Fields(options)...)...)
+		out := w.cp(t, 0, append([]string{"-r", "a", "b", "-o", "json"}, strings.Fields(options)...)...)
 		return regexp.MustCompile(`cp-[0-9a-f]{16}`).FindString(out)
 	}
 	plain := nameOf("")

@@ -105,6 +105,7 @@ func TestFlagsOfOtherPrograms(t *testing.T) {
 		"sync -n --delete A B":           "use --dry-run",
 		"sync -n A B --server URL":       "use --dry-run",
 		"sync -n team A B":               "needs --server",
+		"sync -avz A B":                  "both folders are local\n  -z: 'godwit sync' has no equivalent\n",
 		"sync -avzn A B":                 "\n  -z: 'godwit sync' has no equivalent\n  -n: use --dry-run\n",
 		"sync -psesame A B":              "unknown flag: -p; use --perms if both folders are local, or else omit it\n",
 		"sync -a A URL":                  "--perms only if both folders are local",

@@ -73,14 +73,17 @@ func (a *App) adapt(in, advice string) string {
 	return ""
 }
 
-// groupAdvice returns a line for each letter after the first in a group such as rsync's -avz. It
-// returns "" unless all letters are flags, because the rest of an argument may be a secret.
+// groupAdvice returns a line for each further letter that needs advice in a group such as rsync's -avz.
+// It returns "" unless all letters are flags, because the rest of an argument may be a secret.
 func (a *App) groupAdvice(letters string) string {
 	if !a.isOneOf("sync") || strings.Trim(letters, "arvzltpgcPLDhn") != "" || !strings.ContainsAny(letters[:1], "arv") {
 		return ""
 	}
 	var lines []string
 	for letter := range strings.SplitSeq(letters[1:], "") {
+		if letter == "v" { // sync has it too
+			continue
+		}
 		name := strings.NewReplacer("n", "dryrun", "h", "human-readable").Replace(letter)
 		lines = append(lines, "-"+letter+": "+a.foreignFlagAdvice(name))
 	}

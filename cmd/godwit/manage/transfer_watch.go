@@ -153,7 +153,7 @@ func (w *watchCommand) display(expected int) progress.Display {
 	if w.a.Format != cli.Table {
 		return &progress.Silent{Notes: w.a.Stderr, Errors: w.a.Stderr}
 	}
-	return progress.NewDisplay(w.a, w.quiet, expected)
+	return progress.NewWatchDisplay(w.a, w.quiet, expected)
 }
 
 // printResult prints the result of a single completed transfer, which the displays do not print. A

@@ -47,6 +47,9 @@ type bar struct {
 	b     *mpb.Bar
 	meter meter
 	view  atomic.Pointer[view]
+	// name is the name of the transfer, and label is the form of it that fits the line.
+	name  string
+	label atomic.Pointer[string]
 }
 
 // view is the content of a bar. It is immutable.
@@ -101,6 +104,7 @@ func (s *Bars) update(t *pb.Transfer) string {
 	b.meter.follow(now, t)
 	if t.GetDestination() != nil { // a brief state has no name to show
 		b.view.Store(&view{t: t, meter: b.meter})
+		s.rename(b, Name(t))
 	}
 	b.b.SetTotal(max(Total(t), 0), false)
 	b.b.SetCurrent(Position(t))
@@ -122,14 +126,30 @@ func (s *Bars) draw(t *pb.Transfer) *bar {
 	}
 	b := &bar{}
 	b.view.Store(&view{t: t})
+	b.label.Store(new(Name(t)))
 	s.order++
 	b.b = s.p.New(max(Total(t), 0), mpb.BarStyle().Lbound("[").Filler("=").Tip(">").Padding(" ").Rbound("]"),
 		mpb.BarPriority(s.order), mpb.BarFillerTrim(),
 		mpb.BarOptional(mpb.BarRemoveOnComplete(), several),
-		mpb.PrependDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().left(s.layout) })),
+		mpb.PrependDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().left(*b.label.Load(), s.layout) })),
 		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().right(s.layout) })))
 	s.drawn[t.GetId()] = b
 	return b
+}
+
+// rename gives a bar its name, and chooses labels by which the bars can be told apart.
+func (s *Bars) rename(b *bar, name string) {
+	if b.name == name {
+		return
+	}
+	b.name = name
+	var names []string
+	for _, each := range s.drawn {
+		names = append(names, each.name)
+	}
+	for _, each := range s.drawn {
+		each.label.Store(new(shortName(each.name, names, s.layout.name)))
+	}
 }
 
 // end removes a bar from the list. With several transfers, the bar also disappears from the screen.

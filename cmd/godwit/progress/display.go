@@ -35,6 +35,15 @@ func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
 	}
 }
 
+// NewWatchDisplay is like [NewDisplay] for a command whose purpose is to show each state of its transfers.
+func NewWatchDisplay(a *cli.App, q Verbosity, expected int) Display {
+	d := NewDisplay(a, q, expected)
+	if lines, ok := d.(*Lines); ok {
+		lines.everyState = true
+	}
+	return d
+}
+
 // NewListDisplay is like [NewDisplay] for a command that prints each failure itself, and shows each completed transfer once.
 func NewListDisplay(a *cli.App, q Verbosity, expected int) Display {
 	d := NewDisplay(a, q, expected)

@@ -46,8 +46,8 @@ func layoutFor(columns int) layout {
 
 // left returns the text before the bar; right returns the text after it. Both have fixed widths,
 // which keeps the bars aligned.
-func (v *view) left(l layout) string {
-	return fmt.Sprintf("%s %s ", fit(Name(v.t), l.name), Percent(v.t))
+func (v *view) left(label string, l layout) string {
+	return fmt.Sprintf("%s %s ", fit(label, l.name), Percent(v.t))
 }
 
 func (v *view) right(l layout) string {

@@ -29,6 +29,8 @@ type Lines struct {
 	single, totalOnly bool
 	// omitsFailures reports that the command prints the failures.
 	omitsFailures bool
+	// everyState reports that routine states get a line too; see [Lines.isRoutine].
+	everyState bool
 
 	mu    sync.Mutex // guards the fields below
 	seen  map[string]*line
@@ -86,7 +88,7 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	s.meter.follow(now, t)
 	changed := s.status != t.GetStatus() || s.error != t.GetError().GetCode()
 	due := t.GetStatus() == pb.Transfer_RUNNING && now.Sub(s.at) >= l.interval
-	if !changed && !due {
+	if (!changed && !due) || l.isRoutine(t, now) {
 		return
 	}
 	s.at = now
@@ -100,6 +102,14 @@ func (l *Lines) showOne(t *pb.Transfer) {
 		return
 	}
 	l.progress(t, &s.meter)
+}
+
+// isRoutine reports whether a new transfer has merely been queued or, among several, has merely started. Such a
+// state gets a line only if it lasts, so that a small file has one line and not three.
+func (l *Lines) isRoutine(t *pb.Transfer, now time.Time) bool {
+	isNew := t.GetCreateTime() != nil && now.Sub(t.GetCreateTime().AsTime()) < l.interval
+	begins := t.GetStatus() == pb.Transfer_QUEUED || (t.GetStatus() == pb.Transfer_RUNNING && !l.single)
+	return !l.everyState && isNew && begins && Reason(t) == ""
 }
 
 func (l *Lines) progress(t *pb.Transfer, m *meter) {

@@ -2,12 +2,15 @@ package progress
 
 import (
 	"bytes"
+	"io"
 	"strings"
 	"testing"
 	"time"
 	"unicode/utf8"
 
 	"pgregory.net/rapid"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/cmd/godwit/cli"
 	_ "godwit/internal/seedtest"
@@ -98,7 +101,7 @@ func TestBarFitsTheTerminal(t *testing.T) {
 	for columns := 30; columns <= 200; columns++ {
 		for _, tr.Status = range []pb.Transfer_Status{pb.Transfer_RUNNING, pb.Transfer_PAUSED, pb.Transfer_COMPLETED} {
 			l := layoutFor(columns)
-			if line := v.left(l) + strings.Repeat("=", l.bar) + v.right(l); utf8.RuneCountInString(line) >= columns {
+			if line := v.left(Name(v.t), l) + strings.Repeat("=", l.bar) + v.right(l); utf8.RuneCountInString(line) >= columns {
 				t.Fatalf("too wide for %d columns: %s", columns, line)
 			}
 		}
@@ -151,6 +154,47 @@ done
 `
 	if out.String() != want {
 		t.Errorf("got\n%s", out.String())
+	}
+}
+
+func TestRoutineStatesGetALineOnlyIfTheyLast(t *testing.T) {
+	var out bytes.Buffer
+	start := time.Unix(1000, 0)
+	now := start
+	l := newLines(&out, 3, LineInterval, func() time.Time { return now })
+	show := func(name string, status pb.Transfer_Status, reason string) {
+		destination := &pb.Endpoint{Url: "file:///" + name}
+		l.showOne(&pb.Transfer{Id: name, Status: status, WaitReason: reason, Destination: destination, CreateTime: timestamppb.New(start)})
+	}
+	for _, status := range []pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_COMPLETED} {
+		show("small", status, "")
+	}
+	show("held", pb.Transfer_QUEUED, "the disk is full")
+	show("large", pb.Transfer_RUNNING, "")
+	now = now.Add(LineInterval)
+	show("large", pb.Transfer_RUNNING, "")
+	if want := "small: completed\nheld: queued, the disk is full\nlarge: running, 0 B, 0 B/s\n"; out.String() != want {
+		t.Errorf("three transfers print\n%swant\n%s", out.String(), want)
+	}
+}
+
+func TestBarsWithSimilarNamesCanBeToldApart(t *testing.T) {
+	s := newBars(io.Discard, 80, 4)
+	defer s.Close()
+	want := map[string]string{
+		"ubuntu-24.04-amd64-live-server.iso":   "amd64",
+		"ubuntu-24.04-arm64-live-server.iso":   "arm64",
+		"ubuntu-24.04.1-live-server-amd64.iso": "amd64",
+		"ubuntu-24.04.1-live-server-arm64.iso": "arm64",
+		"debian-13.1.0-amd64-netinst.iso":      "debian",
+	}
+	for name := range want {
+		s.Show(&pb.Transfer{Id: name, Status: pb.Transfer_RUNNING, Destination: &pb.Endpoint{Url: "file:///" + name}})
+	}
+	for name, part := range want {
+		if label := *s.drawn[name].label.Load(); !strings.Contains(label, part) || utf8.RuneCountInString(label) > s.layout.name {
+			t.Errorf("%s is shown as %q, want %q within %d columns", name, label, part, s.layout.name)
+		}
 	}
 }
 

@@ -4,12 +4,16 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"strings"
 	"time"
 	"unicode/utf8"
 
 	"godwit/cmd/godwit/cli"
 	pb "godwit/protos/godwit/v1"
 )
+
+// minSyncBarColumns is the width of the narrowest terminal that has room for the bar of a sync.
+const minSyncBarColumns = 76
 
 // Sync shows the progress of a run of a sync: on a terminal as one line that is redrawn, and elsewhere
 // as a line every few seconds. It is not safe for concurrent use.
@@ -76,7 +80,7 @@ func (s *Sync) line(m *pb.Sync) string {
 	default:
 		pace = cli.JoinParts(s.rate(), s.timeLeft(p))
 	}
-	line := cli.JoinParts(SyncAmount(p), pace,
+	line := s.bar(m) + cli.JoinParts(SyncAmount(p), pace,
 		cli.CountedIf(int(m.GetCounts().GetFailed()), "failed"), cli.Printable(m.GetReason()), ErrorText(m.GetError()))
 	unchanged := cli.CountedIf(int(m.GetCounts().GetUnchanged()), "unchanged")
 	file := cli.Printable(p.GetCurrentFile())
@@ -84,8 +88,27 @@ func (s *Sync) line(m *pb.Sync) string {
 	if s.width == 0 || file == "" || utf8.RuneCountInString(whole) < s.width {
 		return whole
 	}
-	line += ", "
-	return line + cli.Shorten(path.Base(file), s.width-1-utf8.RuneCountInString(line))
+	room := s.width - 1 - utf8.RuneCountInString(line+", ")
+	if room < minNameWidth {
+		return line
+	}
+	return line + ", " + cli.Shorten(path.Base(file), room)
+}
+
+// bar returns a text like " 45% [===>    ] ". It returns "" on a narrow terminal, while the total is unknown, and
+// when a reason or an error needs the room.
+func (s *Sync) bar(m *pb.Sync) string {
+	p := m.GetProgress()
+	if s.width < minSyncBarColumns || p.GetListing() || p.GetFilesTotal() == 0 || m.GetReason() != "" || m.GetError() != nil {
+		return ""
+	}
+	share := float64(p.GetFilesDone()) / float64(p.GetFilesTotal())
+	if p.GetBytesDone() < p.GetBytesTotal() { // otherwise the listing may have no sizes
+		share = float64(p.GetBytesDone()) / float64(p.GetBytesTotal())
+	}
+	width := min(minBarWidth+(s.width-minSyncBarColumns)/4, maxBarWidth)
+	filled := strings.Repeat("=", int(share*float64(width))) + ">"
+	return fmt.Sprintf("%3d%% [%-*.*s] ", int(share*100), width, width, filled)
 }
 
 func (s *Sync) rate() string {

@@ -66,9 +66,9 @@ func OtherSyncCounts(m *pb.Sync) string {
 	return ""
 }
 
-// SyncSummary is the last line of a run.
-func SyncSummary(m *pb.Sync) string {
-	line := cli.Printable(m.GetName()) + ": " + SyncCounts(m.GetCounts())
+// SyncSummary is the last line of a run. It begins with a label.
+func SyncSummary(label string, m *pb.Sync) string {
+	line := cli.Printable(label) + ": " + SyncCounts(m.GetCounts())
 	if n := int(m.GetUnlistedFolders()); n > 0 {
 		line += ", " + cli.Counted(n, "folder", "folders") + " with errors"
 	}

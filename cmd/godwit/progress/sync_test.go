@@ -48,3 +48,16 @@ func TestSyncNamesTheCurrentFile(t *testing.T) {
 		}
 	}
 }
+
+func TestSyncHasABarOnceItsSizeIsKnown(t *testing.T) {
+	for want, p := range map[string]*pb.SyncProgress{
+		" 50% [====>    ] 1/4 files, 50 B/100 B": {FilesDone: 1, FilesTotal: 4, BytesDone: 50, BytesTotal: 100},
+		" 25% [==>      ] 1/4 files, 50 B/50 B":  {FilesDone: 1, FilesTotal: 4, BytesDone: 50, BytesTotal: 50},
+		"100% [=========] 4/4 files, 50 B/50 B":  {FilesDone: 4, FilesTotal: 4, BytesDone: 50, BytesTotal: 50},
+		"1/4 files, 50 B/100 B, still listing":   {FilesDone: 1, FilesTotal: 4, BytesDone: 50, BytesTotal: 100, Listing: true},
+	} {
+		if got := (&Sync{width: 80}).line(&pb.Sync{Progress: p}); got != want {
+			t.Errorf("in 80 columns the line is %q, want %q", got, want)
+		}
+	}
+}

@@ -39,7 +39,7 @@ func (r *Runner) explain(t *pb.Transfer, err error) error {
 // subjectOf returns the source or the destination of a transfer, whichever an error concerns, or ""
 // if the error concerns neither or may concern both.
 func subjectOf(t *pb.Transfer, e *pb.Error) string {
-	source := shownPlace(t.GetSource())
+	source := shownSource(t)
 	destination := shownPlace(t.GetDestination())
 	area, _, _ := strings.Cut(e.GetCode(), ".")
 	upload := t.GetDirection() == pb.Transfer_UPLOAD
@@ -58,6 +58,14 @@ func subjectOf(t *pb.Transfer, e *pb.Error) string {
 		return ""
 	}
 	return source
+}
+
+// shownSource is [shownPlace] for the source of a transfer. The user has never seen the name of a spooled file.
+func shownSource(t *pb.Transfer) string {
+	if t.GetUpload().GetSpooled() {
+		return "standard input"
+	}
+	return shownPlace(t.GetSource())
 }
 
 // shownPlace returns a URL without its secrets, and a local file as a path.
@@ -145,7 +153,7 @@ func (r *Runner) adviceForExisting(t *pb.Transfer) string {
 		return ""
 	}
 	advice := fmt.Sprintf("To keep it, pass --if-exists skip. To replace it with %s, pass --if-exists overwrite",
-		cmp.Or(shownPlace(t.GetSource()), "the upload"))
+		cmp.Or(shownSource(t), "the upload"))
 	stored := func(e *pb.Endpoint) bool { return e.GetRemote() != "" || place.SchemeOf(e.GetUrl()).HasBuckets() }
 	switch {
 	case r.App.Command != nil && r.App.Command.Name() == "get" && stored(t.GetSource()) && stored(t.GetDestination()):

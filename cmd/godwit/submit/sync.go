@@ -223,12 +223,21 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	}
 	if err := f.App.Print(last, func(w io.Writer) {
 		if !f.Quiet.Quiet && (last.GetError() == nil || last.GetProgress().GetFilesTotal() > 0) {
-			fmt.Fprintln(w, progress.SyncSummary(last)+progress.OtherSyncCounts(last))
+			fmt.Fprintln(w, progress.SyncSummary(f.label(last), last)+progress.OtherSyncCounts(last))
 		}
 	}); err != nil {
 		return err
 	}
 	return cmp.Or(f.outcome(last), missing)
+}
+
+// label returns the name of a sync. If the sync is removed with this command, no other command would know
+// that name, so it returns the name of the command.
+func (f syncFollower) label(m *pb.Sync) string {
+	if f.once && m.GetStatus() == pb.Sync_COMPLETED && !m.GetDryRun() {
+		return f.App.Command.Name()
+	}
+	return m.GetName()
 }
 
 // awaitAllEvents keeps an embedded node running until it has tried to report the end of some runs.
