@@ -43,6 +43,9 @@ func needsLastingProcess(request proto.Message) string {
 		if r.GetSync().GetCron() != "" || r.GetSync().GetEvery().AsDuration() != 0 {
 			return "a schedule"
 		}
+		if r.GetSync().GetExpectEvery().AsDuration() != 0 {
+			return "an alarm for a silent sync"
+		}
 	case *pb.CreateCompletionGroupRequest:
 		if r.GetCompletionGroup().GetSubmit() != nil {
 			return "a task that submits transfers"

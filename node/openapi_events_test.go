@@ -182,7 +182,7 @@ func (b *badNode) causeEveryEvent(receiver string) {
 		b.want("", createTransfer, b.downloadOf(id+"-bad", "/missing", fmt.Sprintf(`, "completionGroup": %q, %s`, id, hook)))
 	}
 	b.want("", createTransfer, b.downloadOf("paused", "/missing", fmt.Sprintf(`, "recoverableStatuses": [404], "resolver": {"url": %q}`, receiver)))
-	for name, fields := range map[string]string{"in": notify, "inbox": `"removeSource": true`, "missing": notify} {
+	for name, fields := range map[string]string{"in": notify, "inbox": `"removeSource": true, "expectEvery": "60s"`, "missing": notify} {
 		b.want("", "SyncService/CreateSync", fmt.Sprintf(`{"run": true, "sync": {"name": %q, %s, %s, "template":
 			{"source": {"url": "file://%[4]s/%[1]s/"}, "destination": {"url": "file://%[4]s/%[1]s-copy/"}}}}`, name, hook, fields, b.root))
 	}

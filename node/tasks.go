@@ -91,6 +91,8 @@ func eventType(t *task.State) webhook.EventType {
 		return webhook.EventTransferFinished
 	case t.CompletionGroup != "":
 		return webhook.EventCompletionFailed
+	case t.Spec.Silence:
+		return webhook.EventSyncSilent
 	}
 	return webhook.EventSyncFinished
 }

@@ -57,7 +57,9 @@ func (s *State) Notice() (n request.Notice, success bool) {
 		n.Canceled = 1
 	}
 	if s.Err != nil && s.Phase != PhaseCompleted {
-		n.Error = string(s.Err.Code)
+		n.Error = namespace.PlainError(namespace.Of(s.Spec.ID), s.Err).Text()
+	} else if s.Phase == PhaseCanceled {
+		n.Error = "the transfer was canceled"
 	}
 	return n, s.Phase == PhaseCompleted
 }

@@ -175,6 +175,7 @@ func encodeTaskSpec(t *task.Spec) *recordpb.TaskSpec {
 		Text:      t.Text,
 		Channel:   t.Channel,
 		Tag:       t.Tag,
+		Silence:   t.Silence,
 		Expires:   Timestamp(t.Expires),
 		Headers:   encodeHeaders(t.Headers),
 		Format:    string(t.Format),
@@ -197,6 +198,7 @@ func decodeTaskSpec(b *recordpb.TaskSpec) *task.Spec {
 		Text:    b.GetText(),
 		Channel: b.GetChannel(),
 		Tag:     b.GetTag(),
+		Silence: b.GetSilence(),
 		Expires: FromTimestamp(b.GetExpires()),
 		Hook: task.Hook{
 			Headers: decodeHeaders(b.GetHeaders()),

@@ -83,6 +83,7 @@ func encodeSyncSpec(s *syncs.Spec) *recordpb.SyncSpec {
 		Checksums:        map[string]string{},
 		EveryNs:          int64(s.Every),
 		StableForNs:      int64(s.StableFor),
+		ExpectEveryNs:    int64(s.ExpectEvery),
 		Cron:             s.Cron,
 		Notifications:    encodeNotifications(s.Notifications),
 		Binding:          EncodeBinding(s.Binding),
@@ -120,6 +121,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *syncs.Spec {
 		DryRun:        b.GetDryRun(),
 		Every:         time.Duration(b.GetEveryNs()),
 		StableFor:     time.Duration(b.GetStableForNs()),
+		ExpectEvery:   time.Duration(b.GetExpectEveryNs()),
 		Cron:          b.GetCron(),
 		Notifications: decodeNotifications(b.GetNotifications()),
 		Binding:       DecodeBinding(b.GetBinding()),
@@ -159,6 +161,9 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.Paused = s.Paused
 	b.Index = pages.TableProto(s.Index)
 	b.LastSuccess = Timestamp(s.LastSuccess)
+	b.LastArrival = Timestamp(s.LastArrival)
+	b.AwaitedSince = Timestamp(s.Expectation.Since)
+	b.SilenceReported = s.Expectation.Reported
 	b.NextRun = Timestamp(s.NextRun)
 	b.Queued = s.Queued
 	b.Dropped = s.Dropped
@@ -205,6 +210,8 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		Paused:      b.GetPaused(),
 		Index:       pages.TableOf(b.GetIndex()),
 		LastSuccess: FromTimestamp(b.GetLastSuccess()),
+		LastArrival: FromTimestamp(b.GetLastArrival()),
+		Expectation: syncs.Expectation{Since: FromTimestamp(b.GetAwaitedSince()), Reported: b.GetSilenceReported()},
 		NextRun:     FromTimestamp(b.GetNextRun()),
 		Dropped:     b.GetDropped(),
 		Node:        b.GetNode(),

@@ -126,7 +126,7 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
-	if s.IsFeed() {
+	if s.IsFeed() || s.ExpectEvery != 0 {
 		return formatFeeds
 	}
 	if s.KeepRuns != 0 || s.DoneFile != "" {
@@ -146,6 +146,9 @@ func SyncFormat(s *syncs.Spec) uint32 {
 
 // TaskFormat returns the format that a task needs, or 0 if [OldestFormat] suffices. The task may be nil.
 func TaskFormat(t *task.Spec) uint32 {
+	if t != nil && t.Silence {
+		return formatFeeds
+	}
 	if t == nil || t.Template == nil {
 		return 0
 	}

@@ -236,6 +236,12 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 			l.cfg.tellBatches(c, e.IDs, message.OpDelete)
 			return syncs.BatchesDeleted(e)
 		})
+	case syncs.ReportSilence:
+		w := l.startWorker(ctx) // that of the activity is interrupted when the activity ends
+		l.Go(ctx, func(context.Context) any {
+			defer w.cancel()
+			return w.reportSilence(w.ctx, &e)
+		})
 	case syncs.Wake:
 		entity.StopTimers(l.timer)
 		if !e.At.IsZero() {
@@ -262,10 +268,15 @@ func (l *logic) Perform(ctx actor.Context, effect any) {
 
 func (l *logic) currentWorker(ctx actor.Context) *worker {
 	if l.worker == nil {
-		l.worker = newWorker(l.Scope, l.cfg, l.At.ID, l.sync.Created)
-		l.worker.flush = l.Flusher(ctx, func() { l.Queue(entity.Save{}) })
+		l.worker = l.startWorker(ctx)
 	}
 	return l.worker
+}
+
+func (l *logic) startWorker(ctx actor.Context) *worker {
+	w := newWorker(l.Scope, l.cfg, l.At.ID, l.sync.Created)
+	w.flush = l.Flusher(ctx, func() { l.Queue(entity.Save{}) })
+	return w
 }
 
 func (l *logic) endActivity() {

@@ -57,6 +57,15 @@ func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement,
 	return events, nil
 }
 
+// createTasks creates tasks, and logs those that cannot be created.
+func (w *worker) createTasks(ctx context.Context, tasks ...task.State) {
+	for _, t := range tasks {
+		if err := w.createTask(ctx, &t); err != nil {
+			w.warn(ctx, "task not created", backend.AsError(err))
+		}
+	}
+}
+
 func (w *worker) createTask(ctx context.Context, state *task.State) error {
 	return groups.TaskCreator{Config: w.cfg.Config.Config, Cluster: w.cfg.Cluster}.Create(ctx, state, w.flush)
 }

@@ -119,11 +119,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 	if c.RemoveTransfers {
 		w.removeTransfers(ctx)
 	}
-	for _, t := range c.Tasks {
-		if err := w.createTask(ctx, &t); err != nil {
-			w.warn(ctx, "task not created", backend.AsError(err))
-		}
-	}
+	w.createTasks(ctx, c.Tasks...)
 	if c.Arrivals != nil {
 		w.announce(ctx, c.Arrivals, c.Ended.Run.Table)
 	}

@@ -56,7 +56,7 @@ func TestTransferNotifications(t *testing.T) {
 		status := 403
 		c.source.Script = func(_ int, req backend.Request) (a actorstest.Answer) {
 			if strings.HasSuffix(req.URL, "bad") && status != 0 {
-				a.Err = &errcode.Error{Code: errcode.Status, Status: status}
+				a.Err = &errcode.Error{Code: errcode.Status, Status: status, Message: "no such file"}
 			}
 			return a
 		}
@@ -74,7 +74,7 @@ func TestTransferNotifications(t *testing.T) {
 		c.command(c.any(2), "bad", transfer.Retry{})
 		c.completed(c.any(1), "bad")
 		settle(5 * time.Second)
-		want := []string{"good is COMPLETED", "bad is PAUSED: http.status", "bad is FAILED: http.status", "bad is COMPLETED"}
+		want := []string{"good is COMPLETED", "bad is PAUSED: no such file [http.status]", "bad is FAILED: no such file [http.status]", "bad is COMPLETED"}
 		if got := r.texts(); !slices.Equal(got, want) {
 			c.Errorf("told %q", got)
 		}

@@ -159,6 +159,21 @@ tests:
         eval_time: 70m
         exp_samples: []
 
+  - name: a sync is silent, also while it moves to another node, until a file arrives
+    interval: 1m
+    input_series:
+      - {series: 'godwit_sync_silent{job="godwit",instance="n1",namespace="ml",name="feed"}', values: "0x9 1x10 stale"}
+      - {series: 'godwit_sync_silent{job="godwit",instance="n2",namespace="ml",name="feed"}', values: "_x23 1x7 0x20"}
+      - {series: 'godwit_sync_silent{job="godwit",instance="n1",namespace="ml",name="busy"}', values: "0x50"}
+    promql_expr_test:
+      - expr: 'count by (alertname, name) (ALERTS{alertstate="firing"})'
+        eval_time: 22m
+        exp_samples:
+          - {labels: '{alertname="GodwitSyncSilent",name="feed"}', value: 1}
+      - expr: 'count by (alertname, name) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: []
+
   - name: transfers, groups and tasks are in trouble
     interval: 1m
     input_series:

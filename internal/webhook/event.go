@@ -25,6 +25,8 @@ const (
 	// EventSyncFinished reports that a run of a sync has ended. Its data has the status and the
 	// counts.
 	EventSyncFinished EventType = "godwit.sync.finished"
+	// EventSyncSilent reports that no file has arrived at a sync in the expected time.
+	EventSyncSilent EventType = "godwit.sync.silent"
 	// EventNotification carries a message for human readers.
 	EventNotification EventType = "godwit.notification"
 )

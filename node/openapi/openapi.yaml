@@ -2949,6 +2949,28 @@ webhooks:
         default:
           description: The event is sent again later, with the same id.
       security: []
+  godwit.sync.silent:
+    post:
+      description: No file has arrived through a sync in the time of its expectEvery.
+      operationId: onSyncSilent
+      parameters:
+        - $ref: '#/components/parameters/webhookId'
+        - $ref: '#/components/parameters/webhookTimestamp'
+        - $ref: '#/components/parameters/webhookSignature'
+      requestBody:
+        content:
+          application/cloudevents+json:
+            schema:
+              $ref: '#/components/schemas/SyncSilentEvent'
+        required: true
+      responses:
+        2XX:
+          description: The event is accepted.
+        "410":
+          description: No further attempt is made.
+        default:
+          description: The event is sent again later, with the same id.
+      security: []
   godwit.transfer.attention:
     post:
       description: A recoverable status has paused a transfer, which asks its resolver.
@@ -6829,6 +6851,46 @@ components:
             - CANCELED
           type: string
       type: object
+    SyncSilentData:
+      properties:
+        arrivalTime:
+          format: date-time
+          type: string
+        destination:
+          description: The URL of the folder.
+          type: string
+        files:
+          description: Always empty.
+          items:
+            $ref: '#/components/schemas/ArrivalData'
+          type: array
+        name:
+          type: string
+        reason:
+          description: Says since when no file has arrived.
+          type: string
+        status:
+          const: SILENT
+          type: string
+      required:
+        - name
+        - status
+        - reason
+      type: object
+    SyncSilentEvent:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - properties:
+            data:
+              $ref: '#/components/schemas/SyncSilentData'
+            type:
+              const: godwit.sync.silent
+              type: string
+          required:
+            - type
+            - data
+          type: object
+      description: No file has arrived through a sync in the time of its expectEvery.
     Task:
       description: Task is the action that runs once when a completion group fires. It is retried until it succeeds or is abandoned.
       properties:

@@ -25,7 +25,7 @@ type syncMetrics struct {
 	// health has a *syncs.Health for the qualified name of each sync of this node.
 	health sync.Map
 
-	overdue, lastSuccess, lastStatus, deadline, paused *prometheus.Desc
+	overdue, lastSuccess, lastStatus, deadline, paused, lastArrival, silent *prometheus.Desc
 }
 
 func newSyncMetrics(m *Meter) *syncMetrics {
@@ -40,6 +40,8 @@ func newSyncMetrics(m *Meter) *syncMetrics {
 		lastStatus:  ofSync("godwit_sync_last_run_status", "1 for the status of the last run that ended, 0 for the others.", "status"),
 		deadline:    ofSync("godwit_sync_deadline_timestamp_seconds", "When the current or next run of a sync should have ended."),
 		paused:      ofSync("godwit_sync_paused", "1 if a sync is paused, otherwise 0."),
+		lastArrival: ofSync("godwit_sync_last_arrival_timestamp_seconds", "When a file last arrived through a sync; 0 if none is known."),
+		silent:      ofSync("godwit_sync_silent", "1 if no file has arrived in the time that a sync expects, otherwise 0."),
 	}
 	for _, status := range endStatuses {
 		s.runs.WithLabelValues(string(status))
@@ -51,7 +53,7 @@ func newSyncMetrics(m *Meter) *syncMetrics {
 
 // Describe implements [prometheus.Collector].
 func (s *syncMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{s.overdue, s.lastSuccess, s.lastStatus, s.deadline, s.paused} {
+	for _, d := range []*prometheus.Desc{s.overdue, s.lastSuccess, s.lastStatus, s.deadline, s.paused, s.lastArrival, s.silent} {
 		to <- d
 	}
 }
@@ -73,6 +75,10 @@ func (s *syncMetrics) Collect(to chan<- prometheus.Metric) {
 		ns, name := namespace.Split(key.(string))
 		gauge(s.lastSuccess, float64(max(h.LastSuccess.Unix(), 0)), ns, name)
 		gauge(s.paused, oneIf(h.Paused), ns, name)
+		gauge(s.lastArrival, float64(max(h.LastArrival.Unix(), 0)), ns, name)
+		if !h.SilentFrom.IsZero() {
+			gauge(s.silent, oneIf(!time.Now().Before(h.SilentFrom)), ns, name)
+		}
 		for _, status := range endStatuses {
 			gauge(s.lastStatus, oneIf(status == h.LastStatus), ns, name, string(status))
 		}

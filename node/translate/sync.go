@@ -46,7 +46,7 @@ func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
 	if e := cmp.Or(
 		refuseOutputOnly(m, "sync", "status", "run", "counts", "progress", "failures", "error", "pending_deletions", "reason",
 			"create_time", "run_time", "finish_time", "success_time", "next_run_time", "task", "unlisted_folders", "paused", "node",
-			"namespace", "configured_by", "approved_by", "overdue", "commit", "one_off"),
+			"namespace", "configured_by", "approved_by", "overdue", "commit", "one_off", "arrival_time", "silent"),
 		knownWord(m.GetCompare(), "sync.compare"), knownWord(m.GetIfExists(), "sync.ifExists"),
 		knownWord(m.GetDelete(), "sync.delete"), knownWord(m.GetLinks(), "sync.links"),
 	); e != nil {
@@ -72,6 +72,9 @@ func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
 		}
 	}
 	if spec.Every, e = toDuration(m.GetEvery(), "sync.every"); e != nil {
+		return spec, e
+	}
+	if spec.ExpectEvery, e = toDuration(m.GetExpectEvery(), "sync.expectEvery"); e != nil {
 		return spec, e
 	}
 	if spec.StableFor, e = toDuration(m.GetStableFor(), "sync.stableFor"); e != nil {

@@ -44,11 +44,15 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	if s.Overdue(time.Now()) {
 		m.Overdue = new(true)
 	}
+	if s.Silent(time.Now()) {
+		m.Silent = new(true)
+	}
 	if s.Spec.OneOff() {
 		m.OneOff = new(true)
 	}
 	m.CreateTime = moment(s.Created)
 	m.SuccessTime = moment(s.LastSuccess)
+	m.ArrivalTime = moment(s.LastArrival)
 	if !s.Paused {
 		m.NextRunTime = moment(s.NextRun)
 	}
@@ -209,6 +213,7 @@ func syncSettings(spec *syncs.Spec) *pb.Sync {
 		DryRun:        spec.DryRun,
 		Every:         span(spec.Every),
 		StableFor:     span(spec.StableFor),
+		ExpectEvery:   span(spec.ExpectEvery),
 		Cron:          spec.Cron,
 		Notifications: fromNotifications(spec.Notifications),
 	}
@@ -294,6 +299,8 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 		}
 	}
 	add(s.Paused, "The sync is paused; no run starts or proceeds until it is resumed.")
+	silent := s.Silent(time.Now())
+	add(silent, "The sync is silent: %s (--expect-every). If its runs complete, the source has nothing new.", s.SilenceReason())
 	add(run == nil, "The sync has not run yet.")
 	if run != nil {
 		add(true, "Run %d %s.", run.Number, runActivity(&s.Spec, run))
@@ -320,6 +327,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	add(s.SourceChange.BlocksRuns(), "The source has changed; runs wait until the index is rewritten.")
 	add(s.Queued, "Another run starts as soon as possible.")
 	add(!s.NextRun.IsZero() && !s.Paused, "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
+	add(!silent && !s.SilentFrom().IsZero(), "The next file is expected by %s.", s.SilentFrom().UTC().Format(time.RFC3339))
 	add(s.Dropped > 0, "%s omitted because a run was still waiting.", english.Plural(int(s.Dropped), "scheduled run was", "scheduled runs were"))
 	return reasons
 }

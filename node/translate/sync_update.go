@@ -69,6 +69,7 @@ var syncSetters = map[string]func(to, from *syncs.Spec){
 	"stable_for":      func(to, from *syncs.Spec) { to.StableFor = from.StableFor },
 	"every":           func(to, from *syncs.Spec) { to.Every = from.Every },
 	"cron":            func(to, from *syncs.Spec) { to.Cron = from.Cron },
+	"expect_every":    func(to, from *syncs.Spec) { to.ExpectEvery = from.ExpectEvery },
 	"notifications":   func(to, from *syncs.Spec) { to.Notifications = from.Notifications },
 
 	"template.priority":       func(to, from *syncs.Spec) { to.Template.Priority = from.Template.Priority },

@@ -1,6 +1,8 @@
 package completion
 
 import (
+	"fmt"
+
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -19,7 +21,9 @@ func (m *machine) notifications() []Effect {
 		Canceled:  m.Canceled,
 	}
 	if err != nil {
-		notice.Error = string(err.Code)
+		notice.Error = err.Text()
+	} else if !success {
+		notice.Error = fmt.Sprintf("%d of %d transfers did not complete", len(m.Members)-m.Completed, len(m.Members))
 	}
 	var out []Effect
 	for i, n := range m.Spec.Notifications {

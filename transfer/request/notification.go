@@ -28,8 +28,8 @@ const (
 
 // Notice holds the values of the variables in a notification's text.
 type Notice struct {
-	// ID and Status are those of the transfer or set, Error the code of its
-	// failure or "".
+	// ID and Status are those of the transfer or set, Error describes its
+	// failure in a sentence that ends with the code, if there is one.
 	ID, Status, Error string
 	// Total is the number of members, or 1 for a single transfer. The other fields count the
 	// members by outcome.

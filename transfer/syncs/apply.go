@@ -82,6 +82,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.Work.Spent = slices.DeleteFunc(m.Work.Spent, deleted)
 	case BatchCalled:
 		return m.onBatchCalled(ev)
+	case SilenceReported:
+		m.onSilenceReported(ev)
 	case Result:
 		m.onResult(ev)
 	default:
@@ -94,6 +96,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
 	m.checkInterruption()
 	m.parked = m.Interrupted // the batches of an earlier process wait too
+	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
 		m.CancelPreview(m.Updated)
 	}
@@ -116,9 +119,11 @@ func (m *machine) advance() {
 			m.persist()
 		}
 		if !m.advanceActivity() {
-			return
+			break
 		}
 	}
+	m.noteArrivals()
+	m.checkSilence()
 }
 
 // checkSchedule queues a run that is due.
@@ -147,11 +152,19 @@ func (m *machine) checkExpiry() {
 // reached reports whether a time has come. The zero time never comes.
 func (m *machine) reached(at time.Time) bool { return !at.IsZero() && !at.After(m.Now) }
 
-// setAlarm requests a Tick for the next scheduled run or for the activity, whichever is earlier.
+// earliest returns the earlier of two times. The zero time never comes.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
+		return b
+	}
+	return a
+}
+
+// setAlarm requests a Tick for the next scheduled run, for a silence or for the activity, whichever is first.
 func (m *machine) setAlarm() {
-	at := m.scheduled()
-	if a := m.activity; a != nil && !a.due.IsZero() && (at.IsZero() || a.due.Before(at)) {
-		at = a.due
+	at := earliest(m.scheduled(), m.silenceDue())
+	if m.activity != nil {
+		at = earliest(at, m.activity.due)
 	}
 	if !at.Equal(m.alarm) {
 		m.alarm = at

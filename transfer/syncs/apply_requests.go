@@ -115,6 +115,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 	m.Spec = *spec
 	m.Sealed.Sync = ev.Sealed
 	m.Draft = false
+	m.expect()
 	m.SupersedePreview()
 	if changed {
 		m.ConfiguredBy = ev.By
@@ -155,6 +156,7 @@ func sameWork(a, b *Spec) bool {
 	x.Template = b.Template
 	x.Every = b.Every
 	x.Cron = b.Cron
+	x.ExpectEvery = b.ExpectEvery
 	x.KeepRuns = b.KeepRuns
 	x.Task = b.Task
 	x.Notifications = b.Notifications
@@ -254,7 +256,7 @@ func (m *machine) resume() {
 	if m.OnDemand && m.Queued { // a command has taken over the run of a schedule
 		m.QueuedScope.Requested = true
 	}
-	m.Paused = false
+	m.unpause()
 	m.Interrupted = false
 	m.SupersedePreview()
 	m.startQueued()
@@ -311,7 +313,7 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 	if m.Queued && m.waits() { // nobody has seen what that run would do
 		m.QueuedBinding = &Binding{}
 	}
-	m.Paused = false
+	m.unpause()
 	m.Interrupted = false
 	m.SupersedePreview()
 	return nil

@@ -43,6 +43,15 @@ type (
 		// Removed is the number of sources that the run has removed or archived.
 		Removed int64
 	}
+	// ReportSilence creates the tasks that report a silence, beside any call. Answered by SilenceReported.
+	ReportSilence struct {
+		// From is when the sync has become silent.
+		From          time.Time
+		Notifications []task.State
+		// Event may be nil. It is omitted if one of the events in Unless is still open.
+		Event  *task.State
+		Unless []EventSeries
+	}
 	// Warn logs a problem.
 	Warn struct {
 		Problem string
@@ -249,6 +258,7 @@ func (StartPlan) effect()         {}
 func (DeleteBatches) effect()     {}
 func (ReportHealth) effect()      {}
 func (ReportEnd) effect()         {}
+func (ReportSilence) effect()     {}
 func (Warn) effect()              {}
 func (PinSource) effect()         {}
 func (CheckMounts) effect()       {}

@@ -100,6 +100,11 @@ type (
 	}
 	// BatchesDeleted reports the end of [DeleteBatches].
 	BatchesDeleted struct{ IDs []string }
+	// SilenceReported answers ReportSilence. Event is the id of its event, "" if none was created.
+	SilenceReported struct {
+		From  time.Time
+		Event string
+	}
 )
 
 // Result is the event that ends a [Call].
@@ -212,6 +217,7 @@ func (PlanDelayed) event()       {}
 func (FoldersDelayed) event()    {}
 func (PlanEnded) event()         {}
 func (BatchesDeleted) event()    {}
+func (SilenceReported) event()   {}
 func (CallEnded) event()         {}
 func (CallFailed) event()        {}
 func (SourcePinned) event()      {}

@@ -18,8 +18,8 @@ const (
 // Health is what monitoring knows about a sync. It follows from the record alone, so every owner
 // reports the same. Dry runs do not count.
 type Health struct {
-	// Lasting means that the sync copies files, and has a name of its own or a schedule. There is
-	// no bound on the number of other syncs, because each pair of folders gets one.
+	// Lasting means that the sync copies files, and has a name of its own, a schedule or an expectation.
+	// There is no bound on the number of other syncs, because each pair of folders gets one.
 	Lasting bool
 	Paused  bool
 	// LastSuccess is zero if no run has succeeded, and LastStatus is "" if none has ended.
@@ -28,6 +28,8 @@ type Health struct {
 	// Deadline is when the run in progress, or else the next scheduled run, should have ended.
 	// Overdue is the time of the second scheduled run after the last success. Zero means never.
 	Deadline, Overdue time.Time
+	// LastArrival is that of the [State], and SilentFrom is [State.SilentFrom].
+	LastArrival, SilentFrom time.Time
 }
 
 // health returns nil for a sync that does not exist for its users. Schedules are in the given zone.
@@ -36,9 +38,11 @@ func (s *Sync) health(zone *time.Location) *Health {
 		return nil
 	}
 	h := &Health{
-		Lasting:     !s.Spec.DryRun && !s.Spec.OneOff(),
+		Lasting:     !s.Spec.DryRun && (!s.Spec.OneOff() || s.Spec.ExpectEvery != 0),
 		Paused:      s.Paused,
 		LastSuccess: s.LastSuccess,
+		LastArrival: s.LastArrival,
+		SilentFrom:  s.SilentFrom(),
 	}
 	for _, run := range s.Shown().Runs {
 		if run.Status.Ended() && !run.DryRun {

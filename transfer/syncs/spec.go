@@ -66,6 +66,8 @@ type Spec struct {
 	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
 	Every time.Duration
 	Cron  string
+	// ExpectEvery is how long no file may arrive before the sync is silent; 0 for no limit.
+	ExpectEvery time.Duration
 	// Task, a webhook or a command, runs at the end of each run; nil for none.
 	Task          *task.Spec
 	Notifications []request.Notification
@@ -280,6 +282,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		normalizeLists,
 		checkOverlap,
 		checkSchedule,
+		checkExpectEvery,
 		checkKeepRuns,
 		normalizeEnd,
 	} {

@@ -142,6 +142,9 @@ type State struct {
 	Index Table
 	// LastSuccess is the end of the last successful run, not counting dry runs.
 	LastSuccess time.Time
+	// LastArrival is when a run last delivered a new or changed file; zero if that is not known.
+	LastArrival time.Time
+	Expectation Expectation
 	// NextRun is when the schedule starts the next run; zero without a schedule.
 	NextRun time.Time
 	// Queued means that a run starts as soon as it can. Dropped counts the scheduled runs that were

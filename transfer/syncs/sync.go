@@ -33,6 +33,10 @@ type Sync struct {
 	plans int64
 	// alarm is the time of the last Wake effect, until its Tick arrives.
 	alarm time.Time
+	// counted has the arrivals that LastArrival covers.
+	counted tally
+	// reportingSilence means that a ReportSilence has no answer yet.
+	reportingSilence bool
 }
 
 // Work is what the next owner of a sync needs to continue. Users do not see it.
@@ -135,7 +139,7 @@ func (s *State) BeingRemoved() bool { return s.Last() != nil && s.Last().Reason 
 // Idle reports whether the sync has nothing to do before the next request, or before until if that
 // is not zero.
 func (s *Sync) Idle() (idle bool, until time.Time) {
-	return s.activity == nil, cmp.Or(s.Expires(), s.scheduled())
+	return s.activity == nil && !s.reportingSilence, cmp.Or(s.Expires(), earliest(s.scheduled(), s.silenceDue()))
 }
 
 // waits reports whether runs wait for a user.

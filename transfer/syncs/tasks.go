@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"time"
 
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -62,20 +63,21 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 	notice := request.Notice{
 		ID:        name,
 		Status:    string(run.Status),
-		Error:     namespace.PlainText(ns, run.Reason),
+		Error:     namespace.PlainText(ns, run.explanation()),
 		Total:     int(done + run.Counts.Pending.Files),
 		Completed: int(done - failed),
 		Failed:    int(failed + run.FolderErrorCount),
 	}
+	reason := namespace.PlainText(ns, run.Reason)
 	if run.Err != nil {
-		notice.Error = string(run.Err.Code)
+		reason = string(run.Err.Code)
 	}
 	if s.Spec.Task != nil {
 		data := map[string]any{
 			"name":            name,
 			"run":             run.Number,
 			"status":          run.Status,
-			"reason":          notice.Error,
+			"reason":          reason,
 			"counts":          counts,
 			"unlistedFolders": run.FolderErrorCount,
 			"startTime":       run.Started,
@@ -95,9 +97,36 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 			tasks = append(tasks, withData(event, data))
 		}
 	}
+	idOf := func(purpose string) string { return s.taskID(run, purpose) }
+	return append(tasks, s.notifications(notice, run.Finished, idOf)...), arrivals
+}
+
+// explanation says in a sentence why an ended run has not succeeded, or what it has left undone.
+func (r *Run) explanation() string {
+	if r.Err != nil {
+		return r.Err.Text()
+	}
+	var causes []string
+	if failed := r.Counts.Done[Failed].Files; failed > 0 {
+		causes = append(causes, files(failed)+" failed")
+	}
+	if len(r.FolderErrors) > 0 && r.FolderErrors[0].Err != nil {
+		first := &r.FolderErrors[0]
+		causes = append(causes, fmt.Sprintf("the folder %s failed: %s", cmp.Or(first.Folder, "./"), first.Err.Text()))
+	}
+	if r.Reason != "" {
+		causes = append(causes, r.Reason)
+	} else if r.Status == StatusCanceled {
+		causes = append(causes, "the run was canceled")
+	}
+	return strings.Join(causes, "; ")
+}
+
+// notifications returns the tasks that send a notice about something that has happened at a time.
+func (s *State) notifications(notice request.Notice, at time.Time, idOf func(purpose string) string) (tasks []task.State) {
 	for i, n := range s.Spec.Notifications {
 		template := n.Failure
-		if run.Status == StatusSucceeded {
+		if notice.Status == string(StatusSucceeded) {
 			template = n.Success
 		}
 		text, err := notice.Render(template)
@@ -106,11 +135,11 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 		}
 		t := task.Spec{Kind: task.Notification, Text: text, Channel: n.Channel, Tag: n.Tag}
 		if n.TTL > 0 {
-			t.Expires = run.Finished.Add(n.TTL)
+			t.Expires = at.Add(n.TTL)
 		}
-		tasks = append(tasks, task.State{ID: s.taskID(run, fmt.Sprint("notification ", i)), Spec: t})
+		tasks = append(tasks, task.State{ID: idOf(fmt.Sprint("notification ", i)), Spec: t})
 	}
-	return tasks, arrivals
+	return tasks
 }
 
 func withData(event task.State, data map[string]any) task.State {

@@ -33,6 +33,8 @@ type Spec struct {
 	// messages with the same Tag. If Expires is not zero, the message is not sent after that time.
 	Text, Channel, Tag string
 	Expires            time.Time
+	// Silence means that the event reports the silence of a sync, and not the end of a run.
+	Silence bool
 }
 
 // Hook has the options of a Webhook.

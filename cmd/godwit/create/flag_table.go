@@ -29,6 +29,12 @@ func (inv *invocation) flagTable() []flagGroup {
 				usage:  "schedule as a cron `expression`: '0 3 * * *' is every day at 3:00",
 			},
 			{
+				name:  "expect-every",
+				value: &inv.expectEvery,
+				in:    createCmd,
+				usage: "report once that the sync is silent when no file has arrived for this long, such as 26h",
+			},
+			{
 				name:   "replace",
 				value:  &inv.replace,
 				in:     createCmd,

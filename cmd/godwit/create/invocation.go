@@ -133,7 +133,7 @@ type options struct {
 	stableFor                           cli.Duration
 	webhook, webhookSecret              string
 	notifyRun                           []string
-	every                               cli.Duration
+	every, expectEvery                  cli.Duration
 	cron                                string
 	unset                               []string
 	replace                             bool

@@ -29,6 +29,7 @@ var settingFields = map[string]string{
 	"exclude":             excludeField,
 	"exclude-from":        excludeField,
 	"exec":                "exec",
+	"expect-every":        "expect_every",
 	"files-from":          "filter.files",
 	"header":              "*.headers",
 	"host-connections":    "*.host_limits.connections",

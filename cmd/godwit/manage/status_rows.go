@@ -160,6 +160,9 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 	if m.GetOverdue() {
 		row.Description = "overdue, " + row.GetDescription()
 	}
+	if m.GetSilent() {
+		row.Description = silenceText(m, now) + "; " + row.GetDescription()
+	}
 	switch verb := syncStep(m); {
 	case verb != "":
 		row.Section = pb.StatusRow_NEEDS_ATTENTION
@@ -199,6 +202,14 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 	return text
 }
 
+// silenceText describes a silent sync.
+func silenceText(m *pb.Sync, now time.Time) string {
+	if m.GetArrivalTime() == nil {
+		return "silent: no file has arrived yet"
+	}
+	return "silent: no file for " + cli.Age(m.GetArrivalTime(), now)
+}
+
 // isInterrupted reports whether a run is paused only because its command has ended.
 func isInterrupted(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
@@ -215,7 +226,7 @@ func syncStep(m *pb.Sync) string {
 		return "approve"
 	case status == pb.Sync_FAILED, status == pb.Sync_INCOMPLETE, status == pb.Sync_IDLE && m.GetNextRunTime() == nil:
 		return "run"
-	case m.GetOverdue():
+	case m.GetOverdue(), m.GetSilent():
 		return "explain"
 	}
 	return ""

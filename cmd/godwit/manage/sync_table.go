@@ -59,10 +59,14 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 		{"configured by", m.GetConfiguredBy()},
 		{"next run", cli.Stamp(m.GetNextRunTime())},
 		{"last success", cli.Stamp(m.GetSuccessTime())},
+		{"last arrival", cli.Stamp(m.GetArrivalTime())},
 		{"webhook", m.GetWebhook().GetUrl()},
 		{"exec", m.GetExec()},
-		{"node", m.GetNode()},
 	}
+	for _, n := range m.GetNotifications() { // the address and the secret of a channel are in the node's configuration
+		rows = append(rows, [2]string{"notify", n.GetChannel() + ":" + n.GetSuccess() + "|" + n.GetFailure()})
+	}
+	rows = append(rows, [2]string{"node", m.GetNode()})
 	if m.GetRun() > 0 {
 		rows = append(rows, [][2]string{
 			{"run", fmt.Sprint(m.GetRun())},
@@ -78,6 +82,9 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 			{"error", progress.ErrorText(m.GetError())},
 			{"task", m.GetTask()},
 		}...)
+	}
+	if m.GetSilent() {
+		rows = append(rows, [2]string{"warning", silenceText(m, time.Now())})
 	}
 	for _, warning := range m.GetWarnings() {
 		rows = append(rows, [2]string{"warning", warning})

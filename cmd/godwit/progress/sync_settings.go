@@ -105,5 +105,6 @@ func SyncOptions(m *pb.Sync) []string {
 	add(t.GetIgnoreSize(), "ignore-size")
 	add(t.GetUpload().GetInplace(), "inplace")
 	add(m.GetKeepRuns() > 0, "keep-runs", fmt.Sprint(m.GetKeepRuns()))
+	add(m.GetExpectEvery() != nil, "expect-every", m.GetExpectEvery().AsDuration().String())
 	return words
 }

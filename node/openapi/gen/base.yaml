@@ -161,6 +161,16 @@ components:
         destination: {type: string, description: "For an inbox or outbox, the URL of the folder."}
         part: {type: integer, description: "For an inbox or outbox, the number of this event in its run, from 1."}
         files: {type: array, items: {$ref: "#/components/schemas/ArrivalData"}, description: "For an inbox or outbox, the files that have arrived."}
+    SyncSilentData:
+      type: object
+      required: [name, status, reason]
+      properties:
+        name: *string
+        status: {type: string, const: SILENT}
+        reason: {type: string, description: Says since when no file has arrived.}
+        destination: {type: string, description: The URL of the folder.}
+        arrivalTime: *time
+        files: {type: array, items: {$ref: "#/components/schemas/ArrivalData"}, description: Always empty.}
     ArrivalData:
       type: object
       required: [path, size]

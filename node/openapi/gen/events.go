@@ -18,6 +18,7 @@ var events = []event{
 	{webhook.EventCompletionFinished, "GroupFinished", "GroupFinishedData", "A completion group has met its policy."},
 	{webhook.EventCompletionFailed, "GroupFailed", "GroupFailedData", "A completion group with webhookOnFailure cannot meet its policy."},
 	{webhook.EventSyncFinished, "SyncFinished", "SyncFinishedData", "A run of a sync has ended, or files of an inbox or outbox have arrived."},
+	{webhook.EventSyncSilent, "SyncSilent", "SyncSilentData", "No file has arrived through a sync in the time of its expectEvery."},
 	{webhook.EventNotification, "Notification", "NotificationData", "A text for people, sent to a channel of the node's configuration."},
 	{eventAttention, "TransferAttention", "TransferAttentionData", "A recoverable status has paused a transfer, which asks its resolver."},
 }

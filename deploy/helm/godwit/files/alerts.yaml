@@ -217,6 +217,14 @@ groups:
           description: "It holds back many deletions: godwit sync report {{ $labels.name }} -n {{ $labels.namespace }} --only deleted"
           runbook: docs/alerts.md#godwitsyncneedsapproval
 
+      - alert: GodwitSyncSilent
+        expr: max by (job, namespace, name) (max_over_time(godwit_sync_silent[5m])) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} is silent"
+          description: "No file has arrived in the expected time: godwit sync explain {{ $labels.name }} -n {{ $labels.namespace }}"
+          runbook: docs/alerts.md#godwitsyncsilent
+
       - alert: GodwitSyncOverdue
         expr: sum by (job) (godwit_syncs_overdue) > 0
         for: 15m

@@ -1,0 +1,22 @@
+package syncactor
+
+import (
+	"context"
+
+	"godwit/transfer/syncs"
+)
+
+// reportSilence creates the tasks that report a silence. It returns nil if ctx has ended, so that the next
+// owner creates them.
+func (w *worker) reportSilence(ctx context.Context, r *syncs.ReportSilence) any {
+	reported := syncs.SilenceReported{From: r.From}
+	w.createTasks(ctx, r.Notifications...)
+	if r.Event != nil && w.checkEvents(ctx, &syncs.CheckEvents{Events: r.Unless}).Open == "" {
+		w.createTasks(ctx, *r.Event)
+		reported.Event = r.Event.ID
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	return reported
+}

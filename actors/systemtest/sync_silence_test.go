@@ -1,0 +1,168 @@
+package systemtest
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+	"godwit/transfer/task"
+)
+
+// feed is a mirror that expects a file every hour, and tells a webhook and a channel when none comes.
+type feed struct {
+	*batchFixture
+	receiver *receiver
+}
+
+func newFeed(b *bubble) *feed {
+	f := &feed{batchFixture: newBatchFixture(b, 0), receiver: &receiver{}}
+	f.settings.Delete = ""
+	f.settings.ExpectEvery = time.Hour
+	f.settings.Task = hookTask()
+	f.settings.Notifications = []request.Notification{{Channel: "ops", Failure: "{id} is {status}: {error}"}}
+	b.config = func(c *actors.Config) {
+		c.Backends = f.backends
+		c.TaskActions = f.receiver.outlets()
+	}
+	f.write(f.from, "first", 1, 10)
+	return f
+}
+
+// want checks how many silences the webhook and the channel have heard of, and then whether the sync is silent.
+func (f *feed) want(sys *actors.System, after string, silences int, silent bool) {
+	f.Helper()
+	var events, notices int
+	f.receiver.mu.Lock()
+	for _, d := range f.receiver.deliveries {
+		switch body := string(d.Body); {
+		case strings.Contains(body, "s is SILENT: no file has arrived since "):
+			notices++
+		case strings.Contains(body, "SILENT"):
+			events++
+		}
+	}
+	f.receiver.mu.Unlock()
+	got := f.mustSync(sys.Syncs().Get(f.Context(), "s")).Silent(time.Now())
+	if events != silences || notices != silences || got != silent {
+		f.Fatalf("after %s there are %d events and %d notices, and silent is %t; want %d of each, and %t", after, events, notices, got, silences, silent)
+	}
+}
+
+func TestSilenceIsReportedOnceAcrossTakeovers(t *testing.T) {
+	t.Parallel()
+	inCluster(t, 1, 0, func(c *testCluster) {
+		f := newFeed(c.bubble)
+		f.settings.ExpectEvery = 3 * time.Minute
+		for _, name := range []string{"n1", "n2", "n3"} {
+			c.start(name)
+		}
+		settle(5 * time.Second)
+		killOwner := func() {
+			owner := f.mustSync(c.any(0).Syncs().Get(c.Context(), "s")).Node
+			c.kill(owner, true)
+			settle(time.Minute)
+			c.start(owner)
+		}
+		f.runSync(c.any(0), syncs.StatusSucceeded)
+		killOwner()
+		f.want(c.any(0), "a takeover before the time", 0, false)
+		settle(150 * time.Second) // no run is due, and no request wakes the sync
+		f.want(c.any(0), "the time", 1, true)
+		killOwner()
+		settle(time.Minute)
+		f.want(c.any(0), "a takeover during the silence", 1, true)
+		f.write(f.from, "second", 1, 10)
+		f.runSync(c.any(0), syncs.StatusSucceeded)
+		f.want(c.any(0), "an arrival", 1, false)
+		settle(200 * time.Second)
+		f.want(c.any(0), "a second silence", 2, true)
+	})
+}
+
+func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		f := newFeed(b)
+		f.settings.Every = 25 * time.Minute
+		sys := b.node()
+		f.runSync(sys, syncs.StatusSucceeded)
+		arrived := f.mustSync(sys.Syncs().Get(b.Context(), "s")).LastArrival
+		if err := os.Remove(filepath.Join(f.to, "first000")); err != nil {
+			b.Fatal(err)
+		}
+		settle(30 * time.Minute)
+		f.wantEqualFolders()
+		if err := os.RemoveAll(f.from); err != nil {
+			b.Fatal(err)
+		}
+		settle(31 * time.Minute)
+		f.want(sys, "a repair and a failed run", 1, true)
+		settle(90 * time.Minute)
+		f.want(sys, "further failed runs", 1, true)
+		if got := f.mustSync(sys.Syncs().Get(b.Context(), "s")).LastArrival; arrived.IsZero() || !got.Equal(arrived) {
+			b.Errorf("the last arrival was at %v and is now at %v; want that it is known and stays", arrived, got)
+		}
+		explains := func(text string) bool {
+			return strings.HasPrefix(text, "s is FAILED: ") && strings.HasSuffix(text, " [source.not_found]")
+		}
+		if texts := f.receiver.texts(); !slices.ContainsFunc(texts, explains) {
+			b.Errorf("the notices are %q, want one with the message and the code of the failure", texts)
+		}
+	})
+}
+
+func TestPauseAndSettingsOfASilentSync(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		f := newFeed(b)
+		sys := b.node()
+		f.runSync(sys, syncs.StatusSucceeded)
+		f.mustSync(sys.Syncs().Pause(b.Context(), "s"))
+		settle(70 * time.Minute)
+		f.want(sys, "a long pause", 0, false)
+		f.mustSync(sys.Syncs().Resume(b.Context(), "s"))
+		settle(59 * time.Minute)
+		f.want(sys, "the end of the pause", 0, false)
+		settle(2 * time.Minute)
+		f.want(sys, "another hour", 1, true)
+		f.settings.ExpectEvery = 30 * time.Minute
+		f.runSync(sys, syncs.StatusSucceeded)
+		f.want(sys, "a shorter time", 1, true)
+		f.settings.ExpectEvery = 70 * time.Minute
+		f.runSync(sys, syncs.StatusSucceeded)
+		f.want(sys, "a longer time", 1, false)
+		settle(10 * time.Minute)
+		f.want(sys, "the longer time has passed", 2, true)
+	})
+}
+
+// The recipient clears the destination after each event. If it heard of the silence first, the file would be lost.
+func TestSilenceDoesNotOvertakeTheEventOfAFile(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.spec.ExpectEvery = 20 * time.Minute
+		in.sweeps = true
+		in.status = http.StatusServiceUnavailable
+		in.put("a")
+		in.start()
+		first := in.request()
+		pass(20*time.Minute - 40*time.Second)
+		in.change(func() { in.status = http.StatusOK })
+		in.after(time.Minute)
+		if event, err := in.sys.Task(in.Context(), first.TaskID); err != nil || event.State.Phase != task.PhasePending {
+			in.Fatalf("the event of the file is %+v (%v), want that it still waits for its next attempt", event, err)
+		}
+		in.want(in.request(), syncs.StatusSucceeded, "", "a")
+		in.change(func() {
+			if len(in.taken) != 1 {
+				in.Errorf("the recipient has found %v, want the file a", in.taken)
+			}
+		})
+	})
+}

@@ -1,0 +1,180 @@
+package syncs
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// This file notices when files arrive, and reports once when they have stopped arriving.
+
+// The bounds of [Spec.ExpectEvery].
+const (
+	minExpectEvery = time.Second
+	maxExpectEvery = 366 * 24 * time.Hour
+)
+
+// statusSilent is the status in the reports of a silence. No run has it.
+const statusSilent = "SILENT"
+
+// Expectation is the wait for the next file. It is the zero value without [Spec.ExpectEvery].
+type Expectation struct {
+	// Since is the last arrival, or else when the sync began to expect files or was resumed.
+	Since time.Time
+	// Reported means that the tasks which report the silence exist.
+	Reported bool
+}
+
+// tally is the highest number of arrivals that the counts of a run have shown. The counts drop while a new
+// owner has not heard from the batches, and their return is no arrival.
+type tally struct{ run, arrivals int64 }
+
+func checkExpectEvery(s *Spec) *errcode.Error {
+	if s.ExpectEvery != 0 && (s.ExpectEvery < minExpectEvery || s.ExpectEvery > maxExpectEvery) {
+		return errcode.Invalid(errcode.Duration, "expect_every", "the time between files must be 1 second to 366 days, not %s", s.ExpectEvery)
+	}
+	return nil
+}
+
+// SilentFrom returns when the sync is silent unless a file arrives. It returns zero if no file is expected,
+// as during a pause.
+func (s *State) SilentFrom() time.Time {
+	if s.Spec.ExpectEvery == 0 || s.Spec.DryRun || s.Paused {
+		return time.Time{}
+	}
+	return s.Expectation.Since.Add(s.Spec.ExpectEvery)
+}
+
+// Silent reports whether no file has arrived for [Spec.ExpectEvery].
+func (s *State) Silent(now time.Time) bool {
+	from := s.SilentFrom()
+	return !from.IsZero() && !now.Before(from)
+}
+
+// SilenceReason describes the silence of a silent sync.
+func (s *State) SilenceReason() string {
+	return "no file has arrived since " + s.Expectation.Since.UTC().Format(time.RFC3339)
+}
+
+// tally counts the arrivals of the last run. Repaired files are left out: a mirror whose copies are taken
+// away repairs them in every run, which would hide that the source has nothing new.
+func (s *State) tally() tally {
+	run := s.Last()
+	if run == nil || run.DryRun {
+		return tally{}
+	}
+	copied := run.Counts.Done[New].Files + run.Counts.Done[Changed].Files
+	return tally{run.Number, max(copied, run.Counts.Arrived) + run.RenamedFolders}
+}
+
+// noteArrivals notices that the counts of the last run have grown.
+func (m *machine) noteArrivals() {
+	counted := m.tally()
+	if counted.arrivals == 0 || (counted.run == m.counted.run && counted.arrivals <= m.counted.arrivals) {
+		return
+	}
+	m.counted = counted
+	m.LastArrival = m.Now.UTC()
+	if m.Spec.ExpectEvery == 0 {
+		return
+	}
+	wasSilent := m.Silent(m.Now)
+	m.Expectation = Expectation{Since: m.LastArrival}
+	if wasSilent {
+		m.persist()
+	} else if m.activity != nil {
+		m.activity.dirty = true // or else the next owner of a long batch would report a silence
+	}
+}
+
+// expect adapts the expectation to new settings. A silence that outlasts them is not reported again.
+func (m *machine) expect() {
+	switch e := &m.Expectation; {
+	case m.Spec.ExpectEvery == 0:
+		*e = Expectation{}
+	case e.Since.IsZero():
+		e.Since = cmp.Or(m.LastArrival, m.Now.UTC())
+	case m.Now.Sub(e.Since) < m.Spec.ExpectEvery:
+		e.Reported = false
+	}
+}
+
+// unpause ends a pause. No file could arrive during it, so the wait begins again unless its silence is known.
+func (m *machine) unpause() {
+	if m.Paused && m.Spec.ExpectEvery != 0 && !m.Expectation.Reported {
+		m.Expectation.Since = m.Now.UTC()
+	}
+	m.Paused = false
+}
+
+// silenceDue returns when this node has to report a silence, zero for never. The node of a command does so
+// only during a run, so that a command which only reads calls no webhook.
+func (s *Sync) silenceDue() time.Time {
+	bystander := s.OnDemand && s.wanted() != runActivity
+	if s.Expectation.Reported || s.reportingSilence || s.Work.Removing || bystander {
+		return time.Time{}
+	}
+	return s.SilentFrom()
+}
+
+// checkSilence reports a silence that is due. It needs no activity, because a run may be stuck.
+func (m *machine) checkSilence() {
+	if !m.reached(m.silenceDue()) {
+		return
+	}
+	m.reportingSilence = true
+	m.persist() // the ids follow from the record, so the next owner creates no duplicates
+	notice := request.Notice{ID: m.Name, Status: statusSilent, Error: m.SilenceReason()}
+	report := ReportSilence{
+		From:          m.SilentFrom(),
+		Notifications: m.notifications(notice, m.Now.UTC(), m.silenceID),
+	}
+	// The recipient of an event may clear the destination, which must have no files that await their event.
+	awaited := m.Spec.awaitsEvents()
+	unannounced := awaited && m.owesEvents() && m.Last().Counts.Arrived > 0
+	if m.Spec.Task != nil && !unannounced {
+		report.Event = new(m.silenceEvent())
+	}
+	if awaited {
+		namesNothing := func(series EventSeries) bool { return !series.NamesFiles }
+		report.Unless = slices.DeleteFunc(slices.Clone(m.OpenEvents), namesNothing)
+	}
+	m.do(report)
+}
+
+func (s *State) silenceID(purpose string) string {
+	return s.deriveID("sync", statusSilent, s.SilentFrom().UnixNano(), purpose)
+}
+
+func (s *State) silenceEvent() task.State {
+	event := task.State{ID: s.silenceID("task"), Spec: *s.Spec.Task}
+	event.Spec.Tag = namespace.Plain(s.Spec.Name)
+	event.Spec.Silence = true
+	data := map[string]any{
+		"name":        event.Spec.Tag,
+		"status":      statusSilent,
+		"reason":      s.SilenceReason(),
+		"destination": s.Spec.Template.Destination.Shown(),
+		"files":       []arrival{}, // for the script of an inbox, which may not check the type
+	}
+	if !s.LastArrival.IsZero() {
+		data["arrivalTime"] = s.LastArrival
+	}
+	return withData(event, data)
+}
+
+func (m *machine) onSilenceReported(ev SilenceReported) {
+	m.reportingSilence = false
+	if !m.Exists() || m.Work.Removing {
+		return
+	}
+	m.openEvents(EventSeries{First: ev.Event, Part: 1})
+	// A file may have arrived meanwhile, and its wait has not been reported.
+	m.Expectation.Reported = m.Expectation.Since.Add(m.Spec.ExpectEvery).Equal(ev.From)
+	m.persist()
+}
