@@ -118,6 +118,7 @@ func TestSilentFeedNeedsAttention(t *testing.T) {
 	s.runSync(t, name)
 	p := visit(t, s, "#/syncs/"+name)
 	p.shows(".rules", "Delivers each version of a file once, and keeps the source.")
+	p.shows(".rules", "A new version fails until the earlier copy has been collected.")
 	p.shows("main", "Expects a file\nevery 1 h")
 	p.until(`/Last arrival\n.* ago/.test(document.querySelector('main').innerText)`)
 	p.shows(".head", "Up to date")

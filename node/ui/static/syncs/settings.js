@@ -49,9 +49,10 @@ const deletions = {
 };
 
 function copyRules(sync) {
-  const kept = differentFiles[sync.ifExists];
-  const copies = kept ? 'Copies new files.' : 'Copies new and changed files.';
   const once = sync.outbox && !sync.removeSource;
+  const waits = once && sync.ifExists === 'FAIL';
+  const kept = waits ? 'A new version fails until the earlier copy has been collected.' : differentFiles[sync.ifExists];
+  const copies = kept ? 'Copies new files.' : 'Copies new and changed files.';
   return [
     sync.onlyDryRuns && 'Only reports what it would do, and changes nothing.',
     once ? 'Delivers each version of a file once, and keeps the source.' : copies,
@@ -126,7 +127,7 @@ export function rulesCard(sync) {
 
 export function afterCard(page) {
   const { sync, task } = page;
-  const content = sync.removeSource ? 'with the files that have arrived' : 'with the result of the run';
+  const content = sync.removeSource || sync.outbox ? 'with the files that have arrived' : 'with the result of the run';
   const condition = sync.expectEvery ? `${content}, and once when files stop arriving` : content;
   const following = [taskStep(sync, condition), deliveryStep(task), ...notificationSteps(sync.notifications)];
   const redeliver = task?.status === 'DEAD_LETTER' && redeliverButton(page, titleOf(sync));
