@@ -18,7 +18,7 @@ function withMembers(page, row, filter, total) {
   const running = (page.lists.active ?? page.lists.page).transfers.filter((t) => t[field] === name && t.status === 'RUNNING');
   const unfolded = page.unfolded.has(row.key);
   const listed = unfolded && page.parts.get(row.key)?.transfers;
-  const brief = row.section === 'running' && !page.query.flat ? running.toReversed().slice(0, maxRunning) : [];
+  const brief = page.query.flat ? [] : running.toReversed().slice(0, maxRunning);
   const rates = running.map(polledRate).filter((value) => value !== undefined);
   const nodes = [...new Set(running.map((t) => t.owner?.node))];
   const onclick = () => {
