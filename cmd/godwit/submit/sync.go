@@ -199,6 +199,9 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	f.awaitAllEvents(ctx, append(earlier, last))
+	if f.session.Embedded() && f.works && (m.GetSilent() || last.GetSilent()) {
+		f.awaitOpenTasks(ctx, m.GetName())
+	}
 	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include that run
 		last.RunTime = earlier[n-1].GetRunTime()
 	}
@@ -245,6 +248,16 @@ func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 	for _, run := range runs {
 		if f.session.Embedded() && run.GetTask() != "" {
 			f.awaitEvents(ctx, run.GetTask())
+		}
+	}
+}
+
+// awaitOpenTasks calls awaitTask for the tasks of a sync that are yet to be tried. The event of a silence belongs
+// to no run, and would be sent again if the node stopped during its delivery.
+func (f syncFollower) awaitOpenTasks(ctx context.Context, name string) {
+	for t, err := range f.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
+		if err == nil && t.GetSync() == name && t.GetError() == nil {
+			f.awaitTask(ctx, f.session, t.GetId())
 		}
 	}
 }
