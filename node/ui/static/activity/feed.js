@@ -1,5 +1,5 @@
-// Keeps the data of Activity current. The lists of syncs, groups and warm sets are read from the state store, so
-// no list is polled. A list is read again when the summary has changed, which the nodes keep in memory, when
+// Keeps the data of Activity current. A list of syncs, groups or warm sets costs the nodes a message for each
+// item, so no list is polled. A list is read again when the summary has changed, when
 // some of its work runs or is due, and when the user has acted or come back.
 
 import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
