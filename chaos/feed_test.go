@@ -52,6 +52,9 @@ func (w *feedWorld) publish(version, files int) {
 		name := fmt.Sprintf("%04d.csv", i)
 		staged := w.source + ".new"
 		w.must(os.WriteFile(staged, []byte(contentOf(fmt.Sprint(name, version))), 0o400))
+		if version == 1 { // later versions are fresh, so the next run reads them again
+			w.must(os.Chtimes(staged, time.Time{}, time.Now().Add(-time.Hour)))
+		}
 		w.must(os.Rename(staged, filepath.Join(w.source, name)))
 	}
 	w.must(os.Chmod(w.source, 0o500))
@@ -168,15 +171,19 @@ func TestFeedDeliversEachVersion(t *testing.T) {
 	})
 	w.must(err)
 	_, err = first.CreateSync(ctx, &pb.CreateSyncRequest{Sync: &pb.Sync{
-		Name:     inboxName,
-		Template: &pb.Transfer{Source: &pb.Endpoint{Url: "partner:"}, Destination: &pb.Endpoint{Url: "file://" + w.destination + "/"}},
-		Outbox:   true,
-		Webhook:  &pb.Webhook{Url: hook.URL},
+		Name: inboxName,
+		Template: &pb.Transfer{
+			Source:      &pb.Endpoint{Url: "partner:"},
+			Destination: &pb.Endpoint{Url: "file://" + w.destination + "/"},
+			LimitRate:   40 << 10, // otherwise a run ends while the first victim restarts
+		},
+		Outbox:  true,
+		Webhook: &pb.Webhook{Url: hook.URL},
 	}})
 	w.must(err)
 
 	w.publish(1, floodFiles)
-	w.run(ctx, c, 300)
+	w.run(ctx, c, 200)
 	w.run(ctx, c, neverKill)
 	w.publish(2, rewritten)
 	w.run(ctx, c, 150)
