@@ -3,8 +3,10 @@ package main
 import (
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -93,5 +95,38 @@ func TestProbeFindsTheSourceBehindACache(t *testing.T) {
 	for _, args := range [][]string{{"mv", file}, {"mv", "-r", source + "/."}} {
 		wantInOutput(t, w.exits(t, 2, append(args, destination)...), "nothing was removed")
 		wantFileText(t, file, "text")
+	}
+}
+
+// Before it replaces a file on the server of its source, a sync writes a probe. The destination refuses that.
+func TestFeedWritesNoProbeAtItsSource(t *testing.T) {
+	w := newCopyWorld(t)
+	top := t.TempDir()
+	for folder, text := range map[string]string{"from": "new text", "to": "old"} {
+		if err := os.Mkdir(filepath.Join(top, folder), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		writeDated(t, filepath.Join(top, folder, "file"), text, time.Unix(1e9, 0))
+	}
+	files := &webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}
+	var probed atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(resp http.ResponseWriter, req *http.Request) {
+		reads := req.Method == http.MethodGet || req.Method == http.MethodHead || req.Method == "PROPFIND"
+		switch {
+		case !reads && strings.HasPrefix(req.URL.Path, "/from"):
+			t.Errorf("the feed has sent %s %s; want it to only read its source", req.Method, req.URL.Path)
+		case !reads && strings.Contains(req.URL.Path, ".godwit-probe-"):
+			probed.Store(true)
+			resp.WriteHeader(http.StatusForbidden)
+			return
+		}
+		files.ServeHTTP(resp, req)
+	}))
+	defer server.Close()
+	url := strings.Replace(server.URL, "http:", "webdav:", 1)
+	w.exits(t, 0, "sync", url+"/from/", url+"/to/", "--outbox", "--if-exists=overwrite")
+	wantFileText(t, filepath.Join(top, "to", "file"), "new text")
+	if !probed.Load() {
+		t.Error("the destination has refused no probe, so the test shows nothing")
 	}
 }

@@ -95,6 +95,7 @@ var limits = map[string]string{
 	"files in one event of a move":                                            "transfer/syncs.maxEventFiles",
 	"paths in one event of a move":                                            "transfer/syncs.maxEventText",
 	"`--stable-for`":                                                          "transfer/syncs.maxStableFor",
+	"time for which a feed remembers a file that its source lacks":            "transfer/syncs.feedMemory",
 	"such a list on a server":                                                 "cmd/godwit/create.maxDocument",
 	"paths of a sync":                                                         "transfer/syncs.MaxPaths",
 	"one pattern, bytes":                                                      "transfer/syncs.maxPattern",

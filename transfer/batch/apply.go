@@ -14,6 +14,8 @@ const (
 	tickInterval = time.Second
 	// checkpointInterval is the shortest time between two writes of progress to the record.
 	checkpointInterval = 10 * time.Second
+	// feedCheckpointInterval applies to a feed, whose unrecorded files may be delivered twice after a crash.
+	feedCheckpointInterval = 2 * time.Second
 	// A batch that has received no request for orphanAfter asks its sync whether it is still needed.
 	// An idle batch then asks every orphanRecheck.
 	orphanAfter   = 30 * time.Second
@@ -241,6 +243,13 @@ func (m *machine) advance() {
 	}
 }
 
+func (m *machine) checkpointInterval() time.Duration {
+	if m.Spec.IsFeed() {
+		return feedCheckpointInterval
+	}
+	return checkpointInterval
+}
+
 func (m *machine) onTick(ev Tick) {
 	m.restriction = ev.Restriction
 	m.do(WakeAt{m.Now.Add(tickInterval)})
@@ -248,7 +257,7 @@ func (m *machine) onTick(ev Tick) {
 	if m.deleting {
 		return
 	}
-	if m.hasUnrecordedProgress() && m.Now.Sub(m.checkpoint.time) >= checkpointInterval {
+	if m.hasUnrecordedProgress() && m.Now.Sub(m.checkpoint.time) >= m.checkpointInterval() {
 		m.persist()
 	}
 	if !m.contact.asking && m.Now.Sub(m.contact.last) >= orphanAfter {

@@ -82,6 +82,16 @@ func TestProgressIsRecordedEveryTenSeconds(t *testing.T) {
 	}
 }
 
+func TestFeedRepeatsFewFiles(t *testing.T) {
+	w := copyingBatch(t, 2)
+	w.state.Spec.Outbox = true
+	w.finishSmall(0, syncs.New)
+	w.tick(2*time.Second, "")
+	if w.writing == nil || w.state.movable() {
+		t.Errorf("2 s after a file, a feed records it: %t, and may be interrupted: %t; want only the first", w.writing != nil, w.state.movable())
+	}
+}
+
 func TestProblemsOfTheRun(t *testing.T) {
 	const limit = 20
 	for code, want := range map[errcode.Code]int{

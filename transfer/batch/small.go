@@ -203,7 +203,7 @@ func (s *State) smallBytes() (bytes int64) {
 }
 
 // movable reports whether speed is reason enough to interrupt the small files. It is not if the batch removes
-// files, or reads from an SFTP or FTP server, which may deliver a file only once.
+// files or must not repeat one, or reads from an SFTP or FTP server, which may deliver a file only once.
 func (s *State) movable() bool {
-	return !s.Deletes && !s.Spec.RemoveSource && !s.Spec.Template.Source.Scheme().ReadsUnchecked()
+	return !s.Deletes && !s.Spec.DeliversOnce() && !s.Spec.Template.Source.Scheme().ReadsUnchecked()
 }

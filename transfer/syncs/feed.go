@@ -7,9 +7,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// FeedMemory is how long a feed remembers a delivered file that its source lacks. Forgetting it at once would
+// feedMemory is how long a feed remembers a delivered file that its source lacks. Forgetting it at once would
 // deliver everything again after one empty listing, and never forgetting it would let the index grow without bound.
-const FeedMemory = 30 * 24 * time.Hour
+const feedMemory = 30 * 24 * time.Hour
 
 // feed is the [policy] of an outbox that keeps its source. It makes and announces copies as a [move] does, and has no
 // step that removes a source. Its index has the last delivered version of each path, whether or not the copy is
@@ -25,7 +25,7 @@ func (feed) decideAbsent(r *Rules, e *Entry) {
 	case was.MissingSince == 0:
 		e.Synced = clone(was)
 		e.Synced.MissingSince = r.Started.Unix()
-	case r.Started.Sub(time.Unix(was.MissingSince, 0)) > FeedMemory:
+	case r.Started.Sub(time.Unix(was.MissingSince, 0)) > feedMemory:
 		e.Synced = nil
 	}
 	e.ignore()
