@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -387,7 +388,8 @@ func parityNotices(t *testing.T) {
 		p.create(spec)
 	}
 	p.eventually("all told", func() bool { return len(h.calls()) == 3 })
-	if got := told(t, h); !slices.Equal(got, []string{"bad FAILED http.status", "good is there", "stuck PAUSED http.status"}) {
+	want := regexp.MustCompile(`^bad FAILED .+ \[http\.status\]\ngood is there\nstuck PAUSED .+ \[http\.status\]$`)
+	if got := told(t, h); !want.MatchString(strings.Join(got, "\n")) {
 		t.Errorf("told %q", got)
 	}
 }
