@@ -43,7 +43,7 @@ func TestSectionsOfActivity(t *testing.T) {
 	s.holdDeletions(t, "mirror", "a", "b")
 	s.createSync(t, &pb.Sync{Name: "nightly", Cron: "0 3 * * *"}, folderServer(t, nil, "good"))
 	s.createWarmSet(t, "models")
-	s.idle(t, "idle", "idle.iso") // last, because the page notices a new sync only together with a transfer
+	s.idle(t, "idle", "idle.iso") // last, so that the page reads all lists at once
 	p.sectionLists("Needs attention", "failed.iso", "idle.iso", "mirror", "models", "missing.bin")
 	p.sectionLists("Running", "running.iso")
 	p.sectionLists("Scheduled", "tomorrow.iso", "nightly")
@@ -140,9 +140,9 @@ func TestGroupInActivity(t *testing.T) {
 	p.sectionLists("Recently ended", "set", "slow", "quick")
 }
 
-// The lists of syncs, groups and warm sets are read from the state store. While nothing happens, the page
-// asks only for the nodes, which are in memory.
-func TestIdleActivityReadsNoList(t *testing.T) {
+// A page that nobody touches notices other clients' work, but does not repeat the list of warm sets, which is
+// read from the state store.
+func TestUntouchedActivityStaysCurrent(t *testing.T) {
 	speedtest.Long(t)
 	t.Parallel()
 	s := newServer(t, "n1")
@@ -154,10 +154,11 @@ func TestIdleActivityReadsNoList(t *testing.T) {
 	check(t, err)
 	p := visit(t, s, "")
 	p.rowShows("nightly", "Sync")
-	p.until(apiCalls + `.slice(-4).join() === Array(4).fill('ListNodes').join()`)
 
-	// A new sync changes no transfer, so it appears when the user comes back.
-	s.createSync(t, &pb.Sync{Name: "unnoticed"}, &pb.Endpoint{Url: nowhere})
-	p.do(evaluate(`dispatchEvent(new Event('focus'))`))
-	p.rowShows("unnoticed", "Not run yet")
+	// A new sync changes no transfer.
+	s.createSync(t, &pb.Sync{Name: "unannounced"}, &pb.Endpoint{Url: nowhere})
+	p.rowShows("unannounced", "Not run yet")
+	if reads := value[int](p, apiCalls+`.filter((name) => name === 'ListWarmSets').length`); reads != 1 {
+		t.Errorf("the idle page has listed the warm sets %d times, want once", reads)
+	}
 }

@@ -1,6 +1,6 @@
-// Keeps the data of Activity current. A list of syncs, groups or warm sets costs the nodes a message for each
-// item, so no list is polled. A list is read again when the summary has changed, when
-// some of its work runs or is due, and when the user has acted or come back.
+// Keeps the data of Activity current. A list is read again when the summary has changed, when some of its work runs
+// or is due, and when the user has acted or come back. Syncs and groups change without the summary, and nodes list
+// them from memory, so they are also polled. Warm sets are not, because their list is read from the state store.
 
 import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
 import { observe } from '../lib/rate.js';
@@ -9,16 +9,17 @@ import { listsOf } from './query.js';
 
 const tick = 200; // ms between two looks at whether a list is due
 const absence = 10_000; // ms after which a user's input counts as coming back
+const idlePoll = 10_000; // ms between two reads of syncs and groups that are at rest
 const maxWork = 1000; // of each kind, which is the largest page of the API
 const maxMembers = 100;
 
-// The lists of work other than transfers, by the field of their response.
+// The lists of syncs and groups, by the field of their response.
 const workLists = {
   syncs: 'SyncService/ListSyncs',
   completionGroups: 'CompletionService/ListCompletionGroups',
   groups: 'GroupService/ListGroups',
-  warmSets: 'WarmService/ListWarmSets',
 };
+const listWarmSets = 'WarmService/ListWarmSets';
 
 // follow loads the data into the page until a request fails.
 export async function follow(page) {
@@ -114,7 +115,6 @@ function transfersDue(page) {
 // The page searches in a complete list itself, because it also knows titles and the names of remotes.
 async function listWork(field, search, signal) {
   if (!may(workLists[field])) return { [field]: [] };
-  if (field === 'warmSets') return call(workLists[field], { pageSize: maxWork }, signal);
   const request = { pageSize: maxWork, orderBy: 'create_time desc' };
   const newest = await call(workLists[field], request, signal);
   return search && newest.nextPageToken ? call(workLists[field], { ...request, search }, signal) : newest;
@@ -122,12 +122,17 @@ async function listWork(field, search, signal) {
 
 async function loadWork(page, _, signal) {
   const responses = await Promise.all(Object.keys(workLists).map((field) => listWork(field, page.query.search, signal)));
-  page.work = Object.assign({}, ...responses);
+  page.work = Object.assign({ ...page.work }, ...responses);
   page.workIsCut = responses.some((response) => response.nextPageToken);
   for (const sync of page.work.syncs.filter(isRunning)) {
     sync.id = `sync/${sync.name}/${sync.run}`; // the key of its speed samples
     observe(sync);
   }
+}
+
+async function loadWarmSets(page, _, signal) {
+  const { warmSets } = may(listWarmSets) ? await call(listWarmSets, { pageSize: maxWork }, signal) : { warmSets: [] };
+  page.work = { ...page.work, warmSets };
 }
 
 const nextRun = ({ nextRunTime, paused }) => (nextRunTime && !paused ? Date.parse(nextRunTime) : Infinity);
@@ -140,15 +145,17 @@ function groupDue({ status, members, task }) {
 }
 
 const workDue = ({ work }) => Math.min(
+  Date.now() + idlePoll,
   ...work.syncs.map((sync) => (isRunning(sync) ? 0 : nextRun(sync))),
-  ...work.warmSets.map((set) => (set.running ? 0 : nextRun(set))),
   ...work.completionGroups.map(groupDue));
 
+const warmSetsDue = ({ work }) => Math.min(...work.warmSets.map((set) => (set.running ? 0 : nextRun(set))));
+
 // Above 100 items the interval grows, so that many cost the server no more than few.
-function workInterval({ work }) {
-  const items = Object.keys(workLists).reduce((sum, field) => sum + work[field].length, 0);
+const intervalOf = (fields) => ({ work }) => {
+  const items = fields.reduce((sum, field) => sum + work[field].length, 0);
   return 2000 * Math.max(1, items / 100);
-}
+};
 
 // loadMembers returns the first members of a completion group, or those of a transfer group in the order in which they run.
 async function loadMembers({ completionGroup, group }, signal) {
@@ -178,6 +185,7 @@ const partsDue = ({ parts }) => ([...parts.values()].some((list) => list.transfe
 // interval is the least time between two loads, and due the time of the next load if nothing else changes.
 const sources = [
   { load: loadTransfers, interval: () => 1000, due: transfersDue },
-  { load: loadWork, interval: workInterval, due: workDue },
+  { load: loadWork, interval: intervalOf(Object.keys(workLists)), due: workDue },
+  { load: loadWarmSets, interval: intervalOf(['warmSets']), due: warmSetsDue },
   { load: loadParts, interval: () => 1000, due: partsDue },
 ];
