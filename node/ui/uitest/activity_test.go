@@ -162,3 +162,21 @@ func TestUntouchedActivityStaysCurrent(t *testing.T) {
 		t.Errorf("the idle page has listed the warm sets %d times, want once", reads)
 	}
 }
+
+// A small file in a folder has no transfer, and is found even after a later run that copied nothing.
+func TestSearchFindsACopiedFile(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	const name, file = "album", "Scan-17.jpg"
+	s.write(t, name+"/from/2026/"+file, name+"/from/other.jpg")
+	s.createSync(t, &pb.Sync{Name: name}, s.place(name+"/from/"))
+	s.runSync(t, name)
+	s.runSync(t, name)
+	p := visit(t, s, "")
+	p.fill("search", strings.ToLower(file))
+	p.sectionLists("Recently ended", "2026/"+file)
+	p.rowShows("2026/"+file, name+"/to/")
+	p.press("2026/" + file)
+	p.shows("main", "Files of run 1")
+	p.shows("main", "other.jpg")
+}

@@ -5,6 +5,7 @@
 import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
 import { observe } from '../lib/rate.js';
 import { may } from '../lib/session.js';
+import { findFiles } from './files.js';
 import { listsOf } from './query.js';
 
 const tick = 200; // ms between two looks at whether a list is due
@@ -35,7 +36,10 @@ export async function follow(page) {
   // The lists are read after the first summary, so that each later change shows in another summary.
   const messages = watch('summary', {}, page.signal);
   await readSummary(page, messages);
-  await Promise.race([followSummary(page, messages), ...sources.map((source) => keepCurrent(page, source, done))]);
+  const tasks = [followSummary(page, messages), ...sources.map((source) => keepCurrent(page, source, done))];
+  // Large reports take long to read, so the other results do not wait for them.
+  if (page.query.search) tasks.push(keepCurrent(page, fileSource, () => page.changed()));
+  await Promise.race(tasks);
 }
 
 const countsOf = (summary) => JSON.stringify([summary?.transfers, summary?.attentionCodes, summary?.incomplete]);
@@ -182,6 +186,10 @@ async function loadParts(page, _, signal) {
 
 const partsDue = ({ parts }) => ([...parts.values()].some((list) => list.transfers.some(isRunning)) ? 0 : Infinity);
 
+async function loadFiles(page, _, signal) {
+  if (page.work?.syncs) page.files = await findFiles(page.work.syncs, page.query.search, signal);
+}
+
 // interval is the least time between two loads, and due the time of the next load if nothing else changes.
 const sources = [
   { load: loadTransfers, interval: () => 1000, due: transfersDue },
@@ -189,3 +197,4 @@ const sources = [
   { load: loadWarmSets, interval: intervalOf(['warmSets']), due: warmSetsDue },
   { load: loadParts, interval: () => 1000, due: partsDue },
 ];
+const fileSource = { load: loadFiles, interval: ({ files }) => (files ? 2000 : 0), due: () => 0 };

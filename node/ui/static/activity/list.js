@@ -5,6 +5,7 @@ import { nodes } from '../lib/nodes.js';
 import { may, need } from '../lib/session.js';
 import { empty } from '../lib/widgets.js';
 import { follow } from './feed.js';
+import { fileRow } from './files.js';
 import { changed, kinds, pageSize, parseQuery } from './query.js';
 import { arrange, workRows } from './rows.js';
 import { Selection } from './selection.js';
@@ -38,7 +39,8 @@ export function run(page) {
 export function view(page) {
   const work = workRows(page);
   const attention = attentionOf(page, work);
-  const { parts, moreWork } = arrange(page, work);
+  const files = (page.files ?? []).map((file) => fileRow(page, file));
+  const { parts, moreWork } = arrange(page, [...work, ...files]);
   const cluster = isCluster(parts);
   const unused = work.length === 0 && Object.values(page.summary.transfers).every((n) => n === 0);
   page.selection.offer(parts);
@@ -48,7 +50,7 @@ export function view(page) {
     h('section', { key: 'list', class: 'card' },
       toolsView(page, attention),
       parts.map((part, i) => sectionTable(page, part, { first: i === 0, cluster })),
-      parts.length === 0 && nothing(page.query)),
+      parts.length === 0 && nothing(page)),
     page.summary.incomplete && h('p', { key: 'incomplete', class: 'warn' }, 'Some transfers are not counted, because they are being handed over.'),
     page.workIsCut && h('p', { key: 'cut', class: 'soft' }, 'Only the newest 1,000 syncs and groups are listed. A search finds the others.'),
     pager(page, moreWork),
@@ -62,9 +64,10 @@ function isCluster(parts) {
   return new Set(rows.flatMap((row) => [row.node, row.formerNode]).filter(Boolean)).size > 1;
 }
 
-function nothing({ kind, section, search, filter }) {
+function nothing({ query: { kind, section, search, filter }, files }) {
   const showAll = h('a', { href: '#/activity' }, 'Show everything');
-  if (search) return empty('Nothing matches. The files inside a copied or synced folder are listed on the screen of that work. ', showAll);
+  if (search && !files) return empty('Searching the latest copies and syncs …');
+  if (search) return empty('Nothing matches. Of folders, only the latest files are searched; each copy and sync lists its own. ', showAll);
   if (Object.keys(filter).length > 0) return empty('Nothing matches. ', showAll);
   if (section) return empty(`${emptySections[section]} `, showAll);
   const hint = hints[kind] ?? (may('TransferService/CreateTransfer')
