@@ -310,3 +310,20 @@ func TestBackClosesNew(t *testing.T) {
 	p.shows("h1", "Remotes")
 	p.until(`!document.querySelector('dialog')`)
 }
+
+// A copy starts at once, so the user must learn beforehand that a folder's files will mix with others.
+func TestNewSaysWhereTheFilesOfAFolderGo(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("spill")
+	s.write(t, name+"/photos/one")
+	p := visit(t, s, "#/add")
+	p.fill("urls", s.files+"/"+name+"/photos")
+	p.fill("destination", s.files+"/"+name+"/backup")
+	p.shows("dialog", "add “photos” to the path")
+	p.fill("destination", s.files+"/"+name+"/backup/photos")
+	p.shows("dialog", "Destination folder for the content of the source")
+	p.press("Copy now")
+	p.shows(".summary", "Completed")
+	s.wantFiles(t, name, map[string]string{"backup/photos/one": "photos/one"})
+}

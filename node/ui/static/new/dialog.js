@@ -21,6 +21,8 @@ export async function openNew(page, preset = {}) {
   if (!page.closed.aborted && !$('dialog.new')) new Job(page, new Draft(places, preset), preset.started).open();
 }
 
+const hasFileOptions = (values) => Boolean(values.startTime) || fileFields.some(({ name }) => values[name]);
+
 // A Job is the state of one dialog.
 class Job {
   element = document.createElement('dialog');
@@ -113,6 +115,16 @@ class Job {
     if (name) this.set(name, type === 'checkbox' ? checked : value);
   };
 
+  // sourceEntered recognizes a folder before the start, so that the form can say where its files will go. A server
+  // that is named by a URL is not contacted yet.
+  sourceEntered = async () => {
+    const { draft } = this;
+    const { sources: [source], kind, values: { urls } } = draft;
+    if (kind !== 'file' || !source || source.includes('://') || !await isFolder(source)) return;
+    const untouched = !this.status && !this.closed.aborted && draft.values.urls === urls;
+    if (untouched && !hasFileOptions(draft.values)) this.set('urls', asFolder(source));
+  };
+
   #drop = (event) => {
     const { files, items } = event.dataTransfer;
     if (files.length === 0) return;
@@ -187,7 +199,7 @@ class Job {
     const { sources: [source], kind, values } = this.draft;
     if (kind === 'list' || source === asFolder(source) || !await isFolder(source)) return;
     this.set('urls', asFolder(source));
-    if (values.startTime || fileFields.some(({ name }) => values[name])) {
+    if (hasFileOptions(values)) {
       throw new Failure(400, { field: 'urls', message: 'This is a folder, which has other options than a file. Check them, and start again.' });
     }
   }

@@ -6,6 +6,7 @@ import { field } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { bytes, count } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
+import { nameOf } from '../lib/places.js';
 import { scheduleText } from '../lib/schedule.js';
 import { may } from '../lib/session.js';
 import { ignoreDoubleClick } from '../lib/widgets.js';
@@ -95,7 +96,7 @@ function source(job) {
     h('input', { type: 'file', multiple: true, hidden: true, onchange: ({ target }) => job.useFiles([...target.files]) }),
   ];
   const hint = items.length > 0 ? `Only ${count(items.length, 'selected item')}:` : 'URLs, one per line, or a folder or remote. You can also drop files here.';
-  return [placeField(job, 'textarea', { name: 'urls', rows, wrap: 'off' }, hint, device), items.length > 0 && nameList(items)];
+  return [placeField(job, 'textarea', { name: 'urls', rows, wrap: 'off', onchange: job.sourceEntered }, hint, device), items.length > 0 && nameList(items)];
 }
 
 function chosenFiles(job) {
@@ -108,14 +109,18 @@ function chosenFiles(job) {
   ];
 }
 
-const destinationHints = {
-  file: 'Destination folder, with a final slash if it is new; or the full name of the file.',
-  folder: 'Destination folder for the content of the source. It is created if it is missing.',
-};
+function destinationHint({ kind, sources: [first = ''], items, destination: place }) {
+  if (kind === 'file') return 'Destination folder, with a final slash if it is new; or the full name of the file.';
+  if (kind !== 'folder') return 'Destination folder. It is created if it is missing.';
+  const name = first.endsWith('/') && nameOf(first.slice(0, -1));
+  const spills = name && items.length === 0 && nameOf(place.replace(/\/$/, '')) !== name;
+  if (spills) return `The files go directly into this folder. To keep them in their own, add “${name}” to the path.`;
+  return 'Destination folder for the content of the source. It is created if it is missing.';
+}
 
 function destination(job) {
   const { draft } = job;
-  const hint = destinationHints[draft.kind] ?? 'Destination folder. It is created if it is missing.';
+  const hint = destinationHint(draft);
   const offer = (place) => h('button', { type: 'button', class: 'sm', onclick: () => job.offer(place) }, h('bdi', {}, place));
   const places = offeredPlaces(draft.places);
   const filledIn = places.length === 1 && draft.destination.startsWith(places[0]);
