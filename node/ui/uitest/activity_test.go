@@ -180,3 +180,20 @@ func TestSearchFindsACopiedFile(t *testing.T) {
 	p.shows("main", "Files of run 1")
 	p.shows("main", "other.jpg")
 }
+
+func TestFoldedGroupLeadsToItsOtherMembers(t *testing.T) {
+	t.Parallel()
+	slow, _ := stalling(t)
+	s := newServer(t, "n1")
+	_, err := s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: "set"})
+	check(t, err)
+	for _, id := range []string{"a", "b", "c", "d"} {
+		member := s.transfer(id, slow.URL("/"+id), id)
+		member.CompletionGroup = "set"
+		_, err := s.Create(t.Context(), member, true)
+		check(t, err)
+	}
+	p := visit(t, s, "")
+	p.press("Show all transfers of set")
+	p.sectionLists("Running", "a", "b", "c", "d")
+}

@@ -327,3 +327,33 @@ func TestNewSaysWhereTheFilesOfAFolderGo(t *testing.T) {
 	p.shows(".summary", "Completed")
 	s.wantFiles(t, name, map[string]string{"backup/photos/one": "photos/one"})
 }
+
+func TestGroupOfOneDownloadIsNamedAfterItsFile(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("image")
+	p := visit(t, s, "#/add")
+	p.fill("urls", folderServer(t, nil).GetUrl()+name+".iso?signature=secret")
+	p.fill("destination", s.files+"/"+name+"/")
+	p.fill("then", "webhook")
+	p.fill("webhook", nowhere)
+	p.press("Download")
+	p.shows(".fingerprint", "whsec_")
+	p.press("Close")
+	p.until(`new RegExp('%s-iso-[0-9a-f]{8}').test(document.querySelector('main').innerText)`, name)
+}
+
+func TestRepeatedCopySaysThatItsFilesAreThere(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("again")
+	s.write(t, name+"/from/one")
+	p := visit(t, s, "#/remotes")
+	for _, want := range []string{"file copied", "files copied, 1 already there"} {
+		p.press("New")
+		p.fill("urls", s.files+"/"+name+"/from/")
+		p.fill("destination", s.files+"/"+name+"/to/")
+		p.press("Copy now")
+		p.shows("main", want)
+	}
+}

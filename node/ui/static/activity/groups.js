@@ -26,6 +26,7 @@ function withMembers(page, row, filter, total) {
     page.reload();
     page.draw();
   };
+  const more = listed ? listed.length > maxUnfolded : brief.length > 0 && running.length > maxRunning;
   const toggle = h('button', { key: 'Members', 'aria-label': `Members of ${name}`, 'aria-expanded': String(unfolded), onclick });
   return {
     ...row,
@@ -36,7 +37,7 @@ function withMembers(page, row, filter, total) {
     rate: rates.length > 0 ? rates.reduce((sum, value) => sum + value) : undefined,
     node: nodes.length > 1 ? count(nodes.length, 'node') : nodes[0],
     members: (listed ? listed.slice(0, maxUnfolded) : brief).map((t) => transferRow(page, t)),
-    moreMembers: listed?.length > maxUnfolded && h('a', { class: 'link', href: address('activity', null, filter) }, `Show all transfers of ${name}`),
+    moreMembers: more && h('a', { class: 'link', href: address('activity', null, filter) }, `Show all transfers of ${name}`),
     actions: [...row.actions, total > 0 && toggle],
   };
 }

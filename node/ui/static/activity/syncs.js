@@ -70,6 +70,7 @@ function stateOf(sync, section) {
   if (sync.status === 'NEEDS_APPROVAL') return remark(`Wants your approval to delete ${count(sync.pendingDeletions, 'file')}`);
   if (section === 'running') return progressOf(sync);
   if (section === 'scheduled') return remark(scheduleSentence(sync), lastRun(sync), why(sync), selection(sync));
+  if (sync.silent && sync.status === 'COMPLETED') return remark('Silent', schedulePaused(sync) && 'paused', why(sync));
   return remark(status, schedulePaused(sync) && 'paused', why(sync), sync.counts && result(sync), selection(sync));
 }
 

@@ -33,7 +33,7 @@ export async function startDownloads(job, values, signal) {
   const settings = settingsOf(values);
   if (values.order === 'strict') settings.group = await createQueue(job, settings.group);
   const group = task && await call('CompletionService/CreateCompletionGroup', {
-    completionGroup: { id: groupName(urls), autoEnableAfter: enableAfter, ...task },
+    completionGroup: { id: groupName(draft), autoEnableAfter: enableAfter, ...task },
   });
   if (group) settings.completionGroup = group.id;
   const { ids, rejected, problem } = await createAll(job, urls, (url) => transferOf(url, placeFor(url), settings), signal);
@@ -99,7 +99,8 @@ async function createAll(job, urls, describe, signal) {
   return result;
 }
 
-const groupName = (urls) => randomName(urls.length > 1 ? 'downloads' : 'download').slice(0, -8);
+// Activity shows only the group, so that of a single file is named after the file.
+const groupName = ({ sources, defaultName }) => randomName(sources.length > 1 ? 'downloads' : defaultName.slice(0, 40)).slice(0, -8);
 
 // createQueue returns the name of a transfer group that runs its members in order. A URL that is corrected after
 // a rejection joins the same group.
