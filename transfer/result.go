@@ -5,8 +5,8 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/current"
-	"godwit/transfer/parts"
 	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
 
