@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -172,5 +173,26 @@ func (p proxied) largeUploadGets(status int) {
 	}
 	if _, _, err := p.client.Spool(p.t.Context(), bytes.NewReader(make([]byte, 2<<20))); (err == nil) != (status == http.StatusAccepted) {
 		p.t.Errorf("Spool of 2 MiB gives %v, where a PUT gets %d", err, status)
+	}
+}
+
+// nginx asks for the connection to be closed, and takes a node that resets it for dead.
+func TestRefusedBodyDoesNotResetTheConnection(t *testing.T) {
+	t.Parallel()
+	b := startBad(t, nil)
+	for _, head := range []string{"HTTP/1.0\r\n", "HTTP/1.1\r\nConnection: close\r\n"} {
+		conn, err := net.Dial("tcp", b.Addr())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+		request := "PUT /v1/transfers/missing/content " + head + "Host: localhost\r\nContent-Length: 1000000\r\n\r\n"
+		if _, err := io.WriteString(conn, request+strings.Repeat("x", 16<<10)); err != nil {
+			t.Fatal(err)
+		}
+		response, err := io.ReadAll(conn)
+		if err != nil || !bytes.Contains(response, []byte(" 404 ")) {
+			t.Errorf("a refused PUT with %q got %q and %v, want status 404 and an orderly end", head, response, err)
+		}
 	}
 }

@@ -135,7 +135,8 @@ func New(cfg Config) http.Handler {
 		open.Handle("GET "+ui.Path, cfg.Page)
 		open.Handle("GET /{$}", ui.Redirect(guarded))
 	}
-	return apigate.ResetIfCut(cfg.Audit.Handler(apigate.EndAfterChunks(apigate.GuardBrowser(cfg.LoopbackHosts, open))))
+	audited := cfg.Audit.Handler(apigate.EndAfterChunks(apigate.GuardBrowser(cfg.LoopbackHosts, open)))
+	return apigate.ResetIfCut(apigate.LingerIfUnread(audited))
 }
 
 // routes returns the handler for authenticated requests, and the names of its services. Every route
