@@ -9,8 +9,8 @@ import (
 )
 
 // reportEnd logs an ended run, and exports its span. The next owner does so again if this one stops
-// before it has wrapped up the run, because a second line is better than none.
-func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) {
+// before it has wrapped up the run, because a second line is better than none. It returns the cause that it has logged.
+func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) syncs.Failure {
 	run := &end.Run
 	cause := w.causeOf(ctx, run)
 	level := slog.LevelInfo
@@ -19,12 +19,13 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) {
 	}
 	w.cfg.Logger.LogAttrs(ctx, level, "sync ended", endAttrs(end, cause)...)
 	if run.DryRun {
-		return
+		return cause
 	}
 	w.spans.End(run, cause.Err)
 	if (run.Counts.Done[syncs.Deleted].Files > 0 || run.HasTakenSources()) && w.cfg.Deleted != nil {
 		w.cfg.Deleted(end)
 	}
+	return cause
 }
 
 // causeOf returns the error of a run or, if it is incomplete, its most frequent failure. The result is

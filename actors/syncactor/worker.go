@@ -111,7 +111,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 }
 
 func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
-	w.reportEnd(ctx, &c.Ended)
+	cause := w.reportEnd(ctx, &c.Ended)
 	if c.Idle {
 		return
 	}
@@ -120,6 +120,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		w.removeTransfers(ctx)
 	}
 	w.createTasks(ctx, c.Tasks...)
+	w.createTasks(ctx, c.Notices.Tasks(cause)...)
 	if c.Arrivals != nil {
 		w.announce(ctx, c.Arrivals, c.Ended.Run.Table)
 	}

@@ -118,6 +118,25 @@ func TestFailedRunsAndRepairsAreNoArrivals(t *testing.T) {
 	})
 }
 
+func TestNoticeSaysWhyFilesHaveFailed(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		f := newFeed(b)
+		if err := os.MkdirAll(filepath.Join(f.to, "first000", "occupied"), 0o700); err != nil {
+			b.Fatal(err)
+		}
+		f.runSync(b.node(), syncs.StatusIncomplete)
+		settle(time.Minute)
+		texts := f.receiver.texts()
+		explains := func(text string) bool {
+			return strings.HasPrefix(text, "s is INCOMPLETE: 1 file failed; first000: ") && strings.HasSuffix(text, "]")
+		}
+		if !slices.ContainsFunc(texts, explains) {
+			b.Errorf("the notices are %q, want one with the path, the message and the code of the failed file", texts)
+		}
+	})
+}
+
 func TestPauseAndSettingsOfASilentSync(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {

@@ -192,7 +192,7 @@ func (m *machine) announceEarly() {
 	if run.Err != nil {
 		run.Status = StatusFailed
 	}
-	_, arrivals := m.tasks(&run)
+	_, _, arrivals := m.tasks(&run)
 	if arrivals == nil { // the sync has lost its task
 		m.onAnnounced(0)
 		return

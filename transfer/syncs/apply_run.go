@@ -425,7 +425,7 @@ func (m *machine) wrapUp() WrapUp {
 		Keep:            []Table{m.Index, run.Table, run.Earlier.Table},
 	}
 	if m.isReported(m.Work.Outdated) {
-		call.Tasks, call.Arrivals = m.tasks(run)
+		call.Tasks, call.Notices, call.Arrivals = m.tasks(run)
 	}
 	if run.Status == StatusHeld {
 		call.Through-- // the run writes more pages if it is approved

@@ -20,7 +20,7 @@ func TestEventsNameEachArrivalOnce(t *testing.T) {
 		want = append(want, fmt.Sprint(i))
 		entries = append(entries, Entry{Path: want[i], Synced: &Synced{Arrived: 2}})
 	}
-	_, arrivals := inbox().tasks(&Run{Number: 2})
+	_, _, arrivals := inbox().tasks(&Run{Number: 2})
 	ids := map[string]bool{}
 	for event := range arrivals.Events(func(yield func([]Entry, error) bool) { yield(entries, nil) }) {
 		var data struct{ Files []arrival }

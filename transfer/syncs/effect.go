@@ -206,6 +206,8 @@ type (
 		Batches         []string
 		RemoveTransfers bool
 		Tasks           []task.State
+		// Notices is nil if the run is not reported.
+		Notices *Notices
 		// Arrivals makes the events of a move; nil for none.
 		Arrivals *Announcement
 		// Idle means that the run has left nothing to remove.

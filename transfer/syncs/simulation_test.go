@@ -392,6 +392,7 @@ func (w *simulation) answer() {
 	case syncs.WrapUp:
 		w.deleteBatches(c.Batches)
 		w.createTasks(c.Tasks)
+		w.createTasks(c.Notices.Tasks(syncs.Failure{}))
 	case syncs.Purge:
 		for _, id := range c.Batches {
 			delete(w.batches, id)

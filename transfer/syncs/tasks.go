@@ -41,8 +41,26 @@ func (m *machine) renewEventSalt(run *Run) {
 	}
 }
 
-// tasks returns the tasks that report the end of a run. For a move, arrivals takes the place of the event.
-func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
+// Notices makes the notifications of an ended run.
+type Notices struct {
+	state  State
+	run    Run
+	notice request.Notice
+}
+
+// Tasks returns the notifications. The cause is the most frequent failure in the report of the run, or the zero value.
+func (n *Notices) Tasks(cause Failure) []task.State {
+	if n == nil {
+		return nil
+	}
+	notice := n.notice
+	notice.Error = namespace.PlainText(namespace.Of(n.state.Spec.Name), n.run.explanation(cause))
+	idOf := func(purpose string) string { return n.state.taskID(&n.run, purpose) }
+	return n.state.notifications(notice, n.run.Finished, idOf)
+}
+
+// tasks returns what reports the end of a run. For a move, arrivals takes the place of the event.
+func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals *Announcement) {
 	total := run.Total()
 	counts := map[string]int64{"extra": run.Cursor.Findings.Extra, "verified": run.Counts.Verified}
 	if s.moves(run) {
@@ -63,7 +81,6 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 	notice := request.Notice{
 		ID:        name,
 		Status:    string(run.Status),
-		Error:     namespace.PlainText(ns, run.explanation()),
 		Total:     int(done + run.Counts.Pending.Files),
 		Completed: int(done - failed),
 		Failed:    int(failed + run.FolderErrorCount),
@@ -97,18 +114,21 @@ func (s *State) tasks(run *Run) (tasks []task.State, arrivals *Announcement) {
 			tasks = append(tasks, withData(event, data))
 		}
 	}
-	idOf := func(purpose string) string { return s.taskID(run, purpose) }
-	return append(tasks, s.notifications(notice, run.Finished, idOf)...), arrivals
+	return tasks, &Notices{state: *s, run: *run, notice: notice}, arrivals
 }
 
 // explanation says in a sentence why an ended run has not succeeded, or what it has left undone.
-func (r *Run) explanation() string {
+func (r *Run) explanation(cause Failure) string {
 	if r.Err != nil {
 		return r.Err.Text()
 	}
 	var causes []string
 	if failed := r.Counts.Done[Failed].Files; failed > 0 {
-		causes = append(causes, files(failed)+" failed")
+		text := files(failed) + " failed"
+		if cause.Err != nil && len(r.FolderErrors) == 0 { // or else the cause may be the folder that is named below
+			text += fmt.Sprintf("; %s: %s", cause.Path, cause.Err.Text())
+		}
+		causes = append(causes, text)
 	}
 	if len(r.FolderErrors) > 0 && r.FolderErrors[0].Err != nil {
 		first := &r.FolderErrors[0]
