@@ -31,7 +31,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "expect-every",
 				value: &inv.expectEvery,
-				in:    createCmd,
+				in:    syncCmds,
 				usage: "report once that the sync is silent when no file has arrived for this long, such as 26h",
 			},
 			{

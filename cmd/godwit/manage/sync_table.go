@@ -32,7 +32,11 @@ func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now
 	for _, m := range found {
 		source, destination := progress.SyncEnds(m)
 		success := cli.OrDash(cli.Age(m.GetSuccessTime(), now))
-		table.Add(all.row(m.GetNamespace(), m.GetName(), progress.SyncStatus(m), success, cli.OrDash(syncSchedule(m)), source, destination)...)
+		status := progress.SyncStatus(m)
+		if m.GetSilent() {
+			status += " (silent)"
+		}
+		table.Add(all.row(m.GetNamespace(), m.GetName(), status, success, cli.OrDash(syncSchedule(m)), source, destination)...)
 	}
 	table.Print(w)
 }

@@ -208,6 +208,9 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	for _, warning := range last.GetWarnings() {
 		f.App.Warn(warning)
 	}
+	if last.GetSilent() {
+		f.App.Warn("the sync is silent: no file has arrived within " + cli.ShortDuration(last.GetExpectEvery().AsDuration()))
+	}
 	if last.GetDryRun() && last.GetStatus() == pb.Sync_COMPLETED && last.GetReason() != "" {
 		f.App.Warn("a run would wait for approval of its deletions: " + last.GetReason())
 	}
