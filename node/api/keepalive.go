@@ -37,7 +37,7 @@ func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next conn
 	ended := panics.Start(ctx, func() error { return filled.fill(filling) })
 	defer func() {
 		stop()
-		<-ended // a broken stream also fails the call
+		_ = <-ended // a broken stream also fails the call
 	}()
 	return next(ctx, filled)
 }

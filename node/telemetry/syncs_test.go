@@ -14,8 +14,10 @@ import (
 func TestSeriesOfSyncs(t *testing.T) {
 	m := NewMeter("test")
 	past := time.Unix(1000, 0)
-	m.SyncHealth("_ml.nightly", &syncs.Health{Lasting: true, LastSuccess: past, LastStatus: syncs.StatusFailed, Deadline: past, Overdue: past,
-		LastArrival: past.Add(-time.Second), SilentFrom: past})
+	m.SyncHealth("_ml.nightly", &syncs.Health{
+		Lasting: true, LastSuccess: past, LastStatus: syncs.StatusFailed, Deadline: past, Overdue: past,
+		LastArrival: past.Add(-time.Second), SilentFrom: past,
+	})
 	m.SyncHealth("new", &syncs.Health{Lasting: true, Paused: true})
 	m.SyncHealth("sync-0123456789abcdef", &syncs.Health{LastSuccess: past, Overdue: time.Now().Add(time.Hour)})
 	m.SyncHealth("removed", &syncs.Health{Lasting: true, Overdue: past})

@@ -8,9 +8,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"pgregory.net/rapid"
-
 	"google.golang.org/protobuf/types/known/timestamppb"
+	"pgregory.net/rapid"
 
 	"godwit/cmd/godwit/cli"
 	_ "godwit/internal/seedtest"
