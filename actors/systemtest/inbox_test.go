@@ -45,6 +45,8 @@ type inbox struct {
 	// named has the paths in the accepted events, and taken the files that the recipient has found.
 	named []string
 	taken files
+	// silences has, for each event about a silence, the number of files that the destination had.
+	silences []int
 	// afterCall, unless it is nil, follows each call to a server.
 	afterCall func()
 }
@@ -160,7 +162,10 @@ func (in *inbox) start() {
 
 func (in *inbox) deliver(_ context.Context, d webhook.Delivery) (webhook.Answer, error) {
 	var event struct {
-		Data struct{ Files []announcedFile }
+		Data struct {
+			Status string
+			Files  []announcedFile
+		}
 	}
 	if err := json.Unmarshal(d.Body, &event); err != nil {
 		in.Error(err)
@@ -175,6 +180,9 @@ func (in *inbox) deliver(_ context.Context, d webhook.Delivery) (webhook.Answer,
 		return webhook.Answer{Status: in.status}, &errcode.Error{Code: errcode.WebhookStatus, Status: in.status, Message: "not now"}
 	}
 	there := in.to.files()
+	if event.Data.Status == "SILENT" {
+		in.silences = append(in.silences, len(there))
+	}
 	for _, f := range event.Data.Files {
 		in.named = append(in.named, f.Path)
 		if text, found := there[arrivalDir+f.Path]; found {

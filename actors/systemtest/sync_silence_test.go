@@ -185,3 +185,42 @@ func TestSilenceDoesNotOvertakeTheEventOfAFile(t *testing.T) {
 		})
 	})
 }
+
+// wantSilences checks how many events have reported a silence, and that none of them could clear a copy.
+func (in *inbox) wantSilences(after string, want int) {
+	in.Helper()
+	in.change(func() {
+		if !slices.Equal(in.silences, make([]int, want)) {
+			in.Errorf("after %s the events about a silence have found %v files; want %d events that find none", after, in.silences, want)
+		}
+	})
+}
+
+func TestRunThatFindsASilenceWaitsForItsEvent(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.spec.ExpectEvery = time.Minute
+		in.onDemand = true
+		in.sweeps = true
+		in.start()
+		pass(2 * time.Minute)
+		in.put("a")
+		in.want(in.request(), syncs.StatusSucceeded, "", "a")
+		in.wantSilences("the run", 1)
+	})
+}
+
+func TestEventOfASilenceWaitsForACopy(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.spec.ExpectEvery = 10 * time.Second
+		in.put("large")
+		in.stalls = "large"
+		in.start()
+		in.request()
+		in.wantSilences("the start of a copy", 0)
+		if _, err := in.sys.Syncs().Cancel(in.Context(), "s"); err != nil {
+			in.Fatal(err)
+		}
+		in.want(in.after(time.Minute), syncs.StatusCanceled, "large", "")
+		in.wantSilences("a run without arrivals", 1)
+	})
+}

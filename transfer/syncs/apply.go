@@ -118,12 +118,12 @@ func (m *machine) advance() {
 		if m.startQueued() {
 			m.persist()
 		}
+		m.noteArrivals()
+		m.checkSilence()
 		if !m.advanceActivity() {
 			break
 		}
 	}
-	m.noteArrivals()
-	m.checkSilence()
 }
 
 // checkSchedule queues a run that is due.

@@ -76,7 +76,7 @@ func (s *Sync) wanted() activityKind {
 		return parkActivity
 	case s.Previewing():
 		return previewActivity
-	case active && !s.waits():
+	case active && !s.waits() && !s.silenceHoldsRun:
 		return runActivity
 	}
 	return noActivity

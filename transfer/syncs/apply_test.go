@@ -215,3 +215,34 @@ func TestListingGetsThePauseThatItsServerAsksFor(t *testing.T) {
 		t.Errorf("the listing resumes after %v", waited)
 	}
 }
+
+func TestInboxWithAStuckListingReportsASilenceAndWaitsForTheEvent(t *testing.T) {
+	w := newSimulation(t, page{copies: 1})
+	spec := settings()
+	spec.Delete = ""
+	spec.RemoveSource = true
+	spec.ExpectEvery = time.Hour
+	w.start(spec)
+	w.until(func() bool { return w.planner != nil && w.call == nil && len(w.pending) == 0 })
+	w.now = w.now.Add(time.Hour)
+	w.apply(syncs.Tick{})
+	var report syncs.ReportSilence
+	for _, effect := range w.pending {
+		if r, ok := effect.(syncs.ReportSilence); ok {
+			report = r
+		}
+	}
+	if report.Event == nil {
+		t.Fatalf("the effects of a silence are %+v; want an event", w.pending)
+	}
+	for w.step() {
+		if len(w.batches) > 0 {
+			t.Fatal("the run copies while the event is being created; want that it waits")
+		}
+	}
+	w.apply(syncs.SilenceReported{From: report.From, Event: report.Event.ID})
+	w.until(func() bool { return w.call != nil })
+	if _, ok := w.call.(syncs.CheckEvents); !ok {
+		t.Errorf("the run continues with %T; want that it waits for the event", w.call)
+	}
+}

@@ -116,11 +116,16 @@ func (m *machine) unpause() {
 // only during a run, so that a command which only reads calls no webhook.
 func (s *Sync) silenceDue() time.Time {
 	bystander := s.OnDemand && s.wanted() != runActivity
-	if s.Expectation.Reported || s.reportingSilence || s.Work.Removing || bystander {
+	deferred := s.deferredSilence.Equal(s.SilentFrom()) && s.defersSilenceEvent()
+	if s.Expectation.Reported || s.reportingSilence || s.Work.Removing || bystander || deferred {
 		return time.Time{}
 	}
 	return s.SilentFrom()
 }
+
+// defersSilenceEvent reports whether an inbox may have copies that its counts do not show yet. The recipient of
+// an event could clear them.
+func (s *Sync) defersSilenceEvent() bool { return s.Spec.awaitsEvents() && len(s.Work.Open) > 0 }
 
 // checkSilence reports a silence that is due. It needs no activity, because a run may be stuck.
 func (m *machine) checkSilence() {
@@ -129,16 +134,22 @@ func (m *machine) checkSilence() {
 	}
 	m.reportingSilence = true
 	m.persist() // the ids follow from the record, so the next owner creates no duplicates
-	notice := request.Notice{ID: m.Name, Status: statusSilent, Error: m.SilenceReason()}
-	report := ReportSilence{
-		From:          m.SilentFrom(),
-		Notifications: m.notifications(notice, m.Now.UTC(), m.silenceID),
+	report := ReportSilence{From: m.SilentFrom()}
+	if !m.deferredSilence.Equal(report.From) {
+		notice := request.Notice{ID: m.Name, Status: statusSilent, Error: m.SilenceReason()}
+		report.Notifications = m.notifications(notice, m.Now.UTC(), m.silenceID)
 	}
+	m.deferredSilence = time.Time{}
 	// The recipient of an event may clear the destination, which must have no files that await their event.
 	awaited := m.Spec.awaitsEvents()
 	unannounced := awaited && m.owesEvents() && m.Last().Counts.Arrived > 0
-	if m.Spec.Task != nil && !unannounced {
+	switch {
+	case m.Spec.Task == nil, unannounced:
+	case m.defersSilenceEvent():
+		m.deferredSilence = report.From
+	default:
 		report.Event = new(m.silenceEvent())
+		m.silenceHoldsRun = awaited
 	}
 	if awaited {
 		namesNothing := func(series EventSeries) bool { return !series.NamesFiles }
@@ -170,11 +181,13 @@ func (s *State) silenceEvent() task.State {
 
 func (m *machine) onSilenceReported(ev SilenceReported) {
 	m.reportingSilence = false
+	m.silenceHoldsRun = false
 	if !m.Exists() || m.Work.Removing {
 		return
 	}
 	m.openEvents(EventSeries{First: ev.Event, Part: 1})
 	// A file may have arrived meanwhile, and its wait has not been reported.
-	m.Expectation.Reported = m.Expectation.Since.Add(m.Spec.ExpectEvery).Equal(ev.From)
+	sameWait := m.Expectation.Since.Add(m.Spec.ExpectEvery).Equal(ev.From)
+	m.Expectation.Reported = sameWait && m.deferredSilence.IsZero()
 	m.persist()
 }

@@ -37,6 +37,11 @@ type Sync struct {
 	counted tally
 	// reportingSilence means that a ReportSilence has no answer yet.
 	reportingSilence bool
+	// silenceHoldsRun means that this report may create the event of an inbox. The run has no activity until
+	// then, and its next one waits for the event.
+	silenceHoldsRun bool
+	// deferredSilence is the start of a silence whose notifications exist, and whose event waits for the batches.
+	deferredSilence time.Time
 }
 
 // Work is what the next owner of a sync needs to continue. Users do not see it.
