@@ -64,3 +64,27 @@ func TestCanceledFeedNamesItsArrivalsOnce(t *testing.T) {
 		in.want(in.request(), syncs.StatusSucceeded, "a b large", "a b large")
 	})
 }
+
+func TestFeedNamesTheCopiesOfAMirror(t *testing.T) {
+	inInbox(t, func(in *inbox) {
+		in.spec.RemoveSource = false
+		in.put("changed", "collected", "there")
+		in.start()
+		in.want(in.request(), syncs.StatusSucceeded, "changed collected there", "")
+		in.change(func() {
+			in.to.unlink(arrivalDir + "collected")
+			in.from.write(inboxDir+"changed", "new", time.Now())
+		})
+		in.spec.Outbox = true
+		spec, invalid := syncs.Normalize(in.spec)
+		if invalid != nil {
+			in.Fatal(invalid)
+		}
+		if _, err := in.sys.Syncs().Create(in.Context(), &spec, true, false); err != nil {
+			in.Fatal(err)
+		}
+		in.want(in.request(), syncs.StatusIncomplete, "collected new there", "there")
+		in.empty()
+		in.want(in.request(), syncs.StatusSucceeded, "collected new there", "there changed")
+	})
+}

@@ -39,3 +39,7 @@ func (f feed) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
 	}
 	return err
 }
+
+// mayExtend lets a longer version wait like any other. A recipient that has read the copy removes it by its name,
+// which would take the longer version unread.
+func (feed) mayExtend(*syncs.Entry) bool { return false }

@@ -78,7 +78,7 @@ func (m *mover) copyMayLookListed(e *syncs.Entry) bool {
 }
 
 // compareWithDelivered ends the entry if the source has the content that has arrived before, and chooses
-// the action Copy if the source was only appended to.
+// the action Copy if the source was only appended to and may replace its copy.
 func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error {
 	was := *e.Synced
 	f, err := m.reader.openSource(ctx, e)
@@ -108,7 +108,7 @@ func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error 
 		was.Recent = confirmed.Recent
 		was.Superseded = false
 		e.Succeed(syncs.Unchanged, &was)
-	case e.MayHaveGrown():
+	case m.policy.mayExtend(e):
 		e.Action = syncs.Copy
 		e.Outcome = syncs.Changed
 	}

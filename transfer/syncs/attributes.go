@@ -56,9 +56,11 @@ func (r *Rules) Unverified(e *Entry) bool {
 }
 
 // MarkVerified records that the content of an entry whose action has succeeded has its declared
-// checksum. Every action checks that checksum, unless an earlier run has done so.
+// checksum. Every action checks that checksum, unless an earlier run has done so, or a feed has only
+// confirmed the version that it has delivered.
 func (r *Rules) MarkVerified(e *Entry) {
-	if e.IsInSync() && e.Synced.Source.Kind == content.Regular {
+	confirmed := r.IsFeed() && e.Outcome == Unchanged
+	if e.IsInSync() && e.Synced.Source.Kind == content.Regular && !confirmed {
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = r.fingerprint(e.Path)
 	}

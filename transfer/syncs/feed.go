@@ -16,7 +16,7 @@ const feedMemory = 30 * 24 * time.Hour
 // still there.
 type feed struct{ move }
 
-// inherit also accepts the copies of a mirror, so that a mirror which becomes a feed does not deliver them again.
+// inherit also accepts the copies of a mirror, so that those which were collected are not delivered again.
 func (feed) inherit(was *Synced) *Synced { return was }
 
 func (feed) decideAbsent(r *Rules, e *Entry) {
@@ -32,7 +32,9 @@ func (feed) decideAbsent(r *Rules, e *Entry) {
 }
 
 func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
-	if e.Synced == nil || r.isRewrittenDoneFile(e) {
+	// No event has named the copy of a mirror, so it is adopted like any other file.
+	unnamed := !e.Synced.isArrival() && e.Destination != nil
+	if e.Synced == nil || unnamed || r.isRewrittenDoneFile(e) {
 		e.Synced = nil
 		r.decideArrival(e)
 		return
@@ -40,6 +42,10 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	if e.Synced.MissingSince != 0 {
 		e.Synced = clone(e.Synced)
 		e.Synced.MissingSince = 0
+	}
+	if e.Synced.Verified != 0 && e.Synced.Verified != r.fingerprint(e.Path) { // the checksum is no longer declared
+		e.Synced = clone(e.Synced)
+		e.Synced.Verified = 0
 	}
 	was := e.Synced
 	hasChecksum := was.HasCRC64 && e.Source.Kind == content.Regular
@@ -49,7 +55,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	case e.hasSyncedSource() && !doubtful:
 		e.Succeed(Unchanged, was)
 		return
-	case hasChecksum && (mayBeSame || e.MayHaveGrown()):
+	case hasChecksum && mayBeSame:
 		e.Action = Verify
 		e.Outcome = Unchanged
 		return
@@ -60,10 +66,10 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 }
 
-// isRewrittenDoneFile reports whether a delivered done file has been written again. Its content is usually the same,
-// but its recipient waits for it.
+// isRewrittenDoneFile reports whether a delivered done file has been written again, or belongs to a new source.
+// Its content is usually the same, but its recipient waits for it.
 func (r *Rules) isRewrittenDoneFile(e *Entry) bool {
-	return r.Filter.Done.Matches(e.Path) && modifiedAfter(e.Source, &e.Synced.Source)
+	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || modifiedAfter(e.Source, &e.Synced.Source))
 }
 
 func (feed) keepsEntry(last, e *Entry) bool { return mirror{}.keepsEntry(last, e) }

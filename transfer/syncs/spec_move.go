@@ -93,8 +93,9 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 		next.Outbox = next.Outbox && named("outbox")
 		next.RemoveSourceDirs = false
 	}
-	if (moves || next.Outbox) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
-		next.IfExists = "" // the default of a copy could cost the only copy of a moved file
+	// The default of a copy could cost the only copy of a moved file, and that of a feed would fail each change in a mirror.
+	if (moves || next.Outbox || s.IsFeed()) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
+		next.IfExists = ""
 	}
 	return nil
 }
