@@ -100,3 +100,28 @@ func TestByKeyboardAlone(t *testing.T) {
 		t.Errorf("although the shortcuts are off, j has moved the focus to %q", value[string](p, focusedName))
 	}
 }
+
+func TestTypingBeforeNewHasOpenedIsNoShortcut(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("typed")
+	s.idle(t, name, name)
+	p := visit(t, s, "#/transfers?search="+name)
+	p.rowShows(name, "Not started")
+	p.do(evaluate(`
+		const released = new Promise((resolve) => { window.release = resolve; });
+		window.fetch = new Proxy(fetch, { apply: (real, self, request) => released.then(() => real(...request)) });`))
+	p.keys("j")
+	p.focuses(name)
+	p.keys("nx")
+	if bar := p.text(".bulk"); bar != "" {
+		t.Errorf("x, typed while New was loading, has selected a row: %q", bar)
+	}
+	p.do(evaluate(`release()`))
+	p.until(`document.activeElement.name === 'urls'`)
+	p.keys(kb.Escape)
+	p.until(`document.querySelector('dialog') === null`)
+	p.focuses(name)
+	p.keys("x")
+	p.shows(".bulk", "1 selected")
+}

@@ -17,7 +17,10 @@ function step(distance) {
 }
 
 const searchField = () => $('main [type=search]');
+
+// A user starts typing before the field is there. Those letters must not pause or select a row.
 let wantsSearch = false; // on a screen that is still loading
+let wantsNew = false;
 
 function search() {
   wantsSearch = !searchField();
@@ -25,10 +28,19 @@ function search() {
   else searchField().focus();
 }
 
+async function openNew() {
+  wantsNew = true;
+  try {
+    await $('#new')?.onclick();
+  } finally {
+    wantsNew = false;
+  }
+}
+
 // The browser itself handles the keys without an action.
 const shortcuts = {
   '/': { text: 'Search', action: search },
-  n: { text: 'New', action: () => $('#new')?.click() },
+  n: { text: 'New', action: openNew },
   j: { text: 'Next row', action: () => step(1) },
   k: { text: 'Previous row', action: () => step(-1) },
   Enter: { text: 'Open the row' },
@@ -52,11 +64,12 @@ export async function showShortcuts() {
 export function handleKey(event) {
   const { key, target } = event;
   if (event.ctrlKey || event.metaKey || event.altKey || $('dialog[open]')) return;
+  if (key === 'Escape') wantsSearch = false;
   if (key === 'Escape' && target.type === 'search') {
     event.preventDefault(); // The browser would clear the search.
     $('main').focus();
   }
-  const typing = target.matches('textarea, select, input:not([type=checkbox], [type=radio])');
+  const typing = wantsSearch || wantsNew || target.matches('textarea, select, input:not([type=checkbox], [type=radio])');
   const action = shortcuts[key]?.action;
   if (typing || !action || localStorage.getItem(offKey)) return;
   event.preventDefault();
