@@ -114,6 +114,25 @@ func TestCancelSeveral(t *testing.T) {
 	p.rowShows(prefix+"-0", "not needed")
 	p.rowShows(prefix+"-2", "not needed")
 	p.rowShows(prefix+"-1", "Not started")
+	if bar := p.text(".bulk"); bar != "" {
+		t.Errorf("after the action the bar shows %q, want nothing selected", bar)
+	}
+}
+
+// The API also takes 1 for true. An action on all matches must keep a filter that is written so.
+func TestAllMatchesKeepsEachFilter(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("matching")
+	s.idle(t, name+"-idle", name+"-idle")
+	s.download(t, name+"-failed", folderServer(t, nil).GetUrl()+"404-gone", name+"-failed")
+	p := visit(t, s, "#/remotes")
+	p.do(amend("/transfers", "message.nextPageToken = 'more'"))
+	p.goTo("#/transfers?needsAttention=1&search=" + name)
+	p.press("Select " + name + "-failed")
+	p.press("Select all matches")
+	p.press("Cancel")
+	p.shows("dialog", "Cancel 0 transfers?") // Only the transfer that is not listed could be canceled.
 }
 
 // The counts and groups on the page act as filters, a search narrows the list further, and new

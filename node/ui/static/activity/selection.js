@@ -28,6 +28,12 @@ export class Selection {
     this.#page.draw();
   }
 
+  // An action moves rows to other sections or out of sight. If they stayed selected, the next action would hit them too.
+  #clear = () => {
+    this.#ids.clear();
+    this.#set([], false);
+  };
+
   sectionBox(part) {
     const transfers = transfersOf(part);
     const n = transfers.filter((t) => this.#ids.has(t.id)).length;
@@ -54,9 +60,9 @@ export class Selection {
     const selected = this.#shown.filter((t) => this.#ids.has(t.id));
     return selected.length > 0 && h('div', { key: 'bulk', class: 'bulk card', role: 'group', 'aria-label': 'Selected transfers' },
       h('b', {}, this.#allMatching ? 'All matches are selected' : `${selected.length} selected`),
-      buttons(page, selected, { filter: this.#allMatching && filterOf(page.query) }),
+      buttons(page, selected, { filter: this.#allMatching && filterOf(page.query), onDone: this.#clear }),
       this.#extension(selected),
-      h('button', { key: 'none', class: 'quiet', onclick: () => this.#set(this.#shown, false) }, 'Clear selection'));
+      h('button', { key: 'none', class: 'quiet', onclick: this.#clear }, 'Clear selection'));
   }
 
   // extension offers the next larger selection.
@@ -80,5 +86,5 @@ function filterOf({ section, search, filter }) {
   const { status, needsAttention, ...texts } = filter;
   const known = Object.keys(texts).every((key) => ['group', 'completionGroup', 'attentionCode', 'takenFrom'].includes(key));
   if (section || !known) return undefined;
-  return { ...texts, search, statuses: status ? status.split(',') : [], needsAttention: needsAttention === 'true' };
+  return { ...texts, search, statuses: status ? status.split(',') : [], needsAttention: ['true', '1'].includes(needsAttention) };
 }

@@ -23,11 +23,13 @@ const actions = {
 };
 
 // buttons offers the actions that fit at least one of the transfers, or all actions for a filter.
-export function buttons(page, transfers, { names = Object.keys(actions), filter } = {}) {
-  return names.filter((action) => may(`TransferService/${action}Transfer`) && (filter || transfers.some(actions[action].fits))).map((action) => h('button', {
-    key: action, class: actions[action].confirm && 'danger',
+export function buttons(page, transfers, { names = Object.keys(actions), filter, onDone } = {}) {
+  const offered = (action) => may(`TransferService/${action}Transfer`) && (filter || transfers.some(actions[action].fits));
+  return names.filter(offered).map((action) => h('button', {
+    key: action,
+    class: actions[action].confirm && 'danger',
     'aria-label': transfers.length === 1 && !filter && `${action} ${name(transfers[0])}`,
-    onclick: () => page.attempt(action, () => act(page, action, filter ? null : transfers.filter(actions[action].fits), filter)),
+    onclick: () => page.attempt(action, () => act(page, action, filter ? null : transfers.filter(actions[action].fits), { filter, onDone })),
   }, action));
 }
 
@@ -40,7 +42,7 @@ function lossesView(transfers) {
   return harmful.length > 0 && h('ul', { class: 'reasons' }, harmful.map((t) => h('li', {}, h('bdi', {}, `${name(t)} ${lossOf(t)}.`))));
 }
 
-async function act(page, action, transfers, filter) {
+async function act(page, action, transfers, { filter, onDone }) {
   const { warning, fields, confirm, runs } = actions[action];
   const request = { action: action.toUpperCase(), ...(filter ? { filter } : { ids: transfers.map((t) => t.id) }) };
   const matched = filter ? (await bulk({ ...request, dryRun: true })).matched : transfers.length;
@@ -50,6 +52,7 @@ async function act(page, action, transfers, filter) {
     ? await ask({ title: `${action} ${subject}?`, text: warning?.(transfers), content: losses, fields, action: confirm ?? action, danger: Boolean(confirm || losses) }) : {};
   if (!values) return;
   const { changed, refused } = await bulk({ ...request, ...values });
+  onDone?.();
   const problems = new Set(Object.values(refused).map((error) => error.message));
   page.say([`${action}: ${changed} of ${matched} done.`, ...problems].join(' '), problems.size > 0);
   if (action === 'Delete' && changed > 0 && page.id) location.hash = '#/activity';
