@@ -46,6 +46,7 @@ const hiddenTimeout = 10_000; // ms until a hidden page stops its requests
 let route;
 let page;
 let healthWatch;
+let hiddenTimer;
 
 // currentRoute reads the address, and replaces one that leads to an entry.
 function currentRoute() {
@@ -75,6 +76,13 @@ function open() {
     window.scrollTo(0, 0);
   }
   page.start();
+  stopWhenHidden();
+}
+
+// A tab that is opened in the background is hidden without any event.
+function stopWhenHidden() {
+  clearTimeout(hiddenTimer);
+  if (document.hidden) hiddenTimer = setTimeout(() => page.stop(), hiddenTimeout);
 }
 
 const mayEnter = (name) => entries[name].methods.some(may);
@@ -184,11 +192,9 @@ setInterval(() => { if (!document.hidden) page.changed(); }, 1000);
 // A page that the browser restores from its history may have missed a sign-out.
 window.addEventListener('pageshow', (event) => { if (event.persisted) location.reload(); });
 
-let hiddenTimer;
 document.addEventListener('visibilitychange', () => {
-  clearTimeout(hiddenTimer);
-  if (document.hidden) hiddenTimer = setTimeout(() => page.stop(), hiddenTimeout);
-  else page.start();
+  stopWhenHidden();
+  if (!document.hidden) page.start();
 });
 window.addEventListener('hashchange', open);
 document.addEventListener('keydown', handleKey);

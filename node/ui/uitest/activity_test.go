@@ -197,3 +197,21 @@ func TestFoldedGroupLeadsToItsOtherMembers(t *testing.T) {
 	p.press("Show all transfers of set")
 	p.sectionLists("Running", "a", "b", "c", "d")
 }
+
+func TestRemotesAreListedOnceForAllRows(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	names := []string{"box", "lake", "partner"}
+	for _, name := range names {
+		_, err := s.CreateRemote(t.Context(), &pb.Remote{Name: name, Url: nowhere + name + "/"})
+		check(t, err)
+		s.createSync(t, &pb.Sync{Name: name}, &pb.Endpoint{Url: name + ":out/"})
+	}
+	p := visit(t, s, "")
+	for _, name := range names {
+		p.rowShows(name, name+":out/")
+	}
+	if calls := value[int](p, apiCalls+`.filter((name) => name === 'ListRemotes').length`); calls != 1 {
+		t.Errorf("for syncs from three remotes, the page has listed the remotes %d times, want once", calls)
+	}
+}

@@ -59,6 +59,16 @@ func TestHiddenPageEndsItsStream(t *testing.T) {
 	s.idle(t, name, name)
 	p.do(evaluate(`hide(false)`))
 	p.shows("tbody", name)
+
+	// A screen that opens in a hidden tab gets no event.
+	p.do(evaluate(`
+		window.setTimeout = new Proxy(setTimeout, { apply: (real, self, [f, ms]) => (ms === 10000 ? void (window.elapse = f) : real(f, ms)) });
+		Object.defineProperty(document, 'hidden', { value: true });
+		window.stream = undefined;
+		location.hash = '#/activity'`))
+	p.until(`window.stream?.aborted === false && window.elapse`)
+	p.do(evaluate(`elapse()`))
+	p.until(`stream.aborted`)
 }
 
 func TestOldAddresses(t *testing.T) {

@@ -43,6 +43,7 @@ export const mayHaveSecret = (place) => /^\w+:\/\/[^/]*:[^/]*@/.test(place) || (
 const roots = () => caller.roots?.map(asFolder) ?? []; // a caller who may not list files has none
 
 const remoteRoots = new Map(); // URLs by name; undefined for a remote whose URL has been requested
+let remotesRequest; // of placeOf, while it runs; a list of work may name many remotes
 
 export async function listRemotes(signal) {
   const remotes = await listAll('RemoteService/ListRemotes', 'remotes', signal);
@@ -55,7 +56,9 @@ export async function listRemotes(signal) {
 export function placeOf({ url = '', remote } = {}) {
   if (remote && !remoteRoots.has(remote) && may('RemoteService/ListRemotes')) {
     remoteRoots.set(remote, undefined);
-    listRemotes().catch(() => {}); // the URL is correct too
+    remotesRequest ??= listRemotes()
+      .catch(() => {}) // the URL is correct too
+      .finally(() => { remotesRequest = undefined; });
   }
   const root = remoteRoots.get(remote);
   const literal = (path) => (isEncoded(url) ? decoded(path) : path);
