@@ -5,7 +5,7 @@ import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { bytes, moment, secondsBetween, speed } from '../lib/format.js';
 import { caller, may } from '../lib/session.js';
-import { actionButton, badge, bar, empty, table, when } from '../lib/widgets.js';
+import { actionButton, attemptButton, badge, bar, empty, table, when } from '../lib/widgets.js';
 
 const openLink = 'ClusterService/OpenLink';
 
@@ -55,14 +55,13 @@ function budget(link) {
 const closeButton = (page, { name }) => actionButton(page, { text: 'Close', subject: name, method: openLink, request: { name, duration: '0s', by: caller.name } });
 
 function openButton(page, { name }) {
-  const label = `Open ${name}`;
-  const onclick = async () => {
+  const open = async (label) => {
     const values = await ask({
       title: `${label}?`, action: 'Open',
       text: 'All transfers may use an open link, regardless of its schedule and their cost policy. Its rate limit and budget still apply.',
       fields: [{ name: 'hours', label: 'Duration in hours', type: 'number', value: 2, min: 0.01, max: 31 * 24, step: 'any', required: true }],
     });
-    if (values) page.act(label, openLink, { name, duration: `${Math.round(values.hours * 3600)}s`, by: caller.name });
+    if (values) await page.act(label, openLink, { name, duration: `${Math.round(values.hours * 3600)}s`, by: caller.name });
   };
-  return may(openLink) && h('button', { key: 'Open', 'aria-label': label, onclick }, 'Open');
+  return may(openLink) && attemptButton(page, 'Open', name, open);
 }

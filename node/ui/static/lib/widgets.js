@@ -91,3 +91,9 @@ export function actionButton(page, { text, subject, method, request, confirm, do
   };
   return may(method) && h('button', { key: text, class: confirm && 'danger', 'aria-label': label, onclick }, text);
 }
+
+// attemptButton runs an action of several steps, which gets the label of the button, and reports its failure.
+export function attemptButton(page, text, subject, action) {
+  const label = `${text} ${subject}`;
+  return h('button', { key: text, 'aria-label': label, onclick: () => page.attempt(label, () => action(label)) }, text);
+}

@@ -6,7 +6,7 @@ import { h } from '../lib/dom.js';
 import { age, bytes, capitalized, count, duration, tally } from '../lib/format.js';
 import { loadModule } from '../lib/page.js';
 import { may } from '../lib/session.js';
-import { actionButton, badge, bar } from '../lib/widgets.js';
+import { actionButton, attemptButton, badge, bar } from '../lib/widgets.js';
 import { titleOf } from './title.js';
 
 const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed', CANCELED: 'canceled' };
@@ -76,19 +76,18 @@ export function retryButton(page, sync) {
 }
 
 function startButton(page, sync, text, start) {
-  const label = `${text} ${titleOf(sync)}`;
-  const onclick = async () => {
+  const startOnce = async () => {
     if (page.previewing) return;
     page.previewing = true;
     try {
-      await page.attempt(label, start);
+      await start();
     } catch (error) {
       if (!page.closed.aborted) throw error;
     } finally {
       page.previewing = false;
     }
   };
-  return may('SyncService/RunSync') && h('button', { key: text, 'aria-label': label, onclick }, text);
+  return may('SyncService/RunSync') && attemptButton(page, text, titleOf(sync), startOnce);
 }
 
 const scheduleWarning = { text: 'Scheduled runs replace, delete or remove files as the settings say, without a dry run. An overdue run starts at once.' };

@@ -2,10 +2,10 @@
 
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
-import { h } from '../lib/dom.js';
 import { capitalized } from '../lib/format.js';
 import { scheduleText } from '../lib/schedule.js';
 import { may } from '../lib/session.js';
+import { attemptButton } from '../lib/widgets.js';
 import { formatRate, lines, parseRate, rateFieldOf } from '../transfers/options.js';
 import { active, finishedOnce, mayDestroy } from './describe.js';
 import { deletesField, filterFields, ifExistsField, scheduleFields, scheduleOf, scheduleValues, schedules } from './options.js';
@@ -29,8 +29,7 @@ const pauseField = {
 
 export function editButton(page, sync) {
   if (!may(update) || finishedOnce(sync)) return null;
-  const label = `Edit ${titleOf(sync)}`;
-  return h('button', { key: 'Edit', 'aria-label': label, onclick: () => page.attempt(label, () => edit(page, sync.name, label)) }, 'Edit');
+  return attemptButton(page, 'Edit', titleOf(sync), (label) => edit(page, sync.name, label));
 }
 
 async function edit(page, name, title) {

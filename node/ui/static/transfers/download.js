@@ -1,8 +1,8 @@
 // Saves the file of a completed download, or a file in a place, on the user's device.
 
 import { apiURL, call, send } from '../lib/api.js';
-import { h } from '../lib/dom.js';
 import { may } from '../lib/session.js';
+import { attemptButton } from '../lib/widgets.js';
 import { name } from './describe.js';
 
 const linkContent = 'TransferService/LinkContent';
@@ -10,8 +10,7 @@ const linkLifetime = '3600s'; // the browser can resume an interrupted download 
 
 export function downloadButton(page, t) {
   if (!may(linkContent) || t.status !== 'COMPLETED' || t.direction !== 'DOWNLOAD') return null;
-  const label = `Download ${name(t)}`;
-  return h('button', { key: 'Download', 'aria-label': label, onclick: () => page.attempt(label, () => download(t)) }, 'Download');
+  return attemptButton(page, 'Download', name(t), () => download(t));
 }
 
 // A signed link needs no token, so the browser can stream the file to disk.
@@ -26,10 +25,9 @@ const saveLink = (path, fileName) => Object.assign(document.createElement('a'), 
 
 // saveButton is absent for an endpoint with a login of its own, which a link cannot carry.
 export function saveButton(page, { url, headers }, fileName) {
-  const label = `Download ${fileName}`;
   const save = async () => {
     const { path } = await call(linkContent, { url, ttl: linkLifetime });
     saveLink(path, fileName);
   };
-  return may(linkContent) && !headers && h('button', { 'aria-label': label, onclick: () => page.attempt(label, save) }, 'Download');
+  return may(linkContent) && !headers && attemptButton(page, 'Download', fileName, save);
 }

@@ -2,8 +2,8 @@
 
 import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
-import { h } from '../lib/dom.js';
 import { may } from '../lib/session.js';
+import { attemptButton } from '../lib/widgets.js';
 import { lossOf, name, needsAttention, serverOf } from './describe.js';
 import { formatRate, headersField, parseHeaders, parseRate, priorityField, rateFieldOf } from './options.js';
 
@@ -17,8 +17,7 @@ export const continuations = {
 
 export function editButton(page, t) {
   if (!may(update) || t.status === 'COMPLETED' || t.status === 'CANCELED') return null;
-  const label = `Edit ${name(t)}`;
-  return h('button', { key: 'Edit', 'aria-label': label, onclick: () => page.attempt(label, () => edit(page, t, label)) }, 'Edit');
+  return attemptButton(page, 'Edit', name(t), (label) => edit(page, t, label));
 }
 
 async function edit(page, t, label) {
