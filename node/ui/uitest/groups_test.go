@@ -2,6 +2,7 @@ package uitest
 
 import (
 	"net/http"
+	"slices"
 	"testing"
 
 	pb "godwit/protos/godwit/v1"
@@ -60,6 +61,29 @@ func TestOrderOfAGroup(t *testing.T) {
 	p.until(order, "acb")
 	p.press("Down a")
 	p.until(order, "cab")
+	p.shows(".head", "Paused")
 	p.press("Resume " + name)
-	p.shows(".head", "Active")
+	p.until(`/^(Running|Queued|Waiting)$/.test(document.querySelector('.head .badge').innerText)`)
+}
+
+func TestRetryOfAGroupAsksBeforeItOverwrites(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	id := unique("again")
+	_, err := s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: id, Policy: pb.CompletionGroup_ALL_SUCCEEDED})
+	check(t, err)
+	member := s.transfer(id, folderServer(t, nil).GetUrl()+"404-gone", id)
+	member.CompletionGroup = id
+	member.IfExists = pb.ExistsPolicy_OVERWRITE
+	_, err = s.Create(t.Context(), member, true)
+	check(t, err)
+	p := visit(t, s, "#/sets?search="+id)
+	p.press("Enable " + id)
+	p.press("Retry " + id)
+	p.shows("dialog", id+", whatever it holds now")
+	if calls := value[[]string](p, apiCalls); slices.Contains(calls, "RetryCompletionGroup") {
+		t.Errorf("before the answer, the page has made the calls %q", calls)
+	}
+	p.press("Retry")
+	p.shows(".outcome", "Retry "+id+": done")
 }

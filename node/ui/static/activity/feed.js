@@ -2,6 +2,7 @@
 // or is due, and when the user has acted or come back. Syncs and groups change without the summary, and nodes list
 // them from memory, so they are also polled. Warm sets are not, because their list is read from the state store.
 
+import { finishedMembers } from '../groups/describe.js';
 import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
 import { observe } from '../lib/rate.js';
 import { may } from '../lib/session.js';
@@ -143,7 +144,7 @@ const nextRun = ({ nextRunTime, paused }) => (nextRunTime && !paused ? Date.pars
 
 // A group changes without its members while it delivers its task, at growing intervals.
 function groupDue({ status, members, task }) {
-  const finished = members.completed + members.failed + members.canceled === members.total;
+  const finished = finishedMembers({ members }) === members.total;
   const delivering = status === 'TRIGGERED' || (status === 'ENABLED' && finished) || ['PENDING', 'RUNNING'].includes(task?.status);
   return delivering ? Date.now() + 1000 * (task?.attempts ?? 0) ** 2 : Infinity;
 }

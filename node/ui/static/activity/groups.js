@@ -1,5 +1,6 @@
 // Completion groups and transfer groups as rows of Activity. A group shows some of its running members, and unfolds into all.
 
+import { completionStatus, finishedMembers, groupButton, groupEnded, limitOf, pauseButton, queueStatus, retryButton } from '../groups/describe.js';
 import { explain } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
 import { count, tally } from '../lib/format.js';
@@ -42,16 +43,6 @@ function withMembers(page, row, filter, total) {
   };
 }
 
-// completionStatus returns the section, the tone and the status of a completion group.
-function completionStatus(g, retried) {
-  if (g.status === 'OPEN') return g.autoEnableAfter ? ['scheduled', 'scheduled', 'Open'] : ['attention', 'idle', 'Not enabled'];
-  if (g.status === 'ENABLED') return ['running', 'running', 'Running'];
-  if (g.task?.status === 'DEAD_LETTER') return ['attention', 'failed', `Not delivered after ${count(g.task.attempts, 'attempt')}`];
-  if (g.status === 'TRIGGERED' || ['PENDING', 'RUNNING'].includes(g.task?.status)) return ['running', 'running', 'Running its task'];
-  if (g.status === 'FAILED' && g.task?.status !== 'SUCCEEDED') return [retried ? 'ended' : 'attention', 'failed', 'Failed'];
-  return ['ended', 'completed', 'Done'];
-}
-
 const conditions = { ALL_SUCCEEDED: () => 'when all succeed', QUORUM: ({ quorum }) => `when ${quorum} have succeeded` };
 
 // taskTag says what the task of a completion group does, or has done.
@@ -67,7 +58,7 @@ function taskTag(g) {
 
 function completionState(g, status) {
   const { total, completed, failed, canceled } = g.members;
-  const finished = completed + failed + canceled;
+  const finished = finishedMembers(g);
   const losses = tally({ failed, canceled });
   const whole = [count(total, 'transfer'), losses].filter(Boolean).join(', ');
   if (g.status === 'OPEN') return remark(status, whole);
@@ -78,16 +69,11 @@ function completionState(g, status) {
 const deletion = { text: 'This deletes the record of the group. Its transfers and their files are kept.' };
 
 function completionActions(page, g, section, retried) {
-  const button = (text, verb, confirm) => actionButton(page, {
-    text, subject: g.id, method: `CompletionService/${verb}CompletionGroup`, request: { id: g.id }, confirm,
-  });
-  const ended = g.status === 'DONE' || g.status === 'FAILED';
   const redeliver = () => actionButton(page, { text: 'Redeliver', subject: g.id, method: 'TaskService/RedeliverTask', request: { id: g.task.id } });
-  const retry = ended && g.members.failed > 0 && !retried && button('Retry', 'Retry');
   return [
-    g.status === 'OPEN' && button('Enable', 'Enable'),
-    g.task?.status === 'DEAD_LETTER' ? redeliver() : retry,
-    ended && section === 'attention' && button('Delete', 'Delete', deletion),
+    g.status === 'OPEN' && groupButton(page, g, 'Enable'),
+    g.task?.status === 'DEAD_LETTER' ? redeliver() : !retried && retryButton(page, g),
+    groupEnded(g) && section === 'attention' && groupButton(page, g, 'Delete', deletion),
   ];
 }
 
@@ -113,21 +99,11 @@ export function completionRow(page, g) {
   }, { completionGroup: g.id }, g.members.total);
 }
 
-// queueStatus returns the section, the tone and the status of a transfer group.
-function queueStatus({ error, paused, members }) {
-  if (error) return ['attention', 'failed', 'Failed'];
-  if (paused) return ['attention', 'paused', 'Paused'];
-  if (members.running > 0) return ['running', 'running', 'Running'];
-  if (members.queued > 0) return ['running', 'idle', 'Queued'];
-  return members.total > 0 ? ['scheduled', 'scheduled', 'Waiting'] : ['ended', 'idle', 'No unfinished transfers'];
-}
-
 export function queueRow(page, g) {
   const [section, tone, status] = queueStatus(g);
   const { total, running, queued, paused } = g.members ?? {};
-  const limit = g.behavior === 'SERIALIZED' ? 1 : g.limit;
+  const limit = limitOf(g);
   const counts = tally({ running, queued, paused });
-  const verb = g.paused ? 'Resume' : 'Pause';
   return withMembers(page, {
     key: `groups/${g.name}`,
     queue: section === 'running' ? g.name : undefined,
@@ -139,6 +115,6 @@ export function queueRow(page, g) {
     state: section === 'running' ? counts : remark(status, g.error && explain(g.error), counts, g.timetable),
     created: g.createTime,
     time: section === 'scheduled' ? undefined : g.updateTime,
-    actions: [actionButton(page, { text: verb, subject: g.name, method: `GroupService/${verb}Group`, request: { name: g.name } })],
+    actions: [pauseButton(page, g)],
   }, { group: g.name }, total);
 }

@@ -4,18 +4,12 @@ import { call } from '../lib/api.js';
 import { card, dateText, figures, head, meter, panel, split, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { count, duration, moment, secondsBetween } from '../lib/format.js';
-import { actionButton, address, badge, facts, link, table } from '../lib/widgets.js';
+import { address, badge, facts, link, table } from '../lib/widgets.js';
+import { completionStatus, finishedMembers, groupButton, groupEnded, retryButton } from './describe.js';
 import { members } from './members.js';
-import { attemptText, finishedMembers, groupEnded, groupSteps, loadTask, redeliverButton, taskEnded } from './steps.js';
+import { attemptText, groupSteps, loadTask, redeliverButton, taskEnded } from './steps.js';
 
 const pollInterval = 2000; // ms
-const statuses = {
-  OPEN: ['idle', 'Open'],
-  ENABLED: ['running', 'Running'],
-  TRIGGERED: ['running', 'Running its task'],
-  DONE: ['completed', 'Done'],
-  FAILED: ['failed', 'Failed'],
-};
 
 export const title = (page) => page.id;
 
@@ -33,21 +27,13 @@ export async function run(page) {
 
 export function view(page) {
   const { group: g, task } = page;
-  const [tone, text] = statuses[g.status] ?? ['idle', g.status];
+  const [, tone, text] = completionStatus(g);
+  const buttons = [g.status === 'OPEN' && groupButton(page, g, 'Enable'), retryButton(page, g), redeliverButton(page, g.id)];
   return [
-    head({ name: g.id, tags: badge(tone, text), route: ['Completion group'], buttons: buttons(page, g) }),
+    head({ name: g.id, tags: badge(tone, text), route: ['Completion group'], buttons }),
     split(
       [progress(g), members(page.transfers, { completionGroup: g.id }), deliveries(task)],
       [card(groupEnded(g) ? 'What happened' : 'What happens next', steps(groupSteps(g, task))), details(g)]),
-  ];
-}
-
-function buttons(page, g) {
-  const button = (text, verb) => actionButton(page, { text, subject: g.id, method: `CompletionService/${verb}CompletionGroup`, request: { id: g.id } });
-  return [
-    g.status === 'OPEN' && button('Enable', 'Enable'),
-    g.members.failed > 0 && groupEnded(g) && button('Retry failed', 'Retry'),
-    redeliverButton(page, g.id),
   ];
 }
 
@@ -79,7 +65,7 @@ const details = (g) => card('Details', facts([
   ['Created', dateText(g.createTime)],
   ['Enabled', g.enableTime && dateText(g.enableTime)],
   ['Deadline', g.deadline && dateText(g.deadline)],
-  ['Retries', g.parent && link(address('sets', g.parent), g.parent)],
+  ['Retry of', g.parent && link(address('sets', g.parent), g.parent)],
   ['Labels', Object.entries(g.labels).map(([key, value]) => `${key}=${value}`).join(', ')],
   ['Task', g.task && h('code', {}, g.task.id)],
 ]));

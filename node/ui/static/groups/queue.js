@@ -5,6 +5,7 @@ import { card, dateText, figures, head, split } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { actionButton, badge, facts } from '../lib/widgets.js';
 import { name } from '../transfers/describe.js';
+import { limitOf, pauseButton, queueStatus } from './describe.js';
 import { members } from './members.js';
 
 const pollInterval = 2000; // ms
@@ -27,12 +28,10 @@ export async function run(page) {
 
 export function view(page) {
   const { group: g, order } = page;
-  const verb = g.paused ? 'Resume' : 'Pause';
-  const button = actionButton(page, { text: verb, subject: g.name, method: `GroupService/${verb}Group`, request: { name: g.name } });
-  const tags = g.paused ? badge('paused', 'Paused') : badge('running', 'Active');
+  const [, tone, text] = queueStatus(g);
   const moves = ['Order', 'action', (t) => h('div', { class: 'buttons' }, moveButtons(page, t))];
   return [
-    head({ name: g.name, tags, route: ['Transfer group'], buttons: button }),
+    head({ name: g.name, tags: badge(tone, text), route: ['Transfer group'], buttons: pauseButton(page, g) }),
     split([counts(g), members(order, { group: g.name }, moves)], details(g)),
   ];
 }
@@ -56,7 +55,7 @@ const counts = ({ members: { running, queued, paused } }) => h('section', { key:
 ]));
 
 const details = (g) => card('Details', facts([
-  ['At a time', g.behavior === 'SERIALIZED' ? '1' : g.limit || 'no limit'],
+  ['At a time', limitOf(g) || 'no limit'],
   ['Order', g.strictOrder && 'strict: no transfer overtakes one that waits'],
   ['Timetable', g.timetable],
   ['Created', g.createTime && dateText(g.createTime)],

@@ -7,8 +7,8 @@ import { h } from '../lib/dom.js';
 import { count, relative, tally } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { actionButton, address, link, statusIcon } from '../lib/widgets.js';
+import { finishedMembers } from './describe.js';
 
-export const groupEnded = (g) => g.status === 'DONE' || g.status === 'FAILED';
 export const taskEnded = (task) => task.status === 'SUCCEEDED' || task.status === 'DEAD_LETTER';
 
 // loadTask sets page.task. A task that has ended is not read again, and one that was deleted is absent.
@@ -72,8 +72,6 @@ export function conditionOf({ policy, quorum }) {
   if (policy === 'QUORUM') return `as soon as ${count(quorum, 'transfer')} of the group ${quorum === 1 ? 'has' : 'have'} succeeded`;
   return policy === 'ALL_SUCCEEDED' ? 'if all transfers of the group succeed' : 'when all transfers of the group have ended, with any outcome';
 }
-
-export const finishedMembers = ({ members }) => members.completed + members.failed + members.canceled;
 
 // groupSteps leads from the members of a completion group to its task. id is the member whose screen is shown.
 export function groupSteps(g, task, id) {

@@ -5,7 +5,7 @@ import { ask } from '../lib/dialog.js';
 import { h } from '../lib/dom.js';
 import { bytes, count } from '../lib/format.js';
 import { may } from '../lib/session.js';
-import { done, ended, lossOf, name } from './describe.js';
+import { done, ended, lossesView, name } from './describe.js';
 
 // fits reports whether an action applies to a transfer. Actions that cannot be undone have a
 // warning, and confirm is the text of the button below it. Those with runs let a transfer proceed.
@@ -34,13 +34,6 @@ export function buttons(page, transfers, { names = Object.keys(actions), filter,
 }
 
 const bulk = (request) => call('TransferService/BulkTransfers', request);
-
-// lossesView lists what transfers replace or remove. Those of a filter are not known.
-function lossesView(transfers) {
-  if (!transfers) return h('p', {}, 'Transfers that overwrite or move files will replace their destinations or remove their sources.');
-  const harmful = transfers.filter(lossOf);
-  return harmful.length > 0 && h('ul', { class: 'reasons' }, harmful.map((t) => h('li', {}, h('bdi', {}, `${name(t)} ${lossOf(t)}.`))));
-}
 
 async function act(page, action, transfers, { filter, onDone }) {
   const { warning, fields, confirm, runs } = actions[action];

@@ -1,6 +1,7 @@
 // The name, status and progress of a transfer, as the screens show them.
 
 import { explain } from '../lib/advice.js';
+import { h } from '../lib/dom.js';
 import { bytes, capitalized, duration, fileName, lower, secondsBetween } from '../lib/format.js';
 import { badge } from '../lib/widgets.js';
 
@@ -63,3 +64,10 @@ export const lossOf = (t) => [
   t.ifExists === 'OVERWRITE' && `replaces ${destination(t)}, whatever it holds now`,
   t.removeSource && `removes ${t.source?.url}`,
 ].filter(Boolean).join(', and ');
+
+// lossesView lists what transfers replace or remove. Without transfers, it warns of what any may do.
+export function lossesView(transfers) {
+  if (!transfers) return h('p', {}, 'Transfers that overwrite or move files will replace their destinations or remove their sources.');
+  const harmful = transfers.filter(lossOf);
+  return harmful.length > 0 && h('ul', { class: 'reasons' }, harmful.map((t) => h('li', {}, h('bdi', {}, `${name(t)} ${lossOf(t)}.`))));
+}

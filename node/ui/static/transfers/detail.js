@@ -180,7 +180,7 @@ function details(t, withNodes) {
     ...checksums,
     ['Sync', linkTo('syncs', t.sync)],
     ['Transfer group', linkTo('groups', t.group)],
-    ['Group', linkTo('sets', t.completionGroup)],
+    ['Completion group', linkTo('sets', t.completionGroup)],
     ['Node', withNodes && ended(t) && t.attemptHistory.at(-1)?.node],
     ['Connections', t.connections],
     ['Priority', t.priority !== 'DEFAULT' && lower(t.priority)],
