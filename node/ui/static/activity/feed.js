@@ -129,10 +129,7 @@ async function loadWork(page, _, signal) {
   const responses = await Promise.all(Object.keys(workLists).map((field) => listWork(field, page.query.search, signal)));
   page.work = Object.assign({ ...page.work }, ...responses);
   page.workIsCut = responses.some((response) => response.nextPageToken);
-  for (const sync of page.work.syncs.filter(isRunning)) {
-    sync.id = `sync/${sync.name}/${sync.run}`; // the key of its speed samples
-    observe(sync);
-  }
+  for (const sync of page.work.syncs.filter(isRunning)) observe(sync);
 }
 
 async function loadWarmSets(page, _, signal) {

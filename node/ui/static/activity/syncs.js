@@ -2,17 +2,16 @@
 
 import { explain } from '../lib/advice.js';
 import { h } from '../lib/dom.js';
-import { count, duration, tally } from '../lib/format.js';
+import { count, tally } from '../lib/format.js';
 import { placeOf } from '../lib/places.js';
 import { polledRate } from '../lib/rate.js';
 import { scheduleSentence } from '../lib/schedule.js';
 import { address } from '../lib/widgets.js';
-import { mainButton, result, schedulePaused, selection, statusText, toneOf, why } from '../syncs/describe.js';
-import { isCopy, syncAddress, titleOf } from '../syncs/title.js';
+import { hasSchedule, mainButton, percent, result, schedulePaused, selection, statusText, timeLeft, toneOf, why } from '../syncs/describe.js';
+import { isCopy, kindOf, syncAddress, titleOf } from '../syncs/title.js';
 import { runButton, statusOf } from '../warm/describe.js';
 import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js';
 
-const hasSchedule = (work) => Boolean(work.every || work.cron);
 const folder = (endpoint) => end({ ...endpoint, url: endpoint.url.replace(/\/?$/, '/') });
 const places = (...endpoints) => endpoints.flatMap((endpoint) => [endpoint?.url, placeOf(endpoint)]);
 
@@ -31,7 +30,6 @@ export function syncRow(page, sync) {
   const { template, progress } = sync;
   const section = sectionOf(sync);
   const speed = polledRate(sync);
-  const seconds = (progress?.bytesTotal - progress?.bytesDone) / speed;
   return {
     key: `syncs/${sync.name}`,
     kinds: isCopy(sync) ? ['copies'] : ['syncs', sync.oneOff && 'once'],
@@ -45,18 +43,13 @@ export function syncRow(page, sync) {
     route: template && route(folder(template.source), folder(template.destination)),
     state: stateOf(sync, section),
     rate: speed,
-    left: speed >= 1 && !progress.listing && duration(seconds),
+    left: timeLeft(sync, speed),
     node: sync.node,
     created: sync.createTime,
     time: section === 'scheduled' ? sync.nextRunTime : sync.finishTime ?? sync.runTime ?? sync.createTime,
     size: Number(progress?.bytesTotal),
     actions: [actionOf(page, sync)],
   };
-}
-
-function kindOf(sync) {
-  if (!isCopy(sync)) return 'Sync';
-  return sync.removeSource ? 'Move' : 'Copy';
 }
 
 function rowTone(sync, section) {
@@ -81,12 +74,10 @@ function lastRun(sync) {
   return changes ? `last run: ${changes}` : 'up to date';
 }
 
-// The bar is by bytes if the listing has sizes, otherwise by files.
 function progressOf(sync) {
-  const { bytesDone, bytesTotal, filesDone, filesTotal, listing } = sync.progress;
-  const part = Number(bytesTotal) > 0 ? bytesDone / bytesTotal : filesDone / Math.max(1, filesTotal);
+  const { filesDone, filesTotal, listing } = sync.progress;
   const whole = [count(filesTotal, 'file'), listing && 'still listing', why(sync)].filter(Boolean).join('; ');
-  return meter(titleOf(sync), 100 * part, h('span', { title: whole }, share(filesDone, whole)));
+  return meter(titleOf(sync), percent(sync), h('span', { title: whole }, share(filesDone, whole)));
 }
 
 function actionOf(page, sync) {

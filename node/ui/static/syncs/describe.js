@@ -40,14 +40,18 @@ export const preview = (sync) => sync.runs.find((run) => run.run === sync.previe
 
 export const selection = ({ filter }) => filter?.fileCount > 0 && `only ${count(filter.fileCount, 'selected item')}`;
 
+export const hasSchedule = (work) => Boolean(work.every || work.cron);
 export const schedulePaused = (sync) => sync.paused && sync.status !== 'PAUSED';
 
-// progress is by bytes if the listing has sizes, otherwise by files.
+// percent is by bytes if the listing has sizes, otherwise by files.
+export const percent = ({ progress: p }) => 100 * (Number(p.bytesTotal) > 0 ? p.bytesDone / p.bytesTotal : p.filesDone / Math.max(1, p.filesTotal));
+
+export const timeLeft = ({ progress: p }, speed) => speed >= 1 && !p.listing && duration((p.bytesTotal - p.bytesDone) / speed);
+
 export function progress(sync) {
   const p = sync.progress;
-  const [done, total] = Number(p.bytesTotal) > 0 ? [Number(p.bytesDone), Number(p.bytesTotal)] : [p.filesDone, p.filesTotal];
   return [
-    bar(`Progress of ${titleOf(sync)}`, done, total),
+    bar(`Progress of ${titleOf(sync)}`, percent(sync), 100),
     h('small', {}, `${p.filesDone.toLocaleString()} of ${count(p.filesTotal, 'file')}, ${bytes(p.bytesDone)} of ${bytes(p.bytesTotal)}${p.listing ? '; still listing' : ''}`),
   ];
 }
@@ -97,6 +101,6 @@ export function mainButton(page, sync) {
   if (finishedOnce(sync)) return null;
   if (sync.status === 'PAUSED' && !mayDestroy(sync) && !may('SyncService/RunSync')) return syncButton(page, sync, 'Resume', 'Resume');
   if (sync.status === 'PAUSED') return runButton(page, sync, 'Resume');
-  if (sync.paused) return syncButton(page, sync, 'Resume', 'Resume', { confirm: mayDestroy(sync) && (sync.every || sync.cron) && scheduleWarning });
+  if (sync.paused) return syncButton(page, sync, 'Resume', 'Resume', { confirm: mayDestroy(sync) && hasSchedule(sync) && scheduleWarning });
   return active(sync) ? syncButton(page, sync, 'Pause', 'Pause') : runButton(page, sync, 'Run');
 }

@@ -9,12 +9,12 @@ import { nodes } from '../lib/nodes.js';
 import { placeOf } from '../lib/places.js';
 import { observe, rate } from '../lib/rate.js';
 import { badge, facts } from '../lib/widgets.js';
-import { active, mainButton, preview, progress, retryButton, statusBadge, statusText, syncButton, why } from './describe.js';
+import { active, mainButton, preview, progress, retryButton, statusBadge, statusText, syncButton, timeLeft, why } from './describe.js';
 import { editButton } from './edit.js';
 import { approval, failures, loadReport, outcomes } from './report.js';
 import { copiedFiles, runs, secondsOf } from './runs.js';
 import { afterCard, rulesCard, scheduleCard } from './settings.js';
-import { isCopy, sectionOf, syncAddress, titleOf } from './title.js';
+import { isCopy, kindOf, sectionOf, syncAddress, titleOf } from './title.js';
 
 // In ms. After a run with failures, each poll makes the node read a part of the report.
 const activePollInterval = 500;
@@ -25,7 +25,7 @@ export const title = (page) => titleOf(page.sync);
 export async function run(page) {
   const sync = await call('SyncService/GetSync', { name: page.id }, page.signal);
   if (sectionOf(sync) !== page.section) location.replace(syncAddress(sync, page.params));
-  page.sync = Object.assign(sync, { id: `sync/${sync.name}/${sync.run}` }); // the key of its speed samples
+  page.sync = sync;
   observe(sync);
   page.ready();
   await Promise.all([loadReport(page), loadTask(page, sync.task)]);
@@ -40,9 +40,8 @@ export function view(page) {
   const { sync } = page;
   if (!sync.template) return unreadable(sync);
   const { source, destination } = sync.template;
-  const kind = !isCopy(sync) ? 'Sync' : sync.removeSource ? 'Move' : 'Copy';
   return [
-    head({ name: titleOf(sync), tags: tags(sync), route: [kind, placeOf(source), placeOf(destination)], buttons: buttons(page, sync) }),
+    head({ name: titleOf(sync), tags: tags(sync), route: [kindOf(sync), placeOf(source), placeOf(destination)], buttons: buttons(page, sync) }),
     split(
       [lastRun(sync), approval(page), failures(page), outcomes(page), runs(page)],
       [!isCopy(sync) && scheduleCard(sync), rulesCard(sync), afterCard(page)]),
@@ -87,10 +86,9 @@ function buttons(page, sync) {
 
 function runningFigures(sync) {
   const current = rate(sync);
-  const { bytesTotal, bytesDone, listing } = sync.progress;
   return [
     ['Speed', current !== undefined && speed(current)],
-    ['Time left', current >= 1 && !listing && duration((bytesTotal - bytesDone) / current)],
+    ['Time left', timeLeft(sync, current)],
   ];
 }
 

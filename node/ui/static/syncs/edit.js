@@ -7,7 +7,7 @@ import { scheduleText } from '../lib/schedule.js';
 import { may } from '../lib/session.js';
 import { attemptButton } from '../lib/widgets.js';
 import { formatRate, lines, parseRate, rateFieldOf } from '../transfers/options.js';
-import { active, finishedOnce, mayDestroy } from './describe.js';
+import { active, finishedOnce, hasSchedule, mayDestroy } from './describe.js';
 import { deletesField, filterFields, ifExistsField, scheduleFields, scheduleOf, scheduleValues, schedules } from './options.js';
 import { isCopy, titleOf } from './title.js';
 
@@ -74,7 +74,7 @@ function fieldsFor(sync, values) {
 // needsReview reports whether a run that nobody requests could destroy other files after the change than before.
 function needsReview(sync, values) {
   const unattended = !sync.paused && (values.schedule !== '' || active(sync));
-  const newlyScheduled = values.schedule !== '' && !sync.every && !sync.cron;
+  const newlyScheduled = values.schedule !== '' && !hasSchedule(sync);
   const otherFiles = changedFields(sync, values).some((name) => decidesOnFiles.includes(name));
   return unattended && (newlyScheduled || otherFiles) && mayDestroy({ ...sync, ifExists: values.ifExists, delete: values.deletes });
 }

@@ -9,6 +9,11 @@ export const isCopy = (sync) => Boolean(sync.oneOff) && isCopyName(sync.name);
 export const sectionOf = (sync) => (isCopy(sync) ? 'copies' : 'syncs');
 export const syncAddress = (sync, params) => address(sectionOf(sync), sync.name, params);
 
+export function kindOf(sync) {
+  if (!isCopy(sync)) return 'Sync';
+  return sync.removeSource ? 'Move' : 'Copy';
+}
+
 const maxLabel = 60; // characters, of up to 4 bytes each
 
 // itemLabel makes a path fit into the label "item". The API does not return the paths of a selection.
@@ -29,5 +34,5 @@ function subject({ template, filter }) {
 // A sync whose record cannot be read has no template.
 export function titleOf(sync) {
   if (!isCopy(sync) || !sync.template) return sync.name;
-  return `${sync.removeSource ? 'Move' : 'Copy'} of ${subject(sync)} to ${folderName(sync.template.destination)}`;
+  return `${kindOf(sync)} of ${subject(sync)} to ${folderName(sync.template.destination)}`;
 }
