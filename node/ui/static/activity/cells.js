@@ -3,7 +3,7 @@
 import { h } from '../lib/dom.js';
 import { decoded } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
-import { placeOf } from '../lib/places.js';
+import { folderOf, placeOf } from '../lib/places.js';
 import { bar } from '../lib/widgets.js';
 
 export const soft = (text) => h('span', { class: 'soft' }, text);
@@ -31,7 +31,7 @@ function shortened(place) {
 // end shows the folder of a source or destination, with the whole place as a tooltip.
 export function end(endpoint) {
   const place = placeOf(endpoint);
-  const folder = place.replace(/(?<=[/:])[^/:]*$/, '');
+  const folder = folderOf(place);
   return h('bdi', { title: place }, shortened(folder.endsWith('//') ? place : folder));
 }
 

@@ -4,6 +4,7 @@ import { samplesOf, speedChart } from '../lib/chart.js';
 import { h } from '../lib/dom.js';
 import { count, speed, tally } from '../lib/format.js';
 import { nodes } from '../lib/nodes.js';
+import { figure, withUnit } from '../lib/widgets.js';
 import { needsAttention } from '../transfers/describe.js';
 import { sectionOf } from './transfers.js';
 
@@ -17,9 +18,6 @@ export function attentionOf({ summary, lists: { held } }, work) {
   return { all, errors, others: all - errors, more, text: all.toLocaleString() + more };
 }
 
-const figure = (label, value, note, tone = '') => h('dl', { class: 'figure' },
-  h('dt', {}, label), h('dd', { class: `big ${tone}` }, value), h('dd', {}, h('small', { title: note }, note)));
-
 function attentionNote({ errors, others, more }) {
   const waiting = others > 0 && `${others.toLocaleString()}${more} ${others === 1 ? 'waits' : 'wait'} for you`;
   return [tally({ failed: errors }), waiting].filter(Boolean).join(', ') || 'Nothing waits for you';
@@ -32,7 +30,7 @@ function speedNote({ download = 0, upload = 0, copy = 0 }) {
   return parts.length === 1 && busy > 1 ? `on ${count(busy, 'node')}` : parts.map(([label, rate]) => `${label} ${speed(rate)}`).join(', ');
 }
 
-const outages = { DEAD: 'down, work taken over', SUSPECT: 'does not respond' };
+const outages = { DEAD: 'down, work taken over', SUSPECT: 'not answering' };
 
 function events() {
   return nodes.filter(({ state, stateTime }) => outages[state] && stateTime)
@@ -42,11 +40,11 @@ function events() {
 
 export function summaryView({ summary }, attention) {
   const { RUNNING: running, QUEUED: queued } = summary.transfers;
-  const [number, unit] = speed(Object.values(summary.rates).reduce((sum, rate) => sum + Number(rate), 0)).split(' ');
+  const total = Object.values(summary.rates).reduce((sum, rate) => sum + Number(rate), 0);
   const samples = samplesOf(summary.rateHistory);
   return h('section', { key: 'summary', class: 'card strip', 'aria-label': 'Summary' },
-    figure('Needs attention', attention.text, attentionNote(attention), attention.all > 0 ? 'warn' : ''),
-    figure('Files in transit', running.toLocaleString(), queued > 0 ? `${queued.toLocaleString()} queued` : 'None are queued'),
-    figure('Speed', [`${number} `, h('small', {}, unit)], speedNote(summary.rates)),
+    figure('Needs attention', attention.text, { note: attentionNote(attention), tone: attention.all > 0 && 'warn' }),
+    figure('Files in transit', running.toLocaleString(), { note: queued > 0 ? `${queued.toLocaleString()} queued` : 'None are queued' }),
+    figure('Speed', withUnit(speed(total)), { note: speedNote(summary.rates) }),
     speedChart({ label: 'Total speed in the last 15 minutes', samples, events: events() }));
 }

@@ -3,8 +3,7 @@
 import { h } from '../lib/dom.js';
 import { age, clockText, dayText, duration, isToday, moment, secondsBetween, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
-import { link, statusIcon } from '../lib/widgets.js';
-import { soft } from './cells.js';
+import { link, statusIcon, withUnit } from '../lib/widgets.js';
 import { changed } from './query.js';
 
 const withoutSeconds = (text) => text.replace(/(?<=min) \d+ s$/, '');
@@ -72,11 +71,6 @@ function rowView(page, row, layout, group) {
     h('td', { key: 'left', class: running ? 'left num' : 'left num soft' }, running ? withoutSeconds(row.left || '') : timeCell(row)),
     running && cluster && h('td', { key: 'node', class: 'node soft' }, row.section === 'running' && nodeCell(row)),
     h('td', { key: 'act', class: 'act' }, actionsCell(row)));
-}
-
-function withUnit(text) {
-  const [number, unit] = text.split(' ');
-  return [number, soft(` ${unit}`)];
 }
 
 function timeCell({ time, section }) {

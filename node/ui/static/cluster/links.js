@@ -48,7 +48,7 @@ function budget(link) {
   return [
     bar(`Used budget of ${link.name}`, Number(b.usedBytes), Number(b.bytes), usedUp(link) && 'attention'),
     h('small', {}, `${bytes(b.usedBytes)} of ${bytes(b.bytes)} used${cost}`),
-    h('small', {}, 'Resets ', when(b.endTime), ` (${elapsed} % elapsed)`),
+    h('small', {}, 'Resets ', when(b.endTime), ` (${elapsed}% elapsed)`),
   ];
 }
 

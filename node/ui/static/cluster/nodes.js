@@ -2,12 +2,12 @@
 
 import { call } from '../lib/api.js';
 import { samplesOf, speedChart } from '../lib/chart.js';
-import { listText, meter, timeText, withUnit } from '../lib/detail.js';
+import { meter, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { age, capitalized, count, speed } from '../lib/format.js';
+import { age, capitalized, count, listText, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { may } from '../lib/session.js';
-import { actionButton, address, badge } from '../lib/widgets.js';
+import { actionButton, address, badge, withUnit } from '../lib/widgets.js';
 
 const takeoverInterval = 5000; // ms between two lists of the transfers of a dead node
 const maxTakeovers = 100; // that are counted for one node

@@ -4,6 +4,7 @@ import { Failure, call } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { bytes, count } from '../lib/format.js';
 import { stream } from '../lib/stream.js';
+import { figure } from '../lib/widgets.js';
 import { fileList, readFiles } from '../syncs/report.js';
 import { randomName } from './request.js';
 
@@ -63,8 +64,7 @@ export function sameLosses(a, b) {
   return key(a) === key(b);
 }
 
-const figure = (label, n, tone = '') => h('dl', { class: 'figure' },
-  h('dt', {}, label), h('dd', { class: n > 0 ? `big ${tone}` : 'big' }, n.toLocaleString()));
+const countFigure = (label, n, tone) => figure(label, n.toLocaleString(), { tone: n > 0 && tone });
 
 export function previewView(preview) {
   const { sync, groups } = preview;
@@ -73,11 +73,11 @@ export function previewView(preview) {
   const note = (n, noun, text, tone) => n > 0 && h('li', { class: tone }, `${count(n, noun)} ${text}.`);
   return [
     h('div', { class: 'totals' },
-      figure('To add', total('NEW')),
-      figure('To replace', total('CHANGED') + total('REPAIRED'), 'warn'),
-      figure('To delete', total('DELETED'), 'bad'),
-      figure('Unchanged', adopted + unchanged),
-      h('dl', { class: 'figure' }, h('dt', {}, 'To copy'), h('dd', { class: 'big' }, bytes(sync.progress.bytesCopied)))),
+      countFigure('To add', total('NEW')),
+      countFigure('To replace', total('CHANGED') + total('REPAIRED'), 'warn'),
+      countFigure('To delete', total('DELETED'), 'bad'),
+      countFigure('Unchanged', adopted + unchanged),
+      figure('To copy', bytes(sync.progress.bytesCopied))),
     h('ul', { class: 'notes' },
       losses(preview).length === 0 && h('li', {}, 'Nothing at the destination would be replaced or deleted.'),
       note(removed, 'file', 'would be removed from the source', 'attention'),

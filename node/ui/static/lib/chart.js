@@ -2,9 +2,8 @@
 // so that a chart fills any width and its text never stretches. Times are in milliseconds since 1970.
 
 import { h } from './dom.js';
-import { clockText, dayText, secondText } from './format.js';
+import { byteUnits, clockText, dayText, secondText } from './format.js';
 
-const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200, 86_400]; // seconds
 const day = 86_400_000;
 

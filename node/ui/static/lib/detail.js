@@ -3,7 +3,7 @@
 import { h } from './dom.js';
 import { clockText, dayText, isToday } from './format.js';
 import { icon } from './icons.js';
-import { bar } from './widgets.js';
+import { bar, withUnit } from './widgets.js';
 
 const maxSegments = 48; // in a meter
 
@@ -30,9 +30,6 @@ export const panel = ({ kind, title, beside }, ...content) => h('section', { key
   h('header', { class: 'title' }, h('h2', {}, title), beside),
   content);
 
-// withUnit shows the unit of a text such as "38.4 GiB" in gray.
-export const withUnit = (text) => text.split(' ').map((word) => (/^\d/.test(word) ? `${word} ` : h('small', { class: 'unit' }, `${word} `)));
-
 // figures shows large values. Each entry is [label, value, remark], and is left out without a value.
 export const figures = (entries) => h('dl', { class: 'figures' }, entries.filter(([, value]) => value).map(([label, value, remark]) => (
   h('div', { class: 'figure' }, h('dt', {}, label), h('dd', { class: 'big' }, withUnit(value), remark && h('small', {}, remark))))));
@@ -57,4 +54,4 @@ export const dateText = (time) => `${isToday(time) ? 'today' : dayText(time)} at
 // timeText leaves out the day if that is today.
 export const timeText = (time) => (isToday(time) ? clockText(time) : `${dayText(time)}, ${clockText(time)}`);
 
-export const listText = (items) => new Intl.ListFormat('en-GB').format(items);
+export const labelsText = (labels) => Object.entries(labels).map(([key, value]) => `${key}=${value}`).join(', ');

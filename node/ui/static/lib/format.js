@@ -1,10 +1,11 @@
 // Sizes, times and names as text. Numbers of 64 bits arrive from the API as strings.
 
+export const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+
 export function bytes(n) {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   let unit = 0;
-  for (n = Number(n); n >= 1024 && unit < units.length - 1; unit++) n /= 1024;
-  return `${unit === 0 ? Math.round(n) : n.toFixed(1)} ${units[unit]}`;
+  for (n = Number(n); n >= 1024 && unit < byteUnits.length - 1; unit++) n /= 1024;
+  return `${unit === 0 ? Math.round(n) : n.toFixed(1)} ${byteUnits[unit]}`;
 }
 
 export const speed = (bytesPerSecond) => `${bytes(bytesPerSecond)}/s`;
@@ -46,6 +47,9 @@ export const isToday = (time) => new Date(time).toDateString() === new Date().to
 export const moment = (time) => (isToday(time) ? secondText(time) : `${dateFormat.format(new Date(time))} ${secondText(time)}`);
 
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
+
+const listFormat = new Intl.ListFormat('en-GB');
+export const listText = (items) => listFormat.format(items);
 
 // tally is "3 new, 1 failed" for { new: 3, changed: 0, failed: 1 }. It omits the parts of the skipped count.
 export const tally = (counts) => Object.entries(counts)

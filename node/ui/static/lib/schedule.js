@@ -1,16 +1,16 @@
 // Schedules as sentences, and the parts of such a sentence as a cron expression.
 
-import { duration } from './format.js';
+import { duration, listText } from './format.js';
 
 export const { timeZone: localZone } = new Intl.DateTimeFormat().resolvedOptions();
 
 // Weekdays are numbered as in cron and in Date, from Sunday.
 export const dayNames = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 export const week = [1, 2, 3, 4, 5, 6, 0];
+export const workdays = [1, 2, 3, 4, 5];
 
 const zonePrefix = /^(?:CRON_)?TZ=(\S+)\s+/;
 const units = [[86_400, 'day'], [3600, 'hour'], [60, 'minute'], [1, 'second']];
-const listFormat = new Intl.ListFormat('en-GB');
 
 export const zoneOf = (cron) => cron.match(zonePrefix)?.[1];
 
@@ -89,8 +89,8 @@ function repeatText(cron) {
 function daysText({ times, weekdays, dayOfMonth }) {
   if (dayOfMonth) return `On day ${dayOfMonth} of each month`;
   if (weekdays.length === 7) return times.every((time) => time < '05:00' || time >= '22:00') ? 'Every night' : 'Every day';
-  if (weekdays.join() === '1,2,3,4,5') return 'Every weekday';
-  return `Every ${listFormat.format(weekdays.map((day) => dayNames[day]))}`;
+  if (weekdays.join() === workdays.join()) return 'Every weekday';
+  return `Every ${listText(weekdays.map((day) => dayNames[day]))}`;
 }
 
 // scheduleText says when a sync or a warm set runs, such as "Every night at 02:00", without the time zone.
@@ -98,7 +98,7 @@ export function scheduleText({ every, cron }) {
   if (every) return intervalText(parseFloat(every));
   if (!cron) return 'On request';
   const parts = partsOf(cron);
-  if (parts?.times.length <= 4) return `${daysText(parts)} at ${listFormat.format(parts.times)}`;
+  if (parts?.times.length <= 4) return `${daysText(parts)} at ${listText(parts.times)}`;
   return repeatText(cron) ?? `Cron ${fieldsOf(cron).join(' ')}`;
 }
 

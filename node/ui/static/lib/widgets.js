@@ -42,6 +42,15 @@ export const statusIcon = (tone, label) => icon(...lookOf(tone), label);
 
 export const bar = (label, value, max, tone) => h('progress', { class: tone, max: max || 1, value, 'aria-label': label });
 
+// withUnit shows the unit of a text such as "38.4 GiB" in gray.
+export const withUnit = (text) => text.split(' ').map((word) => (/^\d/.test(word) ? `${word} ` : h('small', { class: 'unit' }, `${word} `)));
+
+// figure is one large value. Its tone colors it.
+export const figure = (label, value, { tone, note } = {}) => h('dl', { class: 'figure' },
+  h('dt', {}, label),
+  h('dd', { class: `big ${tone || ''}` }, value),
+  note && h('dd', {}, h('small', { title: note }, note)));
+
 // when shows a time relative to now, with the exact time as a tooltip.
 export const when = (time) => time && h('time', { title: moment(time) }, relative(time));
 

@@ -1,6 +1,6 @@
 // Form fields for the settings of a sync, and their conversion for the API.
 
-import { cronOf, dayNames, inZone, localZone, partsOf, week, zoneOf, zoneText } from '../lib/schedule.js';
+import { cronOf, dayNames, inZone, localZone, partsOf, week, workdays, zoneOf, zoneText } from '../lib/schedule.js';
 
 export const ifExistsField = {
   name: 'ifExists', label: 'If a different file exists',
@@ -28,7 +28,6 @@ export const schedules = [
   ['86400s', 'Every 24 hours'],
   ['cron', 'Cron expression'],
 ];
-const workdays = [1, 2, 3, 4, 5];
 
 const timeField = { name: 'time', label: 'Time', type: 'time', required: true };
 const calendarFields = {

@@ -1,10 +1,10 @@
 // The history of a sync, as a chart and as a table.
 
 import { byteScale, caption, marker, percent, plot, scale, valueAxis } from '../lib/chart.js';
-import { panel, timeText, withUnit } from '../lib/detail.js';
+import { panel, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { bytes, clockText, count, dayText, duration, secondsBetween, tally } from '../lib/format.js';
-import { statusIcon, table } from '../lib/widgets.js';
+import { statusIcon, table, withUnit } from '../lib/widgets.js';
 import { statusText, toneOf, why } from './describe.js';
 import { runAddress } from './report.js';
 

@@ -1,9 +1,9 @@
 // The settings of a sync in sentences: when it runs, what a run does, and what follows a run.
 
 import { deliveryStep, notificationSteps, redeliverButton, taskStep } from '../groups/steps.js';
-import { card, dateText, listText, steps } from '../lib/detail.js';
+import { card, dateText, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { bytes, count, duration, relative, speed } from '../lib/format.js';
+import { bytes, count, duration, listText, relative, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { placeOf } from '../lib/places.js';
 import { dayNames, localZone, partsOf, scheduleText, week, zoneOf, zoneText } from '../lib/schedule.js';

@@ -50,7 +50,7 @@ export const percent = (t) => (total(t) === 0 ? 100 : Math.min(100, Math.floor((
 
 export function amount(t) {
   if (total(t) === undefined) return done(t) > 0 ? bytes(done(t)) : '';
-  return t.status === 'COMPLETED' ? bytes(total(t)) : `${percent(t)} % of ${bytes(total(t))}`;
+  return t.status === 'COMPLETED' ? bytes(total(t)) : `${percent(t)}% of ${bytes(total(t))}`;
 }
 
 // timeLeft is empty if there is no useful estimate.

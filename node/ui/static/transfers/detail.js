@@ -3,12 +3,12 @@
 import { groupSteps, loadTask, notificationSteps, taskStep } from '../groups/steps.js';
 import { Failure, call, watch } from '../lib/api.js';
 import { speedChart } from '../lib/chart.js';
-import { card, dateText, figures, head, panel, remarks, split, step, steps, timeText } from '../lib/detail.js';
+import { card, dateText, figures, head, labelsText, panel, remarks, split, step, steps, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { bytes, capitalized, duration, lower, secondsBetween, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { nodes } from '../lib/nodes.js';
-import { placeOf } from '../lib/places.js';
+import { folderOf, placeOf } from '../lib/places.js';
 import { history, observe, rate } from '../lib/rate.js';
 import { address, facts, link, statusIcon } from '../lib/widgets.js';
 import { buttons } from './actions.js';
@@ -93,7 +93,6 @@ export function view(page) {
 
 const sourceOf = (t) => (t.upload?.spooled ? '' : placeOf(t.source));
 const destinationOf = (t) => placeOf({ ...t.destination, url: destination(t) });
-const folderOf = (place) => place.replace(/(?<=[/:])[^/:]*$/, '');
 
 // arrivalOf is the time at which a running transfer is expected to end, if there is a useful estimate.
 function arrivalOf(t) {
@@ -186,7 +185,7 @@ function details(t, withNodes) {
     ['Priority', t.priority !== 'DEFAULT' && lower(t.priority)],
     ['Rate limit', t.limitRateSchedule || (Number(t.limitRate) > 0 && speed(t.limitRate))],
     ['Shared limit', t.totalRate],
-    ['Labels', Object.entries(t.labels).map(([key, value]) => `${key}=${value}`).join(', ')],
+    ['Labels', labelsText(t.labels)],
     ['Error code', t.error?.code],
     ['Created', dateText(t.createTime) + (t.createdBy && ` by ${t.createdBy}`)],
     ['ID', h('code', {}, t.id)],
