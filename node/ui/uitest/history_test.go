@@ -59,6 +59,11 @@ func TestEditKeepsOtherSettingsOfASync(t *testing.T) {
 		check(t, err)
 		return got
 	}
+	p.press("Edit " + name)
+	p.fill("cron", "no time")
+	p.press("Save")
+	p.blames("cron", "")
+	p.press("Go back")
 	got := edit("cron", "0 4 29 2 *", "0 4 29 2 *\nserver time")
 	if got.GetPaused() || got.GetFilter().GetMinSize() != 1 || !slices.Equal(got.GetFilter().GetExclude(), filter.GetExclude()) {
 		t.Errorf("after a new schedule, the sync is %v", got)

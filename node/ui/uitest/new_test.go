@@ -14,7 +14,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// blames waits for a message at a field of the dialog New. The field must have the focus, and the message
+// blames waits for a message at a field of a dialog. The field must have the focus, and the message
 // must not be hidden or covered.
 func (p *tab) blames(field, text string) {
 	p.t.Helper()

@@ -32,7 +32,7 @@ func TestAddTestEditAndRemoveARemote(t *testing.T) {
 	p.fill("url", origin.URL)
 	p.fill("secret.password", "wrong")
 	p.press("Save")
-	p.shows("dialog [role=alert]", "") // the user is missing
+	p.blames("user", "")
 	p.fill("user", "bob")
 	p.press("Save")
 	p.press("Test " + name)

@@ -5,7 +5,8 @@ import { h, render } from './dom.js';
 
 // ask opens a dialog and resolves to the values of its fields, or to null if the user dismisses it.
 // A required dialog cannot be dismissed. submit, if given, receives the values first, and a signal for the closing of the
-// dialog; if it throws a Failure, the dialog shows the message and stays open. fields may be a function of the values so far.
+// dialog; if it throws a Failure, the dialog stays open and shows the message, at its field if it has one. fields may be
+// a function of the values so far.
 export function ask({ title, text, content, problem, action, danger, required, fields = [], submit }) {
   const dialog = document.createElement('dialog');
   dialog.className = 'ask';
@@ -16,8 +17,10 @@ export function ask({ title, text, content, problem, action, danger, required, f
     let busy = false;
     let entered = {};
     let message = problem;
+    let culprit; // the name of the field that the message is about
     const oninput = (event) => {
       entered = { ...entered, ...valuesOf(event.currentTarget) }; // a field that is hidden for a while keeps its value
+      if (event.target.name === culprit) message = undefined;
       draw();
     };
     const currentFields = () => (Array.isArray(fields) ? fields : fields(entered))
@@ -42,18 +45,20 @@ export function ask({ title, text, content, problem, action, danger, required, f
       } catch (error) {
         if (!(error instanceof Failure) && !lifetime.signal.aborted) throw error;
         message = error.message;
+        culprit = error instanceof Failure && culpritOf(error, Object.keys(values));
       } finally {
         busy = false;
       }
       draw();
-      dialog.scrollTop = dialog.scrollHeight;
+      dialog.querySelector('[aria-invalid]')?.focus();
+      dialog.querySelector('[role=alert]')?.scrollIntoView({ block: 'center' });
     };
     const draw = () => render(dialog, [h('form', { onsubmit, oninput },
       h('h2', { id: 'question' }, title),
       text && h('p', {}, text),
       content && h('div', { key: 'content' }, content),
-      currentFields().map(field),
-      message && h('p', { key: 'problem', class: 'bad', role: 'alert' }, message),
+      currentFields().map((props) => field({ ...props, problem: props.name === culprit && message })),
+      message && !culprit && h('p', { key: 'problem', class: 'bad', role: 'alert' }, message),
       busy && h('p', { key: 'busy', role: 'status' }, 'Waiting for the server …'),
       h('p', { key: 'buttons', class: 'buttons' },
         !required && h('button', { type: 'button', onclick: () => close(null) }, 'Go back'),
@@ -62,6 +67,13 @@ export function ask({ title, text, content, problem, action, danger, required, f
     draw();
     dialog.showModal();
   });
+}
+
+// culpritOf returns the name of the field that a failure is about, if it is among names. A field is named like a part
+// of its path in the request, or has an alias [name, pattern] that matches that path or else the code of the error.
+export function culpritOf({ field: path, code }, names, aliases = []) {
+  const [alias] = aliases.find(([name, pattern]) => names.includes(name) && pattern.test(path || code)) ?? [];
+  return alias ?? names.find((name) => `.${path.replaceAll('[', '.')}.`.includes(`.${name}.`));
 }
 
 // closeDialogs dismisses all dialogs. A required one opens again.

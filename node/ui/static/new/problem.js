@@ -1,9 +1,10 @@
 // Finds the field of the dialog New that an error is about, and words its advice for this dialog.
 
+import { culpritOf } from '../lib/dialog.js';
 import { usableAdvice } from './destination.js';
 
-// The fields of the form, by the path in a request or else the code of an error.
-const culprits = [
+// The fields that have other names in a request, or that the code of an error points to.
+const aliases = [
   ['urls', /source|^list\./],
   ['destination', /\bdest/],
   ['sha256', /checksum/],
@@ -13,13 +14,7 @@ const culprits = [
   ['completionGroup', /completion_?group/i],
   ['group', /group/],
   ['startTime', /start/],
-  ['limitRate', /limit_?rate/i],
-  ['headers', /headers/],
-  ['cron', /cron/],
-  ['include', /include/],
-  ['exclude', /exclude/],
   ['deletes', /delete/],
-  ['name', /\.name$/],
 ];
 
 const selectionAdvice = 'Choose another destination. For a subfolder of the source, select items that do not contain it under Files. '
@@ -27,8 +22,7 @@ const selectionAdvice = 'Choose another destination. For a subfolder of the sour
 
 // problemOf returns the message, and the name of the field if the form shows it.
 export function problemOf(failure, { values, kind, places }) {
-  const subject = failure.field || failure.code;
-  const name = subject in values ? subject : culprits.find(([field, pattern]) => field in values && pattern.test(subject))?.[0];
+  const name = culpritOf(failure, Object.keys(values), aliases);
   if (name !== 'destination') return { name, message: failure.message };
   const advice = {
     'path.denied': 'Choose another folder.', // The server has named the allowed ones.
