@@ -6,7 +6,7 @@ import { icon } from '../lib/icons.js';
 import { folderOf, placeOf } from '../lib/places.js';
 import { bar } from '../lib/widgets.js';
 
-export const soft = (text) => h('span', { class: 'soft' }, text);
+const soft = (text) => h('span', { class: 'soft' }, text);
 
 // remark is a statement, followed by those of its details that are not empty.
 export function remark(statement, ...details) {

@@ -140,8 +140,9 @@ async function loadWarmSets(page, _, signal) {
 const nextRun = ({ nextRunTime, paused }) => (nextRunTime && !paused ? Date.parse(nextRunTime) : Infinity);
 
 // A group changes without its members while it delivers its task, at growing intervals.
-function groupDue({ status, members, task }) {
-  const finished = finishedMembers({ members }) === members.total;
+function groupDue(g) {
+  const { status, members, task } = g;
+  const finished = finishedMembers(g) === members.total;
   const delivering = status === 'TRIGGERED' || (status === 'ENABLED' && finished) || ['PENDING', 'RUNNING'].includes(task?.status);
   return delivering ? Date.now() + 1000 * (task?.attempts ?? 0) ** 2 : Infinity;
 }

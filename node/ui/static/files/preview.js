@@ -5,7 +5,7 @@ import { h } from '../lib/dom.js';
 import { bytes, count } from '../lib/format.js';
 import { stream } from '../lib/stream.js';
 import { figure } from '../lib/widgets.js';
-import { fileList, readFiles } from '../syncs/report.js';
+import { fileList, readFiles } from '../syncs/files.js';
 import { randomName } from './request.js';
 
 // A dry run with another status has not seen all files.

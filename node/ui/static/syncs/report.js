@@ -2,17 +2,14 @@
 // files with one outcome. The parameters run, outcome and code of the address select the files.
 
 import { explain } from '../lib/advice.js';
-import { Failure } from '../lib/api.js';
 import { panel } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, count, lower } from '../lib/format.js';
+import { capitalized, count, lower } from '../lib/format.js';
 import { placeOf } from '../lib/places.js';
-import { stream } from '../lib/stream.js';
 import { chip, table } from '../lib/widgets.js';
 import { active, preview, syncButton } from './describe.js';
+import { fileList, readFiles } from './files.js';
 import { syncAddress } from './title.js';
-
-const maxFiles = 500; // in one list
 
 // The counts whose files a report lists. That of an earlier run has only the changes.
 const changes = ['failed', 'deleted', 'changed', 'repaired', 'new', 'removed'];
@@ -43,38 +40,6 @@ function shownRun({ sync, params }) {
 
 const versionOf = (sync) => [sync.run, sync.status, sync.finishTime, sync.previewRun, preview(sync)?.status].join();
 const currentReport = ({ sync, report }) => (report?.version === versionOf(sync) ? report : undefined);
-
-// readFiles returns the first files with an outcome and, if given, an error code.
-export async function readFiles(sync, { run }, outcome, code, signal) {
-  const files = [];
-  const removals = outcome === 'REMOVED'; // a removed source has the outcome of its copy
-  const wanted = (entry) => (removals ? entry.sourceRemoved : !code || entry.error?.code === code);
-  try {
-    for await (const { entries } of stream('SyncService/ListSyncEntries', { name: sync.name, run, outcomes: removals ? [] : [outcome] }, signal)) {
-      files.push(...entries.filter(wanted));
-      if (files.length > maxFiles) break;
-    }
-  } catch (error) {
-    if (!(error instanceof Failure) || error.transient) throw error;
-    return { outcome, files: [], error };
-  }
-  return { run, outcome, files: files.slice(0, maxFiles), more: files.length > maxFiles };
-}
-
-export function fileList(sync, label, list) {
-  if (!list) return h('p', {}, 'Loading the files …');
-  const { run, outcome, files, more, error } = list;
-  if (error) return h('p', { class: 'bad' }, error.message);
-  if (files.length === 0) return h('p', {}, 'The report has no such files, or has expired.');
-  const columns = [
-    ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, explain(file.error))]],
-    ['Size', 'size number num', (file) => Number(file.size) > 0 && bytes(file.size)], // 0 also means unknown
-  ];
-  return [
-    h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label }, table({ label, kind: 'files', columns, items: files })),
-    more && h('p', {}, `These are the first ${maxFiles} files. To list all: `, h('code', {}, `godwit sync report ${sync.name}${outcome === 'REMOVED' ? '' : ` --only ${lower(outcome)}`} --run ${run}`)),
-  ];
-}
 
 // approval names the run in its request, so that it cannot approve deletions that the user has not seen.
 export function approval(page) {
