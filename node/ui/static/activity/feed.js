@@ -4,9 +4,9 @@
 
 import { finishedMembers } from '../groups/describe.js';
 import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
+import { loadModule } from '../lib/page.js';
 import { observe } from '../lib/rate.js';
 import { may } from '../lib/session.js';
-import { findFiles } from './files.js';
 import { listsOf } from './query.js';
 
 const tick = 200; // ms between two looks at whether a list is due
@@ -186,7 +186,10 @@ async function loadParts(page, _, signal) {
 const partsDue = ({ parts }) => ([...parts.values()].some((list) => list.transfers.some(isRunning)) ? 0 : Infinity);
 
 async function loadFiles(page, _, signal) {
-  if (page.work?.syncs) page.files = await findFiles(page.work.syncs, page.query.search, signal);
+  const { findFiles, fileRow } = await loadModule('./activity/files.js'); // only a search needs this code
+  if (!page.work?.syncs) return;
+  const found = await findFiles(page.work.syncs, page.query.search, signal);
+  page.files = found.map((file) => fileRow(page, file));
 }
 
 // interval is the least time between two loads, and due the time of the next load if nothing else changes.

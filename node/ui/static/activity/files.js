@@ -5,7 +5,7 @@ import { Failure, call } from '../lib/api.js';
 import { bytes } from '../lib/format.js';
 import { may } from '../lib/session.js';
 import { stream } from '../lib/stream.js';
-import { copiedFiles } from '../syncs/runs.js';
+import { copiedFiles } from '../syncs/describe.js';
 import { syncAddress, titleOf } from '../syncs/title.js';
 import { remark } from './cells.js';
 import { syncRow } from './syncs.js';

@@ -5,7 +5,6 @@ import { nodes } from '../lib/nodes.js';
 import { may, need } from '../lib/session.js';
 import { empty } from '../lib/widgets.js';
 import { follow } from './feed.js';
-import { fileRow } from './files.js';
 import { changed, kinds, pageSize, parseQuery } from './query.js';
 import { arrange, workRows } from './rows.js';
 import { Selection } from './selection.js';
@@ -39,8 +38,7 @@ export function run(page) {
 export function view(page) {
   const work = workRows(page);
   const attention = attentionOf(page, work);
-  const files = (page.files ?? []).map((file) => fileRow(page, file));
-  const { parts, moreWork } = arrange(page, [...work, ...files]);
+  const { parts, moreWork } = arrange(page, [...work, ...page.files ?? []]);
   const cluster = isCluster(parts);
   const unused = work.length === 0 && Object.values(page.summary.transfers).every((n) => n === 0);
   page.selection.offer(parts);

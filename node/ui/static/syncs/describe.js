@@ -28,6 +28,8 @@ export const why = (run) => [
   run.dryRun && 'dry run',
   run.error ? explain(run.error) : run.reason,
 ].filter(Boolean).join('; ');
+export const changedFiles = ({ counts }) => counts.changed + counts.repaired;
+export const copiedFiles = (run) => run.counts.new + changedFiles(run);
 export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
 
 function silence({ arrivalTime, expectEvery }) {

@@ -9,10 +9,10 @@ import { nodes } from '../lib/nodes.js';
 import { placeOf } from '../lib/places.js';
 import { observe, rate } from '../lib/rate.js';
 import { badge, facts } from '../lib/widgets.js';
-import { active, mainButton, preview, progress, retryButton, statusBadge, statusText, syncButton, timeLeft, why } from './describe.js';
+import { active, copiedFiles, mainButton, preview, progress, retryButton, statusBadge, statusText, syncButton, timeLeft, why } from './describe.js';
 import { editButton } from './edit.js';
 import { approval, failures, loadReport, outcomes } from './report.js';
-import { copiedFiles, runs, secondsOf } from './runs.js';
+import { runs, secondsOf } from './runs.js';
 import { afterCard, rulesCard, scheduleCard } from './settings.js';
 import { isCopy, kindOf, sectionOf, syncAddress, titleOf } from './title.js';
 

@@ -5,7 +5,7 @@ import { panel, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { bytes, clockText, count, dayText, duration, secondsBetween, tally } from '../lib/format.js';
 import { statusIcon, table, withUnit } from '../lib/widgets.js';
-import { statusText, toneOf, why } from './describe.js';
+import { changedFiles, statusText, toneOf, why } from './describe.js';
 import { runAddress } from './report.js';
 
 const maxBars = 30;
@@ -13,8 +13,6 @@ const minSlots = 12; // keeps the bars of a few runs narrow
 const firstRows = 6;
 const baseline = 150; // px
 
-const changedFiles = ({ counts }) => counts.changed + counts.repaired;
-export const copiedFiles = (run) => run.counts.new + changedFiles(run);
 export const secondsOf = (run) => secondsBetween(run.runTime, run.finishTime ?? Date.now());
 
 function timeScale(most) {
