@@ -129,6 +129,10 @@ func TestSilentFeedNeedsAttention(t *testing.T) {
 	if head := p.text(".head"); strings.Contains(head, "Up to date") {
 		t.Errorf("a silent feed is shown as %q", head)
 	}
+
+	p.do(amend("ListSyncs", "message.syncs.forEach((sync) => { sync.silent = true; })"))
+	p.goTo("#/activity?search=" + name)
+	p.rowShows(name, "Silent · no file has arrived")
 }
 
 func TestSchedulesAsSentences(t *testing.T) {
