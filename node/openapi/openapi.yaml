@@ -1480,7 +1480,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/CreateTransfer:
     post:
-      description: 'Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and a different spec fails with id.conflict. After the retention period, it returns a completed transfer if the result still exists.'
+      description: 'Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and a different spec fails with id.conflict. If that transfer had completed before the call and its result is gone, the call also fails with id.conflict. After the retention period, it returns a completed transfer if the result still exists.'
       operationId: CreateTransfer
       requestBody:
         content:
