@@ -12,8 +12,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/client"
 	"godwit/internal/speedtest"
@@ -97,7 +99,7 @@ func queries(t *testing.T) map[string][]string {
 	return found
 }
 
-// scrape returns the metrics of a node that has one scheduled sync, and has done nothing yet.
+// scrape returns the metrics of a node that has one scheduled sync which expects files, and has done nothing yet.
 func scrape(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
@@ -121,7 +123,7 @@ func scrape(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nightly := &pb.Sync{Name: "nightly", Cron: "@daily", Template: &pb.Transfer{
+	nightly := &pb.Sync{Name: "nightly", Cron: "@daily", ExpectEvery: durationpb.New(26 * time.Hour), Template: &pb.Transfer{
 		Source:      &pb.Endpoint{Url: "file://" + root + "/from"},
 		Destination: &pb.Endpoint{Url: "file://" + root + "/to"},
 	}}
