@@ -9,7 +9,7 @@ import { handleKey, showShortcuts } from './lib/keys.js';
 import { healthBadge, loadNodes } from './lib/nodes.js';
 import { Page, loadModule } from './lib/page.js';
 import { caller, identify, may, namespaceAddress } from './lib/session.js';
-import { address, facts } from './lib/widgets.js';
+import { address, facts, finishSearch } from './lib/widgets.js';
 
 // The header links to an entry if the caller may call one of its methods.
 const entries = {
@@ -108,6 +108,7 @@ async function watchHealth() {
 }
 
 function showNew() {
+  finishSearch(); // Later, its change of the address would close the dialog.
   return page.attempt('New', async () => {
     if (!mayCreate()) return page.say('Your role cannot add transfers.', true);
     const { openNew } = await loadModule(sections.add.dialog);

@@ -162,3 +162,31 @@ func TestSchedulesAsSentences(t *testing.T) {
 		t.Errorf("%s is shown as %q, want %q", parts, got, want)
 	}
 }
+
+func TestExplanationNamesNoFlags(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "#/remotes")
+	for reason, want := range map[string]string{
+		"the speed is limited by the server h; more connections may help (--connections)": "The speed is limited by the server h.",
+		"the transfer is running: 1.0 MiB/s over 2 connections, about 5m1s left":          "The transfer is running over 2 connections.",
+		"example.com does not respond.":                                                   "example.com does not respond.",
+	} {
+		if got := value[string](p, `import('./lib/advice.js').then(({ asSentence }) => asSentence(%q))`, reason); got != want {
+			t.Errorf("the reason %q is shown as %q, want %q", reason, got, want)
+		}
+	}
+}
+
+func TestCanceledTransferClaimsNoStoredBytes(t *testing.T) {
+	t.Parallel()
+	origin, release := stalling(t)
+	defer release()
+	s := sharedServer(t)
+	id := unique("unwanted")
+	s.download(t, id, origin.URL("/unwanted"), id)
+	p := visit(t, s, "#/transfers/"+id)
+	p.shows("main .note", "Stored")
+	p.press("Cancel " + id)
+	p.press("Cancel permanently")
+	p.shows("main .note", "Canceled at")
+}

@@ -347,7 +347,7 @@ func TestRepeatedCopySaysThatItsFilesAreThere(t *testing.T) {
 	t.Parallel()
 	s := sharedServer(t)
 	name := unique("again")
-	s.write(t, name+"/from/one")
+	s.write(t, name+"/from/one", name+"/to/other")
 	p := visit(t, s, "#/remotes")
 	for _, want := range []string{"file copied", "files copied, 1 already there"} {
 		p.press("New")
@@ -356,4 +356,41 @@ func TestRepeatedCopySaysThatItsFilesAreThere(t *testing.T) {
 		p.press("Copy now")
 		p.shows("main", want)
 	}
+	p.shows(".outcomes", "Only at the destination")
+	p.shows(".outcomes", "Already there")
+	p.goTo("#/activity?search=" + name)
+	p.shows("main", "1 already there, 1 only at the destination")
+}
+
+func TestNewOffersAPlaceBesideTheLastCopiedFolder(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("beside")
+	top := s.files + "/" + name
+	s.write(t, name+"/photos/one", name+"/reports/two")
+	p := visit(t, s, "#/add")
+	p.fill("urls", top+"/photos/")
+	p.fill("destination", top+"/backup/photos")
+	p.press("Copy now")
+	p.shows(".summary", "Completed")
+	p.press("New")
+	p.fill("urls", top+"/reports/")
+	p.wantValue("destination", top+"/backup/reports/")
+}
+
+// A search changes the address shortly after the last key, and a change of the address closes dialogs.
+func TestNewStaysOpenRightAfterASearch(t *testing.T) {
+	t.Parallel()
+	name := unique("typed")
+	p := visit(t, sharedServer(t), "#/activity")
+	p.until(`document.querySelector('[name=search]') && document.querySelector('#new')`)
+	value[bool](p, `import('./new/dialog.js').then(() => true)`) // A slow import would outlast the search.
+	p.do(evaluate(`{
+		const search = document.querySelector('[name=search]');
+		search.value = %q;
+		search.dispatchEvent(new Event('input'));
+		document.querySelector('#new').click();
+	}`, name))
+	p.shows("main", "Nothing matches")
+	p.shows("dialog", "From")
 }

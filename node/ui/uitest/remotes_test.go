@@ -138,3 +138,24 @@ func TestEditKeepsOtherSettingsOfARemote(t *testing.T) {
 		t.Errorf("the remote is %v", got)
 	}
 }
+
+func TestRemoteShowsTheTestOfItsDialog(t *testing.T) {
+	t.Parallel()
+	sftp := sftptest.New(t, t.TempDir(), nil)
+	name := unique("tried")
+	p := visit(t, sharedServer(t), "#/remotes")
+	p.press("Add a remote")
+	p.fill("name", name)
+	p.fill("url", "sftp://"+sftptest.User+"@"+sftp.Addr+"/~/")
+	p.fill("secret.password", sftptest.Password)
+	p.fill("hostKey", ssh.FingerprintSHA256(sftp.HostKey))
+	p.press("Save")
+	p.rowShows(name, "Can be listed")
+
+	p.press("Edit " + name)
+	p.fill("secret.password", "wrong")
+	p.press("Save")
+	p.until(`((box) => (box?.click(), box))(document.querySelector('[name=untested]'))`)
+	p.press("Save")
+	p.rowShows(name, "Not tested")
+}

@@ -94,7 +94,7 @@ func TestFailureIsExplainedAndRetried(t *testing.T) {
 	check(t, err)
 	p.rowShows(id, failed.GetError().GetMessage())
 	p.press(id)
-	p.shows(".reasons", reasons[0])
+	p.shows(".reasons", strings.ToUpper(reasons[0][:1])+reasons[0][1:]+".")
 	p.shows(".timeline", failed.GetError().GetMessage())
 	origin.Set(func(b *webtest.Behavior) { b.Status = 0 })
 	p.press("Retry " + id)
@@ -168,7 +168,7 @@ func TestEditTheRateOfARunningTransfer(t *testing.T) {
 	check(t, err)
 	p := visit(t, s, "#/transfers/"+id)
 	p.shows(".badge", "Running")
-	p.until(`document.querySelectorAll('.reasons li').length > 1`) // the status, and the limit
+	p.shows(".reasons", "The transfer is running over 1 connection.\nThe speed is limited by the transfer's rate limit of 10 KiB/s.")
 	p.press("Edit " + id)
 	p.shows("dialog", "pause the transfer first")
 	p.fill("limitRate", "500")

@@ -193,7 +193,7 @@ class Pane {
     const alert = h('p', { class: 'bad', role: 'alert' }, error.message);
     if (!refused || !may('RemoteService/CreateRemote')) return alert;
     const onclick = async () => {
-      const added = await editRemote(null, splitLogin(this.place));
+      const added = await editRemote(null, { draft: splitLogin(this.place) });
       if (added) this.#enter(page, `${added.name.trim()}:`);
     };
     return [error.hostKey ? h('p', {}, 'This server is new.') : alert, h('p', {}, h('button', { class: 'primary', onclick }, 'Log in …'))];

@@ -47,3 +47,11 @@ export function explain({ code, message, webErrorStatus }, own = {}) {
   if (!remedy || (end < 0 && clauses.length > 1)) return message;
   return `${end < 0 ? message : clauses.slice(0, end).join('')}. ${remedy}`;
 }
+
+// asSentence adapts a line that explains a transfer. It drops the flags of the command line, and the speed and the time
+// left, for which the screen has newer figures.
+export const asSentence = (reason) => reason
+  .replace(/; more connections may help| \(--[a-z-]+\)|, about \w+ left$/g, '')
+  .replace(/: [\d.]+ \w+\/s over /, ' over ')
+  .replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
+  .replace(/[^.]$/, '$&.');

@@ -51,10 +51,15 @@ export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' :
 const listFormat = new Intl.ListFormat('en-GB');
 export const listText = (items) => listFormat.format(items);
 
+const countNames = { adopted: 'already there', extra: 'only at the destination' };
+
+// countName puts the name of a count of the API into plain words.
+export const countName = (name) => countNames[name] ?? lower(name.replace(/[A-Z]/g, ' $&'));
+
 // tally is "3 new, 1 failed" for { new: 3, changed: 0, failed: 1 }. It omits the parts of the skipped count.
 export const tally = (counts) => Object.entries(counts)
   .filter(([name, n]) => n > 0 && !/^skipped./.test(name))
-  .map(([name, n]) => `${n.toLocaleString()} ${name}`).join(', ');
+  .map(([name, n]) => `${n.toLocaleString()} ${countName(name)}`).join(', ');
 
 // lower and capitalized make an enum value readable, including values of later versions.
 export const lower = (value) => String(value ?? '').toLowerCase().replaceAll('_', ' ');

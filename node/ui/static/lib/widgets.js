@@ -81,11 +81,24 @@ export function table({ label, kind, columns, items, key }) {
 
 const searchDelay = 300; // ms after the last key
 
+let pendingSearch;
+let searchTimer;
+
+// finishSearch opens the address of a search that is being typed, and has changed the screen when it returns.
+export function finishSearch() {
+  const before = location.hash;
+  clearTimeout(searchTimer);
+  pendingSearch?.();
+  pendingSearch = undefined;
+  if (location.hash !== before) dispatchEvent(new Event('hashchange'));
+}
+
 // searchBox opens the address that addressOf returns for its text.
 export function searchBox(page, label, addressOf) {
   const oninput = ({ target }) => {
-    clearTimeout(page.searchTimer);
-    page.searchTimer = setTimeout(() => target.isConnected && location.replace(addressOf(target.value.trim())), searchDelay);
+    pendingSearch = () => target.isConnected && history.replaceState(null, '', addressOf(target.value.trim()));
+    clearTimeout(searchTimer);
+    searchTimer = setTimeout(finishSearch, searchDelay);
   };
   return h('input', { key: 'search', type: 'search', name: 'search', 'aria-label': label, placeholder: label, value: page.params.get('search') ?? '', oninput });
 }

@@ -1,7 +1,7 @@
 // What the user has entered in the dialog New, and which fields follow from it.
 
 import { verbs } from '../files/request.js';
-import { nameOf } from '../lib/places.js';
+import { asFolder, nameOf, parent } from '../lib/places.js';
 import { deletesField, filterFields, ifExistsField, scheduleFields, scheduleValues, schedules } from '../syncs/options.js';
 import { headersField, lines, priorityField, rateField } from '../transfers/options.js';
 import { firstDestination, suggestedFor } from './destination.js';
@@ -87,9 +87,14 @@ export class Draft {
     return this.#entered.destination ?? (isFolder ? suggestedFor(this.#offered, source) : this.#offered);
   }
 
-  // folderToRemember leaves out the subfolder that was suggested for one source.
+  // folderToRemember leaves out a subfolder with the name of the source, whether it was suggested or typed. Otherwise
+  // the next folder would be offered a place inside this one.
   get folderToRemember() {
-    return this.#entered.destination ?? this.#offered;
+    const typed = this.#entered.destination;
+    if (typed === undefined) return this.#offered;
+    const folder = asFolder(typed.trimStart());
+    const isOwn = this.items.length === 0 && nameOf(folder.slice(0, -1)) === nameOf(this.sources[0].replace(/\/$/, ''));
+    return isOwn ? parent(folder) : folder;
   }
 
   // defaultName is that of the sync, unless the user enters one.

@@ -30,7 +30,8 @@ const isSecret = (path) => path.startsWith('secret.');
 const valueAt = (remote, path) => path.split('.').reduce((part, name) => part?.[name], remote) ?? '';
 
 // editRemote adds a remote if none is given; draft has its first values. It resolves to null if the user goes back.
-export function editRemote(remote, draft = remote) {
+// onTested gets the saved remote if its settings have passed a test.
+export function editRemote(remote, { draft = remote, onTested } = {}) {
   const trial = new Trial();
   return ask({
     title: remote ? `Edit ${remote.name}` : 'Add a remote',
@@ -42,8 +43,10 @@ export function editRemote(remote, draft = remote) {
     submit: async (entered, signal) => {
       const values = settingsIn(entered);
       const wanted = messageOf(values);
-      if (isSFTP(wanted.url) && (!remote || wanted.secret)) values.hostKey = await trial.run(wanted, entered, signal);
-      await (remote ? update(remote, values) : call('RemoteService/CreateRemote', { remote: messageOf(values) }));
+      const testable = isSFTP(wanted.url) && (!remote || wanted.secret);
+      if (testable) values.hostKey = await trial.run(wanted, entered, signal);
+      const saved = await (remote ? update(remote, values) : call('RemoteService/CreateRemote', { remote: messageOf(values) }));
+      if (testable && !entered.untested) onTested?.(saved);
     },
   });
 }
@@ -88,5 +91,6 @@ async function update(remote, { clearSecret, ...values }) {
   const changed = Object.keys(values).filter((path) => cleaned(path, values[path]) !== cleaned(path, valueAt(remote, path)));
   const paths = changed.filter((path) => !isSecret(path));
   if (clearSecret || changed.some(isSecret)) paths.push('secret');
-  if (paths.length > 0) await call('RemoteService/UpdateRemote', { remote: { ...messageOf(values), name: remote.name }, updateMask: paths.join() });
+  if (paths.length === 0) return remote;
+  return call('RemoteService/UpdateRemote', { remote: { ...messageOf(values), name: remote.name }, updateMask: paths.join() });
 }

@@ -49,10 +49,12 @@ const columns = (page) => [
 // The result of a test holds only for the settings that were tested.
 const version = (remote) => `${remote.name} ${remote.updateTime}`;
 
+const passed = () => badge('completed', 'Can be listed');
 const failed = (message) => [badge('failed', 'Failed'), h('small', { role: 'alert' }, message)];
 
 async function edit(page, remote) {
-  if (await editRemote(remote)) page.reload();
+  const onTested = (saved) => page.tests.set(version(saved), passed());
+  if (await editRemote(remote, { onTested })) page.reload();
 }
 
 async function test(page, remote) {
@@ -63,7 +65,7 @@ async function test(page, remote) {
   show(badge('running', 'Testing'));
   try {
     await listFolder(`${remote.name}:`, { limit: 0, signal: page.closed });
-    show(badge('completed', 'Can be listed'));
+    show(passed());
   } catch (error) {
     if (!(error instanceof Failure) && !page.closed.aborted) throw error;
     show(failed(error.message));

@@ -106,7 +106,7 @@ function lastRun(sync) {
   const { counts, runTime } = sync;
   const summary = h('span', { class: 'summary' }, statusText(sync), runTime && `, started ${dateText(runTime)}`);
   const copied = counts ? copiedFiles(sync) : 0;
-  const rest = tally({ 'already there': counts?.adopted, unchanged: counts?.unchanged, deleted: counts?.deleted, failed: counts?.failed });
+  const rest = tally({ adopted: counts?.adopted, unchanged: counts?.unchanged, deleted: counts?.deleted, failed: counts?.failed });
   const files = `${copied === 1 ? 'file' : 'files'} ${sync.dryRun ? 'to copy' : 'copied'}${rest && `, ${rest}`}`;
   const more = active(sync) ? runningFigures(sync) : runTime ? endedFigures(sync) : [];
   return h('section', { key: 'last', class: 'card pad note' },

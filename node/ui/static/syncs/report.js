@@ -4,7 +4,7 @@
 import { explain } from '../lib/advice.js';
 import { panel } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { capitalized, count, lower } from '../lib/format.js';
+import { capitalized, count, countName, lower } from '../lib/format.js';
 import { placeOf } from '../lib/places.js';
 import { chip, table } from '../lib/widgets.js';
 import { active, preview, syncButton } from './describe.js';
@@ -81,14 +81,15 @@ export function outcomes(page) {
   const selected = params.get('outcome');
   if (active(run) || (counts.length === 0 && !selected)) return null;
   const outcomeChip = ([name, n]) => {
-    if (!listable.includes(name)) return h('span', { key: name }, `${capitalized(name.replace(/[A-Z]/, ' $&'))} `, h('b', {}, n.toLocaleString()));
+    const label = capitalized(countName(name));
+    if (!listable.includes(name)) return h('span', { key: name }, `${label} `, h('b', {}, n.toLocaleString()));
     const current = name === lower(selected) && !params.has('code');
-    return chip(capitalized(name), n, syncAddress(sync, { run: params.get('run') ?? '', outcome: current ? '' : name.toUpperCase() }), current);
+    return chip(label, n, syncAddress(sync, { run: params.get('run') ?? '', outcome: current ? '' : name.toUpperCase() }), current);
   };
   const title = run.dryRun ? `What a run would do (dry run ${run.run})` : `Files of run ${run.run}`;
   const beside = h('nav', { class: 'tabs filters', 'aria-label': 'Files by outcome' }, counts.map(outcomeChip));
   return panel({ kind: 'outcomes', title, beside },
     run.omittedFiles > 0 && h('p', { class: 'attention' }, `The report is too large to keep whole, and lacks ${count(run.omittedFiles, 'file')}.`),
     params.has('code') && h('p', {}, `Failed with ${params.get('code')}:`),
-    selected && fileList(sync, `${capitalized(selected)} files`, currentReport(page)?.selected));
+    selected && fileList(sync, `Files: ${countName(lower(selected))}`, currentReport(page)?.selected));
 }

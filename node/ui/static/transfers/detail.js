@@ -1,6 +1,7 @@
 // One transfer: the reason for its status, its stored bytes, its history, and what happens next.
 
 import { groupSteps, loadTask, notificationSteps, taskStep } from '../groups/steps.js';
+import { asSentence } from '../lib/advice.js';
 import { Failure, call, watch } from '../lib/api.js';
 import { speedChart } from '../lib/chart.js';
 import { card, dateText, figures, head, labelsText, panel, remarks, split, step, steps, timeText } from '../lib/detail.js';
@@ -110,13 +111,18 @@ function reasons(page, t) {
   return page.reasons.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
 }
 
+function amountLabel(t) {
+  if (t.status === 'CANCELED') return 'Canceled at'; // its partial data is deleted
+  return sending(t) ? 'Sent' : 'Stored';
+}
+
 function progress(page, t) {
   const current = rate(t);
   const repeated = Number(t.progress?.bytesOnWire ?? 0) - done(t);
   const amount = total(t) === undefined ? [bytes(done(t))] : [`${percent(t)}%`, `${bytes(done(t))} of ${bytes(total(t))}`];
   return h('section', { key: 'progress', class: 'card pad note' },
     figures([
-      [sending(t) ? 'Sent' : 'Stored', ...amount],
+      [amountLabel(t), ...amount],
       ['Speed', current !== undefined && speed(current)],
       ['Time left', timeLeft(t, current)],
       ['Took', t.finishTime && duration(secondsBetween(t.createTime, t.finishTime))],
@@ -124,7 +130,7 @@ function progress(page, t) {
       ['Restarts', t.progress?.restarts > 0 && String(t.progress.restarts)],
     ]),
     bytesChart(t),
-    remarks(reasons(page, t), t.status === 'RUNNING' && 'soft'),
+    remarks(reasons(page, t).map(asSentence), t.status === 'RUNNING' && 'soft'),
     remarks(t.warnings.map(({ message }) => message), 'warn'));
 }
 
