@@ -268,15 +268,18 @@ func (m *machine) open() {
 func (m *machine) request(whole bool) {
 	m.Attempts++
 	offset := m.wantOffset()
+	later := max(0, m.Gen.Ledger.Bytes()-offset)
 	if whole {
 		offset = 0
+		later = 0
 	}
 	m.addAttempt(Attempt{
-		Time:   m.c.Now,
-		URL:    place.ShownLocation(m.Server().URL()),
-		Node:   m.c.Node,
-		Offset: offset,
-		Whole:  whole,
+		Time:       m.c.Now,
+		URL:        place.ShownLocation(m.Server().URL()),
+		Node:       m.c.Node,
+		Offset:     offset,
+		Whole:      whole,
+		LaterBytes: later,
 	})
 	m.do(Open{URL: m.Server().URL(), Offset: offset, Whole: whole})
 }

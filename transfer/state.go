@@ -136,6 +136,8 @@ type Attempt struct {
 	// Offset is the first requested byte; Whole: the request had no range.
 	Offset int64
 	Whole  bool
+	// LaterBytes is how many bytes after Offset were already stored.
+	LaterBytes int64
 	// Status is the HTTP status, 0 without a response; Err is why the response was not used.
 	Status int
 	Err    *errcode.Error

@@ -41,15 +41,16 @@ func encodeHistory(list []transfer.Attempt) []*recordpb.Attempt {
 	out := make([]*recordpb.Attempt, len(list))
 	for i, a := range list {
 		out[i] = &recordpb.Attempt{
-			Time:      Timestamp(a.Time),
-			Url:       a.URL,
-			Status:    int32(a.Status),
-			Offset:    a.Offset,
-			Error:     EncodeError(a.Err),
-			Node:      a.Node,
-			Whole:     a.Whole,
-			EndTime:   Timestamp(a.Ended),
-			EndReason: string(a.EndReason),
+			Time:       Timestamp(a.Time),
+			Url:        a.URL,
+			Status:     int32(a.Status),
+			Offset:     a.Offset,
+			Error:      EncodeError(a.Err),
+			Node:       a.Node,
+			Whole:      a.Whole,
+			EndTime:    Timestamp(a.Ended),
+			EndReason:  string(a.EndReason),
+			LaterBytes: a.LaterBytes,
 		}
 	}
 	return out
@@ -59,15 +60,16 @@ func decodeHistory(list []*recordpb.Attempt) []transfer.Attempt {
 	var out []transfer.Attempt
 	for _, a := range list {
 		out = append(out, transfer.Attempt{
-			Time:      FromTimestamp(a.Time),
-			URL:       a.Url,
-			Status:    int(a.Status),
-			Offset:    a.Offset,
-			Err:       DecodeError(a.Error),
-			Node:      a.Node,
-			Whole:     a.Whole,
-			Ended:     FromTimestamp(a.EndTime),
-			EndReason: transfer.EndReason(a.EndReason),
+			Time:       FromTimestamp(a.Time),
+			URL:        a.Url,
+			Status:     int(a.Status),
+			Offset:     a.Offset,
+			Err:        DecodeError(a.Error),
+			Node:       a.Node,
+			Whole:      a.Whole,
+			Ended:      FromTimestamp(a.EndTime),
+			EndReason:  transfer.EndReason(a.EndReason),
+			LaterBytes: a.LaterBytes,
 		})
 	}
 	return out

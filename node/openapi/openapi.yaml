@@ -3145,6 +3145,10 @@ components:
         error:
           $ref: '#/components/schemas/Error'
           description: Absent if the response was accepted.
+        laterBytes:
+          description: How many bytes after offset were already stored, because several connections had fetched parts of the file. Absent if there were none.
+          format: int64
+          type: string
         node:
           type: string
         offset:

@@ -45,6 +45,9 @@ func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 			Offset:     a.Offset,
 			Node:       a.Node,
 		}
+		if a.LaterBytes > 0 {
+			m.LaterBytes = new(a.LaterBytes)
+		}
 		if a.EndReason != "" {
 			m.EndTime = moment(a.Ended)
 			m.EndReason = new(string(a.EndReason))

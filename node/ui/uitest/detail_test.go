@@ -38,6 +38,42 @@ func TestHistoryOfAFailure(t *testing.T) {
 	}
 }
 
+// One connection of a download stalls near the start while the others fetch later parts. After a pause, the history
+// counts those parts too, and not only the bytes before the gap.
+func TestHistoryCountsTheBytesAfterAGap(t *testing.T) {
+	t.Parallel()
+	const gap = 1 << 20
+	stall := webtest.Behavior{StallAt: gap, StallTimes: webtest.Always}
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 64 << 20, Behavior: stall})
+	s := sharedServer(t)
+	id := unique("gap")
+	wanted := s.transfer(id, origin.URL("/gap"), id)
+	wanted.Connections = 4
+	_, err := s.Create(t.Context(), wanted, true)
+	check(t, err)
+	for state, err := range s.Watch(t.Context(), id) {
+		check(t, err)
+		if state.GetProgress().GetBytesDone() > 8*gap {
+			break
+		}
+	}
+	_, err = s.Pause(t.Context(), id)
+	check(t, err)
+	_, err = s.Resume(t.Context(), id)
+	check(t, err)
+
+	p := visit(t, s, "#/transfers/"+id)
+	p.shows(".timeline", "Continued")
+	resumed := s.get(t, id).GetAttemptHistory()[1]
+	stored := resumed.GetOffset() + resumed.GetLaterBytes()
+	if resumed.GetOffset() > gap || stored <= 8*gap {
+		t.Fatalf("after a pause with over 8 MiB and a gap at 1 MiB, the attempt is %v; want it to count all stored bytes", resumed)
+	}
+	p.until(`Math.abs(parseFloat(/Continued\s+([\d.]+) MiB/.exec(document.querySelector('.timeline').innerText)?.[1]) - %d / 2 ** 20) < 0.1`, stored)
+	_, err = s.Cancel(t.Context(), id, "")
+	check(t, err)
+}
+
 // A transfer's screen leads from the file to its group and to the task, and follows them to the end.
 func TestWhatHappensAfterATransfer(t *testing.T) {
 	t.Parallel()

@@ -1832,7 +1832,10 @@ type Attempt struct {
 	// Present together with end_time: "died" (the node stopped responding), "drained" (the node was
 	// drained, cordoned, impaired or shut down) or "balanced" (the cluster spread its work more evenly).
 	// The next attempt, once there is one, names the node that took over.
-	EndReason     *string `protobuf:"bytes,8,opt,name=end_reason,json=endReason,proto3,oneof" json:"end_reason,omitempty"`
+	EndReason *string `protobuf:"bytes,8,opt,name=end_reason,json=endReason,proto3,oneof" json:"end_reason,omitempty"`
+	// How many bytes after offset were already stored, because several connections had fetched parts of the
+	// file. Absent if there were none.
+	LaterBytes    *int64 `protobuf:"varint,9,opt,name=later_bytes,json=laterBytes,proto3,oneof" json:"later_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1921,6 +1924,13 @@ func (x *Attempt) GetEndReason() string {
 		return *x.EndReason
 	}
 	return ""
+}
+
+func (x *Attempt) GetLaterBytes() int64 {
+	if x != nil && x.LaterBytes != nil {
+		return *x.LaterBytes
+	}
+	return 0
 }
 
 // Webhook is an endpoint that accepts signed requests (Standard Webhooks).
@@ -5476,7 +5486,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\fcomplete_url\x18\x02 \x01(\tR\vcompleteUrl\x12\x1b\n" +
 	"\tabort_url\x18\x03 \x01(\tR\babortUrl\x12\x1d\n" +
 	"\n" +
-	"object_url\x18\x04 \x01(\tR\tobjectUrl\"\xaa\x02\n" +
+	"object_url\x18\x04 \x01(\tR\tobjectUrl\"\xe0\x02\n" +
 	"\aAttempt\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1f\n" +
@@ -5487,8 +5497,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x125\n" +
 	"\bend_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\"\n" +
 	"\n" +
-	"end_reason\x18\b \x01(\tH\x00R\tendReason\x88\x01\x01B\r\n" +
-	"\v_end_reason\"\xcc\x02\n" +
+	"end_reason\x18\b \x01(\tH\x00R\tendReason\x88\x01\x01\x12$\n" +
+	"\vlater_bytes\x18\t \x01(\x03H\x01R\n" +
+	"laterBytes\x88\x01\x01B\r\n" +
+	"\v_end_reasonB\x0e\n" +
+	"\f_later_bytes\"\xcc\x02\n" +
 	"\aWebhook\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12+\n" +

@@ -36,7 +36,7 @@ export function bytesChart(t) {
   const cell = (_, i) => {
     const middle = ((i + 0.5) / cells) * size;
     const stored = ranges.some(([start, end]) => start <= middle && middle < end);
-    const fetcher = spans.findLast(({ from }) => from <= middle) ?? spans[0];
+    const fetcher = spans.findLast(({ offset }) => offset <= middle) ?? spans[0];
     const tone = stored ? toneOf(spans, fetcher) : 'track';
     return h('rect', { class: `fill c-${tone}`, x: percent((100 * i) / cells), width: percent(80 / cells), y: top, height: 28, rx: 1.5 });
   };
@@ -47,8 +47,8 @@ export function bytesChart(t) {
     tick(0, 'start'),
     tick(50, 'middle'),
     tick(100, 'end'),
-    takeover && takeoverLine(takeover, (100 * takeover.from) / size));
-  return [chart, takeover && h('small', { key: 'kept' }, keptText(t, takeover))];
+    takeover && takeoverLine(takeover, (100 * takeover.offset) / size));
+  return [chart, takeover && h('small', { key: 'kept' }, keptText(takeover))];
 }
 
 const takeoverLine = ({ node }, x) => [
@@ -56,12 +56,10 @@ const takeoverLine = ({ node }, x) => [
   caption(x, 14, `${node} continued here`, 'move'),
 ];
 
-// The offset of a takeover is the first missing byte. Each further connection has left a range behind it, which is
-// kept too, but which no attempt records.
-function keptText(t, { from, takenFrom }) {
-  const kept = `The first ${bytes(from)} were kept from ${takenFrom.node}.`;
-  const oneRange = t.connections === 1 || t.direction === 'UPLOAD';
-  return oneRange ? kept : `${kept} If it had fetched later parts too, they were kept, but are shown as those of the next node.`;
+// The offset of a takeover is the first missing byte. An attempt records how many later bytes were stored, but not where.
+function keptText({ from, offset, takenFrom }) {
+  if (from === offset) return `The first ${bytes(from)} were kept from ${takenFrom.node}.`;
+  return `${bytes(from)} were kept from ${takenFrom.node}. Those after the line are shown in the color of the next node.`;
 }
 
 // windowOf returns the times that the timeline covers. It looks ahead to the expected end, but not so far that the

@@ -13,18 +13,21 @@ export const endReasons = {
   balanced: 'shared its load',
 };
 
+const storedAt = (attempt) => Number(attempt.offset) + Number(attempt.laterBytes ?? 0);
+
 // spansOf returns the attempts with their times in milliseconds, and with the bytes that were stored at their start
-// (from) and at their end (to). takenFrom is the span before, if another node has made it.
+// (from) and at their end (to). offset is the first byte that was missing. takenFrom is the span before, if another
+// node has made it.
 export function spansOf(t) {
   const attempts = t.attemptHistory;
   const lastEnd = t.status === 'RUNNING' ? Date.now() : Date.parse(t.finishTime ?? t.updateTime);
   const spans = attempts.map((attempt, i) => {
     const next = attempts[i + 1];
     const start = Date.parse(attempt.time);
-    const from = Number(attempt.offset);
+    const from = storedAt(attempt);
     const end = Date.parse(attempt.endTime ?? next?.time) || lastEnd;
-    const to = next ? Number(next.offset) : done(t);
-    return { ...attempt, start, end: Math.max(start, end), from, to: Math.max(from, to) };
+    const to = next ? storedAt(next) : done(t);
+    return { ...attempt, offset: Number(attempt.offset), start, end: Math.max(start, end), from, to: Math.max(from, to) };
   });
   spans.forEach((span, i) => {
     const before = spans[i - 1];
@@ -35,16 +38,16 @@ export function spansOf(t) {
 
 function startEvent(t, span, first) {
   const { start: time, node, from, takenFrom, error } = span;
-  const position = bytes(from);
+  const stored = bytes(from);
   if (takenFrom) {
     const text = [h('b', { class: 'takeover' }, `Took over from ${takenFrom.node}`), from > 0 && ' and continued'];
-    return { time, node, position, mark: icon('hop', 'move'), text };
+    return { time, node, stored, mark: icon('hop', 'move'), text };
   }
   // An upload makes several requests for one start, and a retry that fails at once says nothing new.
   const again = !first && from === 0;
   if ((error && span.to === from) || (again && !t.progress?.restarts)) return undefined;
   const text = from > 0 ? 'Continued' : again ? 'Started again' : 'Started';
-  return { time, node, position, mark: icon('play', 'soft'), text };
+  return { time, node, stored, mark: icon('play', 'soft'), text };
 }
 
 // eventsOf lists the events, oldest first. Failures in a row with the same message become one event.
@@ -81,7 +84,7 @@ export function historyTable(t, withNodes) {
     ['Time', 'number soft', (event) => moment(event.time)],
     withNodes && ['Node', 'node', (event) => event.node],
     ['Event', 'name', ({ mark, text, times }) => h('div', { class: 'marked' }, mark, h('span', {}, text, times > 1 && ` (${times} times)`))],
-    ['Position', 'number num soft', (event) => event.position],
+    ['Stored', 'number num soft', (event) => event.stored],
   ];
   return table({ label: 'Events, newest first', kind: 'timeline', columns: columns.filter(Boolean), items: eventsOf(t).reverse() });
 }

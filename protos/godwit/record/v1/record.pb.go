@@ -1498,8 +1498,10 @@ type Attempt struct {
 	// The request had no range.
 	Whole bool `protobuf:"varint,7,opt,name=whole,proto3" json:"whole,omitempty"`
 	// When and why the node stopped, if another node has taken over the running transfer.
-	EndTime       *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	EndReason     string                 `protobuf:"bytes,9,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
+	EndTime   *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	EndReason string                 `protobuf:"bytes,9,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
+	// How many bytes after offset were already stored.
+	LaterBytes    int64 `protobuf:"varint,10,opt,name=later_bytes,json=laterBytes,proto3" json:"later_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1595,6 +1597,13 @@ func (x *Attempt) GetEndReason() string {
 		return x.EndReason
 	}
 	return ""
+}
+
+func (x *Attempt) GetLaterBytes() int64 {
+	if x != nil {
+		return x.LaterBytes
+	}
+	return 0
 }
 
 // Spec is the unencrypted part of the user's request.
@@ -5899,7 +5908,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12 \n" +
 	"\vconnections\x18\x03 \x01(\x05R\vconnections\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xaa\x02\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xcb\x02\n" +
 	"\aAttempt\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x16\n" +
@@ -5910,7 +5919,10 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05whole\x18\a \x01(\bR\x05whole\x125\n" +
 	"\bend_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x1d\n" +
 	"\n" +
-	"end_reason\x18\t \x01(\tR\tendReason\"\x94\x10\n" +
+	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
+	"\vlater_bytes\x18\n" +
+	" \x01(\x03R\n" +
+	"laterBytes\"\x94\x10\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
