@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -26,7 +27,7 @@ var fillers = map[string]proto.Message{
 }
 
 // keptAlive serves a stream so that a proxy neither holds back its messages nor closes it while it is quiet.
-func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next connect.StreamingHandlerFunc) error {
+func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next connect.StreamingHandlerFunc) (err error) {
 	conn.ResponseHeader().Set(rest.BufferingHeader, "no")
 	filler, fills := fillers[conn.Spec().Procedure]
 	if !fills {
@@ -37,7 +38,7 @@ func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next conn
 	ended := panics.Start(ctx, func() error { return filled.fill(filling) })
 	defer func() {
 		stop()
-		_ = <-ended // a broken stream also fails the call
+		err = cmp.Or(err, <-ended)
 	}()
 	return next(ctx, filled)
 }
