@@ -40,6 +40,9 @@ class GodwitTrigger(BaseTrigger):
     async def run(self) -> AsyncIterator[TriggerEvent]:
         client = connect()
         try:
+            # If a trigger fires before the scheduler has seen its worker exit, Airflow 3.1 takes the task for
+            # killed and fails it. Without this pause, that would happen to small files.
+            await asyncio.sleep(POLL_SECONDS)
             while not await asyncio.to_thread(self.has_ended, client):
                 await asyncio.sleep(POLL_SECONDS)
         except asyncio.CancelledError:
