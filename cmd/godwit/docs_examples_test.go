@@ -16,16 +16,23 @@ const (
 	consoleFence   = "```console\n"
 	// showExitCode must follow each command that fails.
 	showExitCode = "echo $?"
+	// ctrlC is the first line of output of a command that the reader interrupts.
+	ctrlC = "^C\n"
+	// indexPage is the index of the reference.
+	indexPage = "docs/README.md"
 )
 
 var (
 	consoleBlock = regexp.MustCompile("(?s)" + consoleFence + "(.*?)```")
 	yamlBlock    = regexp.MustCompile("(?s)```yaml\n(.*?)```")
-	linkedPage   = regexp.MustCompile(`docs/[a-z0-9-]+\.md`)
+	linkedPage   = regexp.MustCompile(`\]\(([a-z0-9-]+\.md)`)
+	// hereDocument matches the first line of a command whose input ends with a line EOF.
+	hereDocument = regexp.MustCompile(`^.*<<'?EOF`)
 )
 
 // TestManualExamples runs the console blocks of each page in order, in an [exampleWorld] for that
 // page, and compares their output. The page's first YAML block is its godwit.yaml.
+// The pages of the guide share one world.
 // With WRITE_MANUAL=1 the test replaces the output that differs.
 func TestManualExamples(t *testing.T) {
 	speedtest.Full(t)
@@ -39,6 +46,7 @@ func TestManualExamples(t *testing.T) {
 			t.Run(filepath.Base(page), func(t *testing.T) { checkExamples(t, page) })
 		}
 	}
+	t.Run("guide", checkGuide)
 }
 
 func checkExamples(t *testing.T, page string) {
@@ -47,25 +55,33 @@ func checkExamples(t *testing.T, page string) {
 	if config := yamlBlock.FindStringSubmatch(text); config != nil && strings.Contains(text, "--config godwit.yaml") {
 		world.write("godwit.yaml", world.toLocal(config[1]))
 	}
+	checkPage(world, page, func(e example) string { return world.run(e.command) })
+}
+
+// checkPage compares the console blocks of a page with the output that run returns for their commands.
+func checkPage(world *exampleWorld, page string, run func(example) string) {
+	text := readPage(world.T, page)
 	corrected := consoleBlock.ReplaceAllStringFunc(text, func(block string) string {
-		return consoleFence + runExamples(t, world, examplesIn(t, block)) + "```"
+		return consoleFence + runExamples(world, examplesIn(world.T, block), run) + "```"
 	})
-	if corrected != text && os.Getenv("WRITE_MANUAL") != "" {
+	if corrected != text && writesManual() {
 		world.must(os.WriteFile(page, []byte(corrected), 0o600))
 	}
 }
 
+func writesManual() bool { return os.Getenv("WRITE_MANUAL") != "" }
+
 // runExamples returns the text that the block of the examples should have.
-func runExamples(t *testing.T, world *exampleWorld, examples []example) string {
+func runExamples(world *exampleWorld, examples []example, run func(example) string) string {
 	var block strings.Builder
 	for i, e := range examples {
-		output := world.run(e.command)
+		output := run(e)
 		codeShown := i+1 < len(examples) && examples[i+1].command == showExitCode
-		if world.exitCode != 0 && !codeShown {
-			t.Errorf("$ %s\nexits with %d", e.command, world.exitCode)
+		if world.exitCode != 0 && !codeShown && !e.interrupted() {
+			world.Errorf("$ %s\nexits with %d", e.command, world.exitCode)
 		}
-		if maskOutput(output) != maskOutput(e.output) {
-			t.Errorf("$ %s\nprints:\n%sbut the page has:\n%s", e.command, output, e.output)
+		if !e.shows(output) {
+			world.Errorf("$ %s\nprints:\n%sbut the page has:\n%s", e.command, output, e.output)
 			e.output = output
 		}
 		block.WriteString("$ " + e.command + "\n" + e.output)
@@ -76,7 +92,18 @@ func runExamples(t *testing.T, world *exampleWorld, examples []example) string {
 // example is a command of a console block, with the lines below it.
 type example struct{ command, output string }
 
-// examplesIn returns the commands of all console blocks in text. A backslash continues a command.
+// shows reports whether the example has this output, apart from what differs between runs.
+func (e example) shows(output string) bool { return maskOutput(output) == maskOutput(e.output) }
+
+// interrupted reports whether the reader presses Ctrl-C during the command.
+func (e example) interrupted() bool { return strings.HasPrefix(e.output, ctrlC) }
+
+// continues reports whether the next line belongs to the command, after a backslash or in a here-document.
+func (e example) continues() bool {
+	return strings.HasSuffix(e.command, `\`) || hereDocument.MatchString(e.command) && !strings.HasSuffix(e.command, "\nEOF")
+}
+
+// examplesIn returns the commands of all console blocks in text.
 func examplesIn(t *testing.T, text string) (examples []example) {
 	for _, block := range consoleBlock.FindAllStringSubmatch(text, -1) {
 		if !strings.HasPrefix(block[1], "$ ") {
@@ -88,7 +115,7 @@ func examplesIn(t *testing.T, text string) (examples []example) {
 			switch {
 			case strings.HasPrefix(line, "$ "):
 				examples = append(examples, example{command: line[len("$ "):]})
-			case strings.HasSuffix(examples[last].command, `\`):
+			case examples[last].continues():
 				examples[last].command += "\n" + line
 			default:
 				examples[last].output += line + "\n"
@@ -107,6 +134,8 @@ var outputMasks = []struct {
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(ms|s|m|h|d))+\b`), "DURATION"},
 	{regexp.MustCompile(`\b\d+(\.\d)? ([KMGT]i)?B\b`), "SIZE"},
 	{regexp.MustCompile(`\b([0-9a-f]{16}|[0-9a-z]{26,27})\b`), "ID"},
+	{regexp.MustCompile(`\b\d\d?%`), "PART"},
+	{regexp.MustCompile(`\bn[1-3]\b`), "NODE"},
 	{regexp.MustCompile(` +`), " "}, // the width of a column follows from its values
 }
 
@@ -139,17 +168,19 @@ func TestMaskOutput(t *testing.T) {
 	}
 }
 
-// TestPagesOpenWithAnExample checks that the README, its recipes and the pages of its groups Start and
-// Commands show output of godwit before their second section.
+// TestPagesOpenWithAnExample checks that the README, the recipes of the index and the pages of its groups
+// Start and Commands show output of godwit before their second section.
 func TestPagesOpenWithAnExample(t *testing.T) {
-	readme := readPage(t, filepath.Join(repositoryRoot, "README.md"))
+	index := readPage(t, filepath.Join(repositoryRoot, indexPage))
 	pages := []string{"README.md"}
 	for _, part := range []string{`(?s)\*\*Start\*\*.*\*\*Places\*\*`, `(?s)Complete recipes:.*?\n\n`} {
-		linked := linkedPage.FindAllString(regexp.MustCompile(part).FindString(readme), -1)
+		linked := linkedPage.FindAllStringSubmatch(regexp.MustCompile(part).FindString(index), -1)
 		if len(linked) == 0 {
-			t.Fatalf("the README has no links in %s", part)
+			t.Fatalf("the index has no links in %s", part)
 		}
-		pages = append(pages, linked...)
+		for _, link := range linked {
+			pages = append(pages, "docs/"+link[1])
+		}
 	}
 	showsOutput := func(e example) bool { return strings.Contains(e.command, "godwit ") && e.output != "" }
 	for _, page := range pages {

@@ -11,7 +11,7 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// TestCommonTasks runs the commands of the README's table in order, with values for their placeholders.
+// TestCommonTasks runs the commands of the index's table in order, with values for their placeholders.
 func TestCommonTasks(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
@@ -29,7 +29,7 @@ func TestCommonTasks(t *testing.T) {
 		"SRC DST", "photos mirror",
 	)
 	commands := []string{"mkdir logs", "echo old >logs/jan.gz"}
-	table := regexp.MustCompile(`(?s)\| task \| command \|.*?\n\n`).FindString(readPage(t, filepath.Join(repositoryRoot, "README.md")))
+	table := regexp.MustCompile(`(?s)\| task \| command \|.*?\n\n`).FindString(readPage(t, filepath.Join(repositoryRoot, indexPage)))
 	for _, code := range regexp.MustCompile("`([^`]*)`").FindAllStringSubmatch(table, -1) {
 		if strings.Contains(code[1], "godwit ") {
 			commands = append(commands, strings.Split(placeholders.Replace(code[1]), " && ")...)

@@ -25,7 +25,7 @@ var (
 // manual exist.
 func TestPagesShowCommandsThatExist(t *testing.T) {
 	var pages []string
-	for _, pattern := range []string{"../../*.md", "../../docs/*.md", "../../docs/dev/*.md", "../../deploy/*.md"} {
+	for _, pattern := range []string{"../../*.md", "../../docs/*.md", "../../docs/guide/*.md", "../../docs/dev/*.md", "../../deploy/*.md"} {
 		found, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

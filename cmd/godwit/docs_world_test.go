@@ -42,8 +42,9 @@ type exampleWorld struct {
 	env        []string
 	// locals has pairs of a text in the manual and its replacement here. shown has the reverse pairs.
 	locals, shown []string
-	// exports and exitCode are the state of the shell between commands.
-	exports  string
+	// prelude and exitCode are the state of the shell between commands. prelude has the earlier commands
+	// that set a variable or change the folder.
+	prelude  string
 	exitCode int
 }
 
@@ -187,14 +188,14 @@ func (w *exampleWorld) run(command string) string {
 		w.Fatal(err)
 	}
 	w.exitCode = cmd.ProcessState.ExitCode()
-	if strings.HasPrefix(command, "export ") {
-		w.exports += command + "\n"
+	if strings.HasPrefix(command, "export ") || strings.HasPrefix(command, "cd ") {
+		w.prelude += command + "\n"
 	}
 	return w.toShown(string(output))
 }
 
 func (w *exampleWorld) shell(script string) *exec.Cmd {
-	cmd := exec.CommandContext(w.ctx, "sh", "-c", w.exports+script)
+	cmd := exec.CommandContext(w.ctx, "sh", "-c", w.prelude+script)
 	cmd.Dir = w.home
 	cmd.Env = w.env
 	cmd.WaitDelay = scriptTimeout

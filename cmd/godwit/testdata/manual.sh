@@ -29,6 +29,9 @@ done
 # Each server has a folder.
 mkdir -p go.dev/dl
 dd if=/dev/null of=go.dev/dl/go1.26.0.src.tar.gz bs=1000000 seek=34
+create www.rfc-editor.org/rfc/rfc959.txt 147316
+create www.rfc-editor.org/rfc/rfc4918.txt 276352
+create www.rfc-editor.org/rfc/rfc9110.txt 502941
 create example.com/big.iso 2500000
 create example.com/a.csv 52100
 create example.com/b.csv 87300
