@@ -31,7 +31,8 @@ func TestChecksumFile(t *testing.T) {
 				got = "invalid"
 			}
 			if err != nil || got != expand(want) {
-				t.Errorf("%q: %s, %v", text, got, err)
+				t.Errorf("the checksum that Find takes from %q is %q (ParseChecksumFile: %v), want %q and no error",
+					text, got, err, expand(want))
 			}
 		}
 	}
@@ -40,7 +41,7 @@ func TestChecksumFile(t *testing.T) {
 func TestTruncatedTableOfPowerShell(t *testing.T) {
 	for _, row := range []string{`SHA256 SHA256HEX C:\Users\a...`, `SHA512 SHA256HEX… C:\x.iso`} {
 		if _, err := ParseChecksumFile([]byte(expand(row))); err == nil || !strings.Contains(err.Error(), "cut off") {
-			t.Errorf("%s: %v", row, err)
+			t.Errorf(`ParseChecksumFile(%q): error %v, want one that says "cut off"`, row, err)
 		}
 	}
 }
@@ -52,7 +53,8 @@ func FuzzParseChecksumFile(f *testing.F) {
 		sums, _ := file.Find("http://h/a/x", "file:///x")
 		for _, sum := range sums {
 			if algorithmsBySize[len(sum.Digits)/2] != sum.Algorithm {
-				t.Fatalf("%q: %v", text, sum)
+				t.Fatalf("Find takes the checksum %v from %q, want the algorithm %q for that length",
+					sum, text, algorithmsBySize[len(sum.Digits)/2])
 			}
 		}
 	})

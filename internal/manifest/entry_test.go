@@ -192,7 +192,8 @@ func TestBaseAndGzip(t *testing.T) {
 		"s3://bucket/x": "s3://bucket/x/a b.gz, s3://bucket/x/c md5:MD5HEX, http://m/d",
 	} {
 		if list, err := Parse(packed.Bytes(), Options{Base: base, MaxBytes: int64(len(text))}); err != nil || summary(list.Entries) != expand(want) {
-			t.Errorf("%s: %s, %v", base, summary(list.Entries), err)
+			t.Errorf("Parse of a gzip list with the base %q = %s, %v; want %s, nil",
+				base, summary(list.Entries), err, expand(want))
 		}
 	}
 	if _, err := Parse(packed.Bytes(), Options{MaxBytes: int64(len(text)) - 1}); err == nil {
@@ -216,7 +217,8 @@ func TestMetalinks(t *testing.T) {
 	}
 	got, err := parse(`<metalink><file name="a">` + urls.String() + `</file></metalink>`)
 	if err != nil || got[0].URL != "http://m1/a" || len(got[0].Mirrors) != 255 || got[0].Mirrors[254] != "http://m256/a" {
-		t.Errorf("%s, %v", summary(got), err)
+		t.Errorf("parse of a Metalink with 300 URLs = %s, %v; want http://m1/a with 255 mirrors that end with http://m256/a",
+			summary(got), err)
 	}
 }
 

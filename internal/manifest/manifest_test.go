@@ -28,7 +28,7 @@ func TestParse(t *testing.T) {
 		{Line: 6, URL: "http://h/d", Dest: "e.bin", Dir: "/srv", Checksums: content.Checksums{sha256Sum}, Headers: []string{"A: 1", "B: 2"}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("parse = %+v, %v; want %+v, nil", got, err, want)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestParseAsPeopleSaveLists(t *testing.T) {
 	} {
 		got, err := parse(text)
 		if err != nil || len(got) != 2 || got[0].URL != "http://h/a?x=1,2;3" || got[1].URL != "http://h/b" {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: parse = %+v, %v; want the two URLs http://h/a?x=1,2;3 and http://h/b", name, got, err)
 			continue
 		}
 		if named := strings.Contains(text, "a.bin"); (named && (got[0].Dest != "a.bin" || got[1].Dest != "b.bin")) || (!named && got[0].Dest != "") {
@@ -85,12 +85,12 @@ func TestParseDocuments(t *testing.T) {
 		`[]`: nil,
 	} {
 		if got, err := parse(text); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: %+v, %v", text, got, err)
+			t.Errorf("parse(%q) = %+v, %v; want %+v, nil", text, got, err, want)
 		}
 	}
 	for _, text := range []string{`["http://h/a"`, `{"links": []}`, `[{"name": "a"}]`, `[17]`, `<prefetchUris><uri>http://h/a</prefetchUris>`, `<prefetchUris><uri>a</uri></prefetchUris>`} {
 		if got, err := parse(text); err == nil {
-			t.Errorf("%s: %+v", text, got)
+			t.Errorf("parse(%q) = %+v, nil; want an error", text, got)
 		}
 	}
 }
@@ -105,7 +105,7 @@ func TestParseNamesTheLineOnly(t *testing.T) {
 	} {
 		_, err := parse(text)
 		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "sesame") {
-			t.Errorf("%.20q: %v", text, err)
+			t.Errorf(`parse(%.20q): error %v, want one that begins with %q and does not contain "sesame"`, text, err, want)
 		}
 	}
 }
@@ -126,7 +126,7 @@ func FuzzParse(f *testing.F) {
 		}
 		for _, e := range entries {
 			if err != nil || e.URL == "" || e.Line < 1 {
-				t.Fatalf("%q: %+v, %v", text, e, err)
+				t.Fatalf("parse(%q) returns the entry %+v and the error %v, want a URL, a line number and no error", text, e, err)
 			}
 		}
 	})

@@ -68,6 +68,6 @@ func TestFamiliesTakeTurns(t *testing.T) {
 	}
 	got := alternate(all)
 	if len(got) != 4 || got[0] != all[0] || got[1] != all[3] || got[2] != all[1] || got[3] != all[2] {
-		t.Errorf("%v", got)
+		t.Errorf("alternate(%v) = %v, want the IPv4 address second and the others in their order", all, got)
 	}
 }

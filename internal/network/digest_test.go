@@ -27,7 +27,8 @@ func TestResponses(t *testing.T) {
 		}
 		got := parseChallenges([]string{n.respond(mufasa, "f2/wE4q74E6zIJEtWaHKaf5wv/H5QzzpXusqGemxURZJ")})[0].params
 		if got["response"] != want || got["opaque"] != `a"b` || (got["username"] == mufasa.User) == n.has("userhash") {
-			t.Errorf("%s: %v", options, got)
+			t.Errorf("%s: the response has the parameters %v, want response %s, opaque %q, and a hashed user name only with userhash",
+				options, got, want, `a"b`)
 		}
 	}
 }

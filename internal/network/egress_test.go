@@ -22,9 +22,9 @@ func TestServerPolicyDeniesWhatIsNotPublic(t *testing.T) {
 		"[64:ff9b:1::1]", "[100::1]", "[4000::1]", "192.0.2.1",
 	} {
 		if err := p.CheckURL("http://" + host + "/x?secret"); codeOf(err) != errcode.Egress {
-			t.Errorf("%s: %v", host, err)
+			t.Errorf("CheckURL for the host %s = %v, want the code %s", host, err, errcode.Egress)
 		} else if strings.Contains(err.Error(), "secret") {
-			t.Errorf("%v", err)
+			t.Errorf("CheckURL for the host %s = %v, want an error without the query", host, err)
 		}
 	}
 	for _, host := range []string{
@@ -32,12 +32,12 @@ func TestServerPolicyDeniesWhatIsNotPublic(t *testing.T) {
 		"[64:ff9b::808:808]", "[2002:808:808::]", "[::ffff:8.8.8.8]", "localhost.example", "8.8.8.8:8080", "example.com:65535",
 	} {
 		if err := p.CheckURL("https://" + host + "/"); err != nil {
-			t.Errorf("%s: %v", host, err)
+			t.Errorf("CheckURL for the public host %s = %v, want nil", host, err)
 		}
 	}
 	for _, raw := range []string{"", "http://", "http://[::1", "http://h:99999/", "http://[fe80::1%25eth0]/"} {
 		if err := p.CheckURL(raw); codeOf(err) == "" {
-			t.Errorf("%q: %v", raw, err)
+			t.Errorf("CheckURL(%q) = %v, want an error with a code", raw, err)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestOwnListenersAreNeverReached(t *testing.T) {
 		"9.9.9.9:7482": false, "127.0.0.1:80": true, "9.9.9.9:7481": true, "127.0.0.2:7480": true,
 	} {
 		if err := p.CheckURL("http://" + host); (err == nil) != open {
-			t.Errorf("%s: %v", host, err)
+			t.Errorf("CheckURL for the host %s = %v, want allowed: %t", host, err, open)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func TestOwnListenersAreNeverReached(t *testing.T) {
 func TestForegroundDeniesNothing(t *testing.T) {
 	for _, u := range []string{"http://127.0.0.1:22", "http://169.254.169.254", "http://[::1]"} {
 		if err := ForegroundPolicy().CheckURL(u); err != nil {
-			t.Errorf("%s: %v", u, err)
+			t.Errorf("CheckURL(%q) in the foreground = %v, want nil", u, err)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func TestCheckWebhook(t *testing.T) {
 		{ForegroundPolicy(), "http://u:p@127.0.0.1/", errcode.URLUserinfo},
 	} {
 		if err := tt.policy.CheckWebhook(tt.url); codeOf(err) != tt.code {
-			t.Errorf("%s: %v", tt.url, err)
+			t.Errorf("CheckWebhook(%q) = %v, want the code %q", tt.url, err, tt.code)
 		}
 	}
 }

@@ -120,7 +120,7 @@ func TestShownHeadersHoldNoSecrets(t *testing.T) {
 		}
 	}
 	if len(r.Headers) != 4 || r.ActualURL != "https://h.example/a" {
-		t.Errorf("%+v", r)
+		t.Errorf("the response is shown as %+v, want 4 headers and the URL https://h.example/a", r)
 	}
 	for _, h := range r.Headers {
 		if len(h.Value) > maxShownValue || !utf8.ValidString(h.Value) {

@@ -97,7 +97,8 @@ func TestTLSSettingsOfProxyAndServerAreSeparate(t *testing.T) {
 		}
 		for way, err := range reachAll(t, configured, n, secure, plain) {
 			if tc.want != (err == nil) || (err != nil && !strings.Contains(err.Error(), "the proxy's certificate")) {
-				t.Errorf("%s, %s: %v", name, way, err)
+				t.Errorf("%s, %s: connecting through the proxy returns %v, "+
+					"want success: %t (a failure must name the proxy's certificate)", name, way, err, tc.want)
 			}
 		}
 		if got := proxy.Requests(); tc.want != (len(got) > 0) {

@@ -48,7 +48,7 @@ func TestSameServerAsOpenSSH(t *testing.T) {
 		}
 		settings, err := exec.CommandContext(t.Context(), ssh, "-G", "-F", filepath.Join(home, ".ssh", "config"), "box").CombinedOutput()
 		if err != nil {
-			t.Fatalf("%v: %s", err, settings)
+			t.Fatalf("ssh -G box failed: %v\n%s", err, settings)
 		}
 		h := route.Hosts[0]
 		for _, line := range []string{"hostname " + h.Name, "port " + cmp.Or(h.Port, "22"), "user " + cmp.Or(h.User, me.Username)} {

@@ -22,7 +22,7 @@ func TestDecode(t *testing.T) {
 		"UTF-16LE Windows": "\xff\xfe" + wide("name: n1\r\n# größer\r\n", 0, 1),
 	} {
 		if got, err := textfile.Decode([]byte(saved)); err != nil || string(got) != want {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: Decode = %q, %v; want %q, nil", name, got, err, want)
 		}
 	}
 	if got, err := textfile.Decode(nil); err != nil || len(got) != 0 {
@@ -46,14 +46,14 @@ func wide(text string, low, high int) string {
 func TestDecodeNamesTheLineOfAnotherEncoding(t *testing.T) {
 	_, err := textfile.Decode([]byte("name: n1\n# gr\xf6\xdfer\n"))
 	if err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "UTF-8") {
-		t.Errorf("%v", err)
+		t.Errorf("Decode of Latin-1 text: error %v, want one that names line 2 and UTF-8", err)
 	}
 }
 
 func TestLinesLeaveCommentsOut(t *testing.T) {
 	got, err := textfile.Lines([]byte("\ufeff# first\r\n\r\n  one two \r\n#three\r\nfour"))
 	if want := []string{"one two", "four"}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("Lines = %q, %v; want %q, nil", got, err, want)
 	}
 	if _, err := textfile.Lines([]byte("one\n\xff\n")); err == nil {
 		t.Error("another encoding was taken")
@@ -72,7 +72,7 @@ func TestYAMLNamesTheLineAndNothingOfIt(t *testing.T) {
 		t.Errorf("no-break space: %v, %v", doc, err)
 	}
 	if doc, err := textfile.YAML([]byte("# nothing\n")); err != nil || doc != nil {
-		t.Errorf("%v, %v", doc, err)
+		t.Errorf("YAML of only a comment = %v, %v; want nil, nil", doc, err)
 	}
 }
 

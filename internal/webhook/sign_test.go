@@ -15,7 +15,8 @@ func TestSignThePublishedExample(t *testing.T) {
 	err := sign(h, goodSecret, "msg_p5jXN8AQM9LWM0D4loKWxJek", []byte(`{"test": 2432232314}`), time.Unix(1614265330, 0))
 	if err != nil || h.Get("Webhook-Signature") != "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=" ||
 		h.Get("Webhook-Timestamp") != "1614265330" || h.Get("Webhook-Id") != "msg_p5jXN8AQM9LWM0D4loKWxJek" {
-		t.Errorf("%v, %v", h, err)
+		t.Errorf("sign sets the headers %v and returns %v, want the signature, timestamp and ID of the published example, and nil",
+			h, err)
 	}
 	if err := sign(http.Header{}, "whsec_c2hvcnQ=", "a", nil, time.Now()); err == nil || strings.Contains(err.Error(), "c2hvcnQ") {
 		t.Errorf("a short secret: %v", err)
@@ -72,7 +73,8 @@ func TestMessageIDsHaveNoDots(t *testing.T) {
 	a := messageID("a.b")
 	b := messageID("a_b")
 	if strings.Contains(a, ".") || a == b || b != "a_b" || a == messageID("a.c") || a != messageID("a.b") {
-		t.Errorf("%s, %s", a, b)
+		t.Errorf("messageID gives %q for a.b and %q for a_b; want for a.b a stable, unique ID without a dot, and a_b unchanged",
+			a, b)
 	}
 }
 
@@ -88,7 +90,7 @@ func TestEvent(t *testing.T) {
 	want := `{"specversion":"1.0","type":"godwit.completion_group.finished","id":"t1","source":"/clusters/c1","subject":"g1",` +
 		`"time":"2027-01-15T08:00:00.000000005Z","datacontenttype":"application/json","data":{"id":"<\"g1\">"}}`
 	if string(body) != want {
-		t.Errorf("%s", body)
+		t.Errorf("Marshal = %s, want %s", body, want)
 	}
 	e.Cluster = ""
 	e.Subject = `a"b`
@@ -96,10 +98,11 @@ func TestEvent(t *testing.T) {
 	body, err = e.Marshal()
 	var back map[string]any
 	if err != nil || json.Unmarshal(body, &back) != nil || back["source"] != "godwit" || back["subject"] != `a"b` || back["data"] != nil {
-		t.Errorf("%s, %v", body, err)
+		t.Errorf("Marshal without cluster and data = %s, %v; want JSON with the source godwit, the subject %q and no data",
+			body, err, e.Subject)
 	}
 	e.Data = []byte(`{"a":1},"id":"forged"`)
 	if body, err := e.Marshal(); err == nil {
-		t.Errorf("%s", body)
+		t.Errorf("Marshal with the invalid data %s = %s, nil; want an error", e.Data, body)
 	}
 }

@@ -63,17 +63,18 @@ func TestDeliver(t *testing.T) {
 	w := newWebhooks(t, network.Config{Policy: network.ServerPolicy(webtest.Prefixes("127.0.0.0/8"), nil), RootCAs: o.RootCAs(), UserAgent: "godwit/1"})
 	a, err := w.Deliver(t.Context(), delivery(o.URL("/hook")))
 	if err != nil || a.Status != 200 || string(a.Body) != "thank you" {
-		t.Fatalf("%+v, %v", a, err)
+		t.Fatalf(`Deliver = %+v, %v; want status 200 with the body "thank you"`, a, err)
 	}
 	r := o.Requests()[0]
 	if r.Method != "POST" || string(r.Body) != `{"a":1}` || r.Header.Get("Webhook-Id") != "task1" ||
 		r.Header.Get("Content-Type") != EventContentType || r.Header.Get("User-Agent") != "godwit/1" {
-		t.Errorf("%+v", r)
+		t.Errorf(`the receiver got %+v, want a POST of {"a":1} with Webhook-Id task1, Content-Type %s and User-Agent godwit/1`,
+			r, EventContentType)
 	}
 	unsigned := delivery(o.URL("/hook"))
 	unsigned.Secret = ""
 	if a, err := w.Deliver(t.Context(), unsigned); a.Status != 401 || codeOf(err) != errcode.WebhookStatus {
-		t.Errorf("%+v, %v", a, err)
+		t.Errorf("Deliver without a secret = %+v, %v; want status 401 and the code %s", a, err, errcode.WebhookStatus)
 	}
 }
 
@@ -102,11 +103,12 @@ func TestDeliverJudgesTheStatus(t *testing.T) {
 		status = tt.status
 		a, err := w.Deliver(t.Context(), delivery(o.URL("/hook?token=secret")))
 		if codeOf(err) != tt.code || a.Status != tt.status || a.RetryAfter != tt.asked {
-			t.Errorf("%d: %+v, %v", tt.status, a, err)
+			t.Errorf("Deliver = %+v, %v; want status %d, RetryAfter %v and the code %q", a, err, tt.status, tt.asked, tt.code)
 		}
 		var e *errcode.Error
 		if errors.As(err, &e) && (e.Status != tt.status || e.RetryAfter != tt.asked || strings.Contains(e.Error(), "secret")) {
-			t.Errorf("%d: %+v", tt.status, e)
+			t.Errorf("the error of Deliver is %q with status %d and RetryAfter %v, want %d and %v, and no query in its text",
+				e, e.Status, e.RetryAfter, tt.status, tt.asked)
 		}
 	}
 	for _, r := range o.Requests() {
@@ -160,9 +162,10 @@ func TestWebhookMoved(t *testing.T) {
 		a, err := w.Deliver(t.Context(), d)
 		switch {
 		case tt.names == "" && (err != nil || a.Status != 200):
-			t.Errorf("%s: %+v, %v", name, a, err)
+			t.Errorf("%s: Deliver = %+v, %v; want status 200 after following the redirect", name, a, err)
 		case tt.names != "" && (codeOf(err) != errcode.WebhookRedirect || !strings.HasSuffix(err.Error(), tt.names) || a.Status != tt.status):
-			t.Errorf("%s: %+v, %v", name, a, err)
+			t.Errorf("%s: Deliver = %+v, %v; want status %d and an error with the code %s that ends in %q",
+				name, a, err, tt.status, errcode.WebhookRedirect, tt.names)
 		}
 	}
 }
@@ -198,7 +201,7 @@ func TestWebhooksNeedHTTPS(t *testing.T) {
 		}})
 		_, err := w.Deliver(t.Context(), delivery(tt.url))
 		if codeOf(err) != tt.code || (err != nil && strings.Contains(err.Error(), "pw")) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Deliver returns the error %v, want the code %q and no password in its text", name, err, tt.code)
 		}
 	}
 }
@@ -323,7 +326,7 @@ func TestDeliverIsCanceled(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
 		if _, err := w.Deliver(ctx, delivery("http://127.0.0.1/hook")); !errors.Is(err, context.Canceled) || codeOf(err) == "" {
-			t.Errorf("%v", err)
+			t.Errorf("the canceled Deliver returns %v, want an error that has a code and wraps context.Canceled", err)
 		}
 	})
 }
@@ -349,25 +352,26 @@ func TestResolve(t *testing.T) {
 	r, err := resolve()
 	if err != nil || !r.Found || *r.URL != "https://h/x?sig=1" || len(*r.Headers) != 1 ||
 		(*r.Headers)[0] != (place.Header{Name: "Authorization", Value: "Bearer x"}) {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf(`Resolve = %+v, %v; want the URL https://h/x?sig=1 and only the header "Authorization: Bearer x"`, r, err)
 	}
 	for _, none := range []int{204, 404} {
 		status = none
 		answer = ""
 		if r, err := resolve(); err != nil || r.Found {
-			t.Errorf("%d: %+v, %v", none, r, err)
+			t.Errorf("Resolve with status %d = %+v, %v; want nothing found and no error", none, r, err)
 		}
 	}
 	for _, bad := range []int{301, 401, 410, 500} {
 		status = bad
 		if r, err := resolve(); err == nil || r.Found {
-			t.Errorf("%d: %+v, %v", bad, r, err)
+			t.Errorf("Resolve with status %d = %+v, %v; want nothing found and an error", bad, r, err)
 		}
 	}
 	status = 200
 	answer = `{"url": "https://h/secret"}` + strings.Repeat(" ", maxAnswer)
 	if r, err := resolve(); codeOf(err) != errcode.WebhookStatus || r.Found || strings.Contains(err.Error(), "secret") {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("Resolve with too long a response = %+v, %v; want nothing found, the code %s and no URL from the body in the error",
+			r, err, errcode.WebhookStatus)
 	}
 }
 
@@ -378,7 +382,7 @@ func TestResolveNeedsTheWholeAnswer(t *testing.T) {
 	})
 	r, err := w.Resolve(t.Context(), Delivery{URL: "http://127.0.0.1/", Secret: goodSecret, ID: "a"})
 	if err == nil || r.Found {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("Resolve with a truncated response = %+v, %v; want nothing found and an error", r, err)
 	}
 }
 
@@ -391,12 +395,13 @@ func TestParseResolutionRefuses(t *testing.T) {
 	} {
 		r, err := parseResolution([]byte(body))
 		if err == nil || r.Found || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%s: %+v, %v", body, r, err)
+			t.Errorf(`parseResolution(%q) = %+v, %v; want nothing found and an error that does not contain "secret"`,
+				body, r, err)
 		}
 	}
 	for _, body := range []string{"{}", "null", `{"url": null}`} {
 		if r, err := parseResolution([]byte(body)); err != nil || r.Found {
-			t.Errorf("%s: %+v, %v", body, r, err)
+			t.Errorf("parseResolution(%q) = %+v, %v; want nothing found and no error", body, r, err)
 		}
 	}
 }
@@ -407,7 +412,8 @@ func FuzzParseResolution(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		r, err := parseResolution(body)
 		if (err != nil && r.Found) || r.Found != (r.URL != nil || r.Headers != nil) {
-			t.Fatalf("%+v, %v", r, err)
+			t.Fatalf("parseResolution(%q) = %+v, %v; want Found exactly if there is a URL or headers, and never with an error",
+				body, r, err)
 		}
 		if r.URL != nil {
 			if again, err := place.NormalizeURL(*r.URL, "url"); err != nil || again != *r.URL {

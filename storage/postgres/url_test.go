@@ -64,7 +64,7 @@ func FuzzParseURL(f *testing.F) {
 			_, err = cfg.resolve()
 		}
 		if shown := fmt.Sprint(cfg, err); strings.Contains(shown, "sesame") {
-			t.Error(shown)
+			t.Errorf("the parsed URL and its error print as %q, want a text without the password", shown)
 		}
 	})
 }

@@ -138,7 +138,7 @@ func TestProbeCatchesLiars(t *testing.T) {
 			}
 			for _, want := range test.caught {
 				if c := checkOf(t, report, want); c.Outcome != probe.Fail || c.Detail == "" {
-					t.Errorf("%+v", c)
+					t.Errorf("the probe reports %+v for %q, want the outcome %v with a detail", c, want, probe.Fail)
 				}
 			}
 		})
@@ -165,11 +165,12 @@ func TestProbePassesHonestStore(t *testing.T) {
 			m := storagetest.NewMemory()
 			report := run(t.Context(), m, prefix)
 			if !report.Safe {
-				t.Errorf("%s: %+v", name, report.Checks)
+				t.Errorf("the %s probe with the prefix %q calls a correct store unsafe, want safe; its checks are %+v",
+					name, prefix, report.Checks)
 			}
 			for _, c := range report.Checks {
 				if c.Outcome != probe.Pass {
-					t.Errorf("%s: %+v", name, c)
+					t.Errorf("the %s probe of a correct store reports %+v, want the outcome %v", name, c, probe.Pass)
 				}
 			}
 			if left, err := m.List(t.Context(), "", "", 10); err != nil || len(left) > 0 {
@@ -196,7 +197,7 @@ func TestProbeOfUnavailableStore(t *testing.T) {
 	}
 	for _, c := range report.Checks {
 		if c.Outcome != probe.Unknown && c.Name != "clock" {
-			t.Errorf("%+v", c)
+			t.Errorf("the probe of an unavailable store reports %+v, want the outcome %v", c, probe.Unknown)
 		}
 	}
 }

@@ -110,14 +110,14 @@ func TestDamagedKeyCanBeDeleted(t *testing.T) {
 		flipped[at] ^= 1
 		records := damagedStore(t, root, string(flipped))
 		if _, err := records.Get(ctx, "b/1"); !errors.Is(err, storage.ErrCorrupt) {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("Get of a record with a damaged %s: error %v, want the kind %q", name, err, storage.ErrCorrupt)
 		}
 		listed, _ := records.ListVersions(ctx, "b/1", "", 1)
 		if err := errors.Join(records.Delete(ctx, "b/1", listed[0].Version), records.Compact()); err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("Delete and Compact of a record with a damaged %s failed: %v", name, err)
 		}
 		if _, err := records.Create(ctx, "b/1", []byte("again")); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Create after deleting the record with a damaged %s failed: %v", name, err)
 		}
 	}
 }
@@ -198,7 +198,7 @@ func TestMissingEntries(t *testing.T) {
 			}
 		}
 		if _, err := records.Create(t.Context(), "never", nil); !errors.Is(err, storage.ErrCorrupt) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Create in a log with missing entries returns %v, want the kind %q", name, err, storage.ErrCorrupt)
 		}
 	}
 	// Entries after the missing piece are reliable.
@@ -221,7 +221,7 @@ func TestUnreadableLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := recordlog.Open(root); !errors.Is(err, storage.ErrCorrupt) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Open returns the error %v, want the kind %q", name, err, storage.ErrCorrupt)
 		}
 	}
 }
@@ -244,7 +244,7 @@ func TestOlderLog(t *testing.T) {
 	for _, key := range []string{"a", "later"} {
 		checkCorrupt(t, records, key)
 		if _, err := records.Get(t.Context(), key); !strings.Contains(fmt.Sprint(err), "the file lock of that copy") {
-			t.Errorf("%s: %v", key, err)
+			t.Errorf(`Get(%q) from an older log: error %v, want one that says "the file lock of that copy"`, key, err)
 		}
 	}
 }

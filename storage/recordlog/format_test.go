@@ -31,7 +31,7 @@ func TestHeaderSurvivesDamageToOneCopy(t *testing.T) {
 		at := rapid.IntRange(0, logStart-1).Draw(t, "at")
 		whole[at] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
 		if got, err := decodeLogHeader(whole); err != nil || got != want {
-			t.Fatalf("%+v, %v", got, err)
+			t.Fatalf("decodeLogHeader with a flipped bit in byte %d = %+v, %v; want %+v, nil", at, got, err, want)
 		}
 		whole[(at+headerSize)%logStart] ^= 1
 		if _, err := decodeLogHeader(whole); !errors.Is(err, errBadHeader) {
@@ -62,7 +62,8 @@ func TestEntryRoundTrip(t *testing.T) {
 		if err != nil || e.kind != foundEntry || e.key != key || e.seq != h.seq || e.size != int64(len(file)) ||
 			e.head.kind != h.kind || e.head.random != h.random || e.head.durable != h.durable ||
 			!bytes.Equal(e.raw[entryHead+len(key):len(file)-entryFoot], body) {
-			t.Fatalf("%+v, %v", e, err)
+			t.Fatalf("scanning an appended entry = %+v, %v; "+
+				"want an intact entry of %d bytes with the head %+v, the key %q and the body %q", e, err, len(file), h, key, body)
 		}
 		s = &scanner{f: bytes.NewReader(file), marks: marks, size: rapid.Int64Range(0, e.size-1).Draw(t, "cut")}
 		if e, err := s.at(0); err != nil || e.kind != foundNothing {
@@ -87,7 +88,7 @@ func TestScanOverDamage(t *testing.T) {
 		e, err := s.at(0)
 		switch {
 		case err != nil || e.size != int64(len(first)):
-			t.Fatalf("%+v, %v", e, err)
+			t.Fatalf("scanning a damaged entry = %+v, %v; want the size %d and no error", e, err, len(first))
 		case e.kind == foundEntry || e.kind == foundBadBody:
 			if e.key != key || e.seq != h.seq {
 				t.Fatalf("another entry: %+v", e)
@@ -97,7 +98,8 @@ func TestScanOverDamage(t *testing.T) {
 				t.Fatalf("another key: %+v", e)
 			}
 		case e.kind != foundGap || e.seq != h2.seq:
-			t.Fatalf("%+v", e)
+			t.Fatalf("scanning an unrecognizable entry = %+v, want a gap with the sequence number %d of the next entry",
+				e, h2.seq)
 		}
 		if e, err := s.at(e.size); err != nil || e.kind != foundEntry || e.key != key2 {
 			t.Fatalf("the next entry: %+v, %v", e, err)
@@ -139,10 +141,11 @@ func TestVersions(t *testing.T) {
 	a := version(1, 9)
 	b := version(2, 0)
 	if a >= b || a == version(1, 8) || len(a) != 32 {
-		t.Fatalf("%q, %q", a, b)
+		t.Fatalf("version(1, 9) = %q and version(2, 0) = %q; "+
+			"want the first to have 32 characters, sort first and differ from version(1, 8)", a, b)
 	}
 	if got := string(version(1, 2)); got != "00000000000000010000000000000002" {
-		t.Fatal(got)
+		t.Fatalf("version(1, 2) = %q, want %q", got, "00000000000000010000000000000002")
 	}
 }
 
@@ -177,7 +180,7 @@ func TestDecide(t *testing.T) {
 		{opDelete, damaged, right, storage.ErrCorrupt, false},
 	} {
 		if got, write := decide(test.kind, test.st, test.old); got != test.want || write != test.write {
-			t.Errorf("%+v: %q, %v", test, got, write)
+			t.Errorf("decide(%v, %+v, %q) = %q, %t; want %q, %t", test.kind, test.st, test.old, got, write, test.want, test.write)
 		}
 	}
 }

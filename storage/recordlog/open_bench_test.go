@@ -86,7 +86,7 @@ func BenchmarkList(b *testing.B) {
 		for shard := range 1024 {
 			keys, err := l.List(b.Context(), fmt.Sprintf("shards/%03x/t/", shard), "", 1000)
 			if err != nil || len(keys) < 90 {
-				b.Fatal(len(keys), err)
+				b.Fatalf("List of shard %03x = %d keys, %v; want at least 90 keys and no error", shard, len(keys), err)
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func TestKilledCompaction(t *testing.T) {
 			rec := checkCounted(t, records, acked)
 			acked++
 			if _, err := records.CompareAndSwap(t.Context(), "n", []byte(strconv.Itoa(acked)), rec.Version); err != nil {
-				t.Errorf("%s: %v", step, err)
+				t.Errorf("CompareAndSwap after a compaction was killed at the step %q failed: %v", step, err)
 			}
 		}
 		entries, err := os.ReadDir(root)

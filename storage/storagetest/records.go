@@ -260,7 +260,8 @@ func recordEndedContext(t *testing.T, rs storage.RecordStore) {
 	} {
 		var e *storage.Error
 		if !errors.As(err, &e) || (e.Kind != storage.ErrUnavailable && e.Kind != storage.ErrUnknown) {
-			t.Errorf("%s: %v", op, err)
+			t.Errorf("%s with an ended context: error %v, want a storage.Error of the kind %q or %q",
+				op, err, storage.ErrUnavailable, storage.ErrUnknown)
 		}
 	}
 }

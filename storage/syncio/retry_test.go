@@ -91,7 +91,7 @@ func TestRefusalAfterACopyMayBeALimit(t *testing.T) {
 		entries := p.plan()
 		err := p.Apply(t.Context(), entries, syncio.Hooks{Concurrency: 1})
 		if err == nil || strings.Contains(err.Error(), "may be limiting requests") != want {
-			t.Errorf("%s: %v", refused, err)
+			t.Errorf(`Apply with status 401 for %s = %v, want an error (with "may be limiting requests": %t)`, refused, err, want)
 		}
 	}
 }

@@ -321,7 +321,8 @@ func TestErrorsOfFilesAndOfTheRun(t *testing.T) {
 			}
 			err := p.Apply(t.Context(), entries, syncio.Hooks{})
 			if err == nil || !filetree.StopsRun(backend.AsError(err)) || entries[0].Action != syncs.Copy || entries[1].Action != syncs.Copy {
-				t.Errorf("%v, %+v", err, entries)
+				t.Errorf("Apply = %v and leaves the entries %+v, want an error that stops the run and both entries still to be copied",
+					err, entries)
 			}
 			if status != 503 && requests.Load() != 1 {
 				t.Errorf("%d requests after a refusal", requests.Load())
@@ -342,7 +343,7 @@ func TestGuardStopsAllChanges(t *testing.T) {
 	a := p.Apply(t.Context(), entries, hooks)
 	d := p.Delete(t.Context(), entries, hooks)
 	if !errors.Is(a, refusal) || !errors.Is(d, refusal) {
-		t.Errorf("%v, %v", a, d)
+		t.Errorf("with a refusing guard Apply = %v and Delete = %v, want %q from both", a, d, refusal)
 	}
 	p.to.expect(map[string]string{"old": "x"})
 }
@@ -480,7 +481,8 @@ func TestRefusalsOfABucket(t *testing.T) {
 		entries := p.plan()
 		p.fake.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: http.StatusForbidden, Code: code} })
 		if err := p.Apply(t.Context(), entries, syncio.Hooks{}); (err != nil) != stops || (entries[0].Outcome == syncs.Failed) == stops {
-			t.Errorf("%s: %v, %+v", code, err, entries[0])
+			t.Errorf("Apply with the S3 error %s = %v and leaves the entry %+v; want an error: %t, and the entry failed: %t",
+				code, err, entries[0], stops, !stops)
 		}
 	}
 }

@@ -79,7 +79,7 @@ func TestFile(t *testing.T) {
 	}
 	// A Cookie header that was built for /a is reused for a request to /b.
 	if got := j.Header(at("http://h/b"), "mine=1; first=1; header=1"); got != "mine=1; empty=; spaces=1; header=1" {
-		t.Error(got)
+		t.Errorf("the Cookie header for /b is %q, want %q", got, "mine=1; empty=; spaces=1; header=1")
 	}
 }
 

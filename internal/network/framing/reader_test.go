@@ -88,7 +88,8 @@ func TestResponsesWithoutBody(t *testing.T) {
 		in := bufio.NewReader(r)
 		r.Expect(method == http.MethodHead)
 		if _, body, err := next(in, method); err != nil || body != "" || !r.Complete() {
-			t.Errorf("%q: %q, %v", first, body, err)
+			t.Errorf("reading the response %q gives the body %q and the error %v, want a complete response without a body",
+				first, body, err)
 		}
 		r.Expect(false)
 		if _, body, err := next(in, http.MethodGet); err != nil || body != "hello" {

@@ -126,7 +126,8 @@ func TestOnlyADerivedEndpointFollowsTheUser(t *testing.T) {
 		r, _ = example.CompleteRemote(r)
 		r, e := example.CompleteRemote(example.ChangeRemote(r, func(r *remote.Remote) { r.User = "b" }))
 		if e != nil || r.S3.Endpoint != want {
-			t.Errorf("%q: %q, %v", given, r.S3.Endpoint, e)
+			t.Errorf("with the given endpoint %q, CompleteRemote after a change of the user gives %q, %v; want %q, nil",
+				given, r.S3.Endpoint, e, want)
 		}
 	}
 }

@@ -122,7 +122,7 @@ func TestRcloneSharesBlobs(t *testing.T) {
 		t.Helper()
 		args = append(args, "--config", "", "--azureblob-use-emulator", "--azureblob-endpoint", fake.Endpoint, "--retries", "1")
 		if out, err := exec.CommandContext(t.Context(), "rclone", args...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
+			t.Fatalf("rclone %q failed: %v\n%s", args, err, out)
 		}
 	}
 	local.Put(t, "in/theirs", make([]byte, 5<<20), someTime)

@@ -157,7 +157,7 @@ func (p Place) testStreamWriter(t *testing.T) {
 	}
 	for name, want := range files {
 		if e := p.sending(name, want).attempt(t.Context()); e != nil {
-			t.Fatalf("%q: %v", name, e)
+			t.Fatalf("uploading %q failed: %v", name, e)
 		}
 		p.expectFile(t, name, want)
 	}
@@ -173,7 +173,7 @@ func (p Place) testStreamWriter(t *testing.T) {
 	s := p.sending(name, []byte("new"))
 	s.Replace = true
 	if e := s.attempt(t.Context()); e != nil {
-		t.Fatal(e)
+		t.Fatalf("writing over a file with Replace failed: %v", e)
 	}
 	p.expectFile(t, name, []byte("new"))
 }

@@ -106,7 +106,7 @@ func TestUnsafeStoreFails(t *testing.T) {
 func TestBadURLs(t *testing.T) {
 	for _, url := range []string{"bucket", "s3://", "gs:///prefix", "ftp://127.0.0.1/a", "az://box?sig=1"} {
 		if _, err := newFolder(url); !errors.Is(err, errUsage) {
-			t.Errorf("%s: %v", url, err)
+			t.Errorf("newFolder(%q): error %v, want %v", url, err, errUsage)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func completeAfter(t *testing.T, done int, replace, noXattr bool) {
 
 	info, err := o.Complete(t.Context(), up, parts, opts)
 	if err != nil || info.Size != opts.Size {
-		t.Fatalf("%+v, %v", info, err)
+		t.Fatalf("Complete after the crash = %+v, %v; want the size %d and no error", info, err, opts.Size)
 	}
 	content, err := os.ReadFile(name)
 	if err != nil || string(content) != "the content" {
@@ -121,7 +121,8 @@ func TestOursWithoutAttributes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := o.Complete(t.Context(), up, parts, opts); storage.KindOf(err) != want {
-			t.Errorf("%q: %v", content, err)
+			t.Errorf("Complete of an aborted upload whose destination contains %q: error %v, want the kind %q",
+				content, err, want)
 		}
 	}
 }
@@ -147,7 +148,7 @@ func TestFailedSyncForgetsParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left, err := o.ListParts(t.Context(), up); err != nil || len(left) > 0 {
-		t.Fatalf("%+v, %v", left, err)
+		t.Fatalf("ListParts after a failed sync = %+v, %v; want no parts and no error", left, err)
 	}
 	if _, err := o.Complete(t.Context(), up, parts, opts); !errors.Is(err, backend.ErrPartLost) {
 		t.Fatal(err)
@@ -216,7 +217,7 @@ func TestDurablePartsAreNotReadAgain(t *testing.T) {
 	}
 	MountAgain(t, filepath.Join(filepath.Dir(name), up.ID))
 	if listed, err := o.ListParts(t.Context(), up); err != nil || !slices.Equal(listed, parts[:2]) {
-		t.Errorf("%+v, %v", listed, err)
+		t.Errorf("ListParts after a change of the data and a new mount = %+v, %v; want %+v, nil", listed, err, parts[:2])
 	}
 	partial, err := os.Open(filepath.Join(filepath.Dir(name), up.ID))
 	if err != nil {
@@ -269,7 +270,7 @@ func TestLostPartsStayLost(t *testing.T) {
 	MountAgain(t, filepath.Join(filepath.Dir(name), up.ID))
 	for range 2 {
 		if listed, err := o.ListParts(t.Context(), up); err != nil || len(listed) > 0 {
-			t.Errorf("%+v, %v", listed, err)
+			t.Errorf("ListParts after the data was lost = %+v, %v; want no parts and no error", listed, err)
 		}
 		if err := o.Sync(t.Context(), up); err != nil {
 			t.Fatal(err)

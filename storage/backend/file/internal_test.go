@@ -118,7 +118,7 @@ func FuzzDecodeJournal(f *testing.F) {
 	f.Fuzz(func(t *testing.T, journal []byte) {
 		for _, part := range decodeJournal(journal) {
 			if reason := checkPart(part.Number, part.Offset, part.Size); reason != "" {
-				t.Fatalf("%+v: %s", part, reason)
+				t.Fatalf("decodeJournal returns the part %+v, which checkPart refuses: %s", part, reason)
 			}
 			if !strings.Contains(string(journal), string(encodeEntry(part))) {
 				t.Fatalf("%+v is not in the journal", part)

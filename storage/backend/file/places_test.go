@@ -217,7 +217,7 @@ func TestModesAndTimes(t *testing.T) {
 	then := time.Date(2020, 1, 2, 3, 4, 5, 0, time.UTC)
 	info, err := objects.Complete(t.Context(), up, nil, backend.CompleteOptions{Token: "t", Metadata: content.Metadata{ModTime: then}})
 	if err != nil || !info.ModTime.Equal(then) {
-		t.Fatalf("%+v, %v", info, err)
+		t.Fatalf("Complete = %+v, %v; want the modification time %v and no error", info, err, then)
 	}
 	if mode := modeOf(t, name); mode != 0o640 {
 		t.Errorf("the file has mode %o", mode)

@@ -96,7 +96,9 @@ func TestPutsShareSyncs(t *testing.T) {
 			puts.Go(func() {
 				_, err := o.Put(t.Context(), storagetest.At(filepath.Join(folder, name)), content, opts)
 				if (name == "bad" && (!errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnavailable)) || (name != "bad" && err != nil) {
-					t.Errorf("%s: %v", name, err)
+					t.Errorf("Put of %q: error %v; "+
+						`want an error of the kind %q that wraps %q for the file "bad", and nil for the others`,
+						name, err, storage.ErrUnavailable, broken)
 				}
 			})
 			synctest.Wait()

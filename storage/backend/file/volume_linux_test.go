@@ -49,7 +49,7 @@ func TestVolumeIsNotSyncedInDoubt(t *testing.T) {
 		"much data from others": syncVolume(v, dir, -plenty),
 	} {
 		if !errors.Is(err, errSyncSeparately) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: syncVolume = %v, want %v", name, err, errSyncSeparately)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (f plainFiles) Put(t *testing.T, name string, data []byte, _ time.Time) {
 	defer resp.Body.Close()
 	body, _ := io.ReadAll(resp.Body)
 	if resp.StatusCode != http.StatusOK {
-		t.Fatalf("%s: %s", name, body)
+		t.Fatalf("uploading %s gives status %d, want 200; the body is %s", name, resp.StatusCode, body)
 	}
 }
 
@@ -93,7 +93,7 @@ func (f plainFiles) Get(t *testing.T, name string) ([]byte, bool) {
 	data, err := io.ReadAll(resp.Body)
 	must(t, err)
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNotFound {
-		t.Fatalf("%s: %s", name, data)
+		t.Fatalf("downloading %s gives status %d, want 200 or 404; the body is %s", name, resp.StatusCode, data)
 	}
 	return data, resp.StatusCode == http.StatusOK
 }

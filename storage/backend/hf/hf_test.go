@@ -44,12 +44,12 @@ func read(t *testing.T, c *hf.Client, req backend.Request) (*backend.Response, [
 	t.Helper()
 	r, err := c.Open(t.Context(), req)
 	if err != nil {
-		t.Fatalf("%s: %v", req.URL, err)
+		t.Fatalf("Open of %s failed: %v", req.URL, err)
 	}
 	defer func() { _ = r.Body.Close() }()
 	got, err := io.ReadAll(r.Body)
 	if err != nil {
-		t.Fatalf("%s: %v", req.URL, err)
+		t.Fatalf("reading the body of %s failed: %v", req.URL, err)
 	}
 	return r, got
 }

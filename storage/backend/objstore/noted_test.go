@@ -34,7 +34,7 @@ func TestNotedMD5(t *testing.T) {
 	const digits = "d41d8cd98f00b204e9800998ecf8427e"
 	for name, value := range map[string]string{"md5chksum": "1B2M2Y8AsgTpgAmY7PhCfg==", "s3cmd-attrs": "gid:0/md5:" + digits} {
 		if got := NotedMD5(map[string]string{name: value}); got.Digits != digits {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("NotedMD5 with %s=%s is %v, want the digits %s", name, value, got, digits)
 		}
 	}
 }

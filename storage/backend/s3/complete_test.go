@@ -294,7 +294,7 @@ func TestReservedNames(t *testing.T) {
 	}
 	for _, name := range []string{"bucket/stateful", "other/state/x"} {
 		if _, err := os.Begin(t.Context(), storagetest.At(name), backend.BeginOptions{Token: "t"}); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Begin of %s, which is not reserved, failed: %v", name, err)
 		}
 	}
 }

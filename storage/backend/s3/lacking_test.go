@@ -69,7 +69,7 @@ func TestStoreWithoutConditionsOrChecksums(t *testing.T) {
 		}
 		body, info, err := storagetest.Open(t.Context(), store, "bucket/k", 0)
 		if err != nil || info.Size != int64(len(content)) {
-			t.Fatalf("%+v, %v", info, err)
+			t.Fatalf("Open after an upload of %q = %+v, %v; want the size %d and no error", content, info, err, len(content))
 		}
 		body.Close()
 	}
@@ -130,7 +130,7 @@ func TestEverythingHasChecksum(t *testing.T) {
 	for name, contents := range map[string][]string{"bucket/empty": nil, "bucket/full": {"hello"}, "bucket/plain": {"hello"}} {
 		up, parts, opts := putParts(t, os, name, "ours", contents...)
 		if _, err := os.Complete(t.Context(), up, parts, opts); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Complete of %s in a store that requires checksums failed: %v", name, err)
 		}
 	}
 }
@@ -191,23 +191,23 @@ func TestAddedMetadataGivesWayToThatOfTheSource(t *testing.T) {
 		prefix := fmt.Sprintf("bucket/%d/", c.size)
 		put, err := store.Put(ctx, storagetest.At(prefix+"put"), data, opts)
 		if err != nil {
-			t.Fatal(c.size, err)
+			t.Fatalf("Put with %d bytes of metadata failed: %v", c.size, err)
 		}
 		opts.NoCRC64 = true
 		from := backend.CopySource{URL: storagetest.At(prefix + "put").URL(), ETag: put.ETag}
 		if _, err := store.CopyFile(ctx, from, storagetest.At(prefix+"copy"), opts); err != nil {
-			t.Fatal(c.size, err)
+			t.Fatalf("CopyFile with %d bytes of metadata failed: %v", c.size, err)
 		}
 		up, err := store.Begin(ctx, storagetest.At(prefix+"parts"), backend.BeginOptions{Token: "t", Metadata: opts.Metadata, NoCRC64: true})
 		if err != nil {
-			t.Fatal(c.size, err)
+			t.Fatalf("Begin with %d bytes of metadata failed: %v", c.size, err)
 		}
 		part := backend.Part{Number: 1, Size: opts.Size, CRC64: opts.CRC64}
 		if part.ETag, err = store.CopyPart(ctx, from, up, part); err != nil {
-			t.Fatal(c.size, err)
+			t.Fatalf("CopyPart with %d bytes of metadata failed: %v", c.size, err)
 		}
 		if _, err := store.Complete(ctx, up, []backend.Part{part}, opts); err != nil {
-			t.Fatal(c.size, err)
+			t.Fatalf("Complete with %d bytes of metadata failed: %v", c.size, err)
 		}
 		for _, name := range []string{"put", "copy", "parts"} {
 			info, err := store.Stat(ctx, storagetest.At(prefix+name))

@@ -13,7 +13,7 @@ import (
 func TestValidateBucket(t *testing.T) {
 	for _, good := range []string{"abc", "my-bucket", "a.b.c", "0bucket9", "a--b", "aBc", "a_b", strings.Repeat("b", 63), "1.2.3", "1.2.3.400"} {
 		if err := ValidateBucket(good); err != nil {
-			t.Errorf("%q: %v", good, err)
+			t.Errorf("ValidateBucket(%q) = %v, want nil", good, err)
 		}
 	}
 	for _, bad := range []string{
@@ -32,7 +32,7 @@ func TestValidateKey(t *testing.T) {
 		"a\nb", "a\x1bb", "a\x7fb", "a\u0085b", "a\u2028b", "a\ufffeb",
 	} {
 		if err := validateKey(good); err != nil {
-			t.Errorf("%q: %v", good, err)
+			t.Errorf("validateKey(%q) = %v, want nil", good, err)
 		}
 	}
 	for _, bad := range []string{
@@ -52,7 +52,7 @@ func FuzzSplitName(f *testing.F) {
 		bucket, key, err := splitName(name)
 		if err != nil {
 			if !errors.Is(err, storage.ErrInvalid) {
-				t.Fatalf("%q: %v", name, err)
+				t.Fatalf("splitName(%q): error %v, want the kind %q", name, err, storage.ErrInvalid)
 			}
 			return
 		}
@@ -112,7 +112,7 @@ func FuzzParseURL(f *testing.F) {
 		cfg, err := ParseURL(raw)
 		if err != nil {
 			if !errors.Is(err, storage.ErrInvalid) {
-				t.Fatalf("%q: %v", raw, err)
+				t.Fatalf("ParseURL(%q): error %v, want the kind %q", raw, err, storage.ErrInvalid)
 			}
 			return
 		}

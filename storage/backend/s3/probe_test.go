@@ -14,7 +14,7 @@ func wantSafe(t *testing.T, report probe.Report) {
 	t.Helper()
 	for _, c := range report.Checks {
 		if c.Outcome != probe.Pass {
-			t.Errorf("%+v", c)
+			t.Errorf("the probe reports %+v, want the outcome %v", c, probe.Pass)
 		}
 	}
 	if !report.Safe {

@@ -29,7 +29,7 @@ func publish(t *testing.T, store *s3.Backend, name string) {
 	}
 	up, parts, opts := putParts(t, store, name, "ours", "hello")
 	if info, err := store.Complete(t.Context(), up, parts, opts); err != nil || info.Size != 5 {
-		t.Fatalf("%+v, %v", info, err)
+		t.Fatalf("Complete of %s = %+v, %v; want the size 5 and no error", name, info, err)
 	}
 }
 
@@ -72,7 +72,8 @@ func TestRefusedHeadIsExplained(t *testing.T) {
 		_, err := openObjects(t, s3.Config{Endpoint: f.Endpoint}).Stat(t.Context(), storagetest.At("bucket/k"))
 		wantKind(t, err, storage.ErrDenied)
 		if !strings.Contains(err.Error(), code) || errors.Is(err, backend.ErrNotPermitted) == permitted {
-			t.Errorf("%s: %v", code, err)
+			t.Errorf("Stat that is refused with %s: error %v; want that code in its text, and errors.Is(err, ErrNotPermitted) = %t",
+				code, err, !permitted)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func TestDescribingDoesNotOpen(t *testing.T) {
 	head.Method = http.MethodHead
 	r, err := s.client.Open(t.Context(), head)
 	if err != nil || r.Size != int64(len(s.content)) || !r.Validator.Strong() {
-		t.Fatalf("%+v, %v", r, err)
+		t.Fatalf("Open with HEAD = %+v, %v; want the size %d and a strong validator", r, err, len(s.content))
 	}
 }
 

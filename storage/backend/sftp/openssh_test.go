@@ -76,7 +76,7 @@ func TestUploadToOpenSSH(t *testing.T) {
 		return false
 	}
 	if f := up.once(t); f == nil || f.Err.Code != errcode.Reset {
-		t.Fatalf("%+v", f)
+		t.Fatalf("the upload whose connection is cut fails with %+v, want the code %s", f, errcode.Reset)
 	}
 	up.must(t, path, sent)
 	if n := up.read.Load() - int64(len(sent)); n > 10<<20 {

@@ -463,6 +463,7 @@ func TestUploadSurvivesPanic(t *testing.T) {
 	b.Session.URL = b.URL + ".godwit-part"
 	_, f := b.client.Send(ctx, &b.Upload, 0, upload.Progress{})
 	if f == nil || f.Err.Code != errcode.Internal || first == nil || !bytes.Contains(first.Stack, []byte("TestUploadSurvivesPanic")) {
-		t.Errorf("%+v, %v", f, first)
+		t.Errorf("after a panic Send fails with %+v and the supervisor gets %v; want the code %s and a stack that names this test",
+			f, first, errcode.Internal)
 	}
 }

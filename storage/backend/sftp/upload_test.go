@@ -116,7 +116,8 @@ func TestUpload(t *testing.T) {
 		up.must(t, path, s.content[:size])
 		info, err := os.Stat(path)
 		if err != nil || !info.ModTime().Equal(made) || info.Mode() != 0o750 {
-			t.Errorf("%s: %v, %v", name, info, err)
+			t.Errorf("Stat of the uploaded file %s = %v, %v; want the modification time %v and the mode 0750",
+				name, info, err, made)
 		}
 	}
 	if n := s.Accepted.Load(); n != 1 {
@@ -168,7 +169,7 @@ func TestUploadAgainstWhatExists(t *testing.T) {
 		t.Errorf("it came to exist: %+v", f)
 	}
 	if e := s.client.Discard(t.Context(), &late.Upload, late.Session.URL); e != nil {
-		t.Error(e)
+		t.Errorf("Discard of the refused upload = %v, want nil", e)
 	}
 	up.Replace = true
 	up.must(t, s.path, []byte("new"))
@@ -197,6 +198,6 @@ func TestUploadWhoseFileIsGone(t *testing.T) {
 	up := newSending(s.client, "sftp://"+s.Addr+"/~/up", s.content)
 	up.Session.URL = "sftp://" + s.Addr + "/~/.up.godwit-part"
 	if _, f := s.client.Send(t.Context(), &up.Upload, 10, upload.Progress{}); f == nil || f.Err.Code != errcode.SessionLost {
-		t.Errorf("%+v", f)
+		t.Errorf("Send without its partial file fails with %+v, want the code %s", f, errcode.SessionLost)
 	}
 }

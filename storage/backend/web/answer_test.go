@@ -81,7 +81,7 @@ func TestJudgingParts(t *testing.T) {
 			t.Errorf("%s: %v, want %q", name, e, tc.want)
 		}
 		if e == nil && (r.Offset != 10 || r.Size != 100 || !r.Ranges || r.Length < 1 || r.Length > 10) {
-			t.Errorf("%s: %+v", name, r)
+			t.Errorf("%s: judge = %+v, want offset 10, size 100, support for ranges and a length from 1 to 10", name, r)
 		}
 	}
 }

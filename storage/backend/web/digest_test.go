@@ -55,7 +55,7 @@ func TestDigestLoginOfAnUpload(t *testing.T) {
 	u := &upload.Upload{URL: server.URL + "/f", Headers: []place.Header{place.LoginHeader("bob:pw")}}
 	m := httpupload.Message{Method: http.MethodPost, URL: u.URL, Once: true, Body: inline("body"), Size: 4}
 	if r, f := httpupload.NewSender(newClient(t, nil).routes).Deliver(t.Context(), u, m); f != nil || string(r.Body) != "got body" {
-		t.Errorf("%+v, %+v", r, f)
+		t.Errorf(`Deliver with a Digest login = %+v, %+v; want the body "got body" and no failure`, r, f)
 	}
 }
 
@@ -92,12 +92,13 @@ func TestDigestOnlyNeverSendsThePassword(t *testing.T) {
 
 			if path != "/basic" {
 				if err != nil || f != nil || string(r.Body) != "got body" {
-					t.Errorf("%s: %v, %+v, %+v", path, err, r, f)
+					t.Errorf("%s: fetch returns the error %v, and Deliver = %+v, %+v; "+
+						`want both to succeed, Deliver with the body "got body"`, path, err, r, f)
 				}
 				continue
 			}
 			if err == nil || !strings.Contains(err.Error(), "omit --digest") {
-				t.Errorf("%s: %v", path, err)
+				t.Errorf(`fetch of %s: error %v, want one that says "omit --digest"`, path, err)
 			}
 			if f == nil || f.Unknown || f.Err.Status != http.StatusUnauthorized {
 				t.Errorf("upload to %s: %+v", path, f)

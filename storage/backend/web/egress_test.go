@@ -140,7 +140,7 @@ func TestProxyIsUsedAndJudged(t *testing.T) {
 			c.Network.Proxy = u.String()
 		})
 		if _, _, err := fetch(t, c, first(tc.target)); code(err) != tc.want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: fetch through the proxy returns the error %v, want the code %q", name, err, tc.want)
 		}
 	}
 	// Behind a proxy, only the code that follows redirects can check where a redirect leads.

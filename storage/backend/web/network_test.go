@@ -70,7 +70,8 @@ func TestUnreachableIsNamed(t *testing.T) {
 			req.URL = "https://name.invalid/f"
 		}
 		if _, _, err := fetch(t, newClient(t, nil), req); code(err) != errcode.Connect || !strings.Contains(err.Error(), want+" cannot be reached") {
-			t.Errorf("%q: %v", proxy, err)
+			t.Errorf(`fetch with the proxy %q: error %v, want the code %s and the text "%s cannot be reached"`,
+				proxy, err, errcode.Connect, want)
 		}
 	}
 }
@@ -124,14 +125,14 @@ func TestCertificates(t *testing.T) {
 		req := first(asks.URL + "/f")
 		req.Network = tc.network
 		if _, data, err := fetch(t, c, req); (err == nil) != tc.want || (tc.want && string(data) != "content") {
-			t.Errorf("%s: %q, %v", name, data, err)
+			t.Errorf(`%s: fetch = %q, %v; want success with the body "content": %t`, name, data, err, tc.want)
 		}
 	}
 	for name, bad := range map[string]place.Network{
 		"authorities": {Authorities: "none"}, "no key": {Certificate: certificate}, "no certificate": {Key: key},
 	} {
 		if e := network.Check(bad); e == nil || e.Code != errcode.Network {
-			t.Errorf("%s: %v", name, e)
+			t.Errorf("%s: Check = %v, want the code %s", name, e, errcode.Network)
 		}
 	}
 }

@@ -92,7 +92,8 @@ func TestFirstRequestTellsEverything(t *testing.T) {
 			}
 			if r.Size != testSize || r.Length != testSize || r.Offset != 0 || !r.Ranges || r.Validator.ETag != o.ETag() ||
 				r.Validator.Date.IsZero() || r.ModTime.IsZero() || r.ContentType != "application/octet-stream" {
-				t.Errorf("%+v", r)
+				t.Errorf("fetch = %+v, want all %d bytes from offset 0, ranges, the ETag %s, both times and application/octet-stream",
+					r, testSize, o.ETag())
 			}
 			if r.Shown.ActualURL != o.URL("/dir/file") || r.Shown.StatusCode != 206 {
 				t.Errorf("shown as %+v", r.Shown)
@@ -100,7 +101,9 @@ func TestFirstRequestTellsEverything(t *testing.T) {
 			q := o.Requests()[0]
 			if q.Header.Get("Range") != "bytes=0-" || q.Header.Get("If-Range") != "" || q.Header.Get("Accept-Encoding") != "identity" ||
 				q.Query != "token=secret" || (q.Proto == "HTTP/2.0") != opts.HTTP2 {
-				t.Errorf("%+v", q)
+				t.Errorf("the server got %+v, "+
+					"want Range bytes=0-, no If-Range, Accept-Encoding identity, the query token=secret, HTTP/2: %t",
+					q, opts.HTTP2)
 			}
 		})
 	}
@@ -129,7 +132,8 @@ func TestPartsWithoutValidatorAreAskedForAgain(t *testing.T) {
 		req.Validator = tc.v
 		_, data, err := fetch(t, newClient(t, o), req)
 		if (err != nil) != (name == "weak") || (err == nil && string(data) != "hello") {
-			t.Errorf("%s: %q, %v", name, data, err)
+			t.Errorf(`%s: fetch of a part = %q, %v; want an error for the case "weak", and "hello" for the others`,
+				name, data, err)
 		}
 		var got []string
 		for _, q := range o.Requests() {
@@ -275,7 +279,7 @@ func TestAnswersToTheFirstRequest(t *testing.T) {
 				want = tc.size
 			}
 			if r.Size != want || r.Length != want || r.Ranges != tc.ranges {
-				t.Errorf("%+v", r)
+				t.Errorf("fetch = %+v, want size and length %d, and Ranges %t", r, want, tc.ranges)
 			}
 		})
 	}
@@ -300,7 +304,8 @@ func TestPlainRequests(t *testing.T) {
 		req := first(o.URL("/f"))
 		req.Whole = true
 		if _, data, err := fetch(t, newClient(t, o), req); code(err) != tc.want || (err == nil && string(data) != "hello") {
-			t.Errorf("%s: %q, %v", name, data, err)
+			t.Errorf(`%s: fetch of the whole file = %q, %v; want the code %q, and "hello" if there is no error`,
+				name, data, err, tc.want)
 		}
 		if h := o.Requests()[0].Header; h.Get("Range") != "" || h.Get("Accept-Encoding") != "" || h.Get("Accept") != "*/*" {
 			t.Errorf("%s: sent with %v", name, h)
@@ -329,10 +334,11 @@ func TestWholeAnswerToAnOffsetIsLeftToTheCaller(t *testing.T) {
 			t.Fatal(err)
 		}
 		if again.Offset != 0 || again.Ranges || again.Validator.ETag != o.ETag() || (again.Validator.ETag != r.Validator.ETag) != change {
-			t.Errorf("%s: %+v", name, again)
+			t.Errorf("%s: fetch from offset 5000 = %+v, want offset 0, no ranges and the ETag %s (changed: %t)",
+				name, again, o.ETag(), change)
 		}
 		if err := o.Content().Verify(bytes.NewReader(data)); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: the body of the second response is not the whole current file: %v", name, err)
 		}
 	}
 }
@@ -438,7 +444,7 @@ func TestTLSFailuresSayWhy(t *testing.T) {
 		})
 		_, _, err := fetch(t, c, first("https://"+o.Addr()+"/f"))
 		if code(err) != tc.want || !strings.Contains(err.Error(), tc.says) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: fetch returns the error %v, want the code %s and the text %q", name, err, tc.want, tc.says)
 		}
 		if n := len(o.Requests()); n > 0 && o.RootCAs() != nil {
 			t.Errorf("%s: %d requests were sent", name, n)
@@ -485,10 +491,10 @@ func TestOtherMethodsHaveNoRanges(t *testing.T) {
 	req.Offset = 5000
 	r, data, err := fetch(t, newClient(t, o), req)
 	if err != nil || r.Offset != 0 || len(data) != testSize {
-		t.Fatalf("%v %+v", err, r)
+		t.Fatalf("POST from offset 5000 = %+v with %d bytes, %v; want all %d bytes from offset 0", r, len(data), err, testSize)
 	}
 	if q := o.Requests()[0]; q.Header.Get("Range") != "" || string(q.Body) != "query" || q.Method != http.MethodPost {
-		t.Errorf("%+v", q)
+		t.Errorf(`the server got %+v, want a POST with the body "query" and no Range`, q)
 	}
 }
 

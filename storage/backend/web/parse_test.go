@@ -33,7 +33,7 @@ func TestParseContentRange(t *testing.T) {
 	} {
 		got, ok := parseContentRange(s)
 		if ok != (want != nil) || (ok && got != *want) {
-			t.Errorf("%q: %+v %v", s, got, ok)
+			t.Errorf("parseContentRange(%q) = %+v, %t; want %+v, %t", s, got, ok, want, want != nil)
 		}
 	}
 }
@@ -49,12 +49,13 @@ func FuzzParseContentRange(f *testing.F) {
 		}
 		if r.First < 0 {
 			if r.First != -1 || r.Last != -1 || r.Total < 0 {
-				t.Fatalf("%q: %+v", s, r)
+				t.Fatalf("parseContentRange(%q) = %+v, want First and Last -1 and a known Total for a value without a range",
+					s, r)
 			}
 			return
 		}
 		if r.Last < r.First || (r.Total >= 0 && r.Last >= r.Total) || r.Last-r.First+1 <= 0 {
-			t.Fatalf("%q: %+v", s, r)
+			t.Fatalf("parseContentRange(%q) = %+v, want a range of positive length that ends before a known Total", s, r)
 		}
 	})
 }
@@ -66,7 +67,7 @@ func TestContentRangeReadsWhatServersWrite(t *testing.T) {
 		firstByte := rapid.Int64Range(0, last).Draw(t, "first")
 		r, ok := parseContentRange(fmt.Sprintf("bytes %d-%d/%d", firstByte, last, total))
 		if !ok || r != (contentRange{firstByte, last, total}) {
-			t.Fatalf("%+v %v", r, ok)
+			t.Fatalf("parseContentRange = %+v, %t; want %+v, true", r, ok, contentRange{firstByte, last, total})
 		}
 	})
 }

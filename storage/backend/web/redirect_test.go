@@ -130,10 +130,10 @@ func TestRedirectsAreBounded(t *testing.T) {
 		}
 		r, _, err := fetch(t, newClient(t, o, func(c *network.Config) { c.MaxRedirects = tc.most }), first(o.URL("/0")))
 		if code(err) != tc.want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: fetch returns the error %v, want the code %q", name, err, tc.want)
 		}
 		if err == nil && r.Shown.ActualURL != o.URL(fmt.Sprintf("/%d", tc.hops)) {
-			t.Errorf("%s: %s", name, r.Shown.ActualURL)
+			t.Errorf("%s: the redirects end at %s, want the path /%d of the server", name, r.Shown.ActualURL, tc.hops)
 		}
 		if n := len(o.Requests()); n > 50+1 {
 			t.Errorf("%s: %d requests", name, n)
@@ -336,7 +336,7 @@ func TestHeadersOfUsersTakeThePlaceOfOurs(t *testing.T) {
 	}
 	h := o.Requests()[0].Header
 	if _, sent := h["User-Agent"]; sent || !slices.Equal(h["Accept"], []string{"a/b", "c/d"}) || h.Get("Referer") != "page" {
-		t.Errorf("%v", h)
+		t.Errorf("the server got the headers %v, want no User-Agent, Accept a/b and c/d, and Referer page", h)
 	}
 }
 
@@ -345,7 +345,7 @@ func TestOtherRedirects(t *testing.T) {
 	for status, want := range map[int]errcode.Code{300: "", 399: "", 304: errcode.Status, 305: errcode.Status} {
 		o.Redirect("/f", status, "/g")
 		if _, _, err := fetch(t, newClient(t, o), first(o.URL("/f"))); code(err) != want {
-			t.Errorf("%d: %v", status, err)
+			t.Errorf("fetch with a redirect of status %d: error %v, want the code %q", status, err, want)
 		}
 	}
 }
@@ -379,7 +379,7 @@ func TestErrorsHoldNoSecrets(t *testing.T) {
 		}
 		for err := err; err != nil; {
 			if text := fmt.Sprintf("%v %+v", err, err); strings.Contains(strings.ToUpper(text), canary) {
-				t.Errorf("%s: %s", path, text)
+				t.Errorf("the error of fetching %s is %q, want a text without the secret %s", path, text, canary)
 			}
 			u, ok := err.(interface{ Unwrap() error })
 			if !ok {
@@ -404,7 +404,8 @@ func FuzzRedirect(f *testing.F) {
 			return
 		}
 		if (n.url.Scheme != "https" && n.url.Scheme != "ftps") || n.url.Host == "" || n.url.User != nil || len(n.url.String()) > 8<<10 {
-			t.Fatalf("%q: %v", location, n.url)
+			t.Fatalf("the redirect to %q leads to %v, want an https or ftps URL of at most 8 KiB with a host and no userinfo",
+				location, n.url)
 		}
 		if n.trusted != (n.url.Host == "h.example" && n.url.Scheme == "https") {
 			t.Fatalf("%q: trusted %v for %v", location, n.trusted, n.url)
@@ -438,7 +439,7 @@ func TestBodyFromElsewhere(t *testing.T) {
 	}
 	req.OpenBody = func() (io.ReadCloser, error) { return nil, errcode.Errorf(errcode.SourceChanged, "it changed") }
 	if _, err := c.Open(t.Context(), req); code(err) != errcode.SourceChanged {
-		t.Errorf("%v", err)
+		t.Errorf("Open with a failing OpenBody: error %v, want the code %s", err, errcode.SourceChanged)
 	}
 }
 

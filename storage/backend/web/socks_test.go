@@ -283,7 +283,8 @@ func TestSocksRefusals(t *testing.T) {
 			client := newClient(t, nil, nobody(t), func(config *network.Config) { config.Network.Proxy = s.url(c.userinfo).String() })
 			_, _, err := fetch(t, client, first("http://name.example/f?CANARY"))
 			if !code(err).Retryable() || code(err) == errcode.Internal {
-				t.Errorf("%v", err)
+				t.Errorf("fetch through the failing SOCKS proxy: error %v, want a retryable code other than %s",
+					err, errcode.Internal)
 			}
 			for ; err != nil; err = errors.Unwrap(err) {
 				if strings.Contains(err.Error(), "CANARY") {

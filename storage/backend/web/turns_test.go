@@ -49,7 +49,7 @@ func fetchAtOnce(t *testing.T, c *Client, n int) {
 	for range n {
 		all.Go(func() {
 			if _, data, err := fetch(t, c, first("http://127.0.0.1/f")); err != nil || string(data) != "ok" {
-				t.Errorf("%q, %v", data, err)
+				t.Errorf(`one of %d concurrent fetches = %q, %v; want "ok", nil`, n, data, err)
 			}
 		})
 	}

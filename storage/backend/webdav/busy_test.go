@@ -21,7 +21,7 @@ func TestBusyServerGetsOnlyTheRefusedRequestAgain(t *testing.T) {
 			var requests atomic.Int32
 			s.refuses = func(r *http.Request) bool { return r.Method == method && requests.Add(1) <= 2 }
 			if code := s.publish(t, "d/file"); code != "" {
-				t.Errorf("%s: %s", method, code)
+				t.Errorf("the upload to a server that refuses %s twice fails with %s, want success", method, code)
 			}
 			got, _ := s.seen()
 			if method == "HEAD" {
@@ -32,7 +32,8 @@ func TestBusyServerGetsOnlyTheRefusedRequestAgain(t *testing.T) {
 				got, _ = s.seen()
 			}
 			if got[method] != want || got["DELETE"] != 0 {
-				t.Errorf("%s: %v", method, got)
+				t.Errorf("after refusing %s twice the server has seen %v, want that method %d times and no DELETE",
+					method, got, want)
 			}
 		})
 	}

@@ -256,7 +256,7 @@ func TestRequestsAndConnectionsOfManyUploads(t *testing.T) {
 				all.Go(func() {
 					for folder := range folders {
 						if code := s.publish(t, fmt.Sprint("d", folder, "/f", worker)); code != "" {
-							t.Error(code)
+							t.Errorf("the upload of d%d/f%d fails with %s, want success", folder, worker, code)
 						}
 					}
 				})
@@ -277,7 +277,7 @@ func TestKnownFolderMayBeGone(t *testing.T) {
 		s := newFarServer(t, time.Millisecond)
 		for _, path := range []string{"a/b/first", "a/b/second", "a/c/third"} {
 			if code := s.publish(t, path); code != "" {
-				t.Errorf("%s: %s", path, code)
+				t.Errorf("the upload of %s fails with %s, want success", path, code)
 			}
 			s.expectListing(t, 1)
 			must(t, s.files.RemoveAll(t.Context(), "a"))

@@ -161,7 +161,7 @@ func TestFolderIsNoFile(t *testing.T) {
 			must(t, r.Body.Close())
 		}
 		if codeOf(err) != want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Open of %s: error %v, want the code %q", name, err, want)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 	} {
 		err := c.Verify(bytes.NewReader(tc.data))
 		if (err == nil) != (tc.want == "") || (err != nil && !strings.Contains(err.Error(), tc.want)) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Verify = %v, want an error that contains %q (nil if that is empty)", name, err, tc.want)
 		}
 	}
 }
@@ -91,7 +91,8 @@ func TestOriginServesWholeAndRanges(t *testing.T) {
 			o := New(t, opts)
 			resp := get(t, o)
 			if resp.StatusCode != 200 || resp.ContentLength != 100_000 || resp.ProtoMajor == 2 != opts.HTTP2 {
-				t.Fatalf("%v %d", resp.Status, resp.ContentLength)
+				t.Fatalf("GET gives %s with %d bytes over %s, want 200 with 100000 bytes and HTTP/2: %t",
+					resp.Status, resp.ContentLength, resp.Proto, opts.HTTP2)
 			}
 			if err := o.Content().Verify(resp.Body); err != nil {
 				t.Fatal(err)
@@ -121,10 +122,11 @@ func TestOriginAnswersWholeAfterAChange(t *testing.T) {
 	o.Change()
 	resp := get(t, o, "Range", "bytes=5000-", "If-Range", old)
 	if resp.StatusCode != 200 || o.SHA256() == first {
-		t.Errorf("%v", resp.Status)
+		t.Errorf("after Change, a range with the old ETag gives %s and the SHA-256 is %v; want 200 and another SHA-256 than %v",
+			resp.Status, o.SHA256(), first)
 	}
 	if resp := get(t, o, "Range", "bytes=10000-"); resp.StatusCode != 416 {
-		t.Errorf("%v", resp.Status)
+		t.Errorf("a range that begins at the end gives %s, want 416", resp.Status)
 	}
 }
 
@@ -229,7 +231,7 @@ func TestOriginTriggersAndWaits(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
 	if err := o.WaitServed(ctx, 1<<30); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v", err)
+		t.Errorf("WaitServed for more bytes than are served = %v, want %v", err, context.DeadlineExceeded)
 	}
 }
 
@@ -239,7 +241,7 @@ func TestOriginTellsWhenAPathWasAskedFor(t *testing.T) {
 	get(t, o)
 	first, err := o.AwaitRequest(t.Context(), "/f", before)
 	if err != nil || !first.After(before) {
-		t.Fatalf("%v %v", first, err)
+		t.Fatalf("AwaitRequest = %v, %v; want a time after %v and no error", first, err, before)
 	}
 	second := make(chan time.Time, 1)
 	go func() {
@@ -258,7 +260,7 @@ func TestOriginTellsWhenAPathWasAskedFor(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
 	if at, err := o.AwaitRequest(ctx, "/g", before); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v %v", at, err)
+		t.Errorf("AwaitRequest for a path that nobody requests = %v, %v; want the error %v", at, err, context.DeadlineExceeded)
 	}
 	n := o.PathBytes("/f")
 	other := o.PathBytes("/g")
@@ -271,11 +273,11 @@ func TestOriginRedirectsAndAnswersRaw(t *testing.T) {
 	o := New(t, Options{Size: 10})
 	o.Redirect("/f", 302, "/g")
 	if resp := get(t, o); resp.Request.URL.Path != "/g" {
-		t.Errorf("%v", resp.Request.URL)
+		t.Errorf("the redirected GET ends at %v, want the path /g", resp.Request.URL)
 	}
 	o.Raw("/f", "HTTP/1.1 299 odd\r\nContent-Length: 2\r\n\r\nhi")
 	if resp := get(t, o); resp.StatusCode != 299 {
-		t.Errorf("%v", resp.Status)
+		t.Errorf("GET of a raw response gives %s, want 299", resp.Status)
 	}
 }
 

@@ -51,7 +51,9 @@ func TestSinkTakesWhole(t *testing.T) {
 			}
 			o, ok := s.Object("/f")
 			if !ok || o.SHA256 != c.SHA256() || o.Size != c.Size || !bytes.Equal(o.Data, body) || o.Writes != n || o.ContentType != "text/csv" {
-				t.Errorf("%+v", o)
+				t.Errorf("after PUT %d the sink has the object: %t, with %d bytes, SHA-256 %v, %d writes and the type %q; "+
+					"want the %d bytes that were sent, %v, %d and text/csv",
+					n, ok, o.Size, o.SHA256, o.Writes, o.ContentType, c.Size, c.SHA256(), n)
 			}
 		}
 		if s.Received("/f") != 2*c.Size || s.Count("PUT", "/f") != 2 || s.Count("", "") != 2 {
@@ -98,11 +100,11 @@ func TestSinkTakesRanges(t *testing.T) {
 		{"x", "items 0-1/8", 400},
 	} {
 		if got := status(t, s, "PUT", "/f", []byte(step.body), "Content-Range", step.header); got != step.want {
-			t.Errorf("%+v: %d", step, got)
+			t.Errorf("PUT of %q with Content-Range %q gives status %d, want %d", step.body, step.header, got, step.want)
 		}
 	}
 	if o, _ := s.Object("/f"); string(o.Data) != "abcdefgh" {
-		t.Errorf("%q", o.Data)
+		t.Errorf(`after all ranges the object is %q, want "abcdefgh"`, o.Data)
 	}
 	if got := status(t, NewSink(t, SinkOptions{NoRanges: true}), "PUT", "/f", []byte("x"), "Content-Range", "bytes 0-0/1"); got != 501 {
 		t.Errorf("no ranges: %d", got)
@@ -120,7 +122,8 @@ func TestSinkHasSessions(t *testing.T) {
 	}
 	r := do(t, s, "PUT", at, unit, "Content-Range", fmt.Sprintf("bytes 0-%d/%d", len(unit)-1, total))
 	if r.StatusCode != 308 || r.Header.Get("Range") != fmt.Sprintf("bytes=0-%d", len(unit)-1) {
-		t.Errorf("%s %v", r.Status, r.Header)
+		t.Errorf("PUT of the first chunk gives %s with the headers %v, want 308 with Range bytes=0-%d",
+			r.Status, r.Header, len(unit)-1)
 	}
 	if got := status(t, s, "PUT", at, []byte("end"), "Content-Range", fmt.Sprintf("bytes %d-%d/%d", len(unit), total-1, total)); got != 200 {
 		t.Errorf("the end: %d", got)
@@ -151,7 +154,7 @@ func TestSinkHasParts(t *testing.T) {
 		list += fmt.Sprintf("<Part><PartNumber>%d</PartNumber><ETag>%s</ETag></Part>", n+1, r.Header.Get("ETag"))
 	}
 	if parts, ok := s.Parts(id); !ok || !slices.Equal(parts, []int{1, 2}) {
-		t.Errorf("%v", parts)
+		t.Errorf("Parts after two PUTs = %v, %t; want [1 2], true", parts, ok)
 	}
 	const form = `<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">%s</CompleteMultipartUpload>`
 	for _, step := range []struct {
@@ -159,11 +162,11 @@ func TestSinkHasParts(t *testing.T) {
 		want int
 	}{{"<a/>", 400}, {fmt.Sprintf(form, "<Part><PartNumber>1</PartNumber><ETag>x</ETag></Part>"), 400}, {fmt.Sprintf(form, list), 200}, {fmt.Sprintf(form, list), 404}} {
 		if got := status(t, s, "POST", "/f?uploadId="+id, []byte(step.body)); got != step.want {
-			t.Errorf("%q: %d", step.body, got)
+			t.Errorf("completing with the body %q gives status %d, want %d", step.body, got, step.want)
 		}
 	}
 	if o, _ := s.Object("/f"); string(o.Data) != "abcde" {
-		t.Errorf("%q", o.Data)
+		t.Errorf(`the completed object is %q, want "abcde"`, o.Data)
 	}
 	id = s.NewUpload("/g")
 	if got := status(t, s, "DELETE", "/g?uploadId="+id, nil); got != 204 {

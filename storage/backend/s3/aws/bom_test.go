@@ -25,7 +25,7 @@ func TestCredentialsWithAByteOrderMark(t *testing.T) {
 		}
 		found, err := Find(t.Context(), Server{Endpoint: "http://127.0.0.1:1", Profile: "p"})
 		if found.Secret != want && (err == nil || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%q: %+v, %v", saved, found, err)
+			t.Errorf("Find with the file %q = %+v, %v; want %q as the secret or in the error", saved, found, err, want)
 		}
 	}
 }

@@ -190,7 +190,7 @@ func TestWholeDeliversExactly(t *testing.T) {
 				d.Method = method
 				a, f := send(t, c, d, s, 0, &noted{})
 				if f != nil || a.Shown.StatusCode != 201 {
-					t.Fatalf("%s: %+v", path, f)
+					t.Fatalf("the upload to %s = %+v, %+v; want status 201 and no failure", path, a, f)
 				}
 				if o := has(t, sink, path, s); o.ContentType != "application/octet-stream" {
 					t.Errorf("%s: content type %q", path, o.ContentType)
@@ -241,12 +241,12 @@ func TestHeadersCanBeLeftOut(t *testing.T) {
 		d, s := newUpload(protocol, server.URL+"/f", 1000)
 		d.Headers = []place.Header{{Name: "Content-Type"}, {Name: "User-Agent"}}
 		if _, f := send(t, newClient(t, nil), d, s, 0, &noted{}); f != nil {
-			t.Errorf("%s: %+v", protocol, f)
+			t.Errorf("the %s upload without Content-Type and User-Agent failed: %+v", protocol, f)
 		}
 	}
 	d, s := newUpload(outgoing.ProtocolPut, server.URL+"/f", 1000)
 	if _, f := send(t, newClient(t, nil), d, s, 0, &noted{}); f == nil || !strings.Contains(f.Err.Message, "-H 'Content-Type:'") {
-		t.Errorf("%+v", f)
+		t.Errorf("the upload with a refused signature fails with %+v, want a message that suggests -H 'Content-Type:'", f)
 	}
 }
 
@@ -271,7 +271,8 @@ func TestStatusesOfUploads(t *testing.T) {
 		d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"+secretQuery), 1000)
 		_, f := send(t, c, d, s, 0, &noted{})
 		if f == nil || f.Err.Code != want.code || f.Err.Status != status || f.Unknown != want.unknown || !f.Sent || f.Answer == nil {
-			t.Errorf("%d: %+v", status, f)
+			t.Errorf("after status %d the upload fails with %+v, want that status, the code %s, Unknown %t, Sent and a response",
+				status, f, want.code, want.unknown)
 			continue
 		}
 		if retry := f.Err.RetryAfter == 7*time.Second; retry != (want.code == errcode.StatusRetry) {
@@ -287,10 +288,11 @@ func TestSeeOtherIsTaken(t *testing.T) {
 	d, s := newUpload(outgoing.ProtocolPost, sink.URL("/f"), 1000)
 	a, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 	if f != nil || a.Shown.StatusCode != 303 || len(sink.Requests()) != 1 {
-		t.Fatalf("%+v %+v", a, f)
+		t.Fatalf("the upload = %+v, %+v after %d requests; want status 303 and no failure after one request",
+			a, f, len(sink.Requests()))
 	}
 	if h := a.Shown.Headers; h[len(h)-1] != (place.Header{Name: "Location", Value: sink.URL("/result")}) {
-		t.Errorf("%v", h)
+		t.Errorf("the shown headers are %v, want the last one to be Location: %s", h, sink.URL("/result"))
 	}
 }
 
@@ -327,7 +329,8 @@ func TestRedirectsOfUploads(t *testing.T) {
 				}
 				_, f := send(t, sinkClient(t, tc.sink), d, s, 0, &noted{})
 				if got := failureCode(f); got != tc.want {
-					t.Errorf("%s, %d: %v", tc.name, status, f)
+					t.Errorf("%s: after a redirect of status %d the upload fails with %+v, want the code %q",
+						tc.name, status, f, tc.want)
 				}
 				if tc.want == "" {
 					has(t, tc.sink, "/there", s)
@@ -379,7 +382,7 @@ func TestStatusesOfUnknownOutcome(t *testing.T) {
 	} {
 		r := Reply{URL: &url.URL{Scheme: "http", Host: "h"}, Status: status}
 		if got := r.Refused().Unknown; got != want {
-			t.Errorf("%d: %v", status, got)
+			t.Errorf("Refused().Unknown for status %d = %t, want %t", status, got, want)
 		}
 	}
 }
@@ -408,7 +411,8 @@ func TestUploadThroughAProxyThatWantsAPassword(t *testing.T) {
 		d.Network.Proxy = strings.Replace(proxy.URL, "://", "://"+userinfo, 1)
 		_, f := c.Send(t.Context(), d, 0, upload.Progress{})
 		if (want == "" && f != nil) || (want != "" && (f == nil || f.Err.Code != want || f.Unknown)) {
-			t.Errorf("%q: %+v", userinfo, f)
+			t.Errorf("Send through a proxy with the userinfo %q fails with %+v, want the code %q and a known outcome",
+				userinfo, f, want)
 		}
 	}
 }
@@ -418,7 +422,7 @@ func TestPolicyHoldsForUploads(t *testing.T) {
 	c := sinkClient(t, sink, func(c *network.Config) { c.Policy = network.Policy{} })
 	d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"), 1000)
 	if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != errcode.Egress || f.Unknown || f.Sent {
-		t.Errorf("%+v", f)
+		t.Errorf("the upload to a denied address fails with %+v, want the code %s, not Unknown and not Sent", f, errcode.Egress)
 	}
 	if len(sink.Requests()) != 0 {
 		t.Error("a request was made")
@@ -433,6 +437,7 @@ func TestUploadsBesideHTTP2(t *testing.T) {
 	d, s := newUpload(outgoing.ProtocolPut, o.URL("/f"), 1000)
 	a, f := send(t, c, d, s, 0, &noted{})
 	if f != nil || a.Shown.StatusCode != 200 || o.Requests()[0].Proto != "HTTP/1.1" {
-		t.Fatalf("%+v", f)
+		t.Fatalf("the upload to a server with HTTP/2 = %+v, %+v; want status 200 over HTTP/1.1 (requests: %+v)",
+			a, f, o.Requests())
 	}
 }

@@ -93,7 +93,8 @@ func TestAnswerCountsMoreThanAReset(t *testing.T) {
 		d, s := newUpload(outgoing.ProtocolPost, url, 20<<20)
 		_, f := send(t, c, d, s, 0, &noted{})
 		if failureCode(f) != errcode.UploadTooLarge || string(f.Answer.Body) != "large" || f.Unknown {
-			t.Fatalf("%+v", f)
+			t.Fatalf(`after status 413 and a reset the upload fails with %+v, want the code %s, the body "large" and not Unknown`,
+				f, errcode.UploadTooLarge)
 		}
 	}
 }
@@ -105,7 +106,7 @@ func TestEarlySuccessIsIncomplete(t *testing.T) {
 		sink.Fault(webtest.SinkFault{Kind: webtest.FaultEarly, At: 1 << 20, Status: status, Location: "/x"})
 		d, s := newUpload(outgoing.ProtocolPut, sink.URL("/f"), 20<<20)
 		if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); failureCode(f) != errcode.UploadIncomplete {
-			t.Errorf("%d: %+v", status, f)
+			t.Errorf("after an early status %d the upload fails with %+v, want the code %s", status, f, errcode.UploadIncomplete)
 		}
 	}
 }
@@ -138,7 +139,8 @@ func TestAnswersAreBounded(t *testing.T) {
 				d, s := newUpload(outgoing.ProtocolPost, "http://h.example/f", 1000)
 				a, f := send(t, c, d, s, 0, &noted{})
 				if f != nil || int64(len(a.Body)) != tc.kept || a.Size != tc.size {
-					t.Errorf("%+v %+v", a, f)
+					t.Errorf("the upload = %+v, %+v; want a response of size %d of which %d bytes are kept, and no failure",
+						a, f, tc.size, tc.kept)
 				}
 			})
 		})
@@ -165,7 +167,7 @@ func TestNothingIsUnknownBeforeARequest(t *testing.T) {
 		d, s := newUpload(outgoing.ProtocolPost, url, 1000)
 		_, f := send(t, newClient(t, nil, notFound), d, s, 0, &noted{})
 		if failureCode(f) != want || f.Unknown || f.Sent {
-			t.Errorf("%s: %+v", url, f)
+			t.Errorf("the upload to %s fails with %+v, want the code %s, not Unknown and not Sent", url, f, want)
 		}
 	}
 }
@@ -193,7 +195,9 @@ func TestCutAnywhereIsUnknown(t *testing.T) {
 		d := &upload.Upload{URL: url, Method: "POST", Size: size, Open: s.Open, Session: outgoing.Session{Protocol: outgoing.ProtocolPost}}
 		_, f := c.Send(t.Context(), d, 0, upload.Progress{})
 		if f == nil || f.Err.Code != errcode.Reset || !f.Unknown || f.Sent != (s.read.Load() > 0) || s.open.Load() != 0 {
-			t.Fatalf("%+v", f)
+			t.Fatalf("the cut Send fails with %+v after reading %d bytes, with %d readers open; "+
+				"want the code %s, Unknown, Sent exactly if bytes were read, and no open reader",
+				f, s.read.Load(), s.open.Load(), errcode.Reset)
 		}
 	})
 	if whole.Load() != 0 {
@@ -292,7 +296,8 @@ func TestSlowAnswersToUploads(t *testing.T) {
 			d, s := newUpload(outgoing.ProtocolPost, "http://h.example/f", 1000)
 			d.Network.FirstByteTimeout = tc.most
 			if _, f := send(t, c, d, s, 0, &noted{}); failureCode(f) != tc.want || (f != nil && !f.Unknown) {
-				t.Errorf("%+v: %+v", tc, f)
+				t.Errorf("with the slow response %+v the upload fails with %+v, want the code %q, and Unknown for a failure",
+					tc, f, tc.want)
 			}
 		})
 	}
@@ -324,7 +329,8 @@ func TestExpect(t *testing.T) {
 	has(t, sink, "/f", s)
 	sink.Fault(webtest.SinkFault{Kind: webtest.FaultEarly, Status: 417, Times: 1})
 	if _, f := send(t, c, d, s, 0, &noted{}); f != nil || sink.Count("POST", "/f") != 3 {
-		t.Errorf("417: %+v", f)
+		t.Errorf("after status 417 the upload fails with %+v and the server has seen %d POSTs, want no failure and 3 POSTs",
+			f, sink.Count("POST", "/f"))
 	}
 	for _, status := range []int{401, 413} {
 		sink.Fault(webtest.SinkFault{Kind: webtest.FaultEarly, Status: status})
@@ -373,7 +379,8 @@ func TestContentThatFails(t *testing.T) {
 		s.err = tc.err
 		_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 		if failureCode(f) != tc.want || f.Unknown != (tc.failAt >= 0) || f.Sent != (tc.failAt > 0) {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("%s: the upload of failing content fails with %+v, want the code %s, Unknown %t and Sent %t",
+				name, f, tc.want, tc.failAt >= 0, tc.failAt > 0)
 		}
 		if o, ok := sink.Object("/f"); ok {
 			t.Errorf("%s: the server has %d bytes", name, o.Size)
@@ -393,7 +400,8 @@ func TestCanceledUpload(t *testing.T) {
 	}()
 	_, f := sinkClient(t, sink).Send(ctx, d, 0, upload.Progress{})
 	if f == nil || !errors.Is(f.Err, context.Canceled) || !f.Unknown || !f.Sent || s.open.Load() != 0 {
-		t.Errorf("%+v", f)
+		t.Errorf("the canceled Send fails with %+v and leaves %d readers open, "+
+			"want context.Canceled, Unknown, Sent and no open reader", f, s.open.Load())
 	}
 }
 
@@ -449,7 +457,7 @@ func TestWholeHasAConnectionOfItsOwn(t *testing.T) {
 	for range 20 {
 		d, s := newUpload(outgoing.ProtocolPost, url, 1000)
 		if _, f := send(t, c, d, s, 0, &noted{}); f != nil {
-			t.Fatalf("%+v", f)
+			t.Fatalf("an upload to a server that serves one request per connection failed: %+v", f)
 		}
 	}
 }

@@ -116,7 +116,7 @@ func TestIETFLeavesWhatIsThere(t *testing.T) {
 			}
 			answer, f := u.run(t, 1)
 			if failureCode(f) != tc.code {
-				t.Errorf("%+v", f)
+				t.Errorf("the upload fails with %+v, want the code %q", f, tc.code)
 			}
 			var asked []string
 			for _, m := range s.methods {
@@ -126,7 +126,7 @@ func TestIETFLeavesWhatIsThere(t *testing.T) {
 				t.Errorf("it is %q after %v", s.files["/f"], s.methods)
 			}
 			if tc.handle != nil && f == nil && !slices.Contains(answer.Shown.Headers, place.Header{Name: "Location", Value: server.URL + "/result"}) {
-				t.Errorf("%+v", answer.Shown)
+				t.Errorf("the response is shown as %+v, want the header Location: %s/result", answer.Shown, server.URL)
 			}
 		})
 	}

@@ -28,15 +28,16 @@ func TestIETFCreation(t *testing.T) {
 	answer := u.mustRun(t, s, 1)
 	stored := s.Uploads()[0]
 	if stored.ContentType != "video/x-test" || stored.Metadata != "inline; filename*=utf-8''n%C3%A4me.bin" {
-		t.Errorf("%+v", stored)
+		t.Errorf("the server stored %+v, want the content type video/x-test and the file name näme.bin in the metadata", stored)
 	}
 	if string(answer.Body) != `{"size":5000}` {
-		t.Errorf("%s", answer.Body)
+		t.Errorf(`the response to the upload has the body %s, want {"size":5000}`, answer.Body)
 	}
 	requests := s.Requests()
 	if len(requests) != 3 || requests[1].Method != http.MethodPut || requests[1].Header.Get("Content-Length") != "0" ||
 		requests[1].Header.Get("Repr-Digest") == "" || requests[2].Header.Get("Content-Digest") == "" {
-		t.Errorf("%+v", requests)
+		t.Errorf("the server got %+v, want 3 requests: the second an empty PUT with Repr-Digest, the third with Content-Digest",
+			requests)
 	}
 }
 
@@ -128,10 +129,11 @@ func TestIETFCreationIsJudged(t *testing.T) {
 			switch {
 			case f == nil:
 				if tc.want != "" || session.URL != o.URL("/u") {
-					t.Errorf("%+v", session)
+					t.Errorf("OpenSession = %+v without a failure; want the code %q, and the URL %s if that is empty",
+						session, tc.want, o.URL("/u"))
 				}
 			case f.Err.Code != tc.want:
-				t.Errorf("%v", f.Err)
+				t.Errorf("OpenSession fails with %v, want the code %q", f.Err, tc.want)
 			}
 		})
 	}
@@ -176,7 +178,7 @@ func TestIETFProgressIsJudged(t *testing.T) {
 	r.end()
 	r.informed(104, http.Header{"Upload-Offset": {"20"}, "Upload-Draft-Interop-Version": {"8"}})
 	if fmt.Sprint(told) != "[12 20]" {
-		t.Errorf("%v", told)
+		t.Errorf("the interim responses confirmed the offsets %v, want [12 20]", told)
 	}
 }
 
@@ -186,7 +188,8 @@ func TestIETFDigestsAreCompared(t *testing.T) {
 	u.d.Outgoing.DigestHeaders = true
 	u.mustRun(t, s, 3)
 	if len(u.failures) != 2 || u.failures[0].Err.Code != errcode.UploadChecksum {
-		t.Errorf("%+v", u.failures)
+		t.Errorf("with two damaged chunks the attempts fail with %+v, want two failures, the first with the code %s",
+			u.failures, errcode.UploadChecksum)
 	}
 }
 
@@ -197,7 +200,7 @@ func TestIETFResultIsAFailure(t *testing.T) {
 		u := newIETFSender(t, s, 2<<20)
 		_, f := u.once(t.Context())
 		if f == nil || f.Lost != lost || f.Err.Status != status {
-			t.Fatalf("%d: %+v", status, f)
+			t.Fatalf("after the final status %d the upload fails with %+v, want that status and Lost %t", status, f, lost)
 		}
 		if found, f := u.c.FindSession(t.Context(), &u.d); f == nil || !f.Lost {
 			t.Errorf("%d: it is there: %+v", status, found)
@@ -245,10 +248,12 @@ func TestIETFFindJudges(t *testing.T) {
 		switch {
 		case f == nil:
 			if tc.want != "" || found.Offset != tc.found || (found.Answer != nil) != tc.done {
-				t.Errorf("%s: %+v", name, found)
+				t.Errorf("%s: FindSession = %+v without a failure; want the code %q, offset %d and complete: %t",
+					name, found, tc.want, tc.found, tc.done)
 			}
 		case f.Err.Code != tc.want, f.Lost != (tc.want == errcode.SessionLost):
-			t.Errorf("%s: %v", name, f.Err)
+			t.Errorf("%s: FindSession fails with %+v, want the code %q and Lost %t",
+				name, f, tc.want, tc.want == errcode.SessionLost)
 		}
 	}
 }
@@ -275,7 +280,7 @@ func TestUploadLimit(t *testing.T) {
 			want = &uploadLimit{no, no, no, no, no}
 		}
 		if ok != (want != nil) || (ok && got != *want) || (!ok && got != noLimit()) {
-			t.Errorf("%q: %+v %v", value, got, ok)
+			t.Errorf("limitOf(%q) = %+v, %t; want %+v, %t (nil stands for no limit)", value, got, ok, want, want != nil)
 		}
 	}
 	if _, ok := limitOf(http.Header{}); ok {
@@ -292,15 +297,16 @@ func FuzzUploadFields(f *testing.F) {
 		limit, ok := limitOf(h)
 		for _, n := range []int64{limit.maxSize, limit.minSize, limit.maxAppend, limit.minAppend, limit.maxAge} {
 			if (n < 0 && n != content.UnknownSize) || (!ok && n != content.UnknownSize) {
-				t.Errorf("%+v %v", limit, ok)
+				t.Errorf("limitOf(%q) = %+v, %t; want each limit unknown or not negative, and all unknown for an invalid value",
+					s, limit, ok)
 			}
 		}
 		now := time.Unix(1e9, 0)
 		if at := limit.expires(now); !at.IsZero() && at.Before(now) {
-			t.Errorf("%v", at)
+			t.Errorf("with Upload-Limit %q the upload expires at %v, want never or not before %v", s, at, now)
 		}
 		if n, ok := fieldInteger(h, "Upload-Offset"); ok && (n < 0 || n > 999_999_999_999_999) {
-			t.Errorf("%d", n)
+			t.Errorf("fieldInteger(%q) = %d, want a number from 0 to 999,999,999,999,999", s, n)
 		}
 		if declaresComplete(h) && !strings.Contains(s, "?1") {
 			t.Error("it is not true")

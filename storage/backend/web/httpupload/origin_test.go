@@ -72,7 +72,8 @@ func TestUploadsToAllowedHosts(t *testing.T) {
 		u.d.URL = front.URL + resumabletest.Path
 		if _, f := u.once(t.Context()); p.protocol == outgoing.ProtocolTus &&
 			(failureCode(f) != errcode.RedirectBody || !strings.Contains(f.Err.Message, "--allow-upload-host http://"+s.Addr())) {
-			t.Errorf("%+v", f)
+			t.Errorf("the upload that is redirected to another host fails with %+v, "+
+				"want the code %s and the hint --allow-upload-host http://%s", f, errcode.RedirectBody, s.Addr())
 		}
 		if n := len(s.Requests()); n > 0 {
 			t.Errorf("%d requests without leave", n)

@@ -19,7 +19,7 @@ func TestPartsInFlightAreBounded(t *testing.T) {
 	} {
 		d := &upload.Upload{Connections: tc.connections, MostConnections: func() int { return tc.room }, Session: outgoing.Session{PartSize: tc.partSize}}
 		if got := newParts(d, 3, 64<<20, nil).workers(); got != tc.want {
-			t.Errorf("%+v: %d", tc, got)
+			t.Errorf("workers() for %+v = %d, want %d", tc, got, tc.want)
 		}
 	}
 }
@@ -30,6 +30,7 @@ func TestPanicOfPartFailsUpload(t *testing.T) {
 	d := &upload.Upload{Size: 20, Session: outgoing.Session{PartSize: 10}}
 	_, f := newParts(d, 1, 100, func(*outgoing.SessionPart) *upload.Failure { panic("broken") }).run(ctx, func(outgoing.SessionPart) {})
 	if f == nil || reported == nil || panics.From(f.Err) != reported {
-		t.Errorf("%+v, %v", f, reported)
+		t.Errorf("after a panic in a part, run fails with %+v and the supervisor gets %v; want the same panic in both",
+			f, reported)
 	}
 }

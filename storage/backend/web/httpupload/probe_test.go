@@ -61,7 +61,7 @@ func TestProbe(t *testing.T) {
 				t.Fatal(f.Err)
 			}
 			if choice.Protocol != tc.want || choice.Reason != tc.reason {
-				t.Errorf("%+v", choice)
+				t.Errorf("Probe = %+v, want the protocol %q and the reason %q", choice, tc.want, tc.reason)
 			}
 			requests := o.Requests()
 			if len(requests) != tc.asked {
@@ -69,7 +69,7 @@ func TestProbe(t *testing.T) {
 			}
 			for _, r := range requests {
 				if r.Method != http.MethodOptions || len(r.Body) > 0 {
-					t.Errorf("%+v", r)
+					t.Errorf("Probe sent %+v, want only OPTIONS requests without a body", r)
 				}
 			}
 		})
@@ -83,13 +83,13 @@ func TestProbeThatFails(t *testing.T) {
 		o.Handle("/in", interim{status: status, header: http.Header{"Retry-After": {"3"}}})
 		_, f := newClient(t, o).Probe(t.Context(), &upload.Upload{URL: o.URL("/in"), Method: http.MethodPut})
 		if f == nil || f.Err.Code != errcode.StatusRetry || f.Err.RetryAfter == 0 {
-			t.Errorf("%d: %+v", status, f)
+			t.Errorf("after status %d Probe fails with %+v, want the code %s with a RetryAfter", status, f, errcode.StatusRetry)
 		}
 	}
 	o.Close()
 	_, f := newClient(t, o).Probe(t.Context(), &upload.Upload{URL: o.URL("/in"), Method: http.MethodPut})
 	if f == nil || f.Err.Code.Class() != errcode.Transient {
-		t.Errorf("%+v", f)
+		t.Errorf("Probe of a closed server fails with %+v, want a transient error", f)
 	}
 }
 
@@ -99,7 +99,9 @@ func TestProbeFindsTheServersOfTheTests(t *testing.T) {
 		u := newSender(t, p.protocol, s, 1000)
 		choice, f := u.c.Probe(t.Context(), &u.d)
 		if f != nil || choice.Protocol != p.protocol || len(s.Uploads()) > 0 || len(s.Violations()) > 0 {
-			t.Errorf("%+v %+v %v", choice, f, s.Violations())
+			t.Errorf("Probe = %+v, %+v, with %d uploads and the violations %v; "+
+				"want the protocol %s and no failure, upload or violation",
+				choice, f, len(s.Uploads()), s.Violations(), p.protocol)
 		}
 	})
 }

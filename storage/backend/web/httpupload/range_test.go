@@ -65,7 +65,7 @@ func TestRangesDeliverInChunks(t *testing.T) {
 			before := sink.Count("PUT", "/f")
 			received := sink.Received("/f")
 			if _, f := send(t, sinkClient(t, sink), d, s, 0, n); f != nil {
-				t.Fatalf("%d: %+v", size, f)
+				t.Fatalf("the upload of %d bytes in ranges failed: %+v", size, f)
 			}
 			has(t, sink, "/f", s)
 			if got := sink.Received("/f") - received; got != size {
@@ -99,7 +99,7 @@ func TestRangesResume(t *testing.T) {
 		}
 		c := sinkClient(t, sink)
 		if _, f := resume(t, c, d, s); f != nil {
-			rt.Fatalf("%+v", f)
+			rt.Fatalf("resuming the upload in ranges failed: %+v", f)
 		}
 		has(t, sink, "/f", s)
 	})
@@ -112,7 +112,8 @@ func TestRangesAreRefused(t *testing.T) {
 		d, s := newUpload(outgoing.ProtocolRange, sink.URL("/f"), 1000)
 		_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 		if failureCode(f) != errcode.UploadProtocol || f.Err.Status != status || !strings.Contains(f.Err.Message, "Content-Range") {
-			t.Errorf("%d: %+v", status, f)
+			t.Errorf("after status %d the upload fails with %+v, want that status, the code %s and a message that names Content-Range",
+				status, f, errcode.UploadProtocol)
 		}
 	}
 }
@@ -128,7 +129,7 @@ func TestIgnoredRangesAreNoticed(t *testing.T) {
 			want = "" // nobody can tell
 		}
 		if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); failureCode(f) != want {
-			t.Errorf("%+v", f)
+			t.Errorf("the upload to a server that ignores ranges (NoHead %t) fails with %+v, want the code %q", noHead, f, want)
 		}
 	}
 }
@@ -147,7 +148,8 @@ func TestRangesBelieveNoMoreThanConfirmed(t *testing.T) {
 		d.Session.Offset = recorded
 		found, f := c.FindSession(t.Context(), d)
 		if f != nil || found.Offset != min(recorded, 5000) || found.Answer != nil {
-			t.Errorf("%d: %+v %+v", recorded, found, f)
+			t.Errorf("FindSession with the recorded offset %d = %+v, %+v; want offset %d, no response and no failure",
+				recorded, found, f, min(recorded, 5000))
 		}
 	}
 }
@@ -161,12 +163,13 @@ func TestRangesConfirmedInPart(t *testing.T) {
 	n := &noted{}
 	d.PartSize = 600
 	if _, f := send(t, c, d, s, 0, n); f != nil || !slices.Equal(n.offsets, []int64{600}) {
-		t.Errorf("%v %+v", n.offsets, f)
+		t.Errorf("after status 308 the upload confirms the offsets %v and fails with %+v, want [600] and no failure",
+			n.offsets, f)
 	}
 	for value, want := range map[string]int64{"bytes=0-299": 300, "bytes=0-": -1, "bytes=1-5": -1, "": -1, "0-4": -1} {
 		r := &Reply{Header: http.Header{"Range": {value}}}
 		if got, ok := Received(r.Header); ok != (want >= 0) || (ok && got != want) {
-			t.Errorf("%q: %d %v", value, got, ok)
+			t.Errorf("Received for the Range %q = %d, %t; want %d (-1 stands for false)", value, got, ok, want)
 		}
 	}
 }
@@ -178,7 +181,8 @@ func TestFinishingBeginsNothing(t *testing.T) {
 		d.Finishing = func() bool { return true }
 		_, f := send(t, sinkClient(t, sink), d, s, 0, &noted{})
 		if failureCode(f) != errcode.ShuttingDown || f.Unknown || f.Sent || len(sink.Requests()) != 0 {
-			t.Errorf("%s: %+v", protocol, f)
+			t.Errorf("during a shutdown the %s upload fails with %+v after %d requests, "+
+				"want the code %s, not Unknown, not Sent and no request", protocol, f, len(sink.Requests()), errcode.ShuttingDown)
 		}
 	}
 }
@@ -197,7 +201,8 @@ func TestFinishingEndsBetweenChunks(t *testing.T) {
 		n := &noted{}
 		_, f := send(t, c, d, s, 0, n)
 		if failureCode(f) != errcode.ShuttingDown || f.Unknown || !slices.Equal(n.offsets, []int64{gcsUnit, 2 * gcsUnit}) {
-			t.Errorf("%s: %v %+v", protocol, n.offsets, f)
+			t.Errorf("during a shutdown the %s upload confirms the offsets %v and fails with %+v, "+
+				"want [%d %d], the code %s and not Unknown", protocol, n.offsets, f, gcsUnit, 2*gcsUnit, errcode.ShuttingDown)
 		}
 	}
 }
@@ -206,7 +211,7 @@ func openSession(t testing.TB, c *Client, d *upload.Upload) {
 	t.Helper()
 	opened, f := c.OpenSession(t.Context(), d)
 	if f != nil {
-		t.Fatalf("%+v", f)
+		t.Fatalf("OpenSession failed: %+v", f)
 	}
 	opened.Session.Protocol = d.Session.Protocol
 	d.Session = opened.Session
@@ -226,7 +231,7 @@ func TestSessionsDeliver(t *testing.T) {
 		n := &noted{}
 		received := sink.Received("/f")
 		if _, f := send(t, c, d, s, 0, n); f != nil {
-			t.Fatalf("%d: %+v", size, f)
+			t.Fatalf("the upload of %d bytes in a session failed: %+v", size, f)
 		}
 		if o := has(t, sink, "/f", s); o.ContentType != "text/csv" {
 			t.Errorf("content type %q", o.ContentType)
@@ -256,7 +261,7 @@ func TestSessionsResume(t *testing.T) {
 			})
 		}
 		if _, f := resume(t, c, d, s); f != nil {
-			rt.Fatalf("%+v", f)
+			rt.Fatalf("resuming the session after %d faults failed: %+v", faults, f)
 		}
 		if o := has(t, sink, "/f", s); o.Writes != 1 {
 			rt.Errorf("made %d times", o.Writes)
@@ -276,7 +281,7 @@ func TestSessionsAreLostAndCanceled(t *testing.T) {
 		"canceled": func(d *upload.Upload) {
 			for range 2 { // a second time is no failure
 				if e := c.Discard(t.Context(), d, d.Session.URL); e != nil {
-					t.Error(e)
+					t.Errorf("Discard = %v, want nil, also for a session that is already discarded", e)
 				}
 			}
 		},
@@ -287,10 +292,10 @@ func TestSessionsAreLostAndCanceled(t *testing.T) {
 		_, f := c.FindSession(t.Context(), d)
 		checkFailure(t, f)
 		if f == nil || !f.Lost || f.Err.Code != errcode.SessionLost {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("FindSession of a %s session fails with %+v, want Lost and the code %s", name, f, errcode.SessionLost)
 		}
 		if _, f = send(t, c, d, s, 0, &noted{}); f == nil || !f.Lost {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("the upload in a %s session fails with %+v, want Lost", name, f)
 		}
 	}
 }
@@ -310,14 +315,15 @@ func TestSessionsElsewhereAreRefused(t *testing.T) {
 		session, f := sinkClient(t, sink).OpenSession(t.Context(), d)
 		checkFailure(t, f)
 		if failureCode(f) != want || session.URL != "" {
-			t.Errorf("%q: %+v %+v", location, session, f)
+			t.Errorf("OpenSession with the Location %q = %+v, %+v; want no session URL and the code %q",
+				location, session, f, want)
 		}
 		d.Session.URL = "https://elsewhere.example/s"
 		if want == "" {
 			continue
 		}
 		if _, f = sinkClient(t, sink).FindSession(t.Context(), d); failureCode(f) != errcode.RedirectBody {
-			t.Errorf("%+v", f)
+			t.Errorf("FindSession at another host fails with %+v, want the code %s", f, errcode.RedirectBody)
 		}
 	}
 	if len(other.Requests()) != 0 {
@@ -338,7 +344,8 @@ func TestOffsetsThatDoNotFit(t *testing.T) {
 	}
 	for _, tc := range [][2]int64{{500, 500}, {500, 0}, {500, 1000}} {
 		if got := at(r, tc[0], tc[1]); got != errcode.UploadOffset {
-			t.Errorf("%v: %q", tc, got)
+			t.Errorf("misplaced with the offset %d before and %d after a chunk gives the code %q, want %q",
+				tc[0], tc[1], got, errcode.UploadOffset)
 		}
 	}
 }

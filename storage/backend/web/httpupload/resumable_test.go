@@ -154,7 +154,7 @@ func (u *sender) mustRun(t testing.TB, s *resumabletest.Server, tries int) *uplo
 	t.Helper()
 	answer, f := u.run(t, tries)
 	if f != nil {
-		t.Fatalf("%v %+v", f.Err, f.Answer)
+		t.Fatalf("the upload failed within %d attempts: %v; the response is %+v", tries, f.Err, f.Answer)
 	}
 	if answer.Shown.StatusCode/100 != 2 || answer.Shown.ActualURL == "" {
 		t.Errorf("the answer is %+v", answer.Shown)
@@ -306,7 +306,7 @@ func TestResumableUploadIsForgotten(t *testing.T) {
 		d.Session.URL = session.URL
 		s.Forget(http.StatusNotFound, "")
 		if _, f := u.c.Send(t.Context(), &d, 0, u.progress()); f == nil || !f.Lost || f.Err.Code != errcode.SessionLost {
-			t.Errorf("%+v", f)
+			t.Errorf("Send of a forgotten upload fails with %+v, want Lost and the code %s", f, errcode.SessionLost)
 		}
 	})
 }
@@ -338,9 +338,12 @@ func TestResumableUploadIsRefused(t *testing.T) {
 			answer, f := u.once(t.Context())
 			switch {
 			case f == nil:
-				t.Errorf("%s %d: %+v", tc.method, tc.status, answer)
+				t.Errorf("with status %d for %s the upload succeeds with %+v, want the code %s",
+					tc.status, tc.method, answer, tc.want)
 			case f.Err.Code != tc.want, f.Err.Status != tc.status, f.Answer == nil, f.Lost, f.Sent != (tc.method == "PATCH"):
-				t.Errorf("%s %d: %v %+v", tc.method, tc.status, f.Err, f)
+				t.Errorf("with status %d for %s the upload fails with %+v, "+
+					"want that status, the code %s, a response, not Lost and Sent %t",
+					tc.status, tc.method, f, tc.want, tc.method == "PATCH")
 			case tc.want == errcode.StatusRetry && f.Err.RetryAfter != 7*time.Second:
 				t.Errorf("%s %d: retried after %v", tc.method, tc.status, f.Err.RetryAfter)
 			}
@@ -398,7 +401,8 @@ func TestResumableUploadMakesChunksSmaller(t *testing.T) {
 		u = newSender(t, p.protocol, s, 5<<20)
 		u.d.Outgoing.Expect = true
 		if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.UploadTooLarge {
-			t.Errorf("%+v", f)
+			t.Errorf("the upload to a server that accepts only 512 KiB per request fails with %+v, want the code %s",
+				f, errcode.UploadTooLarge)
 		}
 	})
 }
@@ -409,7 +413,8 @@ func TestResumableUploadStopsBetweenChunks(t *testing.T) {
 		u := newSender(t, p.protocol, s, 3<<20)
 		u.d.Finishing = func() bool { return s.Received() > 1<<20 }
 		if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.ShuttingDown || f.Lost || f.Unknown {
-			t.Fatalf("%+v", f)
+			t.Fatalf("during a shutdown the upload fails with %+v, want the code %s, not Lost and not Unknown",
+				f, errcode.ShuttingDown)
 		}
 		u.d.Finishing = nil
 		u.mustRun(t, s, 1)
@@ -424,7 +429,8 @@ func TestResumableUploadTooLargeForTheServer(t *testing.T) {
 		s := p.serve(t, resumabletest.Options{MaxSize: 4999})
 		u := newSender(t, p.protocol, s, 5000)
 		if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.UploadTooLarge || s.Received() > 0 {
-			t.Errorf("%+v", f)
+			t.Errorf("the upload above the server's limit fails with %+v after %d bytes, want the code %s before any byte",
+				f, s.Received(), errcode.UploadTooLarge)
 		}
 	})
 }
@@ -443,7 +449,7 @@ func TestResumableUploadWhereItMustNotGo(t *testing.T) {
 			})
 			u := newSender(t, p.protocol, s, 5000)
 			if _, f := u.once(t.Context()); f == nil || f.Err.Code != want {
-				t.Errorf("%s: %+v", location, f)
+				t.Errorf("the upload with the Location %s fails with %+v, want the code %s", location, f, want)
 			}
 		}
 		// A redirect does not send the content to a different origin either.
@@ -453,10 +459,10 @@ func TestResumableUploadWhereItMustNotGo(t *testing.T) {
 		u.d.URL = front.URL("/in")
 		u.d.Headers = []place.Header{{Name: "Authorization", Value: "Bearer secret"}}
 		if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.RedirectBody {
-			t.Errorf("%+v", f)
+			t.Errorf("the upload that is redirected to another origin fails with %+v, want the code %s", f, errcode.RedirectBody)
 		}
 		if len(other.Requests()) > 0 {
-			t.Errorf("%+v", other.Requests())
+			t.Errorf("the other origin got the requests %+v, want none", other.Requests())
 		}
 	})
 }
@@ -470,7 +476,8 @@ func TestResumableUploadSendsTheUsersHeaders(t *testing.T) {
 		u.mustRun(t, s, 1)
 		for _, r := range s.Requests() {
 			if r.Header.Get("Authorization") != "Bearer secret" || len(r.Header["Idempotency-Key"]) > 0 {
-				t.Errorf("%s %s: %v", r.Method, r.Path, r.Header)
+				t.Errorf("%s %s has the headers %v, want the user's Authorization and no Idempotency-Key",
+					r.Method, r.Path, r.Header)
 			}
 		}
 	})
@@ -492,16 +499,17 @@ func TestResumableUploadIsDiscarded(t *testing.T) {
 			})
 			e := u.c.Discard(t.Context(), &u.d, session.URL)
 			if (e == nil) != (want == "") || (e != nil && e.Code != want) {
-				t.Errorf("%d: %v", status, e)
+				t.Errorf("Discard with status %d = %v, want the code %q", status, e, want)
 			}
 		}
 		for range 2 { // the second time it is gone
 			if e := u.c.Discard(t.Context(), &u.d, session.URL); e != nil {
-				t.Error(e)
+				t.Errorf("Discard = %v, want nil, also for an upload that is already discarded", e)
 			}
 		}
 		if len(s.Uploads()) > 0 || len(s.Violations()) > 0 {
-			t.Errorf("%+v %v", s.Uploads(), s.Violations())
+			t.Errorf("after Discard the server has the uploads %+v and the violations %v, want none of either",
+				s.Uploads(), s.Violations())
 		}
 	})
 }
@@ -520,7 +528,7 @@ func TestOnlyUnfinishedUploadsAreDiscarded(t *testing.T) {
 		o.Handle("/file", interim{status: 200, header: http.Header{"Etag": {`"1"`}}})
 		d := &upload.Upload{URL: o.URL("/file"), Session: outgoing.Session{Protocol: p.protocol}}
 		if e := newClient(t, o).Discard(t.Context(), d, o.URL("/file")); e != nil || len(o.Requests()) != 1 {
-			t.Errorf("%v %+v", e, o.Requests())
+			t.Errorf("Discard of an ordinary file = %v after the requests %+v, want nil after one request", e, o.Requests())
 		}
 	})
 }
@@ -536,7 +544,8 @@ func TestResumableUploadOfAnUnreadableSource(t *testing.T) {
 				return nil, errcode.Errorf(errcode.SourceChanged, "it is another file")
 			}
 			if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.SourceChanged {
-				t.Errorf("%+v", f)
+				t.Errorf("the upload of an unreadable source (digests: %t) fails with %+v, want the code %s",
+					digests, f, errcode.SourceChanged)
 			}
 		}
 	})

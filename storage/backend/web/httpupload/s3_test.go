@@ -39,7 +39,8 @@ func TestPresignedDelivers(t *testing.T) {
 		n := &noted{}
 		a, f := send(t, sinkClient(t, sink), d, s, 0, n)
 		if f != nil || !strings.Contains(string(a.Body), "CompleteMultipartUploadResult") {
-			t.Fatalf("%d: %+v", size, f)
+			t.Fatalf("the presigned upload of %d bytes = %+v, %+v; want a CompleteMultipartUploadResult and no failure",
+				size, a, f)
 		}
 		has(t, sink, "/o", s)
 		if want := max(1, int((size+999)/1000)); len(n.parts) != want {
@@ -64,7 +65,7 @@ func TestPresignedElsewhere(t *testing.T) {
 	d.URL = "http://127.0.0.1:1/o"
 	d.Outgoing.IdempotencyKey = "key"
 	if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); f != nil {
-		t.Fatalf("%+v", f)
+		t.Fatalf("the upload with a presigned URL for each part failed: %+v", f)
 	}
 	has(t, sink, "/o", s)
 	for _, r := range sink.Requests() {
@@ -75,7 +76,8 @@ func TestPresignedElsewhere(t *testing.T) {
 	d, s, _ = presign(sink, 2500, 1000)
 	d.Outgoing.Presigned.PartURLs = []string{d.URL, d.URL}
 	if _, f := send(t, sinkClient(t, sink), d, s, 0, &noted{}); failureCode(f) != errcode.Presigned || f.Unknown {
-		t.Errorf("%+v", f)
+		t.Errorf("the upload with two URLs for three parts fails with %+v, want the code %s and not Unknown",
+			f, errcode.Presigned)
 	}
 }
 
@@ -109,7 +111,7 @@ func TestPresignedResumes(t *testing.T) {
 				break
 			}
 			if try > 10 || f.Err.Code.Class() != errcode.Transient {
-				rt.Fatalf("%+v", f)
+				rt.Fatalf("attempt %d fails with %+v, want only transient errors and none after attempt 10", try, f)
 			}
 		}
 		if o := has(t, sink, "/o", s); o.Writes != 1 {
@@ -146,7 +148,8 @@ func TestCompletionThatIsNotKnown(t *testing.T) {
 		n := &noted{}
 		_, f := send(t, c, d, s, 0, n)
 		if f == nil || !f.Unknown || f.Err.Code != errcode.Reset {
-			t.Fatalf("%s: %+v", name, f)
+			t.Fatalf("%s: the upload whose completion gets no response fails with %+v, want Unknown and the code %s",
+				name, f, errcode.Reset)
 		}
 		d.Session.Parts = n.parts
 		slices.SortFunc(d.Session.Parts, func(a, b outgoing.SessionPart) int { return a.Number - b.Number })
@@ -154,7 +157,8 @@ func TestCompletionThatIsNotKnown(t *testing.T) {
 		before := sink.Received("/o")
 		a, f := send(t, c, d, s, 0, &noted{})
 		if failureCode(f) != tc.want || (f != nil && f.Unknown != tc.unknown) || (f == nil && a.Shown.StatusCode != 200) {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("%s: the second attempt = %+v, %+v; want the code %q and Unknown %t, or status 200 if that code is empty",
+				name, a, f, tc.want, tc.unknown)
 		}
 		if f != nil && f.Err.Code == errcode.Status && f.Err.Status != 404 {
 			t.Errorf("%s: status %d", name, f.Err.Status)
@@ -194,7 +198,8 @@ func TestErrorsOfS3(t *testing.T) {
 		d, s, _ := presign(sink, 2500, 1000)
 		_, f := sendTo(t, d, sink, s)
 		if failureCode(f) != tc.want || f.Err.Status != tc.status || f.Unknown != tc.unknown {
-			t.Errorf("%s %s: %+v", tc.method, tc.code, f)
+			t.Errorf("with the S3 error %q for %s the upload fails with %+v, want the code %s, status %d and Unknown %t",
+				tc.code, tc.method, f, tc.want, tc.status, tc.unknown)
 		}
 	}
 }
@@ -258,7 +263,8 @@ func TestFinishingEndsBetweenParts(t *testing.T) {
 	n := &noted{}
 	_, f := send(t, sinkClient(t, sink), d, s, 0, n)
 	if failureCode(f) != errcode.ShuttingDown || f.Unknown || len(n.parts) != 4 {
-		t.Errorf("%v %+v", n.parts, f)
+		t.Errorf("during a shutdown the upload sends the parts %v and fails with %+v, want 4 parts, the code %s and not Unknown",
+			n.parts, f, errcode.ShuttingDown)
 	}
 	if parts, _ := sink.Parts(id); len(parts) != 4 {
 		t.Errorf("the server has %v", parts)
@@ -271,7 +277,7 @@ func TestAbortOfPresigned(t *testing.T) {
 	d.URL = "http://127.0.0.1:1/o"
 	for range 2 { // a second time is no failure
 		if e := sinkClient(t, sink).Discard(t.Context(), d, d.Outgoing.Presigned.AbortURL); e != nil {
-			t.Error(e)
+			t.Errorf("Discard = %v, want nil, also for an upload that is already aborted", e)
 		}
 	}
 	if _, ok := sink.Parts(id); ok {
@@ -279,7 +285,7 @@ func TestAbortOfPresigned(t *testing.T) {
 	}
 	sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Method: http.MethodDelete, Status: 503})
 	if e := sinkClient(t, sink).Discard(t.Context(), d, d.Outgoing.Presigned.AbortURL); e == nil || e.Code != errcode.StatusRetry {
-		t.Error(e)
+		t.Errorf("Discard with status 503 = %v, want the code %s", e, errcode.StatusRetry)
 	}
 }
 
@@ -304,7 +310,7 @@ func TestCompletionOfAnotherServer(t *testing.T) {
 	again.Outgoing.Presigned.CompleteURL = front.URL("/complete")
 	again.Outgoing.Presigned.ObjectURL = sink.URL("/o")
 	if a, f := send(t, sinkClient(t, sink), again, s, 0, &noted{}); f != nil || string(a.Body) != "<html>welcome" {
-		t.Errorf("%+v", f)
+		t.Errorf(`the upload that another server completes = %+v, %+v; want the body "<html>welcome" and no failure`, a, f)
 	}
 }
 
@@ -330,7 +336,7 @@ func TestETagsOfParts(t *testing.T) {
 		{"", []outgoing.SessionPart{part("a")}, true},
 	} {
 		if got := madeOf(tc.etag, tc.parts); got != tc.want {
-			t.Errorf("%s: %v", tc.etag, got)
+			t.Errorf("madeOf(%q, %+v) = %t, want %t", tc.etag, tc.parts, got, tc.want)
 		}
 	}
 }

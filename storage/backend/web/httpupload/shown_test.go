@@ -29,7 +29,7 @@ func TestSessionsAreNotShown(t *testing.T) {
 	_, send := u.c.Send(t.Context(), &u.d, 0, u.progress())
 	for name, f := range map[string]*upload.Failure{"find": find, "send": send} {
 		if f == nil || f.Answer == nil || f.Answer.Shown.StatusCode != http.StatusForbidden || f.Answer.Shown.ActualURL != s.URL() {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("%s fails with %+v, want a response with status 403 that is shown with the URL %s", name, f, s.URL())
 		}
 	}
 }

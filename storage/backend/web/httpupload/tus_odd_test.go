@@ -57,10 +57,11 @@ func TestTusPartsPutTogetherAreJudged(t *testing.T) {
 				}}
 				answer, f := c.Send(t.Context(), d, 0, upload.Progress{})
 				if failureCode(f) != tc.want || (f == nil && answer.Shown.ActualURL != "http://h.example/made") {
-					t.Errorf("%+v %+v", answer, f)
+					t.Errorf("Send = %+v, %+v; want the code %q, or the URL http://h.example/made if that code is empty",
+						answer, f, tc.want)
 				}
 				if got := <-asked; got != "final;/1?a=b /2" {
-					t.Errorf("%q", got)
+					t.Errorf("the server was asked to concatenate %q, want %q", got, "final;/1?a=b /2")
 				}
 			})
 		})
@@ -105,7 +106,8 @@ func TestTusWithNothingLeftToSend(t *testing.T) {
 		d := &upload.Upload{URL: o.URL("/in"), Size: 1000, Session: outgoing.Session{Protocol: outgoing.ProtocolTus, URL: o.URL("/u")}}
 		answer, f := newClient(t, o).Send(t.Context(), d, 1000, upload.Progress{})
 		if (f == nil) != (tc.want == "") || (f != nil && f.Err.Code != tc.want) || (f == nil && answer.Shown.StatusCode != 200) {
-			t.Errorf("%s: %+v %+v", name, answer, f)
+			t.Errorf("%s: Send from the end of the content = %+v, %+v; want the code %q, or status 200 if that code is empty",
+				name, answer, f, tc.want)
 		}
 	}
 }
@@ -134,7 +136,7 @@ func TestAnswersToAppends(t *testing.T) {
 		u := &sender{c: newClient(t, o), content: webtest.Content{Size: 1000}}
 		u.d = upload.Upload{URL: o.URL("/in"), Size: 1000, PartSize: 500, Session: outgoing.Session{Protocol: tc.protocol, URL: o.URL("/u")}, Open: u.open}
 		if _, f := u.c.Send(t.Context(), &u.d, 0, u.progress()); f == nil || f.Err.Code != tc.want || !f.Sent || f.Answer == nil {
-			t.Errorf("%s: %+v", name, f)
+			t.Errorf("%s: Send fails with %+v, want the code %s, Sent and a response", name, f, tc.want)
 		}
 	}
 }

@@ -74,7 +74,8 @@ func TestTusOfAnotherVersion(t *testing.T) {
 		u := newTusSender(t, s, 3<<20)
 		u.d.URL = url
 		if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.UploadProtocol || f.Err.Code.Retryable() {
-			t.Errorf("%+v", f)
+			t.Errorf("the upload to %s, which has another tus version, fails with %+v; want the code %s, which is not retryable",
+				url, f, errcode.UploadProtocol)
 		}
 	}
 }
@@ -89,18 +90,21 @@ func TestTusChecksums(t *testing.T) {
 		if algorithms[0] == "md5" && len(algorithms) == 1 {
 			_, f := u.run(t, 1) // nothing is checked that cannot be
 			if f != nil || u.d.Session.Checksum != "" {
-				t.Errorf("%+v %q", f, u.d.Session.Checksum)
+				t.Errorf("with only md5 on offer the upload fails with %+v and uses the checksum %q, want no failure and no checksum",
+					f, u.d.Session.Checksum)
 			}
 			continue
 		}
 		u.mustRun(t, s, 3)
 		want := algorithms[len(algorithms)-1]
 		if len(u.failures) != 2 || u.failures[0].Err.Code != errcode.UploadChecksum || u.d.Session.Checksum != want {
-			t.Errorf("%s: %q, %+v", want, u.d.Session.Checksum, u.failures)
+			t.Errorf("with two damaged chunks the upload uses the checksum %q and fails with %+v; "+
+				"want %q and two failures, the first with the code %s",
+				u.d.Session.Checksum, u.failures, want, errcode.UploadChecksum)
 		}
 		for _, r := range s.Requests() {
 			if r.Method == http.MethodPatch && !strings.HasPrefix(r.Header.Get("Upload-Checksum"), want+" ") {
-				t.Errorf("%v", r.Header)
+				t.Errorf("a PATCH has the headers %v, want an Upload-Checksum with %s", r.Header, want)
 			}
 		}
 	}
@@ -159,10 +163,12 @@ func TestTusFindJudges(t *testing.T) {
 		switch {
 		case f == nil:
 			if tc.want != "" || found.Offset != 1 || found.Answer != nil {
-				t.Errorf("%s: %+v", name, found)
+				t.Errorf("%s: FindSession = %+v without a failure; "+
+					"want the code %q, or offset 1 and no response if that code is empty", name, found, tc.want)
 			}
 		case f.Err.Code != tc.want, f.Lost != tc.lost:
-			t.Errorf("%s: %v %v", name, f.Err, f.Lost)
+			t.Errorf("%s: FindSession fails with %v and Lost %t, want the code %q and Lost %t",
+				name, f.Err, f.Lost, tc.want, tc.lost)
 		}
 	}
 }
@@ -181,7 +187,8 @@ func TestTusParts(t *testing.T) {
 	answer := u.mustRun(t, s, 1)
 	session := &u.d.Session
 	if !session.Concatenate || session.URL != "" || session.PartSize != 1<<20 || len(session.Parts) != 10 || session.Bytes() != u.d.Size {
-		t.Errorf("%+v", session)
+		t.Errorf("after the upload the session is %+v, "+
+			"want Concatenate, no URL, a part size of 1 MiB and 10 parts with %d bytes in all", session, u.d.Size)
 	}
 	stored := s.Uploads()
 	final := stored[len(stored)-1]
@@ -284,7 +291,7 @@ func TestTusPartsWhenTheLastReplyIsLost(t *testing.T) {
 			f.LoseReplies = 1
 		})
 		if _, f := u.once(t.Context()); f == nil || !f.Unknown || f.Lost {
-			t.Fatalf("%+v", f)
+			t.Fatalf("the upload whose last response is lost fails with %+v, want Unknown and not Lost", f)
 		}
 		answer, f := u.once(t.Context())
 		switch {
@@ -339,7 +346,7 @@ func TestTusPartsThatFailAreRemoved(t *testing.T) {
 	}
 	for _, left := range s.Uploads() {
 		if !left.Complete {
-			t.Errorf("%+v", left)
+			t.Errorf("after the failure the server keeps the incomplete part %+v, want only complete parts", left)
 		}
 	}
 }
@@ -349,7 +356,7 @@ func TestTusPartsStopWhenFinishing(t *testing.T) {
 	u := newJoiner(t, s, 9<<20)
 	u.d.Finishing = func() bool { return s.Received() > 3<<20 }
 	if _, f := u.once(t.Context()); f == nil || f.Err.Code != errcode.ShuttingDown {
-		t.Fatalf("%+v", f)
+		t.Fatalf("during a shutdown the upload fails with %+v, want the code %s", f, errcode.ShuttingDown)
 	}
 	u.d.Finishing = nil
 	if len(u.d.Session.Parts) == 0 {
@@ -377,7 +384,7 @@ func TestTusPartsAreRefused(t *testing.T) {
 		}})
 		u := newJoiner(t, s, 9<<20)
 		if _, f := u.once(t.Context()); f == nil || f.Err.Code != tc.want || f.Lost || f.Answer == nil {
-			t.Errorf("%+v: %+v", tc, f)
+			t.Errorf("with the refusal %+v the upload fails with %+v, want the code %s, a response and not Lost", tc, f, tc.want)
 		}
 	}
 }
@@ -389,11 +396,11 @@ func TestTusDiscardsParts(t *testing.T) {
 	u.mustSendParts(t)
 	for _, p := range u.d.Session.Parts {
 		if e := u.c.Discard(t.Context(), &u.d, p.Ref); e != nil {
-			t.Error(e)
+			t.Errorf("Discard of part %d = %v, want nil", p.Number, e)
 		}
 	}
 	if len(s.Uploads()) > 0 {
-		t.Errorf("%+v", s.Uploads())
+		t.Errorf("after Discard of every part the server has the uploads %+v, want none", s.Uploads())
 	}
 }
 
@@ -406,7 +413,7 @@ func TestTusExpiresIsADate(t *testing.T) {
 	} {
 		h.Set("Upload-Expires", value)
 		if got := tusExpires(h); !got.Equal(want) {
-			t.Errorf("%q: %v", value, got)
+			t.Errorf("tusExpires for %q = %v, want %v", value, got, want)
 		}
 	}
 }
@@ -417,6 +424,6 @@ var errBroken = errors.New("broken")
 func TestChunkDigestOfABrokenSource(t *testing.T) {
 	d := &upload.Upload{Size: 10, Open: func(context.Context, int64, int64) (io.ReadCloser, error) { return nil, errBroken }}
 	if _, f := hashRange(t.Context(), d, sha256.New(), 0, 10); f == nil || f.Err.Code != errcode.StoreUnavailable || f.Sent {
-		t.Errorf("%+v", f)
+		t.Errorf("hashRange of an unreadable source fails with %+v, want the code %s and not Sent", f, errcode.StoreUnavailable)
 	}
 }

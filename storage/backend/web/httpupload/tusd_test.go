@@ -88,7 +88,7 @@ func sendToTusd(t *testing.T, url string, size, cut int64, change func(*upload.U
 	}
 	choice, f := c.Probe(t.Context(), &u.d)
 	if f != nil || choice.Protocol != outgoing.ProtocolTus {
-		t.Fatalf("%+v %+v", choice, f)
+		t.Fatalf("Probe of tusd = %+v, %+v; want the protocol %s and no failure", choice, f, outgoing.ProtocolTus)
 	}
 	u.d.Session.Protocol = choice.Protocol
 	change(&u.d)
@@ -147,18 +147,18 @@ func TestTusdForgets(t *testing.T) {
 	url, dir := startTusd(t)
 	u := sendToTusd(t, url, 3<<20, 1<<20+200_000, func(*upload.Upload) {})
 	if _, f := u.once(t.Context()); f == nil || f.Lost {
-		t.Fatalf("%+v", f)
+		t.Fatalf("the upload whose connection is cut fails with %+v, want a failure that is not Lost", f)
 	}
 	if e := u.c.Discard(t.Context(), &u.d, u.d.Session.URL); e != nil {
-		t.Fatal(e)
+		t.Fatalf("Discard of the interrupted upload = %v, want nil", e)
 	}
 	left, err := os.ReadDir(dir)
 	// tusd signals the holder of a lock with a separate file, which it may leave behind.
 	left = slices.DeleteFunc(left, func(e os.DirEntry) bool { return path.Ext(e.Name()) == ".stop" })
 	if err != nil || len(left) > 0 {
-		t.Errorf("%v %v", left, err)
+		t.Errorf("after Discard, ReadDir of the folder of tusd = %v, %v; want no files and no error", left, err)
 	}
 	if _, f := u.once(t.Context()); f == nil || !f.Lost {
-		t.Errorf("%+v", f)
+		t.Errorf("resuming the discarded upload fails with %+v, want Lost", f)
 	}
 }

@@ -36,18 +36,19 @@ func TestTusServerTakesWhatIsRight(t *testing.T) {
 	resp := ask(t, "POST", s.URL(), "", append(version, "Upload-Length", "5", "Upload-Metadata", "a,b YQ==")...)
 	at := s.Server.URL(resp.Header.Get("Location"))
 	if resp.StatusCode != 201 || resp.Header.Get("Upload-Expires") == "" {
-		t.Fatalf("%+v", resp)
+		t.Fatalf("the response to the creation is %+v, want status 201 with Upload-Expires", resp)
 	}
 	patch := append(version, "Content-Type", "application/offset+octet-stream", "Upload-Offset")
 	if resp := ask(t, "PATCH", at, "he", append(patch, "0")...); resp.StatusCode != 204 || resp.Header.Get("Upload-Offset") != "2" {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to a PATCH of 2 bytes is %+v, want status 204 with Upload-Offset 2", resp)
 	}
 	if resp := ask(t, "PATCH", at, "xx", append(patch, "3")...); resp.StatusCode != 409 || s.Conflicts() != 1 {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to a PATCH at a wrong offset is %+v, with %d conflicts counted; want status 409 and 1 conflict",
+			resp, s.Conflicts())
 	}
 	if resp := ask(t, "HEAD", at, "", version...); resp.StatusCode != 200 || resp.Header.Get("Upload-Offset") != "2" ||
 		resp.Header.Get("Cache-Control") != "no-store" {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to HEAD is %+v, want status 200 with Upload-Offset 2 and Cache-Control no-store", resp)
 	}
 	ask(t, "PATCH", at, "llo", append(patch, "2", "Upload-Checksum", "sha1 /PcVsKhHsf2jI5ma4t6QBKYmcco=")...)
 	if stored := s.Uploads()[0]; stored.Complete {
@@ -56,7 +57,7 @@ func TestTusServerTakesWhatIsRight(t *testing.T) {
 	ask(t, "PATCH", at, "llo", append(patch, "2")...)
 	stored := s.Uploads()[0]
 	if !stored.Complete || stored.SHA256 != "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824" {
-		t.Errorf("%+v", stored)
+		t.Errorf(`after the last PATCH the server has %+v, want a complete upload with the SHA-256 of "hello"`, stored)
 	}
 	ask(t, "DELETE", at, "", version...)
 	if ask(t, "HEAD", at, "", version...).StatusCode != 404 {
@@ -92,7 +93,8 @@ func TestTusServerNotesWhatIsWrong(t *testing.T) {
 			ask(t, "POST", s.URL(), "", append(version, "Upload-Length", "5", "Upload-Concat", "partial")...)
 			resp := ask(t, tc.method, s.URL()+tc.path, tc.body, tc.headers...)
 			if resp.StatusCode != tc.status || len(s.Violations()) != 1 {
-				t.Errorf("%d, %v", resp.StatusCode, s.Violations())
+				t.Errorf("%s gives status %d and the violations %v, want %d and one violation",
+					tc.method, resp.StatusCode, s.Violations(), tc.status)
 			}
 		})
 	}
@@ -104,35 +106,35 @@ func TestIETFServerTakesWhatIsRight(t *testing.T) {
 	resp := ask(t, "POST", s.URL(), "", append(interop, "Upload-Complete", "?0", "Upload-Length", "5")...)
 	at := s.Server.URL(resp.Header.Get("Location"))
 	if resp.StatusCode != 201 || resp.Header.Get("Upload-Limit") != "max-append-size=10" {
-		t.Fatalf("%+v", resp)
+		t.Fatalf("the response to the creation is %+v, want status 201 with Upload-Limit max-append-size=10", resp)
 	}
 	patch := append(interop, "Content-Type", "application/partial-upload", "Upload-Complete")
 	if resp := ask(t, "PATCH", at, "he", append(patch, "?0", "Upload-Offset", "0")...); resp.StatusCode != 204 {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to a PATCH of 2 bytes is %+v, want status 204", resp)
 	}
 	if resp := ask(t, "PATCH", at, "xx", append(patch, "?0", "Upload-Offset", "3")...); resp.StatusCode != 409 ||
 		resp.Header.Get("Content-Type") != "application/problem+json" {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to a PATCH at a wrong offset is %+v, want status 409 with application/problem+json", resp)
 	}
 	if resp := ask(t, "HEAD", at, "", interop...); resp.Header.Get("Upload-Offset") != "2" || resp.Header.Get("Upload-Complete") != "?0" {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to HEAD is %+v, want Upload-Offset 2 and Upload-Complete ?0", resp)
 	}
 	if resp := ask(t, "PATCH", at, "llo", append(patch, "?1", "Upload-Offset", "2")...); resp.StatusCode != 200 ||
 		resp.Header.Get("Upload-Complete") != "?1" {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to the last PATCH is %+v, want status 200 with Upload-Complete ?1", resp)
 	}
 	// The creation request may carry the whole content.
 	resp = ask(t, "PUT", s.URL(), "hello", append(interop, "Upload-Complete", "?1", "Upload-Length", "5")...)
 	if body, err := io.ReadAll(resp.Body); err != nil || !bytes.Equal(body, []byte(`{"size":5}`)) {
-		t.Errorf("%s %v", body, err)
+		t.Errorf(`the response to a creation with the whole content has the body %s, %v; want {"size":5}, nil`, body, err)
 	}
 	for _, stored := range s.Uploads() {
 		if !stored.Complete || stored.SHA256 != "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824" {
-			t.Errorf("%+v", stored)
+			t.Errorf(`the server has %+v, want a complete upload with the SHA-256 of "hello"`, stored)
 		}
 	}
 	if v := s.Violations(); len(v) > 0 || s.Conflicts() != 1 {
-		t.Errorf("%v", v)
+		t.Errorf("the server noted the violations %v and %d conflicts, want no violation and 1 conflict", v, s.Conflicts())
 	}
 }
 
@@ -156,7 +158,8 @@ func TestIETFServerNotesWhatIsWrong(t *testing.T) {
 			ask(t, "POST", s.URL(), "", append(interop, "Upload-Complete", "?0", "Upload-Length", "5")...)
 			resp := ask(t, tc.method, s.URL()+tc.path, tc.body, tc.headers...)
 			if resp.StatusCode != tc.status || len(s.Violations()) != 1 {
-				t.Errorf("%d, %v", resp.StatusCode, s.Violations())
+				t.Errorf("%s gives status %d and the violations %v, want %d and one violation",
+					tc.method, resp.StatusCode, s.Violations(), tc.status)
 			}
 		})
 	}
@@ -204,7 +207,7 @@ func TestResumableServerEndsOldRequests(t *testing.T) {
 		}
 	}
 	if resp := ask(t, "HEAD", s.URL()+"u1", "", version...); resp.Header.Get("Upload-Offset") != "5" {
-		t.Errorf("%+v", resp)
+		t.Errorf("the response to HEAD during an unfinished request is %+v, want Upload-Offset 5", resp)
 	}
 	close(body.end)
 	<-ended
