@@ -9,7 +9,7 @@ import (
 // EncodeSyncWork returns the part of a sync's record that only its owners read.
 func EncodeSyncWork(w *syncs.Work) *recordpb.SyncWork {
 	b := &recordpb.SyncWork{
-		Spent:        w.Spent,
+		Spent:        w.EndedBatches,
 		Done:         pages.TableProto(w.Done),
 		Source:       w.Source,
 		Ending:       string(w.Ending),
@@ -33,7 +33,7 @@ func EncodeSyncWork(w *syncs.Work) *recordpb.SyncWork {
 // DecodeSyncWork is the inverse of EncodeSyncWork.
 func DecodeSyncWork(b *recordpb.SyncWork) syncs.Work {
 	w := syncs.Work{
-		Spent:        b.GetSpent(),
+		EndedBatches: b.GetSpent(),
 		Done:         pages.TableOf(b.GetDone()),
 		Source:       b.GetSource(),
 		Ending:       syncs.Status(b.GetEnding()),

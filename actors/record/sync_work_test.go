@@ -10,11 +10,11 @@ import (
 func TestSyncWorkIsRecordedInFull(t *testing.T) {
 	ref := syncs.PageRef{Name: "p", Last: "z", Pages: 1}
 	work := syncs.Work{
-		Open:   []syncs.OpenBatch{{ID: "a", Page: 1}, {ID: "b", Page: 2, Result: &ref}},
-		Spent:  []string{"b"},
-		Done:   syncs.Table{ref},
-		Source: "hf://org/model@1/",
-		Ending: syncs.StatusCanceled,
+		Open:         []syncs.OpenBatch{{ID: "a", Page: 1}, {ID: "b", Page: 2, Result: &ref}},
+		EndedBatches: []string{"b"},
+		Done:         syncs.Table{ref},
+		Source:       "hf://org/model@1/",
+		Ending:       syncs.StatusCanceled,
 	}
 	fields := reflect.ValueOf(&work).Elem()
 	for i := range fields.NumField() {

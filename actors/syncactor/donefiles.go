@@ -28,8 +28,8 @@ func (p *planner) withhold(ctx context.Context, page *syncs.Page) error {
 	return nil
 }
 
-// releasePage takes the place of rearmPage in the steps for done files.
-func (w *worker) releasePage(ctx context.Context, c *syncs.RearmPage) (syncs.Result, *errcode.Error) {
+// releasePage takes the place of preparePage in the steps for done files.
+func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.Result, *errcode.Error) {
 	var entries []syncs.Entry
 	failure := w.cfg.UsePages(ctx, func() (err error) {
 		entries, err = w.pages.Get(ctx, c.Ref)
@@ -41,7 +41,7 @@ func (w *worker) releasePage(ctx context.Context, c *syncs.RearmPage) (syncs.Res
 	if err := w.releaseDoneFiles(stepContext(ctx, &c.Pass), &c.Pass, c.Index, entries); err != nil {
 		return nil, backend.AsError(err)
 	}
-	var result syncs.PageRearmed
+	var result syncs.PagePrepared
 	failure = w.cfg.UsePages(ctx, func() (err error) {
 		result.Ref, err = w.pages.Put(ctx, c.Run.Number, entries)
 		return err
@@ -69,7 +69,7 @@ func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index s
 		if release == nil {
 			return nil
 		}
-		err := release.Recall(w.entriesAfter(ctx, index, release.Span.After))
+		err := release.ReadIndex(w.entriesAfter(ctx, index, release.Span.After))
 		if err != nil {
 			return err
 		}

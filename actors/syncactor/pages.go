@@ -36,19 +36,19 @@ func (w *worker) readRefs(ctx context.Context, c *syncs.ReadRefs) (syncs.Result,
 	return syncs.RefsRead{Refs: refs}, err
 }
 
-func (w *worker) rearmPage(ctx context.Context, c *syncs.RearmPage) (syncs.Result, *errcode.Error) {
+func (w *worker) preparePage(ctx context.Context, c *syncs.PreparePage) (syncs.Result, *errcode.Error) {
 	if c.Run.Step == syncs.StepCopyDone || c.Run.Step == syncs.StepRemoveDone {
 		return w.releasePage(ctx, c)
 	}
 	ref := c.Ref
 	err := w.cfg.UsePages(ctx, func() error {
 		entries, err := w.pages.Get(ctx, c.Ref)
-		if err == nil && c.Rules().Rearm(entries, c.Run.Step) {
+		if err == nil && c.Rules().PrepareStep(entries, c.Run.Step) {
 			ref, err = w.pages.Put(ctx, c.Run.Number, entries)
 		}
 		return err
 	})
-	return syncs.PageRearmed{Ref: ref}, err
+	return syncs.PagePrepared{Ref: ref}, err
 }
 
 func (w *worker) appendPages(ctx context.Context, c *syncs.AppendPages) (syncs.Result, *errcode.Error) {

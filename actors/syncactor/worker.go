@@ -67,8 +67,8 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 		w.cfg.tellBatches(ctx, c.IDs, message.OpPause)
 	case syncs.ReadRefs:
 		result, err = w.readRefs(ctx, &c)
-	case syncs.RearmPage:
-		result, err = w.rearmPage(ctx, &c)
+	case syncs.PreparePage:
+		result, err = w.preparePage(ctx, &c)
 	case syncs.AppendPages:
 		result, err = w.appendPages(ctx, &c)
 	case syncs.CheckEvents:

@@ -161,7 +161,7 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 			return err
 		}
 		if !same {
-			e.SpareChanged()
+			e.KeepChanged()
 			return nil
 		}
 	}
@@ -191,7 +191,7 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 			case err != nil:
 				return err
 			case !same:
-				e.SpareChanged()
+				e.KeepChanged()
 				return nil
 			}
 		}
@@ -201,7 +201,7 @@ func (d *deleter) delete(ctx context.Context, e *syncs.Entry, item *filework.Ite
 	}
 	switch err := x.Remove(ctx, e.Path, now); {
 	case storage.KindOf(err) == storage.ErrMismatch:
-		e.SpareChanged()
+		e.KeepChanged()
 	case err != nil:
 		return err
 	default:

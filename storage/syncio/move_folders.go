@@ -152,7 +152,7 @@ func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []
 // Dropped counts the empty folders that a move is about to remove, and that its destination does not get
 // because it is a bucket and the source is not. It returns 0 if a recipient may have emptied them.
 func (f *Folders) Dropped(ctx context.Context) int64 {
-	if !f.emptiesIntoBucket() || f.movesMarkers() || f.rules.HandsOver {
+	if !f.emptiesIntoBucket() || f.movesMarkers() || f.rules.MayHaveRecipient {
 		return 0
 	}
 	folders, _ := f.unmovedFolders(ctx, false) // a folder that cannot be listed is not removed

@@ -46,7 +46,7 @@ func TestOpenedFileHasNotVanished(t *testing.T) {
 			entries := p.plan()
 			p.from.remove("gone")
 			p.finish(entries, syncio.Hooks{}, "gone=vanished", "once="+lost, "stays=new")
-			p.spec.Rules(p.number, p.from.clock).Rearm(entries, syncs.StepRetry)
+			p.spec.Rules(p.number, p.from.clock).PrepareStep(entries, syncs.StepRetry)
 			if entries[1].Action == syncs.NoAction {
 				t.Fatal("the run does not retry the file")
 			}

@@ -17,7 +17,7 @@ import (
 // cannot list.
 func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
 	x := s.destination
-	if x.Scheme.HasBuckets() || s.rules.HandsOver {
+	if x.Scheme.HasBuckets() || s.rules.MayHaveRecipient {
 		return nil
 	}
 	at := x.Root

@@ -131,7 +131,7 @@ func (r *recovery) recoverCopy(ctx context.Context, e *syncs.Entry) error {
 	case now != nil:
 		r.rules.Postpone(e, *now)
 	default:
-		*e = syncs.Entry{Path: e.Path, Voucher: e.Voucher, Missed: e.Missed}
+		*e = syncs.Entry{Path: e.Path, DoneFileID: e.DoneFileID, FailedEarlier: e.FailedEarlier}
 	}
 	return nil
 }

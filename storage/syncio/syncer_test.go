@@ -185,7 +185,7 @@ func TestLinkThatBecameAFolderIsBlocked(t *testing.T) {
 	p.from.remove("d")
 	p.from.put("d/f", "own")
 	p.run("d=deleted", "d/f=name.collision")
-	if !p.spec.Rules(p.number, time.Now()).Rearm(p.index, syncs.StepUnblock) {
+	if !p.spec.Rules(p.number, time.Now()).PrepareStep(p.index, syncs.StepUnblock) {
 		t.Fatalf("nothing is tried again: %+v", p.index)
 	}
 	p.finish(p.index, syncio.Hooks{}, "d=deleted", "d/f=new")

@@ -52,7 +52,7 @@ func (r *reader) sourceFailed(ctx context.Context, e *syncs.Entry, err error) er
 	switch verdict, cause := listing.Judge(e.Path, backend.AsError(err)); verdict {
 	case syncs.SourceGone:
 		return filework.Stop(cause)
-	case syncs.FileWithheld:
+	case syncs.FileUnavailable:
 		return cause
 	}
 	r.restoreDestination(e)

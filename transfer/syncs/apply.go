@@ -79,7 +79,7 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onPlanEnded(ev)
 	case BatchesDeleted:
 		deleted := func(id string) bool { return slices.Contains(ev.IDs, id) }
-		m.Work.Spent = slices.DeleteFunc(m.Work.Spent, deleted)
+		m.Work.EndedBatches = slices.DeleteFunc(m.Work.EndedBatches, deleted)
 	case BatchCalled:
 		return m.onBatchCalled(ev)
 	case SilenceReported:
@@ -95,7 +95,7 @@ func (m *machine) handle(ev Event) *errcode.Error {
 func (m *machine) onRecovered(ev Recovered) {
 	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
 	m.checkInterruption()
-	m.parked = m.Interrupted // the batches of an earlier process wait too
+	m.batchesPaused = m.Interrupted // the batches of an earlier process wait too
 	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
 		m.CancelPreview(m.Updated)

@@ -10,8 +10,8 @@ const (
 	runActivity
 	// abortActivity ends a run that was canceled or has failed.
 	abortActivity
-	// parkActivity pauses the batches of a run that waits for a user.
-	parkActivity
+	// pauseActivity pauses the batches of a run that waits for a user.
+	pauseActivity
 	// wrapUpActivity creates the tasks of an ended run, and removes the run's leftovers.
 	wrapUpActivity
 	removeActivity
@@ -64,7 +64,7 @@ type activity struct {
 func (s *Sync) wanted() activityKind {
 	active := s.Active() != nil
 	switch {
-	case s.Work.Removing && !s.owesEvents():
+	case s.Work.Removing && !s.mayHaveUnannouncedFiles():
 		return removeActivity
 	case s.Work.Announce:
 		return wrapUpActivity
@@ -72,8 +72,8 @@ func (s *Sync) wanted() activityKind {
 		return abortActivity
 	case s.SourceChange.BlocksRuns():
 		return sourceActivity
-	case active && s.waits() && !s.parked:
-		return parkActivity
+	case active && s.waits() && !s.batchesPaused:
+		return pauseActivity
 	case s.Previewing():
 		return previewActivity
 	case active && !s.waits() && !s.silenceHoldsRun:
@@ -109,14 +109,14 @@ func (m *machine) advanceActivity() bool {
 
 func (m *machine) startActivity(kind activityKind) {
 	m.activity = &activity{kind: kind, saved: m.Now}
-	m.parked = m.parked && kind == previewActivity
+	m.batchesPaused = m.batchesPaused && kind == previewActivity
 	switch kind {
 	case runActivity, abortActivity:
 		m.takeRun()
 		m.continueRun()
 	case previewActivity:
 		m.startPreview()
-	case parkActivity:
+	case pauseActivity:
 		m.call(PauseBatches{m.Work.batchIDs()})
 	case wrapUpActivity:
 		m.startWrapUp()
@@ -168,8 +168,8 @@ func (m *machine) onResult(result Result) {
 		m.onBatchesPolled(r.Reports)
 	case RefsRead:
 		m.onRefsRead(r.Refs)
-	case PageRearmed:
-		a.dispatcher.rearmed = &r.Ref
+	case PagePrepared:
+		a.dispatcher.prepared = &r.Ref
 		m.fill()
 	case PagesAppended:
 		m.onPagesAppended(r.Table)
@@ -214,8 +214,8 @@ func (m *machine) onCallEnded() {
 		m.do(EndActivity{})
 		m.do(Forget{})
 		return
-	case parkActivity:
-		m.parked = true
+	case pauseActivity:
+		m.batchesPaused = true
 	case sourceActivity:
 		change := *m.SourceChange // the settings of a run may share it
 		change.Predecessor = ""
@@ -223,7 +223,7 @@ func (m *machine) onCallEnded() {
 	case wrapUpActivity:
 		run := m.Last()
 		m.Work.Announce = false
-		m.Work.Spent = nil
+		m.Work.EndedBatches = nil
 		m.do(ReportEnd{DryRun: run.DryRun, Status: run.Status, Removed: run.Counts.Removed})
 	}
 	m.persist()

@@ -41,14 +41,14 @@ type dispatcher struct {
 	last     string
 	position int64
 	taken    Counts
-	// rearmed is the result of RearmPage for the first page in queue, or nil.
-	rearmed *PageRef
+	// prepared is the result of PreparePage for the first page in queue, or nil.
+	prepared *PageRef
 	// window has the pages that were taken and are not yet in Work.Done.
 	window []*dispatchedPage
 	// batches has those of them that have a batch, in the order in which the batches are created.
 	batches []*dispatchedPage
-	// spent has the ended batches that are deleted after the next checkpoint.
-	spent []string
+	// endedBatches has the ended batches that are deleted after the next checkpoint.
+	endedBatches []string
 	// named means that this round has assigned a new batch id, and again that the next round begins
 	// without delay.
 	named, again bool
@@ -98,7 +98,7 @@ func (d *dispatcher) finished() int {
 func (m *machine) startDispatch() {
 	m.activity.dispatcher = &dispatcher{}
 	if !m.run().DryRun { // during a preview, the work belongs to another run
-		m.activity.dispatcher.spent = slices.Clone(m.Work.Spent)
+		m.activity.dispatcher.endedBatches = slices.Clone(m.Work.EndedBatches)
 	}
 	m.activity.due = m.Now
 }
@@ -207,8 +207,8 @@ func (m *machine) endBatch(p *dispatchedPage, result PageRef) {
 	d := m.activity.dispatcher
 	i := slices.IndexFunc(m.Work.Open, func(b OpenBatch) bool { return b.ID == p.batch })
 	m.Work.Open[i].Result = &result
-	m.Work.Spent = append(m.Work.Spent, p.batch)
-	d.spent = append(d.spent, p.batch)
+	m.Work.EndedBatches = append(m.Work.EndedBatches, p.batch)
+	d.endedBatches = append(d.endedBatches, p.batch)
 	d.batches = slices.DeleteFunc(d.batches, func(other *dispatchedPage) bool { return other == p })
 	d.again = true // the next round creates a batch that has waited
 	m.activity.dirty = true
@@ -232,7 +232,7 @@ func (m *machine) fill() {
 			}
 			p := m.assign()
 			if p == nil {
-				m.call(RearmPage{Pass: m.pass(), Ref: d.queue[0], Index: m.activity.index})
+				m.call(PreparePage{Pass: m.pass(), Ref: d.queue[0], Index: m.activity.index})
 				return
 			}
 			d.window = append(d.window, p)
@@ -242,7 +242,7 @@ func (m *machine) fill() {
 		}
 		d.taken.Add(d.queue[0].Counts)
 		d.queue = d.queue[1:]
-		d.rearmed = nil
+		d.prepared = nil
 		d.position++
 	}
 	m.assignTail()
@@ -320,7 +320,7 @@ func (m *machine) load() (byNode map[string]int, open, nodes int) {
 }
 
 // assign returns the next page with the batch that is recorded for it, or else with a new batch if it
-// has work and is not deferred. It returns nil if the page must be rearmed first.
+// has work and is not deferred. It returns nil if the page must be prepared first.
 func (m *machine) assign() *dispatchedPage {
 	d := m.activity.dispatcher
 	p := &dispatchedPage{ref: d.queue[0], position: d.position}
@@ -335,10 +335,10 @@ func (m *machine) assign() *dispatchedPage {
 		return p
 	}
 	if step := m.run().Step; step != StepCopy && step != StepDelete {
-		if d.rearmed == nil {
+		if d.prepared == nil {
 			return nil
 		}
-		p.ref = *d.rearmed
+		p.ref = *d.prepared
 		if !recorded && p.ref.Counts.Pending.Files+p.ref.Counts.Removing == 0 {
 			return p
 		}
@@ -454,9 +454,9 @@ func (m *machine) endRound() {
 		m.persist()
 		a.saved = m.Now
 		a.dirty = false
-		if len(d.spent) > 0 {
-			m.do(DeleteBatches{d.spent})
-			d.spent = nil
+		if len(d.endedBatches) > 0 {
+			m.do(DeleteBatches{d.endedBatches})
+			d.endedBatches = nil
 		}
 	}
 	remaining := !run.DryRun && !d.stopped && d.position < run.Table.Len()

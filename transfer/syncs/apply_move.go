@@ -23,7 +23,7 @@ func (m *machine) foundNothing(index Table) bool {
 	}
 	before := &m.Runs[1]
 	clean := before.Status == m.Last().Status && before.Earlier.Number == 0 && !before.Partial
-	return clean && len(m.Work.Spent) == 0 && slices.Equal(index, m.Index) && slices.Equal(index, m.Last().Table)
+	return clean && len(m.Work.EndedBatches) == 0 && slices.Equal(index, m.Index) && slices.Equal(index, m.Last().Table)
 }
 
 // removesAfterFailure reports whether the active run, which is being aborted, has yet to remove sources. A move

@@ -41,7 +41,7 @@ func (m *machine) change(ev Event) *errcode.Error {
 		return m.create(ev)
 	case Remove:
 		m.Work.Removing = true
-		if m.owesEvents() {
+		if m.mayHaveUnannouncedFiles() {
 			m.cancelRun()
 		}
 		return nil

@@ -396,7 +396,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 		}
 	}
 	m.Work = Work{
-		Spent:        m.Work.batchIDs(),
+		EndedBatches: m.Work.batchIDs(),
 		Announce:     true,
 		QueuedDryRun: m.Work.QueuedDryRun,
 		Source:       m.Work.Source,
@@ -418,7 +418,7 @@ func (m *machine) wrapUp() WrapUp {
 	call := WrapUp{
 		Spec:            new(m.Spec),
 		Ended:           m.runEnd(),
-		Batches:         slices.Clone(m.Work.Spent),
+		Batches:         slices.Clone(m.Work.EndedBatches),
 		Idle:            m.idleRun == run.Number,
 		RemoveTransfers: !run.DryRun && !run.Partial && (run.Status == StatusSucceeded || run.Status == StatusCanceled),
 		Through:         run.Number,

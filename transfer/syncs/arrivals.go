@@ -56,9 +56,9 @@ func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 // since its start.
 func (s *State) moves(run *Run) bool { return s.Spec.DeliversOnce() || run.Counts.Arrived > 0 }
 
-// owesEvents reports whether files may have arrived that no task names yet. The removal of the sync waits
+// mayHaveUnannouncedFiles reports whether files may have arrived that no task names yet. The removal of the sync waits
 // for those tasks, because the sources may be gone.
-func (s *Sync) owesEvents() bool {
+func (s *Sync) mayHaveUnannouncedFiles() bool {
 	return s.Spec.Task != nil && (s.Active() != nil || s.Work.Announce) && s.moves(s.Last())
 }
 

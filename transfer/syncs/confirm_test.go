@@ -32,7 +32,7 @@ func TestConfirmation(t *testing.T) {
 		e.Action = c.action
 		e.Removed = c.removed
 		c.confirmation.Decide(&e, c.state)
-		next := syncs.Rules{Run: 2, HandsOver: true}
+		next := syncs.Rules{Run: 2, MayHaveRecipient: true}
 		if e.ArrivedIn(1) != c.named || next.Collectable(&e) != c.collectable {
 			t.Errorf("%s: named %t, collectable %t", name, e.ArrivedIn(1), next.Collectable(&e))
 		}
@@ -57,7 +57,7 @@ func TestAbortedRunFillsOneEvent(t *testing.T) {
 // Earlier versions record arrivals without looking at their copies.
 func TestUnconfirmedArrivalNeedsItsCopy(t *testing.T) {
 	e := arrivedEntry("a")
-	rules := syncs.Rules{Run: 2, HandsOver: true}
+	rules := syncs.Rules{Run: 2, MayHaveRecipient: true}
 	if rules.Delivered(&e) {
 		t.Error("the file counts as delivered")
 	}
@@ -67,7 +67,7 @@ func TestEventDoesNotReplaceTheProof(t *testing.T) {
 	e := arrivedEntry("a")
 	e.Synced.Announced = true
 	e.Synced.Proven = false
-	rules := syncs.Rules{Run: 2, HandsOver: true}
+	rules := syncs.Rules{Run: 2, MayHaveRecipient: true}
 	if rules.Collectable(&e) {
 		t.Error("a copy that nobody could read counts as delivered")
 	}

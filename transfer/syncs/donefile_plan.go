@@ -40,13 +40,13 @@ func (f *File) IsDoneFile() bool {
 	return f.Err == nil && !f.Absent && f.Version.Kind != content.Special
 }
 
-// voucherFor returns the voucher of the nearest done file that covers a file. Without one it returns 0, and the
+// doneFileIDFor returns the id of the nearest done file that covers a file. Without one it returns 0, and the
 // error of a done file that cannot be used.
-func (r *Rules) voucherFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *errcode.Error) {
+func (r *Rules) doneFileIDFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *errcode.Error) {
 	for _, path := range slices.Backward(r.Filter.Done.For(e.Path)) {
 		f, known := doneFiles.Found[path]
 		if known && f.IsDoneFile() && !r.isStale(&f, e, doneFiles.Indexed) {
-			return f.voucher(), nil
+			return f.id(), nil
 		}
 		failure = cmp.Or(failure, f.Err)
 	}
@@ -54,11 +54,11 @@ func (r *Rules) voucherFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *er
 }
 
 func (r *Rules) requireDoneFile(e *Entry, doneFiles DoneFiles) {
-	voucher, failure := r.voucherFor(e, doneFiles)
+	id, failure := r.doneFileIDFor(e, doneFiles)
 	if failure == nil {
-		e.setVoucher(voucher)
+		e.setDoneFileID(id)
 	}
-	if voucher != 0 || !e.mayBeCopied() {
+	if id != 0 || !e.mayBeCopied() {
 		return
 	}
 	e.Action = NoAction
@@ -91,10 +91,10 @@ func (e *Entry) mayBeCopied() bool {
 	return retried || e.leadsToCopy()
 }
 
-func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.Missed }
+func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.FailedEarlier }
 
 // awaitsFiles reports whether the entry is a done file that waits for the copies of its files.
 func (e *Entry) awaitsFiles() bool { return e.Withheld && e.Outcome == Unstable }
 
-// owed returns the value of Owed for the next run.
-func (e *Entry) owed() bool { return e.Owed || e.awaitsFiles() }
+// mayHaveDeliveredFiles returns the value of FilesDelivered for the next run.
+func (e *Entry) mayHaveDeliveredFiles() bool { return e.FilesDelivered || e.awaitsFiles() }

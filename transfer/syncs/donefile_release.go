@@ -65,8 +65,8 @@ func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	return release
 }
 
-// Recall reads the index, because the previous run may have moved files whose done file its listing had missed.
-func (r *Release) Recall(index iter.Seq2[[]Entry, error]) error {
+// ReadIndex reads the index, because the previous run may have moved files whose done file its listing had missed.
+func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	for entries, err := range index {
 		if err != nil {
 			return err
@@ -122,7 +122,7 @@ func (r *Release) passUnlisted(table *index) {
 		r.note(e.Path, fileArrived)
 	case e.OutcomeIn(r.rules.Run) == Failed:
 		r.note(e.Path, fileLate)
-	case e.missed():
+	case e.holdsBackDoneFile():
 		for _, d := range r.covering(e.Path) {
 			d.lost = cmp.Or(d.lost, e.Path)
 		}
@@ -195,21 +195,21 @@ func (r *Release) Apply() {
 		if r.step == StepCopyDone {
 			r.decideCopy(d)
 		} else if d.files&(fileLate|fileLeft|fileUnremoved) == 0 {
-			d.entry.armRemoval()
+			d.entry.planRemoval()
 		}
 	}
 }
 
 func (r *Release) decideCopy(d *delivery) {
 	e := d.entry
-	e.Owed = e.Owed || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
+	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
 	switch {
 	case d.files&fileLate != 0:
 	case d.lost != "":
 		e.Withheld = false
 		e.Run = r.rules.Run
 		e.Fail(errIncompleteDelivery(d.lost))
-	case e.Owed && d.files&fileLeft == 0:
+	case e.FilesDelivered && d.files&fileLeft == 0:
 		*e, _ = r.rules.Decide(e.Path, e.Source, e.Destination, e)
 	default:
 		e.ignore()

@@ -22,7 +22,7 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 	for i := range page.Entries {
 		e := &page.Entries[i]
 		for _, path := range r.Filter.Done.For(e.Path) {
-			if f := found[path]; r.policy().mayOutdate(e, &f) {
+			if f := found[path]; r.policy().mayBeLaterDelivery(e, &f) {
 				older = append(older, Entry{Path: path})
 			}
 		}
@@ -32,7 +32,7 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 
 // isStale reports whether a done file belongs to an earlier delivery than the file of an entry.
 func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool {
-	if !r.policy().mayOutdate(e, doneFile) {
+	if !r.policy().mayBeLaterDelivery(e, doneFile) {
 		return false
 	}
 	last := indexed[doneFile.Path]

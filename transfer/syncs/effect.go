@@ -113,8 +113,8 @@ type (
 		After string
 		Limit int
 	}
-	// RearmPage applies [Rules.Rearm] or a [Release] to a page. Answered by PageRearmed.
-	RearmPage struct {
+	// PreparePage applies [Rules.PrepareStep] or a [Release] to a page. Answered by PagePrepared.
+	PreparePage struct {
 		Pass
 		Ref   PageRef
 		Index Table
@@ -267,7 +267,7 @@ func (CheckMounts) effect()       {}
 func (ConfirmMounts) effect()     {}
 func (PollBatches) effect()       {}
 func (ReadRefs) effect()          {}
-func (RearmPage) effect()         {}
+func (PreparePage) effect()       {}
 func (AppendPages) effect()       {}
 func (RenameFolders) effect()     {}
 func (FinishFolders) effect()     {}
@@ -290,7 +290,7 @@ func (CheckMounts) call()       {}
 func (ConfirmMounts) call()     {}
 func (PollBatches) call()       {}
 func (ReadRefs) call()          {}
-func (RearmPage) call()         {}
+func (PreparePage) call()       {}
 func (AppendPages) call()       {}
 func (RenameFolders) call()     {}
 func (FinishFolders) call()     {}

@@ -133,12 +133,12 @@ type Entry struct {
 	// Withheld means that a file lacks its done file or a done file lacks its files, with the outcome Ignored, or
 	// that a done file waits for their copies, with the outcome Unstable.
 	Withheld bool
-	// Owed means that files of this done file may have been delivered, so it is copied even if they are gone.
-	Owed bool
-	// Voucher identifies the version of the nearest done file that covers this file; 0 for none.
-	Voucher uint64
-	// Missed means that an earlier attempt has failed with the same Voucher.
-	Missed bool
+	// FilesDelivered means that files of this done file may have been delivered, so it is copied even if they are gone.
+	FilesDelivered bool
+	// DoneFileID identifies the version of the nearest done file that covers this file; 0 for none.
+	DoneFileID uint64
+	// FailedEarlier means that an earlier attempt has failed with the same DoneFileID.
+	FailedEarlier bool
 	// Variant selects the id of the transfer that copies the file; see [Variants].
 	Variant uint8
 	// Sighting is nil unless the sync waits for stable files.
@@ -240,7 +240,7 @@ func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	if synced != nil {
 		e.Source = nil
 		e.Destination = nil
-		e.settleVoucher(synced)
+		e.noteCopied(synced)
 	}
 	e.Action = NoAction
 	e.Outcome = outcome
@@ -293,8 +293,8 @@ type Counts struct {
 	Misnamed int64
 	// These count the skipped files by cause. The other skipped files are kept at the destination.
 	SkippedLinks, SkippedSpecial, SkippedArchived int64
-	// Spared counts the skipped files that the source lacks, and that the sync does not delete.
-	Spared int64
+	// SkippedDeletions counts the skipped files that the source lacks, and that the sync does not delete.
+	SkippedDeletions int64
 	// Removed counts the sources that were removed or archived.
 	Removed int64
 	// Stripped counts those among them that have lost attributes; see [Entry.Stripped].
@@ -330,7 +330,7 @@ func (c *Counts) Count(e *Entry, run int64) {
 	if e.Action == NoAction && e.OutcomeIn(run) == Skipped && (e.Source != nil || e.Err != nil) {
 		switch {
 		case e.Source == nil:
-			c.Spared++
+			c.SkippedDeletions++
 		case e.Err != nil:
 			c.SkippedArchived++
 		case e.Source.Kind == content.Link:
@@ -377,7 +377,7 @@ func (c *Counts) Add(o Counts) {
 	c.SkippedLinks += o.SkippedLinks
 	c.SkippedSpecial += o.SkippedSpecial
 	c.SkippedArchived += o.SkippedArchived
-	c.Spared += o.Spared
+	c.SkippedDeletions += o.SkippedDeletions
 	c.Verified += o.Verified
 	c.Blocked += o.Blocked
 	c.Arrived += o.Arrived
@@ -403,7 +403,7 @@ func (c *Counts) Subtract(o Counts) {
 	c.SkippedLinks -= o.SkippedLinks
 	c.SkippedSpecial -= o.SkippedSpecial
 	c.SkippedArchived -= o.SkippedArchived
-	c.Spared -= o.Spared
+	c.SkippedDeletions -= o.SkippedDeletions
 	c.Verified -= o.Verified
 	c.Blocked -= o.Blocked
 	c.Arrived -= o.Arrived

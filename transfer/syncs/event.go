@@ -133,8 +133,8 @@ type (
 	BatchesPolled struct{ Reports []BatchReport }
 	// RefsRead has the next references of a table.
 	RefsRead struct{ Refs []PageRef }
-	// PageRearmed has the page whose failed entries are pending again.
-	PageRearmed struct{ Ref PageRef }
+	// PagePrepared has the page whose failed entries are pending again.
+	PagePrepared struct{ Ref PageRef }
 	// PagesAppended has the extended table.
 	PagesAppended struct{ Table Table }
 	// FoldersRenamed has the number of folders that were renamed, and the new value of Run.Renaming.
@@ -225,7 +225,7 @@ func (MountsChecked) event()     {}
 func (MountsConfirmed) event()   {}
 func (BatchesPolled) event()     {}
 func (RefsRead) event()          {}
-func (PageRearmed) event()       {}
+func (PagePrepared) event()      {}
 func (PagesAppended) event()     {}
 func (FoldersRenamed) event()    {}
 func (FoldersFinished) event()   {}
@@ -245,7 +245,7 @@ func (MountsChecked) result()     {}
 func (MountsConfirmed) result()   {}
 func (BatchesPolled) result()     {}
 func (RefsRead) result()          {}
-func (PageRearmed) result()       {}
+func (PagePrepared) result()      {}
 func (PagesAppended) result()     {}
 func (FoldersRenamed) result()    {}
 func (FoldersFinished) result()   {}

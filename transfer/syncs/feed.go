@@ -79,10 +79,10 @@ func (feed) errDiffers() *errcode.Error {
 		"move that file away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-// mayOutdate excepts a delivered file that is only read again to confirm its version. It would wait for another
+// mayBeLaterDelivery excepts a delivered file that is only read again to confirm its version. It would wait for another
 // done file for ever.
-func (f feed) mayOutdate(e *Entry, doneFile *File) bool {
-	return f.move.mayOutdate(e, doneFile) && !e.hasSyncedSource()
+func (f feed) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
+	return f.move.mayBeLaterDelivery(e, doneFile) && !e.hasSyncedSource()
 }
 
 func (feed) checkSourceShown(_, _ *Entry) *errcode.Error { return nil }

@@ -59,9 +59,9 @@ func Warnings(spec *Spec, run *Run) (warnings []string) {
 		add("--delete keeps %s that only the destination has, because no index shows what this sync has written; "+
 			"keep the data folder between runs, or use --delete=all", files(found.Extra))
 	}
-	if run.Counts.Spared > 0 {
+	if run.Counts.SkippedDeletions > 0 {
 		add("--delete keeps %s that somebody has changed at the destination, or whose folder is a symbolic link in the source; "+
-			"see 'godwit sync report %s --only skipped'", files(run.Counts.Spared), namespace.Plain(spec.Name))
+			"see 'godwit sync report %s --only skipped'", files(run.Counts.SkippedDeletions), namespace.Plain(spec.Name))
 	}
 	if found.Indexed > 0 && run.FolderErrorCount == 0 && !spec.DeliversOnce() && !run.Partial {
 		deletes := run.Counts.Deletable.Files+run.Counts.Done[Deleted].Files > 0

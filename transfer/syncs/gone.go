@@ -25,8 +25,8 @@ type Absence int
 const (
 	// FileGone: the file has been removed since the first listing.
 	FileGone Absence = iota
-	// FileWithheld: the file may well exist, so its entry fails.
-	FileWithheld
+	// FileUnavailable: the file may well exist, so its entry fails.
+	FileUnavailable
 	// SourceGone: the whole source may be unmounted, so the run stops.
 	SourceGone
 )
@@ -44,11 +44,11 @@ func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errco
 		if response.Code == errcode.Status {
 			code = errcode.Status // as in a download from a web server
 		}
-		return FileWithheld, errcode.Errorf(code, "the source lists the file, but does not send it")
+		return FileUnavailable, errcode.Errorf(code, "the source lists the file, but does not send it")
 	}
 	for folder, cause := range l.FolderErrors {
 		if strings.HasPrefix(path+"/", folder) {
-			return FileWithheld, cause
+			return FileUnavailable, cause
 		}
 	}
 	return FileGone, nil

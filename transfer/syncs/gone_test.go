@@ -16,9 +16,9 @@ func TestAbsenceNeedsEvidence(t *testing.T) {
 	for path, want := range map[string]syncs.Absence{
 		"removed":      syncs.FileGone,
 		"locked.txt":   syncs.FileGone,
-		"listed":       syncs.FileWithheld,
-		"locked":       syncs.FileWithheld,
-		"locked/a/b.c": syncs.FileWithheld,
+		"listed":       syncs.FileUnavailable,
+		"locked":       syncs.FileUnavailable,
+		"locked/a/b.c": syncs.FileUnavailable,
 	} {
 		if got, err := listing.Judge(path, missing); got != want || (err == nil) != (want == syncs.FileGone) {
 			t.Errorf("%s: got %d, %v, want %d", path, got, err, want)

@@ -18,7 +18,7 @@ func (mirror) inherit(was *Synced) *Synced { return was }
 func (mirror) arrival(int64) int64 { return 0 }
 
 func (mirror) attempted(r *Rules, e *Entry) bool {
-	return e.leftOpen() && (r.MayReplace() || !e.foundOtherFile())
+	return e.isUnfinished() && (r.MayReplace() || !e.foundOtherFile())
 }
 
 func (mirror) resume(p *planner, last *Entry, _, to side) (_ *Entry, planned bool) {
@@ -130,21 +130,21 @@ func (mirror) decideAbsent(r *Rules, e *Entry) {
 	case d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil:
 		e.ignore()
 	case changed && r.Delete == DeleteOwn:
-		e.SpareChanged()
+		e.KeepChanged()
 	default:
 		e.Action = Delete
 		e.Outcome = Deleted
 	}
 }
 
-// SpareChanged keeps a file that the source lacks, because somebody else has changed its copy.
-func (e *Entry) SpareChanged() {
+// KeepChanged keeps a file that the source lacks, because somebody else has changed its copy.
+func (e *Entry) KeepChanged() {
 	e.Synced = nil
-	e.spare(errcode.Errorf(errcode.DestChanged, "the file has changed at the destination, so it is not deleted"))
+	e.skipDeletion(errcode.Errorf(errcode.DestChanged, "the file has changed at the destination, so it is not deleted"))
 }
 
-// spare keeps a file that the user expects to be deleted. The run warns of it.
-func (e *Entry) spare(reason *errcode.Error) {
+// skipDeletion keeps a file that the user expects to be deleted. The run warns of it.
+func (e *Entry) skipDeletion(reason *errcode.Error) {
 	e.Skip()
 	e.Err = reason
 }
@@ -199,7 +199,7 @@ func (mirror) errDiffers() *errcode.Error {
 
 func (mirror) mayHaveConsumed(e *Entry, _ place.Scheme) bool { return e.Opened }
 
-func (mirror) mayOutdate(*Entry, *File) bool { return false }
+func (mirror) mayBeLaterDelivery(*Entry, *File) bool { return false }
 
 func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {

@@ -23,7 +23,7 @@ func (move) inherit(was *Synced) *Synced {
 
 func (move) arrival(run int64) int64 { return run }
 
-func (move) attempted(_ *Rules, e *Entry) bool { return e.leftOpen() && !e.foundOtherFile() }
+func (move) attempted(_ *Rules, e *Entry) bool { return e.isUnfinished() && !e.foundOtherFile() }
 
 func (move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
 	return last, p.resumeMove(last, from, to)
@@ -97,7 +97,7 @@ func (move) errDiffers() *errcode.Error {
 // mayHaveConsumed excepts stores: reading takes nothing from them, and another move may have taken the file.
 func (move) mayHaveConsumed(e *Entry, source place.Scheme) bool { return e.Opened && !source.IsStore() }
 
-func (move) mayOutdate(e *Entry, doneFile *File) bool {
+func (move) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
 	return e.mayBeCopied() && modifiedAfter(e.Source, &doneFile.Version)
 }
 
@@ -166,8 +166,8 @@ func (p *planner) resumeMove(last *Entry, from, to side) bool {
 	return true
 }
 
-// stepAside plans a file that an interrupted removal has renamed.
-func (p *planner) stepAside(path, original string) {
+// planRestore plans a file that an interrupted removal has renamed.
+func (p *planner) planRestore(path, original string) {
 	if !p.rules.Filter.SelectsPath(original) {
 		return
 	}

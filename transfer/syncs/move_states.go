@@ -125,8 +125,8 @@ func (e *Entry) markAnnounced() {
 	e.Synced.Announced = true
 }
 
-// armRemoval makes the removal the pending action.
-func (e *Entry) armRemoval() {
+// planRemoval makes the removal the pending action.
+func (e *Entry) planRemoval() {
 	e.Action = RemoveSource
 	e.Copied = e.Outcome == New || e.Outcome == Changed
 }

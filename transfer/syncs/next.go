@@ -137,16 +137,16 @@ func unstableReason(spec *Spec, run *Run) string {
 	return reason
 }
 
-// Rearm gives the entries of a page their actions for a step after the first, and reports whether it has
+// PrepareStep gives the entries of a page their actions for a step after the first, and reports whether it has
 // changed any.
-func (r *Rules) Rearm(entries []Entry, step Step) (changed bool) {
+func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
 		if step == StepRemove && !e.hasOutcome() { // see [Run.RemovesAfterFailure]
 			entries[i].Fail(errNoRoom())
 			changed = true
 		}
 		if step == StepRemove && e.removable() && !r.Filter.Done.Matches(e.Path) {
-			entries[i].armRemoval()
+			entries[i].planRemoval()
 			changed = true
 		}
 		if e.Action != NoAction || e.Source == nil || !triesAgain(&e, step) {

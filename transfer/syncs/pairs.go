@@ -88,7 +88,7 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 		return NotSelected, nil
 	case s == nil:
 		return OnlyAtDestination, nil
-	case r.breaks(s):
+	case r.isBrokenLink(s):
 		return Undecided, errcode.Errorf(errcode.ListFailed, "the link is on a server, is broken, leads out of the source or forms a loop")
 	case r.skips(s):
 		return NotCompared, nil

@@ -217,7 +217,7 @@ func (p *planner) step(path string) bool {
 	}
 	switch {
 	case inSource && head.Original != "":
-		p.stepAside(path, head.Original)
+		p.planRestore(path, head.Original)
 	case !inSource && p.rules.Partial:
 		p.carry(last)
 	default:
@@ -286,7 +286,7 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 		keep = e.Synced != nil
 	}
 	if e.Action == Delete && belowLink {
-		e.spare(errcode.Errorf(errcode.ListFailed, "a folder above the file is a symbolic link in the source, so the file is not deleted"))
+		e.skipDeletion(errcode.Errorf(errcode.ListFailed, "a folder above the file is a symbolic link in the source, so the file is not deleted"))
 	}
 	if selected && source == nil && destination != nil && e.Action != Delete && e.Outcome != Skipped {
 		p.at.Findings.Extra++

@@ -27,8 +27,8 @@ type policy interface {
 	errDiffers() *errcode.Error
 	// mayHaveConsumed reports whether a source that is missing may be gone because the run has opened it.
 	mayHaveConsumed(e *Entry, source place.Scheme) bool
-	// mayOutdate reports whether the file of an entry may belong to a later delivery than a done file.
-	mayOutdate(e *Entry, doneFile *File) bool
+	// mayBeLaterDelivery reports whether the file of an entry may belong to a later delivery than a done file.
+	mayBeLaterDelivery(e *Entry, doneFile *File) bool
 	// progressOf returns the state of a file of a done file that the run has examined, and that the source still has.
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
 	// checkSourceShown returns an error if the pending action takes a source that its entry in a preview has kept.

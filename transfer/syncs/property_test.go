@@ -180,7 +180,7 @@ func TestPreviewChangesNothing(t *testing.T) {
 			s.Preview = nil
 			s.Sealed.Preview = nil
 			s.Updated = time.Time{}
-			s.Work.Spent = append([]string{}, s.Work.Spent...)
+			s.Work.EndedBatches = append([]string{}, s.Work.EndedBatches...)
 			return s
 		}
 		before := withoutPreview()

@@ -26,15 +26,15 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	}
 	unknown := content.Version{Kind: last.Source.Kind, Size: -1}
 	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknown, Destination: *found}}
-	r.inheritMissed(e, last)
+	r.inheritFailure(e, last)
 	return e
 }
 
 // mayHavePublished reports whether the entry was interrupted, or has ended after a write with an unknown result.
 func (e *Entry) mayHavePublished() bool { return e.Action != NoAction || e.Unrecorded }
 
-// leftOpen reports whether the entry has a source, and its run has neither recorded a copy nor been blocked.
-func (e *Entry) leftOpen() bool {
+// isUnfinished reports whether the entry has a source, and its run has neither recorded a copy nor been blocked.
+func (e *Entry) isUnfinished() bool {
 	open := e.Action != NoAction || e.Outcome == Vanished || e.Outcome == Failed || e.Outcome == Ignored
 	return open && e.Source != nil && !e.Blocked()
 }
@@ -56,14 +56,14 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false
 	}
-	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting, Owed: last.owed()}
-	r.inheritMissed(&e, last)
+	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting, FilesDelivered: last.mayHaveDeliveredFiles()}
+	r.inheritFailure(&e, last)
 	if (r.DeliversOnce() || r.Partial) && r.policy().attempted(r, last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 		e.Unrecorded = last.mayHavePublished()
 	}
-	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil || e.Owed || e.Missed
+	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil || e.FilesDelivered || e.FailedEarlier
 }
 
 // resembles reports whether two observations of one file show no change. One of them may be less exact.

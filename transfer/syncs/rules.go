@@ -104,9 +104,9 @@ type Rules struct {
 	Partial bool
 	// OneWay makes [Rules.Pairs] omit the files and folders that only the destination has.
 	OneWay bool
-	// HandsOver means that the copies may have a recipient, who takes them away. That alone
+	// MayHaveRecipient means that the copies may have a recipient, who takes them away. That alone
 	// allows no removal; see [Rules.Collectable].
-	HandsOver bool
+	MayHaveRecipient bool
 	// AwaitsEvents means that a move takes turns with the recipient of its events.
 	AwaitsEvents bool
 	// Renames means that a move tries to rename each file before it copies the file.
@@ -125,8 +125,8 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.Synced = r.policy().inherit(last.Synced)
 		e.Differed = destination != nil && last.differed()
 		e.Sighting = last.Sighting
-		e.Owed = source != nil && last.owed()
-		r.inheritMissed(&e, last)
+		e.FilesDelivered = source != nil && last.mayHaveDeliveredFiles()
+		r.inheritFailure(&e, last)
 	}
 	if destination == nil && r.MayHide(path) && !r.LooksUp() {
 		e.Destination = unlisted(&e)
@@ -140,7 +140,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	case source == nil:
 		r.policy().decideAbsent(r, &e)
 		if e.Outcome == Ignored && (r.Partial || r.Filter.lists(path)) {
-			e.repeat(Vanished) // the user has listed the path
+			e.setLastingOutcome(Vanished) // the user has listed the path
 		}
 	default:
 		r.decide(&e, false)
@@ -148,7 +148,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	if last != nil && r.policy().keepsEntry(last, &e) {
 		return *last, true
 	}
-	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.Missed
+	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.FailedEarlier
 }
 
 // Writes reports whether a run would write a file of the source to an empty destination.
@@ -241,9 +241,9 @@ func (r *Rules) seen(v *content.Version) time.Time {
 	return r.Started.Add(-clockMargin)
 }
 
-// repeat gives the entry an outcome that is not tied to a run number, so that its page need not be
+// setLastingOutcome gives the entry an outcome that is not tied to a run number, so that its page need not be
 // written again while the outcome stays the same.
-func (e *Entry) repeat(outcome Outcome) {
+func (e *Entry) setLastingOutcome(outcome Outcome) {
 	e.Outcome = outcome
 	e.Run = 0
 	e.Destination = nil
@@ -252,7 +252,7 @@ func (e *Entry) repeat(outcome Outcome) {
 func (e *Entry) ignore() {
 	e.Source = nil
 	e.Sighting = nil
-	e.repeat(Ignored)
+	e.setLastingOutcome(Ignored)
 }
 
 // decide decides for a path that the source has. Exact means that no more precise versions are
@@ -261,11 +261,11 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	s := e.Source
 	d := e.Destination
 	switch {
-	case r.breaks(s) && d != nil && e.Synced != nil && e.Synced.Source.Kind == content.Regular:
+	case r.isBrokenLink(s) && d != nil && e.Synced != nil && e.Synced.Source.Kind == content.Regular:
 		e.Fail(errBrokenLink())
 		return
 	case r.skips(s) && !r.renamesLink(e), IsMarker(r.SourceScheme, e.Path, s.Size):
-		e.repeat(Skipped)
+		e.setLastingOutcome(Skipped)
 		return
 	case r.Filter.Done.Matches(e.Path): // the limits apply to its files
 	case !exact && r.Filter.needsVersion(s): // decided below
@@ -303,8 +303,8 @@ func (r *Rules) skips(v *content.Version) bool {
 	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
 }
 
-// breaks reports whether a source is a link that should be followed and cannot be.
-func (r *Rules) breaks(v *content.Version) bool {
+// isBrokenLink reports whether a source is a link that should be followed and cannot be.
+func (r *Rules) isBrokenLink(v *content.Version) bool {
 	return v.Kind == content.Link && r.Links == LinksFollow
 }
 
@@ -324,7 +324,7 @@ func mayBeEqual(s, d *content.Version) bool {
 func (r *Rules) replace(e *Entry, outcome Outcome) {
 	switch r.IfExists {
 	case request.IfExistsSkip:
-		e.repeat(Skipped)
+		e.setLastingOutcome(Skipped)
 	case request.IfExistsFail:
 		e.Fail(r.policy().errDiffers())
 	default:

@@ -142,7 +142,7 @@ func (m *machine) checkSilence() {
 	m.deferredSilence = time.Time{}
 	// The recipient of an event may clear the destination, which must have no files that await their event.
 	awaited := m.Spec.awaitsEvents()
-	unannounced := awaited && m.owesEvents() && m.Last().Counts.Arrived > 0
+	unannounced := awaited && m.mayHaveUnannouncedFiles() && m.Last().Counts.Arrived > 0
 	switch {
 	case m.Spec.Task == nil, unannounced:
 	case m.defersSilenceEvent():

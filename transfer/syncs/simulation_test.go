@@ -108,7 +108,7 @@ func recorded(s *syncs.Sync) syncs.Sync {
 	c := syncs.Sync{State: s.State, Work: s.Work, Sealed: s.Sealed}
 	c.Runs = slices.Clone(s.Runs)
 	c.Work.Open = slices.Clone(s.Work.Open)
-	c.Work.Spent = slices.Clone(s.Work.Spent)
+	c.Work.EndedBatches = slices.Clone(s.Work.EndedBatches)
 	if s.Preview != nil {
 		preview := *s.Preview
 		c.Preview = &preview
@@ -360,12 +360,12 @@ func (w *simulation) answer() {
 	case syncs.ReadRefs:
 		refs := after(c.Table, c.After)
 		result = syncs.RefsRead{Refs: refs[:min(len(refs), c.Limit)]}
-	case syncs.RearmPage:
+	case syncs.PreparePage:
 		counts := &c.Ref.Counts
 		counts.Pending.Files += counts.Done[syncs.Failed].Files
 		counts.Done[syncs.Failed].Files = 0
 		counts.Blocked = 0
-		result = syncs.PageRearmed{Ref: c.Ref}
+		result = syncs.PagePrepared{Ref: c.Ref}
 	case syncs.AppendPages:
 		result = syncs.PagesAppended{Table: w.join(c.Table, c.Refs)}
 	case syncs.CompleteIndex:

@@ -115,9 +115,9 @@ func (s *Spec) SameDestination(o *Spec) bool {
 	return sameFolder(s.Template.LocatedDestination(), o.Template.LocatedDestination())
 }
 
-// Succeeds reports whether a sync stands for the same command as another, with only the source
+// IsSuccessorOf reports whether a sync stands for the same command as another, with only the source
 // changed. Syncs with a name or a schedule are meant to stay.
-func (s *Spec) Succeeds(o *Spec) bool {
+func (s *Spec) IsSuccessorOf(o *Spec) bool {
 	return s.unnamed() && o.unnamed() && s.SameDestination(o)
 }
 

@@ -208,7 +208,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 		Checksums:         s.Checksums,
 		Run:               run,
 		Started:           started,
-		HandsOver:         s.handsOver(),
+		MayHaveRecipient:  s.mayHaveRecipient(),
 		AwaitsEvents:      s.awaitsEvents(),
 		Renames:           s.renamesFiles(),
 		StableFor:         s.StableFor,

@@ -107,8 +107,8 @@ func (s *Spec) defaultIfExists() request.IfExists {
 	return request.IfExistsOverwrite
 }
 
-// handsOver reports whether a sync may have a recipient, who takes the copies away.
-func (s *Spec) handsOver() bool {
+// mayHaveRecipient reports whether a sync may have a recipient, who takes the copies away.
+func (s *Spec) mayHaveRecipient() bool {
 	return s.Outbox || (s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != ""))
 }
 

@@ -25,8 +25,8 @@ type Sync struct {
 
 	// activity is the work in progress, or nil.
 	activity *activity
-	// parked means that the run waits for a user, and its batches have been paused.
-	parked bool
+	// batchesPaused means that the run waits for a user, and its batches have been paused.
+	batchesPaused bool
 	// idleRun is the number of a run that has found nothing to do; see [machine.foundNothing].
 	idleRun int64
 	// plans counts the StartPlan effects.
@@ -49,8 +49,8 @@ type Work struct {
 	// Open has the batches whose results are not in Done yet, in the order of their pages. A batch
 	// is recorded here before it is created.
 	Open []OpenBatch
-	// Spent has the ids of batches that have ended and must be deleted.
-	Spent []string
+	// EndedBatches has the ids of batches that have ended and must be deleted.
+	EndedBatches []string
 	// Done has the leading pages of the run that the current step has finished.
 	Done Table
 	// Source is the source at the revision that the run has pinned; "" if it has no revisions.
@@ -84,7 +84,7 @@ type OpenBatch struct {
 
 // batchIDs returns the batches that may exist.
 func (w *Work) batchIDs() []string {
-	ids := slices.Clone(w.Spent)
+	ids := slices.Clone(w.EndedBatches)
 	for _, b := range w.Open {
 		if b.Result == nil {
 			ids = append(ids, b.ID)

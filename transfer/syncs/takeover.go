@@ -34,7 +34,7 @@ func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Take
 	}
 	other := rivals[0]
 	fresh := own == nil || (len(own.Index) == 0 && own.Active() == nil)
-	succeeds := replace && fresh && len(rivals) == 1 && spec.Succeeds(&other.Spec)
+	succeeds := replace && fresh && len(rivals) == 1 && spec.IsSuccessorOf(&other.Spec)
 	busy := other.Active() != nil || other.Queued
 	// Without a server, a run is paused because its command was interrupted. The command with the new
 	// source is the one that comes next.
