@@ -14,6 +14,7 @@ import (
 	"godwit/internal/seedtest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -344,6 +345,46 @@ func TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime(t *testing.T) {
 	w.run(t)
 	if w.destination["a"].content != "two" {
 		t.Error(w.outcomes())
+	}
+}
+
+// In each case the listing of the source lacks "d/f", although the source may have that file.
+func TestUnseenSourceKeepsItsCopy(t *testing.T) {
+	for name, c := range map[string]struct {
+		source []File
+		hidden func(string) bool
+		want   int64
+	}{
+		"the file is gone":     {want: 1},
+		"unreadable folder":    {source: []File{{Path: "d/", Err: errcode.Errorf(errcode.ListDenied, "denied")}}},
+		"hidden path":          {hidden: func(path string) bool { return path == "d/f" }},
+		"folder became a link": {source: []File{{Path: "d", Version: content.Version{Kind: content.Link}}}},
+	} {
+		in := Input{
+			Source:      slices.Values(c.source),
+			Destination: slices.Values(list(map[string]file{"d/f": {"one", epoch}}, "")),
+			Index:       pagesOf(nil),
+			Hidden:      c.hidden,
+		}
+		for page, err := range Plan(&Rules{Delete: DeleteAll}, in) {
+			if err != nil {
+				t.Fatalf("%s: the plan fails: %v", name, err)
+			}
+			if got := page.Counts.Deletable.Files; got != c.want {
+				t.Errorf("%s: the plan deletes %d files; want %d", name, got, c.want)
+			}
+		}
+	}
+}
+
+func TestFileWithAPackageDateIsComparedAgain(t *testing.T) {
+	for year, want := range map[int]Action{1985: Verify, 2020: NoAction} {
+		rules := Rules{SourceScheme: place.SchemeNamed("sftp"), Run: 2, Started: epoch}
+		v := file{"one", time.Date(year, 10, 26, 8, 15, 0, 0, time.UTC)}.version()
+		last := &Entry{Path: "a", Synced: rules.InSync(v, v), Outcome: New, Run: 1}
+		if e, _ := rules.Decide("a", &v, &v, last); e.Action != want {
+			t.Errorf("a file of %d with an unchanged version gets the action %d; want %d", year, e.Action, want)
+		}
 	}
 }
 
