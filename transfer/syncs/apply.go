@@ -95,14 +95,16 @@ func (m *machine) handle(ev Event) *errcode.Error {
 func (m *machine) onRecovered(ev Recovered) {
 	m.Interrupted = m.Interrupted || (ev.OtherProcess && (m.OnDemand || ev.ByCommand))
 	m.checkInterruption()
-	m.batchesPaused = m.Interrupted // the batches of an earlier process wait too
+	// The batches of an interrupted process wait for a user too, so they need no request to pause.
+	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
 		m.CancelPreview(m.Updated)
 	}
 }
 
-// checkInterruption lets a service proceed unless a run that a command has requested is unfinished.
+// checkInterruption clears Interrupted if no command has work left to resume, so that a service continues with
+// its scheduled runs. On a node that runs for one command, the flag stays until a user resumes the sync.
 func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)
@@ -149,10 +151,10 @@ func (m *machine) checkExpiry() {
 	}
 }
 
-// reached reports whether a time has come. The zero time never comes.
+// reached reports whether a time is now or in the past. The zero time means never.
 func (m *machine) reached(at time.Time) bool { return !at.IsZero() && !at.After(m.Now) }
 
-// earliest returns the earlier of two times. The zero time never comes.
+// earliest returns the earlier of two times. The zero time means never.
 func earliest(a, b time.Time) time.Time {
 	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
 		return b

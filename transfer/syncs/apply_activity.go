@@ -210,14 +210,16 @@ func (m *machine) onCallEnded() {
 	case previewActivity:
 		m.onPreviewsRemoved()
 		return
-	case removeActivity: // the activity stays, so that nothing starts before the record is gone
+	case removeActivity:
+		// The activity is not cleared, so that no other activity starts before the record is deleted.
 		m.do(EndActivity{})
 		m.do(Forget{})
 		return
 	case pauseActivity:
 		m.batchesPaused = true
 	case sourceActivity:
-		change := *m.SourceChange // the settings of a run may share it
+		// The change is copied, because the settings of a run may point to the same value.
+		change := *m.SourceChange
 		change.Predecessor = ""
 		m.SourceChange = &change
 	case wrapUpActivity:
@@ -237,7 +239,8 @@ func (m *machine) changeSource() {
 		return
 	}
 	rewrite := m.rewriteIndex(m.SourceChange)
-	rewrite.RemoveTransfers = true // they have parts of the other source's files
+	// Unfinished transfers hold parts of the old source's files, and must not be resumed from the new source.
+	rewrite.RemoveTransfers = true
 	m.call(rewrite)
 }
 

@@ -97,7 +97,8 @@ func (d *dispatcher) finished() int {
 
 func (m *machine) startDispatch() {
 	m.activity.dispatcher = &dispatcher{}
-	if !m.run().DryRun { // during a preview, the work belongs to another run
+	if !m.run().DryRun {
+		// A dry run leaves Work alone, because during a preview Work belongs to another run.
 		m.activity.dispatcher.endedBatches = slices.Clone(m.Work.EndedBatches)
 	}
 	m.activity.due = m.Now
@@ -161,7 +162,9 @@ func (m *machine) startRound() {
 		case p.status == nil || p.status.Paused:
 			request.Op = CreateBatch
 		case m.Now.Before(p.nextPoll):
-			continue // each end of a batch causes a round, so the requests would grow with the square of the nodes
+			// Every batch that ends starts a round. If each round polled all batches, the number of requests
+			// would grow with the square of the number of nodes.
+			continue
 		}
 		p.nextPoll = m.Now.Add(pollInterval)
 		requests = append(requests, request)
@@ -210,7 +213,8 @@ func (m *machine) endBatch(p *dispatchedPage, result PageRef) {
 	m.Work.EndedBatches = append(m.Work.EndedBatches, p.batch)
 	d.endedBatches = append(d.endedBatches, p.batch)
 	d.batches = slices.DeleteFunc(d.batches, func(other *dispatchedPage) bool { return other == p })
-	d.again = true // the next round creates a batch that has waited
+	// A waiting batch can take the place of this one, so the next round begins without the usual delay.
+	d.again = true
 	m.activity.dirty = true
 	*p = dispatchedPage{ref: result}
 }
@@ -299,7 +303,9 @@ func (m *machine) hasEnoughBatches(remaining int64) bool {
 	open := len(d.batches)
 	_, nodes := m.Place("")
 	switch {
-	case m.activity.spec.HasRunLimit(): // each batch applies the whole limit
+	case m.activity.spec.HasRunLimit():
+		// Each batch uses the whole limit on the rate or on connections, so two batches at once would exceed
+		// it.
 		return open > 0
 	case d.named && remaining > int64(2*reservePerNode*nodes):
 		return open >= (batchesPerNode+reservePerNode)*nodes
@@ -345,7 +351,9 @@ func (m *machine) assign() *dispatchedPage {
 	}
 	switch {
 	case recorded:
-	case m.isTail(), i < len(m.Work.Open): // an earlier activity has deferred the page if a later page has a batch
+	case m.isTail(), i < len(m.Work.Open):
+		// A page of the tail gets its batch from assignTail. If a later page already has a batch, an earlier
+		// activity has deferred this page in the same way.
 		p.deferred = true
 	default:
 		m.nameBatch(p)
@@ -374,9 +382,11 @@ func (m *machine) newBatchID(position int64) (best string) {
 	unstarted := m.unstartedBatches()
 	least := 0
 	for salt := range 8 * nodes {
-		id := m.deriveID("batch", m.Now.UnixNano(), run.Number, run.Step, position, salt) // numbers repeat after a rollback
+		// The id includes the time, because run numbers repeat after the state store is rolled back.
+		id := m.deriveID("batch", m.Now.UnixNano(), run.Number, run.Step, position, salt)
 		node, _ := m.Place(id)
-		busy := byNode[node]*maxWindow + unstarted[node] // a batch that has started ends sooner
+		// Of two nodes with equally many batches, the one with fewer unstarted batches is free sooner.
+		busy := byNode[node]*maxWindow + unstarted[node]
 		if best == "" || (node != "" && busy < least) {
 			best = id
 			least = busy
@@ -409,7 +419,8 @@ func (m *machine) saturatedNodes(nodes int) (saturated []string) {
 		remaining += p.remaining()
 	}
 	for _, p := range d.batches {
-		// A larger page may have transfers, which run on other nodes.
+		// Only a page of small files counts. A larger page may have large files, whose transfers run on other
+		// nodes and take no bandwidth from this one.
 		if p.ref.Counts.Pending.Bytes <= LargeFile && p.remaining() > remaining/int64(nodes) {
 			node, _ := m.Place(p.batch)
 			saturated = append(saturated, node)
@@ -440,7 +451,9 @@ func (m *machine) onPagesAppended(done Table) {
 	m.endRound()
 }
 
-// endRound records new batches before they are created, and results before their batches are deleted.
+// endRound writes the record if that is due, and schedules the next round. The id of a batch is recorded
+// before the batch is created, and its result before the batch is deleted. After a crash, the next owner
+// therefore knows every batch and loses no result.
 func (m *machine) endRound() {
 	a := m.activity
 	d := m.activity.dispatcher

@@ -19,7 +19,7 @@ const (
 	maxEventPoll = 5 * time.Second
 	// maxCommandWait is how long the node of a command waits for the next attempt of an event.
 	maxCommandWait = time.Minute
-	// eventRetry is how long a waiting run lets a failed event rest before it asks for another attempt.
+	// eventRetry is how long a waiting run pauses between two requests to retry a failed event.
 	eventRetry = time.Minute
 	// maxOpenEvents bounds [State.OpenEvents]. Only runs that end while they wait make the list grow.
 	maxOpenEvents = 100
@@ -104,7 +104,8 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 		giveUp = "rm"
 	}
 	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or give it up with 'godwit task %[2]s %[1]s'", id, giveUp)
-	// The receiver may be back hours before the next attempt is due, so no run gives up without one.
+	// The recipient may be back hours before the next attempt of the event is due. A run therefore asks for
+	// one attempt of its own before it gives up. Otherwise runs would fail long after the outage has ended.
 	wait := &a.awaited
 	untried := r.Open != wait.tried
 	if !untried && (r.Failed || (m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait)) {
@@ -193,7 +194,9 @@ func (m *machine) announceEarly() {
 		run.Status = StatusFailed
 	}
 	_, _, arrivals := m.tasks(&run)
-	if arrivals == nil { // the sync has lost its task
+	// The webhook or command has been removed from the settings during the run, so there is no event to
+	// create.
+	if arrivals == nil {
 		m.onAnnounced(0)
 		return
 	}

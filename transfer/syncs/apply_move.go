@@ -15,8 +15,9 @@ func (m *machine) mayHaveMoved() bool {
 	return m.activity.spec.RemoveSource && (hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders))
 }
 
-// foundNothing reports whether the run of a move or a feed that has just ended has written no page and creates no
-// task. Nothing depends on the record of its end, so one write after the wrap-up is enough.
+// foundNothing reports whether the run of a move or a feed that has just ended has written no page and creates
+// no task. Nothing depends on the record of such an end, so the record is written only once, after the
+// wrap-up. That saves a write in each poll of an empty folder.
 func (m *machine) foundNothing(index Table) bool {
 	if !m.Spec.DeliversOnce() || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
 		return false

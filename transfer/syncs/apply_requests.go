@@ -168,7 +168,8 @@ func (m *machine) sourceChange(ev Create) (*SourceChange, *errcode.Error) {
 	switch {
 	case ev.Takeover == nil && ev.Spec.SameEnds(&m.Spec):
 		return nil, nil
-	case m.SourceChange != nil && m.SourceChange.Predecessor != "": // the request is repeated
+	case m.SourceChange != nil && m.SourceChange.Predecessor != "":
+		// The caller has repeated the request, and the takeover from the other sync is already recorded.
 		return nil, nil
 	case ev.Takeover == nil:
 		return m.changeTo(ev.Spec, Users{}), nil
@@ -223,7 +224,9 @@ func (m *machine) requestRun() {
 	m.queue(m.Spec.DryRun, Scope{Requested: true})
 	m.resume()
 	if m.activity != nil {
-		m.activity.awaited.tried = "" // the new run queues behind one that may be waiting for its receiver
+		// The active run may be waiting for an event whose delivery has failed, and the new run waits behind
+		// it. Clearing tried makes the active run retry that event at once.
+		m.activity.awaited.tried = ""
 	}
 }
 
@@ -244,7 +247,8 @@ func (m *machine) resume() {
 			m.queue(active.DryRun, active.Scope)
 			m.QueuedBinding = active.Binding
 		}
-		// A run that has never waited is still the right answer to the request that started it.
+		// The active run has waited for a user, so its listing may be days old. It must not count as a
+		// success, and the queued run reports for both. A run that has never waited keeps its own result.
 		if m.waits() || m.Work.Approved {
 			m.Work.Outdated = true
 			m.QueuedScope = m.QueuedScope.with(active.Scope)
@@ -253,7 +257,9 @@ func (m *machine) resume() {
 	if active != nil && m.Queued {
 		m.Work.Followed = true
 	}
-	if m.OnDemand && m.Queued { // a command has taken over the run of a schedule
+	// The command that resumes the sync waits for the queued run, even if a schedule has queued that run. As a
+	// requested run, it reports the files that it skips because they are still changing.
+	if m.OnDemand && m.Queued {
 		m.QueuedScope.Requested = true
 	}
 	m.unpause()
@@ -262,8 +268,9 @@ func (m *machine) resume() {
 	m.startQueued()
 }
 
-// dropQueued drops the queued run. An ended run that has left its tasks to that run is wrapped up
-// again, and creates them itself.
+// dropQueued drops the queued run. If the last run was outdated, it has created no tasks, because the queued
+// run was to report for both. That run is wrapped up again, or else no webhook would ever report it.
+// TestOutdatedRunHasATaskIfItsSuccessorIsDropped shows this.
 func (m *machine) dropQueued() {
 	if run := m.Last(); m.Work.Outdated && run.Status.Ended() && m.mayLeaveTasks(run) {
 		if m.Spec.Task != nil {
@@ -310,7 +317,9 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		m.resume()
 		return nil
 	}
-	if m.Queued && m.waits() { // nobody has seen what that run would do
+	// The user has approved only the reviewed deletions, but ending the pause also starts the queued run. An
+	// empty binding keeps that run from replacing, deleting or removing files that nobody has reviewed.
+	if m.Queued && m.waits() {
 		m.QueuedBinding = &Binding{}
 	}
 	m.unpause()

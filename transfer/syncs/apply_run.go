@@ -34,14 +34,16 @@ func (m *machine) startQueued() bool {
 	}
 	m.SupersedePreview()
 	if last := m.Last(); last != nil {
-		// The report of a preview outlasts one run, so that its caller can still read it if that run
-		// has only waited for the preview.
+		// A preview is dropped only when the second run after it starts. The first run may have been queued
+		// behind the preview, and starts before the caller of the preview has read its report.
 		if m.Preview != nil && m.Preview.Run.Number < last.Number {
 			m.Preview = nil
 		}
 		if m.Work.Followed && !last.DryRun && !run.DryRun {
 			run.Earlier = EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table, RenamedFolders: last.RenamedFolders}
-			if m.Work.Outdated { // no task has told of its own earlier run either
+			// The last run has created no task, so the counts of the run before it have not been reported
+			// either.
+			if m.Work.Outdated {
 				run.Earlier.Counts = last.Total()
 			}
 		}
@@ -110,6 +112,10 @@ func (m *machine) startStep(step Step) {
 	m.activity.began = m.Now
 	switch {
 	case m.mustAwaitEvents():
+		// An event of this move has not been delivered yet, and its recipient may clear the whole destination
+		// when it gets the event. Files that the run moved in the meantime would be cleared before any event
+		// names them, and their sources would be gone. The step waits for the event.
+		// TestInboxWaitsForItsOpenEvent in package systemtest shows this.
 		m.call(CheckEvents{m.OpenEvents, m.activity.awaited.tryAgain})
 	case m.activity.pinned:
 		m.call(CheckMounts{m.pass(), m.activity.index})
@@ -152,6 +158,10 @@ func (m *machine) planAndDispatch() {
 	if run.isPlanning() {
 		m.startPlan()
 	}
+	// A move has copied more files than one event can name, and the recipient may clear the destination after
+	// the first event. If all sources had been removed by then, the files of the later events would be lost.
+	// The step removes only the sources of one event, and then waits for that event.
+	// TestRecipientClearsTheDestinationOfALargeRun in package systemtest shows this.
 	if m.mayNeedSeveralEvents() {
 		m.call(FindEventEnd{Run: run.Number, Table: run.Table, After: run.Early.After})
 		return
@@ -203,7 +213,8 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	a.planning.reason = ""
 	if run.DryRun {
 		run.Counts.Add(ev.Predicted)
-	} else { // so that the totals are complete as soon as the run is planned
+	} else {
+		// The counts grow with each page, so that the totals are complete as soon as the plan is.
 		run.Counts.Add(ev.Table.Counts())
 		run.Counts.Subtract(run.Table.Counts())
 	}
@@ -258,6 +269,10 @@ func (m *machine) onDispatched() {
 	case m.activity.kind != abortActivity:
 		m.call(ConfirmMounts{m.activity.spec, m.Work.Done})
 	case m.removesAfterFailure() && m.run().Counts.Removable > 0:
+		// The destination of a move has become full after some files were copied. If the failed run ended
+		// here, the sources of those files would stay, although their copies are complete. The run removes
+		// them first, and then fails. TestFullDestinationFreesTheSourcesOfCompleteCopies in package systemtest
+		// shows this.
 		m.removeAfterFailure()
 	case !m.confirmArrivals():
 		m.endAbortedRun()
@@ -271,7 +286,9 @@ func (m *machine) endAbortedRun() {
 	case run.Planned:
 		m.commitStep()
 		m.endRun(m.Work.Ending, "", run.Table)
-	default: // the index keeps the earlier entries for the paths that the run has not reached
+	default:
+		// The run has planned only the paths up to its cursor. The new index takes the other paths from the
+		// old one, or else the sync would forget which of those files are its own.
 		m.call(CompleteIndex{Run: run.Number, Table: m.Work.Done, Index: m.Index, After: run.Cursor.After})
 	}
 }
@@ -332,7 +349,8 @@ func (m *machine) onFoldersFinished(folderErrs []FolderError) {
 func (m *machine) endCompleteRun() {
 	run := m.run()
 	status := m.activity.status
-	if status == StatusSucceeded { // folders or copies may have failed since
+	// A folder or a copy may have failed after Next chose the status.
+	if status == StatusSucceeded {
 		status = statusOf(run)
 	}
 	m.commitStep()
@@ -379,6 +397,8 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	run.Current = ""
 	m.renewEventSalt(run)
 	outdated := m.Work.Outdated && m.Queued
+	// A run without arrivals creates no event while an earlier event is undelivered; [State.tasks] has the
+	// reason. Such a run must not get a TaskID, because users would look for a task that does not exist.
 	withheld := run.Counts.Arrived == 0 && m.followsOpenEvent(run)
 	if m.Spec.Task != nil && m.isReported(outdated) && !withheld {
 		run.TaskID = m.taskID(run, "task")
@@ -388,7 +408,8 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	m.Index = index
 	m.trimHistory()
 	if status == StatusSucceeded && !run.DryRun && !run.Partial {
-		if m.Spec.Delete != "" && !m.SourceChange.BlocksRuns() { // no file of another source is left
+		// This run has deleted what was left of the earlier source, so the stricter limit on deletions ends.
+		if m.Spec.Delete != "" && !m.SourceChange.BlocksRuns() {
 			m.SourceChange = nil
 		}
 		if !outdated {
@@ -428,7 +449,8 @@ func (m *machine) wrapUp() WrapUp {
 		call.Tasks, call.Notices, call.Arrivals = m.tasks(run)
 	}
 	if run.Status == StatusHeld {
-		call.Through-- // the run writes more pages if it is approved
+		// The pages of this run are not cleaned up yet, because the run writes more of them if it is approved.
+		call.Through--
 	}
 	for i := range m.Past {
 		call.Keep = append(call.Keep, m.Past[i].Table)

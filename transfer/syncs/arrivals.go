@@ -52,18 +52,19 @@ func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 	return "", nil
 }
 
-// moves reports whether a run has the events of a move, as that of a feed does. The settings may have changed
-// since its start.
+// moves reports whether the events of a run name its arrivals, as those of a move or a feed do. A run that has
+// arrivals counts even if the sync has become a mirror since the run started.
 func (s *State) moves(run *Run) bool { return s.Spec.DeliversOnce() || run.Counts.Arrived > 0 }
 
-// mayHaveUnannouncedFiles reports whether files may have arrived that no task names yet. The removal of the sync waits
-// for those tasks, because the sources may be gone.
+// mayHaveUnannouncedFiles reports whether files may have arrived that no event names yet. The removal of the
+// sync waits until those events exist. The sources may be gone, so no other sync would announce the files.
 func (s *Sync) mayHaveUnannouncedFiles() bool {
 	return s.Spec.Task != nil && (s.Active() != nil || s.Work.Announce) && s.moves(s.Last())
 }
 
-// isReported reports whether the last run, which has ended, creates tasks. A move never leaves them to the
-// next run.
+// isReported reports whether the last run, which has ended, creates tasks. An outdated run of a mirror leaves
+// them to the queued run; see [Work.Outdated]. A move or a feed reports each run that has arrivals or new
+// failures, and no other run.
 func (s *State) isReported(outdated bool) bool {
 	switch run := s.Last(); {
 	case run.DryRun:

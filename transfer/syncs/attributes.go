@@ -11,9 +11,9 @@ import (
 // HasModes reports whether both ends are local, so that files have permission bits.
 func (r *Rules) HasModes() bool { return r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal() }
 
-// Mode returns the permission bits for an existing copy. Without Perms it keeps the bits that the copy
-// has, but takes away those for group and others that its source lacks. It does that once for each
-// mode of the source, so that the owner of the destination can grant them again.
+// Mode returns the permission bits for an existing copy. Without Perms, the copy keeps its bits, except those
+// for group and others that its source lacks. These are removed only once for each mode of the source, so that
+// the owner of the destination can grant them again.
 func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	const notOwner = 0o077
 	switch {

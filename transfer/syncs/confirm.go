@@ -11,14 +11,16 @@ const (
 	CopyLost
 )
 
-// Confirmation decides which arrivals of a run the next event names. An event names only files whose copies
-// were there just before it, so that a later run may take a missing copy for a delivered one.
+// Confirmation decides which arrivals of a run the next event names. A later run assumes that the recipient
+// has taken an announced copy that is missing. A file is therefore marked as announced only if its copy was
+// there just before the event.
 type Confirmation struct {
 	Run int64
 	// After is the last path that earlier events of the run cover.
 	After string
-	// OneEvent leaves the files that do not fit into one event to the next run. Blocked leaves all of them,
-	// because an earlier event is open. Neither applies to files whose sources may be gone.
+	// OneEvent leaves the files that do not fit into one event to the next run. Blocked leaves all files to
+	// the next run, because an earlier event has not been delivered. Neither applies to a file whose source
+	// may be gone, because no later run would find that file.
 	OneEvent, Blocked bool
 	// LastRun means that no run follows, so no file can be left to one.
 	LastRun bool
@@ -32,15 +34,25 @@ func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Pa
 // Decide decides about the next entry, and reports whether it has changed it.
 func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	noRoom := c.Blocked || (c.OneEvent && c.size.isFull())
-	canWait := !c.LastRun && !e.IsRemoving() // an interrupted removal may have succeeded
+	// A file can be left to the next run only if its source stays. An interrupted removal may have succeeded.
+	canWait := !c.LastRun && !e.IsRemoving()
 	switch {
 	case state == CopyLost:
+		// The run has copied the file, and another program has removed the copy before the event. If the event
+		// named the file, a later run would assume that the recipient has taken it, and would remove the
+		// source, which is the only remaining copy. The file fails instead, and is copied again if its source
+		// is still there. TestConfirmation shows this in the case "a lost copy".
 		e.LoseCopy()
 		return true
 	case e.Removed, state == CopyUnknown && !canWait:
 		c.size.add(e.Path)
 		return false
 	case canWait && (state == CopyUnknown || noRoom):
+		// The destination has not responded, so the copy may be gone. Or the file would be named after another
+		// event, whose recipient may clear the destination first. Marking the file as announced would allow
+		// the removal of its source without a copy, so the next run looks for the copy and announces it.
+		// TestConfirmation shows this in the cases "a disk that is not mounted" and "an earlier event is
+		// open".
 		e.leaveToNextRun()
 		return true
 	}
@@ -49,7 +61,8 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	return true
 }
 
-// leaveToNextRun turns an arrival into a copy that may have been written; see [planner.resumeMove].
+// leaveToNextRun drops the record of an arrival, and makes the entry look like an interrupted copy. The next
+// run finds that copy and announces it; see [planner.resumeMove].
 func (e *Entry) leaveToNextRun() {
 	e.Source = clone(&e.Synced.Source)
 	e.Destination = nil

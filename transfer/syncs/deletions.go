@@ -20,7 +20,8 @@ type MaxDelete struct {
 	Percent *float64
 	// Off removes the limit, and allows deletions even if the source is empty.
 	Off bool
-	// SourceChange is not a setting: a run sets it while that further limit applies.
+	// SourceChange is not a setting. A run sets it after the source or a server has changed, because a
+	// stricter limit then applies; see [SourceChange.Applied].
 	SourceChange *SourceChange
 }
 
@@ -50,12 +51,22 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 	case n == 0:
 		return Proceed, ""
 	case !complete:
+		// A user moves a file into a folder of the source that the run cannot list. The run sees that the old
+		// path is gone, and does not see the new one. Deleting the old copy would leave the destination
+		// without the file, so the run deletes nothing. TestNext shows this in the case "a folder error".
 		return Refused, "a listing was incomplete"
 	case counts.Done[Failed].Files > counts.Blocked+counts.Misnamed || counts.Pending.Files > 0:
+		// A user renames a file at the source, and the copy under the new name fails. Deleting the old name
+		// would leave the destination without the file. Blocked files do not count, because they can be copied
+		// only after the deletions; for misnamed files, see [Entry.Misnamed]. TestNext shows this in the case
+		// "a failure prevents deletions".
 		return Refused, "not all files were copied"
 	case limit.Off:
 		return Proceed, ""
 	case listed.Source == 0:
+		// The disk of the source is not mounted, so its folder is listed as empty, without an error. The
+		// default limit allows 100 deletions, so the run would delete a small destination completely. The
+		// deletions wait for approval instead. TestDeletionLimits shows this.
 		return Held, emptySource
 	}
 	if reason := limit.SourceChange.holds(n); reason != "" {

@@ -10,7 +10,7 @@ import (
 // This file remembers a failed file for as long as the source has the done file that declared it complete. That
 // done file is not copied without the file, even if the file leaves the source.
 
-// id returns the value of [Entry.DoneFileID] for the files of a done file. It is never 0.
+// id identifies the version of a done file, for [Entry.DoneFileID]. It is never 0.
 func (f *File) id() uint64 {
 	v := &f.Version
 	digest := fnv.New64a()
@@ -18,13 +18,15 @@ func (f *File) id() uint64 {
 	return digest.Sum64() | 1
 }
 
-// setDoneFileID records the done file that covers the file, 0 for none. Another done file declares another set of files.
+// setDoneFileID records the done file that covers the file, 0 for none. A done file that was written again
+// declares a new set of files, so an earlier failure does not hold it back.
 func (e *Entry) setDoneFileID(id uint64) {
 	e.FailedEarlier = e.FailedEarlier && e.DoneFileID == id
 	e.DoneFileID = id
 }
 
-// noteCopied notes that the file has a copy. A move keeps the id, because it may yet find that copy lost.
+// noteCopied forgets the earlier failure of a file that has been copied. An arrival keeps DoneFileID, because
+// the run may still find that the copy is lost, and that failure must hold back the done file.
 func (e *Entry) noteCopied(synced *Synced) {
 	e.FailedEarlier = false
 	if !synced.isArrival() {
@@ -32,8 +34,9 @@ func (e *Entry) noteCopied(synced *Synced) {
 	}
 }
 
-// holdsBackDoneFile returns the value of FailedEarlier for the next attempt. A file that only vanishes does not count, because a
-// listing that is older than the done file may show temporary files.
+// holdsBackDoneFile reports whether a copy of the file has failed while its present done file covered it. The
+// result is FailedEarlier for the next attempt. A file that has only vanished does not count, because a
+// listing that is older than the done file may show the writer's temporary files.
 func (e *Entry) holdsBackDoneFile() bool {
 	copied := e.Synced != nil && e.Source == nil // only the removal can have failed
 	return e.FailedEarlier || (e.DoneFileID != 0 && e.Outcome == Failed && !copied)

@@ -40,8 +40,8 @@ func (f *File) IsDoneFile() bool {
 	return f.Err == nil && !f.Absent && f.Version.Kind != content.Special
 }
 
-// doneFileIDFor returns the id of the nearest done file that covers a file. Without one it returns 0, and the
-// error of a done file that cannot be used.
+// doneFileIDFor returns the id of the nearest done file that covers a file. If there is none, it returns 0 and
+// the error of a done file that could not be looked up, if any.
 func (r *Rules) doneFileIDFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *errcode.Error) {
 	for _, path := range slices.Backward(r.Filter.Done.For(e.Path)) {
 		f, known := doneFiles.Found[path]
@@ -63,7 +63,8 @@ func (r *Rules) requireDoneFile(e *Entry, doneFiles DoneFiles) {
 	}
 	e.Action = NoAction
 	e.Err = nil
-	e.ignore() // without a source, no later step copies the file
+	// ignore clears the source of the entry, so that the steps which retry files do not copy it either.
+	e.ignore()
 	if failure == nil {
 		e.Withheld = true
 		return
@@ -78,7 +79,8 @@ func (r *Rules) withholdDoneFile(e *Entry) {
 	if e.leadsToCopy() && r.Filter.Done.Matches(e.Path) {
 		e.Action = NoAction
 		e.Outcome = Unstable
-		e.Run = 0 // so that the page stays the same while the file waits
+		// Without a run number the entry is the same in every run, so its page is not stored again.
+		e.Run = 0
 		e.Withheld = true
 	}
 }
@@ -96,5 +98,6 @@ func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.FailedEar
 // awaitsFiles reports whether the entry is a done file that waits for the copies of its files.
 func (e *Entry) awaitsFiles() bool { return e.Withheld && e.Outcome == Unstable }
 
-// mayHaveDeliveredFiles returns the value of FilesDelivered for the next run.
+// mayHaveDeliveredFiles returns the value of FilesDelivered for the next run. A done file that still waits
+// counts too, because its run may have been interrupted after it moved the files.
 func (e *Entry) mayHaveDeliveredFiles() bool { return e.FilesDelivered || e.awaitsFiles() }

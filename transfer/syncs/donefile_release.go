@@ -28,7 +28,7 @@ const (
 	fileArrived fileStates = 1 << iota
 	// fileLate: the file should have arrived, but has not.
 	fileLate
-	// fileLeft: the settings leave the file at the source for now.
+	// fileLeft: the settings leave the file at the source in this run, for example because of --min-age.
 	fileLeft
 	// fileUnremoved: the source still has a file that has arrived.
 	fileUnremoved
@@ -42,7 +42,8 @@ type delivery struct {
 	files fileStates
 	// lost is the path of a file that has failed and then left the source, or "".
 	lost string
-	// movedEarlier means that the previous run has moved one of the files, and endedEarlier the done file.
+	// movedEarlier means that the previous run has moved one of the files. endedEarlier means that it has also
+	// moved a done file with this path, so those files belong to an earlier delivery.
 	movedEarlier, endedEarlier bool
 }
 
@@ -65,7 +66,8 @@ func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	return release
 }
 
-// ReadIndex reads the index, because the previous run may have moved files whose done file its listing had missed.
+// ReadIndex notes what the previous run has moved. That run may have moved files without seeing their done
+// file in its listing. The done file must then be copied, although the source has none of its files.
 func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	for entries, err := range index {
 		if err != nil {
@@ -202,10 +204,23 @@ func (r *Release) Apply() {
 
 func (r *Release) decideCopy(d *delivery) {
 	e := d.entry
+	// A done file is copied only if it has files. Suppose that a move has delivered the files and removed
+	// their sources, and the copy of the done file has then failed in several runs. By now the source has only
+	// the done file, and the index has forgotten the others. Without the recorded flag, the done file would
+	// never arrive, and the recipient would never process the files. TestDoneFileOutlastsInterruptions in
+	// package systemtest shows this in the case "full at READY".
 	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.endedEarlier)
 	switch {
 	case d.files&fileLate != 0:
+		// A file that the done file covers has not arrived: its copy has failed, or the partner has written it
+		// after the plan listed the folder. Copying the done file would tell the recipient that an incomplete
+		// set is complete, so the done file continues to wait. TestDoneFileWaitsForAFileThatThePlanHasMissed
+		// in package systemtest shows this.
 	case d.lost != "":
+		// A file has failed in an earlier run, and somebody has then removed it from the source. All remaining
+		// files have arrived, so the done file would be copied, and the recipient would process a set that
+		// lacks a file. The done file fails until the file is back or the done file is written again.
+		// TestDoneFileStaysWithoutItsFailedFile in package systemtest shows this.
 		e.Withheld = false
 		e.Run = r.rules.Run
 		e.Fail(errIncompleteDelivery(d.lost))

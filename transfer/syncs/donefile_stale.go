@@ -6,8 +6,9 @@ import (
 	"godwit/transfer/content"
 )
 
-// This file recognizes a done file that a move has left at the source, so that it does not vouch for a later file.
-// Age alone is no evidence, because a tool that copies a finished folder writes its files in any order.
+// This file recognizes a done file that a move has left at the source, so that it does not declare a later
+// file complete. It is not enough that the done file is older than the file, because a tool that copies a
+// finished folder writes its files in any order.
 
 // DoneFiles is what is known about the paths of [Rules.NeededDoneFiles].
 type DoneFiles struct {
@@ -37,6 +38,9 @@ func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool
 	}
 	last := indexed[doneFile.Path]
 	delivered := last.Synced.isArrival() && !last.Removed && !r.SourceChanged(last.Synced.Source, doneFile.Version)
+	// A move has delivered "a", and "a.ok" has stayed at the source, because it is excluded or cannot be
+	// removed. The partner then begins to write another "a". The old done file would let the move take that
+	// file while it is incomplete. TestDoneFileThatStaysCoversNoLaterFile in package systemtest shows this.
 	return delivered || !r.Filter.SelectsPath(doneFile.Path)
 }
 

@@ -73,7 +73,8 @@ func (p *Pass) Rules() *Rules {
 	rules := p.Spec.Rules(p.Run.Number, p.Run.Started)
 	rules.Now = func() time.Time { return p.Began }
 	rules.Partial = p.Run.Partial
-	if p.Run.DryRun { // it shows what a run does after its wait
+	// A dry run does not wait for stable files. It shows what a run would do after that wait.
+	if p.Run.DryRun {
 		rules.StableFor = 0
 	}
 	return rules

@@ -16,8 +16,8 @@ type Synced struct {
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
 	CRC64    uint64
 	HasCRC64 bool
-	// Recent: the source may have changed again without getting a new version. RecentDestination
-	// says the same of the destination.
+	// Recent means that the source may have changed again without getting a new version, so the next run
+	// compares the content. RecentDestination says the same of the destination. See [Rules.InSync].
 	Recent, RecentDestination bool
 	// Verified identifies the declared checksum that the content is known to have; 0 for none.
 	Verified uint64
@@ -28,7 +28,8 @@ type Synced struct {
 	Announced bool
 	// Proven means that the copy of a move was read, or compared by a checksum of its store.
 	Proven bool
-	// Superseded means that the source is known not to have the content any more.
+	// Superseded means that the source is known or assumed to have other content than the copy. A move must
+	// not remove that source.
 	Superseded bool
 	// MissingSince is the Unix time in seconds since which the runs of a feed have not found the source; 0 while it is there.
 	MissingSince int64
@@ -101,8 +102,8 @@ type Entry struct {
 	Path string
 	// Synced is nil unless the sync has written or adopted the destination.
 	Synced *Synced
-	// Differed means that a run has found other content or an unexpected file at the destination, and has kept it.
-	// The same size and time then prove nothing.
+	// Differed means that a run has found other content or an unexpected file at the destination, and has kept
+	// it. A later run then does not adopt that file by its size and time.
 	Differed bool
 
 	// Action is the pending action. Source and Destination are the listed versions, or nil for a
@@ -125,19 +126,22 @@ type Entry struct {
 	Copied bool
 	// Stripped means that the source is an object with attributes that the destination cannot have.
 	Stripped bool
-	// Opened means that the run may have opened the source, and has not copied it. The file then never counts
-	// as vanished.
+	// Opened means that the run may have opened the source, and has not copied it. Some servers delete a file
+	// once it has been read, so such a file fails if it is missing later; see [Rules.MayBeLost].
 	Opened bool
 	// Unrecorded means that an attempt of the run may have published a copy that Synced does not describe.
 	Unrecorded bool
-	// Withheld means that a file lacks its done file or a done file lacks its files, with the outcome Ignored, or
-	// that a done file waits for their copies, with the outcome Unstable.
+	// Withheld means that --done-file keeps the entry from being copied. With the outcome Ignored, a file has
+	// no done file, or a done file has no files. With the outcome Unstable, a done file waits until its files
+	// have been copied.
 	Withheld bool
-	// FilesDelivered means that files of this done file may have been delivered, so it is copied even if they are gone.
+	// FilesDelivered is set for a done file whose files may have been delivered. The done file is then copied
+	// even if the source has none of those files.
 	FilesDelivered bool
 	// DoneFileID identifies the version of the nearest done file that covers this file; 0 for none.
 	DoneFileID uint64
-	// FailedEarlier means that an earlier attempt has failed with the same DoneFileID.
+	// FailedEarlier means that an earlier attempt to copy the file has failed under the same DoneFileID. That
+	// done file is not copied without the file, even if the source loses the file.
 	FailedEarlier bool
 	// Variant selects the id of the transfer that copies the file; see [Variants].
 	Variant uint8

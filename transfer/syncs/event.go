@@ -133,7 +133,7 @@ type (
 	BatchesPolled struct{ Reports []BatchReport }
 	// RefsRead has the next references of a table.
 	RefsRead struct{ Refs []PageRef }
-	// PagePrepared has the page whose failed entries are pending again.
+	// PagePrepared has the page whose entries have their actions for the step.
 	PagePrepared struct{ Ref PageRef }
 	// PagesAppended has the extended table.
 	PagesAppended struct{ Table Table }

@@ -16,13 +16,18 @@ const feedMemory = 30 * 24 * time.Hour
 // still there.
 type feed struct{ move }
 
-// inherit also accepts the copies of a mirror, so that those which were collected are not delivered again.
+// inherit also accepts the records of a mirror. When a mirror becomes a feed, the copies that were already
+// collected are then not delivered again.
 func (feed) inherit(was *Synced) *Synced { return was }
 
 func (feed) decideAbsent(r *Rules, e *Entry) {
 	switch was := e.Synced; {
 	case was == nil:
 	case was.MissingSince == 0:
+		// The source lacks a delivered file, perhaps only because the partner's server has sent one empty
+		// listing. If the feed forgot the file at once, it would deliver the file again when the listing is
+		// back. The entry stays, and feedMemory counts from this run. TestFeedForgetsAFileThatStaysMissing
+		// shows this.
 		e.Synced = clone(was)
 		e.Synced.MissingSince = r.Started.Unix()
 	case r.Started.Sub(time.Unix(was.MissingSince, 0)) > feedMemory:
@@ -32,7 +37,10 @@ func (feed) decideAbsent(r *Rules, e *Entry) {
 }
 
 func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
-	// No event has named the copy of a mirror, so it is adopted like any other file.
+	// A mirror has copied the file, and the user has then turned the mirror into a feed. The copy is still
+	// there, but no event has named it, so a recipient that waits for events would never take it. The feed
+	// drops the record, compares the copy and announces it. TestFeedNamesTheCopiesOfAMirror in package
+	// systemtest shows this.
 	unnamed := !e.Synced.isArrival() && e.Destination != nil
 	if e.Synced == nil || unnamed || r.isRewrittenDoneFile(e) {
 		e.Synced = nil
@@ -43,12 +51,18 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 		e.Synced = clone(e.Synced)
 		e.Synced.MissingSince = 0
 	}
-	if e.Synced.Verified != 0 && e.Synced.Verified != r.fingerprint(e.Path) { // the checksum is no longer declared
+	// The checksum that the file was checked against has been changed or removed in the settings, so the file
+	// must not be counted as verified.
+	if e.Synced.Verified != 0 && e.Synced.Verified != r.fingerprint(e.Path) {
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
 	}
 	was := e.Synced
 	hasChecksum := was.HasCRC64 && e.Source.Kind == content.Regular
+	// The feed has fetched the file just after it was written, and the partner has rewritten it within the
+	// same second and with the same size. The version is the same, so the new content would never be
+	// delivered. The copy may have been collected, so Verify compares the source with the recorded checksum.
+	// TestFeedDeliversAVersionOfTheSameSecond in package systemtest shows this.
 	doubtful := hasChecksum && (was.Recent || r.Compare == CompareChecksum)
 	mayBeSame := e.hasSyncedSource() || e.Source.Size < 0 || e.Source.Size == was.Size()
 	switch {
@@ -66,8 +80,10 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 }
 
-// isRewrittenDoneFile reports whether a delivered done file has been written again, or belongs to a new source.
-// Its content is usually the same, but its recipient waits for it.
+// isRewrittenDoneFile reports whether a delivered done file has been written again, or belongs to a new
+// source. A partner who adds files writes _SUCCESS again, usually with the same empty content. The feed would
+// take that for an unchanged file, and the recipient would wait for the done file forever.
+// TestFeedDeliversTheDoneFileOfANewSource shows this for a new source.
 func (r *Rules) isRewrittenDoneFile(e *Entry) bool {
 	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || modifiedAfter(e.Source, &e.Synced.Source))
 }
@@ -79,8 +95,8 @@ func (feed) errDiffers() *errcode.Error {
 		"move that file away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-// mayBeLaterDelivery excepts a delivered file that is only read again to confirm its version. It would wait for another
-// done file for ever.
+// mayBeLaterDelivery is false for a delivered file that is only read again to confirm its version. Such a file
+// would otherwise wait forever for a new done file.
 func (f feed) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
 	return f.move.mayBeLaterDelivery(e, doneFile) && !e.hasSyncedSource()
 }

@@ -101,8 +101,8 @@ func (s *Selection) SelectsPath(path string) bool {
 	return s.matches(path)
 }
 
-// SelectsDotFiles reports whether the patterns select a file in a folder whatever follows the dot with which its
-// name begins. Some servers do not list such files. The folder ends in a slash, or is "" for the root.
+// SelectsDotFiles reports whether the patterns select arbitrary names that begin with a dot in a folder. Some
+// servers do not list such files. The folder ends in a slash, or is "" for the root.
 func (s *Selection) SelectsDotFiles(folder string) bool { return s.SelectsPath(folder + ".-") }
 
 // WantsDotFiles reports whether the user may expect files whose names begin with a dot. That is not the case if

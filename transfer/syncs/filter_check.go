@@ -73,8 +73,8 @@ func (s *Selection) excludesAll(p pattern) bool {
 	})
 }
 
-// checkRelativeTo refuses a pattern that begins with the URL or the absolute path of a folder. Its
-// author has hardly meant a path below that folder which repeats the folder's own path.
+// checkRelativeTo refuses a pattern that begins with the URL or the absolute path of a folder. Patterns are
+// relative to the folder, so the pattern would match only if that path were repeated inside the folder.
 func (f *Filter) checkRelativeTo(url, what string) *errcode.Error {
 	folder, e := place.ParseFolder(url, "")
 	if e != nil {

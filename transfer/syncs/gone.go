@@ -35,6 +35,9 @@ const (
 // the listing of its folder is complete and lacks it, and the source is not empty. The error is nil
 // for FileGone.
 func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errcode.Error) {
+	// The disk of the source is unmounted during the run, so every remaining file is reported as missing and
+	// the second listing is empty. Those files would count as vanished, and the run would succeed without
+	// them. TestAbsenceNeedsEvidence shows this.
 	if l.Empty {
 		return SourceGone, errcode.Errorf(errcode.SourceMissing,
 			"the source has become empty during the run; check that it is mounted")

@@ -18,8 +18,9 @@ const (
 // Health is what monitoring knows about a sync. It follows from the record alone, so every owner
 // reports the same. Dry runs do not count.
 type Health struct {
-	// Lasting means that the sync copies files, and has a name of its own, a schedule or an expectation.
-	// There is no bound on the number of other syncs, because each pair of folders gets one.
+	// Lasting means that the sync copies files, and has a name chosen by a user, a schedule or --expect-every.
+	// Only such a sync is monitored by name. The number of other syncs has no bound, because each pair of
+	// folders gets one.
 	Lasting bool
 	Paused  bool
 	// LastSuccess is zero if no run has succeeded, and LastStatus is "" if none has ended.
@@ -82,7 +83,8 @@ func (s *Sync) due(zone *time.Location) time.Time {
 		return time.Time{}
 	case s.Active() != nil, s.Work.Announce:
 		return cmp.Or(last.Approved, last.Started)
-	case s.Queued && last != nil: // NextRun advances even if the queued run never starts
+	case s.Queued && last != nil:
+		// NextRun advances even if the queued run never starts, so a deadline based on it would never pass.
 		return s.runAfter(last.Started, zone)
 	case s.Queued:
 		return s.Created

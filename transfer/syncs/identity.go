@@ -16,7 +16,8 @@ import (
 // Options say how they get there, so a command may resume its work with other options.
 // TestEveryFieldIsIdentityOrOption has the class of each field.
 
-// DetachedLabel marks a single run that goes on without its command, on a node that runs only for commands.
+// DetachedLabel marks a single run that continues after its command has exited, on a node that runs only for
+// commands.
 const DetachedLabel = "detached"
 
 // identity returns a text that is equal for normalized specs which stand for the same work.
@@ -69,7 +70,8 @@ func shortHash(text string) string {
 // argument known has the syncs whose names have the [Spec.FamilyPrefix], and the one with the name that
 // release 0.5.0 has given to the work. See [Sync] for onDemand.
 func (s *Spec) NameFor(command string, known []*State, onDemand bool) string {
-	// A request without a name finds the sync of the command sync, whose settings must stay.
+	// An old name may lead to the sync that "godwit sync" has created for these folders. A copy command must
+	// not reuse that sync, because it would replace the settings.
 	known = slices.DeleteFunc(slices.Clone(known), func(other *State) bool { return other.Spec.unnamed() })
 	identity := s.identity()
 	for _, other := range known {
@@ -84,7 +86,8 @@ func (s *Spec) NameFor(command string, known []*State, onDemand bool) string {
 			return namespace.Plain(other.Spec.Name)
 		}
 	}
-	// A sync that was taken over in this way has a name that belongs to another identity.
+	// A sync that was resumed with another selection, as above, keeps the name of its first identity. If that
+	// name is taken, another one is derived, so that the command does not replace that sync's settings.
 	for {
 		name := s.FamilyPrefix(command) + shortHash(identity)
 		if !slices.ContainsFunc(known, func(other *State) bool { return strings.HasSuffix(other.Spec.Name, name) }) {

@@ -52,7 +52,9 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 		e.reopen(Verify, s, d, was)
 	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
 		e.reopen(Stat, s, d, was)
-	case e.Synced.Verified != r.fingerprint(e.Path): // the checksum is no longer declared
+	case e.Synced.Verified != r.fingerprint(e.Path):
+		// The checksum that the file was checked against has been removed from the settings, so the file must
+		// not be counted as verified.
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
 	}
@@ -86,10 +88,12 @@ func (r *Rules) decideUnknown(e *Entry) {
 // provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5 or is in
 // a bucket, the same modification time.
 func (r *Rules) provesEqual(s, d *content.Version) bool {
+	// If only one file has an MD5, the result is false, and the caller compares the content.
 	if s.MD5() != "" || d.MD5() != "" {
 		return s.MD5() == d.MD5()
 	}
-	// A bucket lists the time of the upload, which tells nothing about the content.
+	// A bucket lists the time of the upload instead of that of the file. Equal times would be a coincidence,
+	// and adopting the file could leave other content at the destination.
 	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
@@ -112,7 +116,9 @@ func (r *Rules) decideKnown(e *Entry) {
 	case s.Kind == content.Link:
 		e.Succeed(Unchanged, r.InSync(*s, *d))
 	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.fingerprint(e.Path) == 0):
-		e.Succeed(Unchanged, was) // Synced stays, so that another comparison finds the change
+		// With --compare size, equal sizes are enough. The record keeps the old versions, so that a later run
+		// with another comparison still finds the change.
+		e.Succeed(Unchanged, was)
 	default:
 		e.Action = Verify
 		e.Outcome = Unchanged
@@ -130,6 +136,10 @@ func (mirror) decideAbsent(r *Rules, e *Entry) {
 	case d == nil || !deletable || d.Kind == content.Special || r.protects(e) || checkAt(r.DestinationScheme, e.Path) != nil:
 		e.ignore()
 	case changed && r.Delete == DeleteOwn:
+		// The sync has copied a file, somebody has overwritten the copy, and the source has then lost the
+		// file. The destination has that person's content, which exists nowhere else, and --delete is only
+		// meant to delete what the sync has written. The file is kept, with a warning. TestOutcomes shows this
+		// with the file "touched".
 		e.KeepChanged()
 	default:
 		e.Action = Delete
@@ -149,8 +159,9 @@ func (e *Entry) skipDeletion(reason *errcode.Error) {
 	e.Err = reason
 }
 
-// isOwn reports whether the destination is the file that the index has. Two S3 servers may give different
-// objects one ETag, unless it is a hash.
+// isOwn reports whether the destination is still the file that the index records. After a change of the S3
+// server, an equal ETag counts only if it is a hash, because two servers may give different objects the same
+// ETag.
 func (r *Rules) isOwn(e *Entry) bool {
 	inS3 := r.DestinationScheme.HasBuckets() && !r.DestinationScheme.HasProvider()
 	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
@@ -159,7 +170,8 @@ func (r *Rules) isOwn(e *Entry) bool {
 	if r.DestinationMoved {
 		return e.Synced.Destination.Same(e.Destination)
 	}
-	return sameExceptStatus(&e.Synced.Destination, e.Destination) // the deletion compares the content
+	// If only the status change time differs, the deletion compares the content before it deletes the file.
+	return sameExceptStatus(&e.Synced.Destination, e.Destination)
 }
 
 // sameExceptStatus is like [content.Version.Same], but ignores the status change time. A new hard link, chmod
@@ -183,6 +195,9 @@ func (r *Rules) protects(e *Entry) bool {
 // that is known. Many servers date a file by its upload.
 func (e *Entry) original() *content.Version {
 	v := *e.Destination
+	// An old file was uploaded recently, to a server that dates a file by its upload. The sync then gets
+	// --max-age, which excludes the file, and the source loses the file. By the date of its upload the copy
+	// would count as selected, and would be deleted. TestAgeOfAnExtraFileIsThatOfItsSource shows this.
 	if e.Synced != nil && !e.Synced.Source.ModTime.IsZero() {
 		v.ModTime = e.Synced.Source.ModTime
 	}
@@ -203,7 +218,9 @@ func (mirror) mayBeLaterDelivery(*Entry, *File) bool { return false }
 
 func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {
-	case e.Outcome == Skipped: // the settings prefer the file of the destination
+	case e.Outcome == Skipped:
+		// The settings keep the file of the destination, as with --if-exists skip. The file counts as arrived,
+		// or else its done file would wait forever.
 		return fileArrived
 	case !e.IsInSync() || e.Synced == nil:
 		return fileLate

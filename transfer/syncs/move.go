@@ -14,6 +14,8 @@ import (
 // move_states.go says when a source may be removed.
 type move struct{}
 
+// inherit drops a record that a mirror has made before the sync became a move. A mirror also adopts a file by
+// its size and time, which is not enough to remove the source.
 func (move) inherit(was *Synced) *Synced {
 	if !was.isArrival() {
 		return nil
@@ -29,7 +31,8 @@ func (move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bo
 	return last, p.resumeMove(last, from, to)
 }
 
-// decideAbsent repeats a removal that is not recorded, because it may have stopped halfway.
+// decideAbsent keeps the entry of a delivered file whose source is missing, so that the removal is repeated.
+// The earlier removal was not recorded, and may have stopped after it renamed the source to a temporary name.
 func (move) decideAbsent(_ *Rules, e *Entry) {
 	if e.Synced.AllowsRemoval() {
 		e.Succeed(Unchanged, e.Synced)
@@ -39,14 +42,21 @@ func (move) decideAbsent(_ *Rules, e *Entry) {
 	e.ignore()
 }
 
-// decidePresent adopts no file by its size or time, which can only show a difference.
+// decidePresent never adopts a file by its size and time. Two different files can agree in both, and a move
+// removes the source of an adopted file, so the content is compared.
 func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	s := e.Source
 	delivered := r.Delivered(e)
 	switch {
 	case delivered && e.hasSyncedSource():
+		// An earlier run has delivered this version, and could not remove the source. The recipient may have
+		// taken the copy since, and a second copy would deliver the file twice. Only the removal is left to do.
 		e.Succeed(Unchanged, e.Synced)
 	case delivered && s.Kind == content.Regular && (s.Size == e.Synced.Destination.Size || e.MayHaveGrown()):
+		// An earlier run has delivered the file without removing the source, and the source has since been
+		// touched or appended to. As a new arrival, the longer file would fail in every run, because its own
+		// earlier copy has its name. Verify finds out whether the source equals the copy or begins with it.
+		// TestAfterARefusedRemoval in package syncactor shows this in the case "the source grows".
 		e.Action = Verify
 		e.Outcome = Changed
 	default:
@@ -94,7 +104,8 @@ func (move) errDiffers() *errcode.Error {
 		"move that file away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-// mayHaveConsumed excepts stores: reading takes nothing from them, and another move may have taken the file.
+// mayHaveConsumed is false for local folders and buckets. Reading does not remove a file there, so a missing
+// file has probably been taken by another move.
 func (move) mayHaveConsumed(e *Entry, source place.Scheme) bool { return e.Opened && !source.IsStore() }
 
 func (move) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
@@ -117,7 +128,8 @@ func (move) checkSourceShown(e, shown *Entry) *errcode.Error {
 		return NotPreviewed("moved")
 	case e.IsRemoving():
 		copied := e.Synced.Source
-		copied.Changed = time.Time{} // the removal of another hard link changes it
+		// Removing another hard link to the file changes its status change time, but not its content.
+		copied.Changed = time.Time{}
 		if !shown.removes(&copied) {
 			return NotPreviewed("removed from the source")
 		}
@@ -130,9 +142,10 @@ func (move) predict(r *Rules, e *Entry) {
 	e.Renamed = r.Renames && e.Action == Copy
 }
 
-// finalSteps removes the sources of files before it copies their done file, because a recipient may take the
-// files as soon as it sees that. One that waits for events does not, and the events of StepRemove have to name
-// the done files.
+// finalSteps removes the sources of files before it copies their done file. A recipient may take the files as
+// soon as it sees the done file, and a source is removed only while its copy is there. The recipient of an
+// inbox waits for events instead. There the done files are copied first, so that the events of StepRemove name
+// them.
 func (move) finalSteps(s *Spec) []Step {
 	switch {
 	case s.DoneFile == "":
@@ -166,7 +179,8 @@ func (p *planner) resumeMove(last *Entry, from, to side) bool {
 	return true
 }
 
-// planRestore plans a file that an interrupted removal has renamed.
+// planRestore plans the action Restore for a source that an interrupted removal has left under a temporary
+// name. The argument original is the path that the file had before.
 func (p *planner) planRestore(path, original string) {
 	if !p.rules.Filter.SelectsPath(original) {
 		return
@@ -177,15 +191,17 @@ func (p *planner) planRestore(path, original string) {
 			continue
 		}
 		e.Synced = earlier.Synced
-		if earlier.Synced == nil { // this run recovers the copy; under a spare name the file would arrive again
+		// This run is still looking for the copy of the file, with the action RecoverCopy. Restoring the file
+		// now could give it another name, under which it would be delivered a second time.
+		if earlier.Synced == nil {
 			e.Action = NoAction
 		}
 	}
 	p.add(e)
 }
 
-// noteUnremoved remembers an entry whose source may be set aside, until the plan has passed all paths that
-// begin with its path.
+// noteUnremoved remembers an entry whose source may have a temporary name, for planRestore. That name begins
+// with the path of the entry, so the entry is dropped once the plan has passed all such paths.
 func (p *planner) noteUnremoved(last *Entry) {
 	for n := len(p.unremoved); n > 0 && !strings.HasPrefix(last.Path, p.unremoved[n-1].Path); n-- {
 		p.unremoved = p.unremoved[:n-1]

@@ -82,7 +82,9 @@ func (s *Synced) AllowsRemoval() bool { return removalTerms[s.state()].allowed &
 // while its copy is there, and is otherwise copied again.
 func (r *Rules) Collectable(e *Entry) bool {
 	terms := removalTerms[e.Synced.state()]
-	// A run marks its arrivals before it creates their event. Only markers are removed after that, in StepRemoveDone.
+	// A run marks its arrivals as announced before it creates their event, so the mark of the current run does
+	// not show that the recipient has been told. Done files are the exception: StepRemoveDone removes them
+	// after the events of StepRemove.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
 	return terms.allowed && (r.Outbox || (!terms.needsCopy && eventEnded))
 }
@@ -95,8 +97,9 @@ func (r *Rules) Delivered(e *Entry) bool {
 	return r.Collectable(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
-// MustLookAtCopy reports whether the destination has to be asked for the copy before the source is removed. The
-// recipient has had time for the copy of an earlier run, and its name may belong to another file by now.
+// MustLookAtCopy reports whether the destination has to be asked for the copy before the source is removed. It
+// is false for a proven copy of an earlier run that the recipient may have taken, because another file may
+// have the name of that copy by now.
 func (r *Rules) MustLookAtCopy(e *Entry) bool {
 	return !r.Collectable(e) || !e.Synced.Proven || e.ArrivedIn(r.Run)
 }

@@ -44,7 +44,9 @@ func checkAt(scheme place.Scheme, path string) *errcode.Error {
 func (r *Rules) CheckPath(path string) *errcode.Error {
 	if !r.SourceScheme.HasBuckets() {
 		if err := CheckPath(path); err != nil {
-			return err // no folder has such a file, so the listing may be wrong
+			// No folder can have such a file, so the listing may be wrong. The error lacks the reason
+			// Misnamed, and therefore holds back the deletions.
+			return err
 		}
 	}
 	err := checkAt(r.SourceScheme, path)

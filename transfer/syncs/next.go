@@ -19,6 +19,10 @@ func Next(spec *Spec, run *Run) (step Step, status Status, reason string) {
 	if spec.IgnoreErrors {
 		obstacles.Done[Failed] = Amount{}
 	}
+	// With --ignore-errors, a run deletes although a folder could not be listed, because the plan has no
+	// deletion in such a folder. A disk that is not mounted is different: its mount point is listed as empty,
+	// so the run would delete the copies of all its files. TestIgnoreErrorsDeletesOnlyOutsideFolderErrors
+	// shows this in the case "missing disk".
 	complete := run.FolderErrorCount == 0 || (spec.IgnoreErrors && run.avoidsFolderErrors())
 	verdict, reason := Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
 	if reason == emptySource && spec.Filter.Restricts() {
@@ -117,8 +121,8 @@ func statusOf(run *Run) Status {
 	return StatusSucceeded
 }
 
-// leavesUnstable reports whether a caller would miss files that are unstable. After a scheduled run, the
-// next one takes them.
+// leavesUnstable reports whether a run for which a caller waits has skipped files that are still changing.
+// That caller must learn of them. A scheduled run leaves such files to the next run.
 func (r *Run) leavesUnstable() bool {
 	return r.Requested && !r.DryRun && r.Counts.Done[Unstable].Files > 0
 }
@@ -141,7 +145,9 @@ func unstableReason(spec *Spec, run *Run) string {
 // changed any.
 func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
-		if step == StepRemove && !e.hasOutcome() { // see [Run.RemovesAfterFailure]
+		// The run has stopped copying because the destination is full, and only removes the sources of
+		// complete copies; see [Run.RemovesAfterFailure]. The files that it has not reached fail.
+		if step == StepRemove && !e.hasOutcome() {
 			entries[i].Fail(errNoRoom())
 			changed = true
 		}

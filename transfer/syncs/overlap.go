@@ -40,7 +40,9 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 	return sameStore && overlap(a.Place, b.Place) && !(apart && sameNamespace)
 }
 
-// leavesTo reports whether another sync can have a folder of the destination, which is "" if it has none there.
+// leavesTo reports whether the sync cannot delete the files of an inner sync that writes to a subfolder of its
+// destination. That holds if it excludes the subfolder, or if both syncs delete only their own files. The
+// folder is "" if the destination of the other sync is not such a subfolder.
 func (s *Spec) leavesTo(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded

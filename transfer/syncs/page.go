@@ -28,8 +28,9 @@ func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	return nil
 }
 
-// MustBeApart reports whether a move must check its folders before it executes the page. If an earlier
-// run has done so, only a file that both folders have is a reason to check again.
+// MustBeApart reports whether a move must check, before it executes the page, that source and destination are
+// not two names for one folder. The move would otherwise take each file for its own copy. The argument checked
+// means that an earlier run has made the check; only a path that both ends have is then a reason to repeat it.
 func (p *Page) MustBeApart(checked bool) bool {
 	return slices.ContainsFunc(p.Entries, func(e Entry) bool {
 		mayMove := e.Action != NoAction || e.Outcome == Unstable || e.Outcome == Adopted

@@ -18,9 +18,9 @@ const (
 	MaxPaths = 100_000_000
 	// LargeFile is the size in bytes above which a file is copied by a separate transfer.
 	LargeFile = 16 << 20
-	// pageEntries is the usual number of entries in a page. To end where a page of the index ends,
-	// a page may have from half to twice that number. A change therefore does not shift all later
-	// pages.
+	// pageEntries is the usual number of entries in a page. A page may have from half to twice that number, so
+	// that it can end where a page of the index ends. Otherwise one new file would shift all later pages, and
+	// each would have to be stored again.
 	pageEntries = 1000
 	// pageBytes limits the total size of a page's small files, and pageLargeFiles the number of its
 	// large files, so that the batches of a run can be spread evenly.
@@ -140,6 +140,10 @@ type planner struct {
 func (p *planner) errorAt(destination bool) func(string, *errcode.Error) {
 	return func(folder string, err *errcode.Error) {
 		folderErr := FolderError{Folder: folder, AtDestination: destination, Err: err}
+		// A folder of the destination cannot be listed, such as lost+found. If that were always an error,
+		// every run would be incomplete and would delete nothing, although the sync has no file there.
+		// passUnread reports the error only if the run needs a path in the folder.
+		// TestUnreadableFolderOfTheDestinationIsAFolderErrorOnlyIfItIsNeeded shows this.
 		if destination && folder != "" {
 			p.unread = append(p.unread, folderErr)
 		} else {
@@ -217,6 +221,10 @@ func (p *planner) step(path string) bool {
 	}
 	switch {
 	case inSource && head.Original != "":
+		// A move renames a source to NAME.godwit-TAG.moving before it removes it, and the node has died in
+		// between. As an ordinary file, the source would be delivered a second time, under that temporary
+		// name. TestAfterARefusedRemoval in package syncactor shows this in the case "the source is set
+		// aside".
 		p.planRestore(path, head.Original)
 	case !inSource && p.rules.Partial:
 		p.carry(last)
@@ -253,7 +261,8 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	}
 	selected := p.rules.Filter.SelectsPath(path)
 	unwanted := p.rules.DeleteExcluded && p.rules.Excludes(path, nil)
-	if unwanted { // it counts as a file that the source lacks
+	// With --delete-excluded, an excluded path counts as a file that the source lacks.
+	if unwanted {
 		source = nil
 		selected = destination != nil
 	}
@@ -262,7 +271,8 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	}
 	deletable := p.rules.Delete != "" && last != nil && last.Synced != nil
 	p.passUnread(path, selected && (source != nil || deletable))
-	// A link hides selected files even if its own name is not selected, as with --include '*.jpg'.
+	// A link to a folder may hide selected files even if its own name is not selected, as with --include
+	// '*.jpg'. Links are therefore tracked for all paths.
 	belowLink := p.hiddenByLink(path, from.version, selected && !unwanted && destination != nil) && !unwanted
 	if belowLink && p.rules.Links == LinksFollow {
 		from.known = false
@@ -270,6 +280,10 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	if selected {
 		p.count(path, source, destination, last, from.known)
 	}
+	// The path is in a folder that could not be listed at one end, so the run does not know whether the file
+	// is there. Decide would take it for missing: with --ignore-errors, the run would then delete the copy of
+	// a file that the source still has. The entry of the index is kept for the next run.
+	// TestUnseenSourceKeepsItsCopy shows this in the case "unreadable folder".
 	if !from.known || !to.known {
 		p.carry(last)
 		return
@@ -280,11 +294,18 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 		found.Excluded++
 		found.FirstExcluded = cmp.Or(found.FirstExcluded, path)
 	}
+	// The source contains files that are never listed, such as godwit's own data folder, and the destination
+	// has a file at such a path. The listing says nothing about whether the source has that file, but
+	// --delete=all would delete it. TestUnseenSourceKeepsItsCopy shows this in the case "hidden path".
 	if e.Action == Delete && p.hidden != nil && p.hidden(path) {
 		e.ignore()
 		e.Action = NoAction
 		keep = e.Synced != nil
 	}
+	// A user moves a folder of the source to another disk, and leaves a symbolic link in its place. The
+	// listing does not follow the link, so all files of that folder seem to be gone, and the run would delete
+	// their copies. They are kept, with a warning. TestUnseenSourceKeepsItsCopy shows this in the case "folder
+	// became a link".
 	if e.Action == Delete && belowLink {
 		e.skipDeletion(errcode.Errorf(errcode.ListFailed, "a folder above the file is a symbolic link in the source, so the file is not deleted"))
 	}
@@ -297,7 +318,10 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 			e.Fail(p.rules.errNotFolder(file))
 		}
 	} else if destination != nil && destination.Kind == content.Link {
-		p.fileAbove(path) // a server would follow the link
+		// The destination has a symbolic link "a", and the source has a file "a/b". A server would follow the
+		// link, and overwrite a file outside the destination. The link is remembered as a file, so that "a/b"
+		// fails with a name collision. TestNothingIsWrittenThroughLinks in package syncio shows this.
+		p.fileAbove(path)
 	}
 	if keep {
 		p.add(e)
@@ -316,8 +340,9 @@ func (p *planner) findsListedFolder(path string) bool {
 	return p.hasFolder != nil && p.hasFolder(path)
 }
 
-// errNotFolder returns the error for a path that treats a file or a link as a folder. A local folder is
-// tried again after the deletions, because it never follows a link that has stayed.
+// errNotFolder returns the error for a path that treats a file or a link as a folder. At a local destination,
+// the path is tried again after the deletions, which may have removed the obstacle. A server might follow a
+// link that is still there, so the error is final for a server.
 func (r *Rules) errNotFolder(file string) *errcode.Error {
 	message := fmt.Sprintf("%.200q is a file of the source or a link at the destination, so the destination cannot have a folder of that name", file)
 	if r.DestinationScheme.IsLocal() {
@@ -406,7 +431,9 @@ func (p *planner) full(endsOldPage bool) bool {
 	switch {
 	case p.page.Counts.Pending.Files >= pageEntries || p.smallBytes >= pageBytes || p.largeFiles >= pageLargeFiles || p.text >= pageText:
 		return true
-	case p.rules.AwaitsEvents && p.text >= maxEventText: // one event must be able to name the whole page
+	case p.rules.AwaitsEvents && p.text >= maxEventText:
+		// An inbox removes sources page by page, and only as many as one event can name. The paths of a page
+		// must therefore fit into one event.
 		return true
 	case endsOldPage:
 		return n >= pageEntries/2

@@ -21,7 +21,8 @@ type policy interface {
 	decidePresent(r *Rules, e *Entry, exact bool)
 	// decideAbsent chooses the action for a path that the source does not have.
 	decideAbsent(r *Rules, e *Entry)
-	// keepsEntry reports whether the entry of the index can stand for the new one, which saves writing its page.
+	// keepsEntry reports whether the entry of the index can be used in place of the new one, so that its page
+	// need not be stored again.
 	keepsEntry(last, e *Entry) bool
 	// errDiffers returns the error for a destination that has other content and must not be replaced.
 	errDiffers() *errcode.Error
@@ -31,7 +32,8 @@ type policy interface {
 	mayBeLaterDelivery(e *Entry, doneFile *File) bool
 	// progressOf returns the state of a file of a done file that the run has examined, and that the source still has.
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
-	// checkSourceShown returns an error if the pending action takes a source that its entry in a preview has kept.
+	// checkSourceShown returns an error if the pending action would remove a source whose removal the preview
+	// has not shown. The argument shown is the entry of that preview.
 	checkSourceShown(e, shown *Entry) *errcode.Error
 	// predict notes in an entry of a dry run what a run would do to its source.
 	predict(r *Rules, e *Entry)

@@ -11,19 +11,27 @@ import (
 // coarsestTime is the precision of modification times on FAT, the least precise local file system.
 const coarsestTime = 2 * time.Second
 
-// recoverCopy returns the entry of an earlier run with found as the sync's own file, if that run was about to
-// write such a file and does not know whether it did. That happens if a node dies between writing a file
-// and recording it. Nothing is known about the file's content, so it is not adopted by its time either:
-// the source may have changed again within the same second. Any other file does not become the sync's own.
+// recoverCopy returns the entry with which the plan continues for a file that an earlier run has tried to copy
+// without recording a copy. If found, the file at the destination, may be the result of that attempt, the
+// entry records it as the sync's own file. Any other file does not become the sync's own.
 func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	if !r.policy().attempted(r, last) || !last.MayHaveWritten(found) {
 		return last
 	}
+	// The earlier attempt is known to have written nothing, for example because its source had vanished.
+	// Another program has since written a file with that name and size. If that file became the sync's own,
+	// --delete would delete it. TestDeleteKeepsTheFileOfAnotherWriter in package syncio shows this.
 	if !last.mayHavePublished() {
 		foreign := *last
-		foreign.Differed = true // it may still be a stale copy, by a failed transfer or by 0.4.0
+		// The file may also be a stale copy that a failed transfer or release 0.4.0 has left. Differed keeps
+		// the run from adopting it by its size and time.
+		foreign.Differed = true
 		return &foreign
 	}
+	// A node has died after it wrote the copy and before it recorded that. The source may have changed since,
+	// within the same second and with the same size. Without a record, the run would adopt the stale copy by
+	// its size and time. This record makes the copy the sync's own, and its unknown source version makes the
+	// run compare the content. TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime shows this.
 	unknown := content.Version{Kind: last.Source.Kind, Size: -1}
 	e := &Entry{Path: last.Path, Synced: &Synced{Source: unknown, Destination: *found}}
 	r.inheritFailure(e, last)

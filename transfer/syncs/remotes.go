@@ -130,7 +130,9 @@ func (m *machine) followRemotes(r Remotes) bool {
 	change := m.changeTo(next, users)
 	moved := change.SourceMoved || change.DestinationMoved
 	stale := m.run().Planned || len(m.run().Table) > 0
-	if previews && *pending != nil { // the preview has already rewritten the index for its settings
+	// The preview has already rewritten the index for its settings. The change that it has handled must not
+	// count again, or else the preview would fail as if a server had changed during its run.
+	if previews && *pending != nil {
 		moved = !next.SameEnds(spec)
 		stale = true
 	}
@@ -150,6 +152,10 @@ func (m *machine) followRemotes(r Remotes) bool {
 		return true
 	}
 	*pending = change
+	// The run has planned its work, perhaps with deletions that wait for approval, and the remote has then
+	// been given another server or user. The plan describes the files of the old server, so the run would
+	// replace or delete files on the new one that it has never listed.
+	// TestDeletionsOfAnotherServerCannotBeApproved shows this.
 	if stale {
 		m.fail(errcode.Errorf(errcode.RemoteOutside, "a server or a user has changed during the run; run the sync again"))
 		return false

@@ -15,20 +15,25 @@ func (s *Spec) mayRename() bool {
 	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
 }
 
-// renamesFiles reports whether the sync tries to rename each file. An inbox does not: its recipient may clear
-// the destination of files that no event has named yet, and only their sources can replace those.
+// renamesFiles reports whether the sync tries to rename each file instead of copying it. An inbox does not.
+// Its recipient may clear the destination, including files that no event has named yet. A copied file can then
+// be copied again from its source, but a renamed file would be lost. TestWhatAMoveRenames shows this in the
+// case "an inbox".
 func (s *Spec) renamesFiles() bool { return s.mayRename() && !s.awaitsEvents() }
 
 // RenamesFolders reports whether the sync renames whole folders that the destination lacks. It does if it
 // moves all that they contain, and has nothing to check or to announce for each file.
 func (s *Spec) RenamesFolders() bool {
 	filter := s.Filter
-	if slices.Equal(filter.Include, []string{"**"}) { // only the source folder itself stays
+	// The pattern ** selects everything in the source, so its subfolders can be renamed as a whole. Only the
+	// source folder itself stays.
+	if slices.Equal(filter.Include, []string{"**"}) {
 		filter.Include = nil
 	}
 	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
 	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0 || s.DoneFile != ""
-	return s.mayRename() && movesAll && !examinesFiles && !s.Nested() // a folder may hold the other end
+	// If one end is inside the other, renaming a whole folder could take the inner end along.
+	return s.mayRename() && movesAll && !examinesFiles && !s.Nested()
 }
 
 // renamesLink reports whether the source of an entry is a symbolic link that moves with its folder.
@@ -46,7 +51,9 @@ func (r Run) mayHaveRenamedFolders() bool { return r.RenamedFolders > 0 || len(r
 func (m *machine) beginPlan() {
 	run := m.run()
 	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
-	if begins && m.activity.spec.RenamesFolders() && run.Binding == nil { // a folder may have files that no preview has shown
+	// A run that is bound to a preview moves file by file, because a folder may have gained files that the
+	// preview has not shown.
+	if begins && m.activity.spec.RenamesFolders() && run.Binding == nil {
 		m.call(RenameFolders{m.pass()})
 		return
 	}

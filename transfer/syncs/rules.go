@@ -104,10 +104,10 @@ type Rules struct {
 	Partial bool
 	// OneWay makes [Rules.Pairs] omit the files and folders that only the destination has.
 	OneWay bool
-	// MayHaveRecipient means that the copies may have a recipient, who takes them away. That alone
-	// allows no removal; see [Rules.Collectable].
+	// MayHaveRecipient means that another program may take the copies away, so an empty destination is no sign
+	// of a fault. The flag never allows the removal of a source; move_states.go has those rules.
 	MayHaveRecipient bool
-	// AwaitsEvents means that a move takes turns with the recipient of its events.
+	// AwaitsEvents means that the sync is an inbox: it changes no file while one of its events is undelivered.
 	AwaitsEvents bool
 	// Renames means that a move tries to rename each file before it copies the file.
 	Renames bool
@@ -128,6 +128,10 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 		e.FilesDelivered = source != nil && last.mayHaveDeliveredFiles()
 		r.inheritFailure(&e, last)
 	}
+	// The destination is a server that may omit this name from its listings, as nginx does with ".env". If the
+	// run believed the listing, it would treat an existing file as new in every run, and would never delete
+	// the copy after the source has lost the file. The run therefore assumes that the file exists, and the
+	// action asks the server. TestDestinationThatDoesNotListDotFiles in package syncio shows this.
 	if destination == nil && r.MayHide(path) && !r.LooksUp() {
 		e.Destination = unlisted(&e)
 	}
@@ -145,6 +149,9 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	default:
 		r.decide(&e, false)
 	}
+	// The file was in sync and has not changed. A new entry would differ from the old one by the number of the
+	// run, so every run would have to store every page of the index again. With the old entry, a page without
+	// changes stays the same and is reused. TestChangeRewritesOnlyItsPage shows this.
 	if last != nil && r.policy().keepsEntry(last, &e) {
 		return *last, true
 	}
@@ -162,7 +169,9 @@ func (r *Rules) Writes(path string, source *content.Version) bool {
 func (r *Rules) Excludes(path string, source *content.Version) bool {
 	f := &r.Filter
 	if !f.SelectsPath(path) {
-		// A folder that is listed without a slash is not copied, but the user does not mean to exclude it.
+		// The list of files may name a folder without its final slash. The files in that folder are not
+		// copied, but the user has not meant to exclude them, so --delete-excluded must not delete their
+		// copies.
 		meant := f.listsFolderOf(path, "") && f.matches(path)
 		return f.Err() == nil && !meant
 	}
@@ -218,11 +227,21 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 		return synced
 	}
 	source.Seen = r.seen(&source)
-	// On a server, the next release of a package may have the same size and date, and so the same entity tag.
+	// Packers such as npm give the files of every release the same date. If the next release of a file also
+	// has the same size, a server reports the same version, including an ETag that it derives from size and
+	// date. The sync would keep the old release forever. Recent makes every run compare the content of such a
+	// file. TestFileWithAPackageDateIsComparedAgain shows this.
 	packaged := evidence.IsPackageDate(source.ModTime) && !r.SourceScheme.IsLocal() && !r.SourceScheme.IsStore() && !r.SourceScheme.Hashes
+	// A program writes a file, the run copies it, and the program rewrites it within the same second and with
+	// the same size. The version stays the same, so later runs would keep the stale copy. Recent makes the
+	// next run compare the content of a file that was copied just after a change.
+	// TestRecentSourceIsComparedAgain shows this.
 	synced.Recent = packaged || (!source.ModTime.IsZero() && !source.Stable(r.SourceScheme))
-	// Every destination has just been written, and reading it back is costly. So a store is trusted,
-	// and so is a server whose ETags are as precise as the times of a local folder.
+	// The run writes a copy to a file server, and another program overwrites it within the same second and
+	// with the same size. The version stays the same, so no run would repair the copy. RecentDestination makes
+	// the next run read it. Reading every new copy back is costly, so local folders, buckets and servers whose
+	// ETags have a fraction of a second are trusted. TestDestinationRewrittenWithinTheSecond in package syncio
+	// shows this.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
 		destination.Seen = r.seen(&destination)
 		synced.RecentDestination = !destination.Stable(r.DestinationScheme) && !destination.HasFineTag()
@@ -230,12 +249,14 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	return synced
 }
 
-// seen returns the earliest time at which a server may have reported a version.
+// seen returns when a server has reported a version. If that is not known, it returns the earliest possible
+// time, so that a doubtful version counts as recent.
 func (r *Rules) seen(v *content.Version) time.Time {
 	switch {
 	case !v.Seen.IsZero():
 		return v.Seen
-	case v.ETag == "": // the rule for a time alone has a margin already
+	case v.ETag == "":
+		// For a version without an ETag, [content.Version.Stable] has its own margin for a wrong clock.
 		return r.Started
 	}
 	return r.Started.Add(-clockMargin)
@@ -262,21 +283,30 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	d := e.Destination
 	switch {
 	case r.isBrokenLink(s) && d != nil && e.Synced != nil && e.Synced.Source.Kind == content.Regular:
+		// With --links follow, an earlier run has copied the target of this link, and the link has broken
+		// since. The next case would skip the link, and the run would succeed although the copy can never be
+		// updated. The file fails instead, and its copy stays. TestBrokenLinkKeepsItsCopies in package syncio
+		// shows this.
 		e.Fail(errBrokenLink())
 		return
 	case r.skips(s) && !r.renamesLink(e), IsMarker(r.SourceScheme, e.Path, s.Size):
 		e.setLastingOutcome(Skipped)
 		return
-	case r.Filter.Done.Matches(e.Path): // the limits apply to its files
-	case !exact && r.Filter.needsVersion(s): // decided below
+	case r.Filter.Done.Matches(e.Path):
+		// The limits of size and age apply to the files that a done file covers, not to the done file.
+	case !exact && r.Filter.needsVersion(s):
+		// The listing is too coarse for the limits of size and age. They are applied after the action Stat.
 	case !r.Filter.selectsVersion(s, r.Started):
 		e.ignore()
 		return
 	}
 	if err := r.CheckPath(e.Path); err != nil {
 		if s.Size != 0 && !r.Backups {
-			// A misnamed file does not hold back the deletions, but this one must. It may have been renamed
-			// at the source, and deleting its old name would then remove the only copy of its content.
+			// A user renames a source file to a name that the destination cannot have. The run cannot copy the
+			// new name, and plans to delete the old one, which would leave the destination without the
+			// content. Failures with the reason Misnamed do not hold back deletions, so the reason is cleared
+			// here. Nothing is lost if the file is empty or deleted files are backed up.
+			// TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy shows this.
 			err.Reason = ""
 		}
 		e.Fail(err)
@@ -285,6 +315,10 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	coarse := r.Filter.needsVersion(s) || ((d != nil || e.Synced != nil || r.CopiesListedVersion()) && !s.Conclusive()) || (d != nil && !d.Conclusive())
 	switch {
 	case coarse && !exact:
+		// Some listings, such as the index pages of web servers, have only the minute of a change, or no size.
+		// Such a version cannot be compared with the exact one in the index, so every run would read the
+		// content of unchanged files. The action Stat asks the server for the exact version, and the run then
+		// decides again. TestCoarseListingNeedsStat shows this.
 		e.Action = Stat
 		e.Outcome = Changed
 		if d == nil {
@@ -292,7 +326,8 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		}
 	case !r.observe(e):
 		e.Outcome = Unstable
-		e.Run = 0 // so that the page stays the same while the file waits
+		// Without a run number the entry is the same in every run, so its page is not stored again.
+		e.Run = 0
 	default:
 		r.policy().decidePresent(r, e, exact)
 	}

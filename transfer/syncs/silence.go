@@ -11,7 +11,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// This file notices when files arrive, and reports once when they have stopped arriving.
+// This file implements --expect-every. A sync is silent when no file has arrived for that time, and each
+// silence is reported once.
 
 // The bounds of [Spec.ExpectEvery].
 const (
@@ -30,8 +31,9 @@ type Expectation struct {
 	Reported bool
 }
 
-// tally is the highest number of arrivals that the counts of a run have shown. The counts drop while a new
-// owner has not heard from the batches, and their return is no arrival.
+// tally is the highest number of arrivals that the counts of a run have shown. After a takeover, the counts
+// drop until the new owner has heard from the batches. Without the highest number, their return would look
+// like new arrivals, and would end a silence.
 type tally struct{ run, arrivals int64 }
 
 func checkExpectEvery(s *Spec) *errcode.Error {
@@ -88,11 +90,14 @@ func (m *machine) noteArrivals() {
 	if wasSilent {
 		m.persist()
 	} else if m.activity != nil {
-		m.activity.dirty = true // or else the next owner of a long batch would report a silence
+		// The next checkpoint must record the arrival. Otherwise a new owner would see only the old time
+		// during a long batch, and would report a silence.
+		m.activity.dirty = true
 	}
 }
 
-// expect adapts the expectation to new settings. A silence that outlasts them is not reported again.
+// expect adapts the expectation to new settings. If the sync is still silent under them, the silence is not
+// reported a second time.
 func (m *machine) expect() {
 	switch e := &m.Expectation; {
 	case m.Spec.ExpectEvery == 0:
@@ -104,7 +109,8 @@ func (m *machine) expect() {
 	}
 }
 
-// unpause ends a pause. No file could arrive during it, so the wait begins again unless its silence is known.
+// unpause ends a pause. No file could arrive during the pause, so the wait for the next file begins again,
+// unless a silence has already been reported.
 func (m *machine) unpause() {
 	if m.Paused && m.Spec.ExpectEvery != 0 && !m.Expectation.Reported {
 		m.Expectation.Since = m.Now.UTC()
@@ -133,14 +139,17 @@ func (m *machine) checkSilence() {
 		return
 	}
 	m.reportingSilence = true
-	m.persist() // the ids follow from the record, so the next owner creates no duplicates
+	// The ids of the tasks are derived from the record. It is written first, so that the next owner derives
+	// the same ids and creates no duplicates.
+	m.persist()
 	report := ReportSilence{From: m.SilentFrom()}
 	if !m.deferredSilence.Equal(report.From) {
 		notice := request.Notice{ID: m.Name, Status: statusSilent, Error: m.SilenceReason()}
 		report.Notifications = m.notifications(notice, m.Now.UTC(), m.silenceID)
 	}
 	m.deferredSilence = time.Time{}
-	// The recipient of an event may clear the destination, which must have no files that await their event.
+	// The recipient of an inbox may clear the destination after any event, even one about a silence. That
+	// event is therefore omitted or delayed while the destination may have files that no event has named.
 	awaited := m.Spec.awaitsEvents()
 	unannounced := awaited && m.mayHaveUnannouncedFiles() && m.Last().Counts.Arrived > 0
 	switch {
@@ -186,7 +195,8 @@ func (m *machine) onSilenceReported(ev SilenceReported) {
 		return
 	}
 	m.openEvents(EventSeries{First: ev.Event, Part: 1})
-	// A file may have arrived meanwhile, and its wait has not been reported.
+	// A file may have arrived while the report was being made. A new wait has then begun, and its silence must
+	// be reported separately.
 	sameWait := m.Expectation.Since.Add(m.Spec.ExpectEvery).Equal(ev.From)
 	m.Expectation.Reported = sameWait && m.deferredSilence.IsZero()
 	m.persist()

@@ -87,6 +87,10 @@ func (c SourceChange) Applied(spec *Spec, files int64) *SourceChange {
 	case c.Files == 0:
 		c.Limit = files / 2
 	case files > c.Files:
+		// A user syncs photos and then music into one folder, both with --delete. The deletion of the photos
+		// is held, but the music is copied, so the index has both. When the user syncs the photos again, the
+		// music may be less than half of the index, and would be deleted without approval.
+		// TestSyncsThatFillOneFolderDoNotDeleteEachOthersFiles in package syncactor shows this.
 		c.Limit = 0
 	default:
 		c.Limit = min(c.Limit, files/2)

@@ -231,10 +231,11 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 		f.ReplaceETag = e.Destination.ETag
 	}
 	f.OfMove = s.RemoveSource && f.Source.Scheme().HasBuckets()
-	// Some file servers report the size 0 for all files.
+	// Some file servers report the size 0 for all files. With that expected size, every copy would fail.
 	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())
 	if (s.DeliversOnce() || s.StableFor > 0) && sized && !f.IgnoreSize {
-		f.Size = max(e.Source.Size, content.UnknownSize) // so that a file that grows is not published
+		// With an expected size, the transfer fails instead of publishing a file that is still growing.
+		f.Size = max(e.Source.Size, content.UnknownSize)
 	}
 	if sum := s.Checksums[e.Path]; sum.Algorithm == "sha256" {
 		f.SHA256 = sum.Digits

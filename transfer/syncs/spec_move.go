@@ -39,7 +39,8 @@ func normalizeMove(s *Spec) *errcode.Error {
 // normalizeReplacing keeps a delivered file from being replaced by default, because it may be the only copy of its version.
 func normalizeReplacing(s *Spec) *errcode.Error {
 	switch {
-	case strings.Contains(s.BackupSuffix, timeVariable): // nothing is lost by overwriting
+	case strings.Contains(s.BackupSuffix, timeVariable):
+		// Each replaced file is kept under a name of its own, so overwriting loses nothing.
 	case s.Update && s.IfExists == "":
 		return errcode.Invalid(errcode.Field, "update", "a move or an outbox replaces older files only with --if-exists overwrite")
 	default:
@@ -93,7 +94,9 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 		next.Outbox = next.Outbox && named("outbox")
 		next.RemoveSourceDirs = false
 	}
-	// The default of a copy could cost the only copy of a moved file, and that of a feed would fail each change in a mirror.
+	// The default of --if-exists is chosen again when the kind of the sync may have changed. A move that kept
+	// the default of a mirror would overwrite the only copy of a moved file. A mirror that kept the default of
+	// a feed would fail on every changed file.
 	if (moves || next.Outbox || s.IsFeed()) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
 		next.IfExists = ""
 	}
@@ -112,5 +115,6 @@ func (s *Spec) mayHaveRecipient() bool {
 	return s.Outbox || (s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != ""))
 }
 
-// awaitsEvents reports whether a sync is a move that takes turns with the recipient of its events.
+// awaitsEvents reports whether a sync is an inbox: a move that changes no file while one of its events is
+// undelivered, because the recipient may clear the destination.
 func (s *Spec) awaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }

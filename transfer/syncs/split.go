@@ -15,7 +15,8 @@ const (
 	// parts of a node's whole work.
 	partsPerNode    = batchesPerNode + 1
 	maxPartsPerNode = 32
-	// To see the end coming, up to maxLookahead pages are held back until a page arrives after lookaheadTime.
+	// Up to maxLookahead pages are held back, so that the last pages of a plan are known to be the last when
+	// they are split. A page that has been held for lookaheadTime is released when the next page arrives.
 	maxLookahead  = 64
 	lookaheadTime = slowPage
 	// A full page of files below tinyFile bytes on average takes a few round trips, hardly longer than its listing.
@@ -126,7 +127,7 @@ func (s *splitter) batchWork(page *Page) int64 {
 	return max(remaining/(partsPerNode*s.nodes), s.planned/(maxPartsPerNode*s.nodes), minBatchWork)
 }
 
-// isTiny reports whether the page is full of files whose time is that of their round trips.
+// isTiny reports whether the page is full of files that are so small that round trips take most of their time.
 func (p *Page) isTiny() bool {
 	pending := p.Counts.Pending
 	return pending.Files >= pageEntries && pending.Bytes < pending.Files*tinyFile

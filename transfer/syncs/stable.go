@@ -26,8 +26,9 @@ func (r *Rules) SourceChanged(before, now content.Version) bool {
 	return before.Compare(&now) == content.Unequal
 }
 
-// grace is how long a batch may wait for a file. Without it, a sync whose interval equals StableFor would
-// miss every other file by a moment.
+// grace is how long before it is stable a file may be planned; its batch waits for the rest. Without it, a
+// sync whose interval equals StableFor would often find a file a moment too early, and leave it for another
+// interval.
 func (r *Rules) grace() time.Duration { return min(r.StableFor/4, maxGrace) }
 
 // StableIn returns how long a batch must wait before it looks at the source of an entry for the last time.

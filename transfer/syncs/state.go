@@ -157,7 +157,8 @@ type State struct {
 	QueuedScope Scope
 	// QueuedBinding is the Binding of the queued run.
 	QueuedBinding *Binding
-	// Apart means that the folders of a move have been shown not to be one under different names.
+	// Apart means that a run has checked that the source and the destination of a move are not two names for
+	// one folder.
 	Apart bool
 	// OpenEvents are the events of a move that are not known to have ended, oldest first.
 	OpenEvents []EventSeries

@@ -37,8 +37,8 @@ type Sync struct {
 	counted tally
 	// reportingSilence means that a ReportSilence has no answer yet.
 	reportingSilence bool
-	// silenceHoldsRun means that this report may create the event of an inbox. The run has no activity until
-	// then, and its next one waits for the event.
+	// silenceHoldsRun means that the pending ReportSilence may create an event of an inbox. The run stops
+	// until the report is answered, and then waits for that event like for any other.
 	silenceHoldsRun bool
 	// deferredSilence is the start of a silence whose notifications exist, and whose event waits for the batches.
 	deferredSilence time.Time
@@ -63,11 +63,11 @@ type Work struct {
 	Approved bool
 	// QueuedDryRun means that the queued run is a dry run.
 	QueuedDryRun bool
-	// Followed means that the queued run was requested while the last run was unfinished, and
-	// includes that run in its report.
+	// Followed means that the queued run was requested while the last run was unfinished. The report of the
+	// queued run then includes what the last run has done.
 	Followed bool
-	// Outdated means that the last run has waited for a user. The queued run creates the tasks for
-	// both.
+	// Outdated means that the last run has waited for a user, so its listing may be old. That run does not
+	// count as a success, and in a mirror the queued run creates the tasks for both.
 	Outdated bool
 	// Removing means that the sync is being deleted.
 	Removing bool

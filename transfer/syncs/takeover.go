@@ -36,8 +36,8 @@ func DecideTakeover(spec *Spec, replace bool, all []*State, onDemand bool) (Take
 	fresh := own == nil || (len(own.Index) == 0 && own.Active() == nil)
 	succeeds := replace && fresh && len(rivals) == 1 && spec.IsSuccessorOf(&other.Spec)
 	busy := other.Active() != nil || other.Queued
-	// Without a server, a run is paused because its command was interrupted. The command with the new
-	// source is the one that comes next.
+	// On a node that runs for commands, the other sync is paused because its command was interrupted. The user
+	// has since typed the command with a new source, so the interrupted run may be canceled.
 	abandoned := onDemand && (other.Interrupted || other.Paused)
 	switch {
 	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.BlocksRuns() }):

@@ -33,8 +33,10 @@ func (s *State) taskID(run *Run, purpose string) string {
 	return s.deriveID("sync", run.Number, run.Step, purpose)
 }
 
-// renewEventSalt gives the events of a run ids that no other event has had, unless the first one exists. The
-// state must be recorded before they are created.
+// renewEventSalt gives the events of a run new ids, unless its first event may already exist. After the state
+// store is restored, a run with the same number may end again with other files. With the earlier id, its event
+// would be taken for a duplicate. The salt must be recorded before the events are created.
+// TestRunThatEndsAgainHasAnotherEvent shows this.
 func (m *machine) renewEventSalt(run *Run) {
 	if run.Early.Parts == 0 && run.Early.Through == "" {
 		m.EventSalt = fmt.Sprintf("%x-%x", m.Now.UnixNano(), math.Float64bits(m.Random))
@@ -109,6 +111,10 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 		if s.moves(run) {
 			data["destination"] = s.Spec.Template.Destination.Shown()
 			arrivals = &Announcement{run: run.Number, early: run.Early, first: event, data: data}
+			// An earlier event names files and waits for a retry, and this run ends without files. An event
+			// that reports only its status could be delivered first. The recipient would then clear the
+			// destination, including the files that it has not been told about, so that event is omitted.
+			// TestEventOfAFailedRunDoesNotOvertakeAnOpenEvent in package systemtest shows this.
 			arrivals.onlyWithFiles = run.Early.Through != "" || s.followsOpenEvent(run)
 		} else {
 			tasks = append(tasks, withData(event, data))

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Trust says which versions in an index still prove something after a [SourceChange].
+// Trust says which versions in an index can still be compared with a listing after a [SourceChange].
 type Trust struct{ Source, Destination Evidence }
 
 // Evidence selects versions of one end.
@@ -63,6 +63,10 @@ func (t Trust) Apply(entries []Entry) (own []Entry) {
 			synced.Announced = false
 			synced.Proven = false
 		}
+		// The sync gets another source, such as the next snapshot of a tree, in which a file has the same size
+		// and time but other content. With the recorded version, the file would count as unchanged and its
+		// copy would stay stale. A version without time and ETag makes the run compare the content.
+		// TestForgottenSourceProvesNothing shows this.
 		if !sameDestination || !t.Source.includes(&synced.Source) {
 			synced.Superseded = synced.isArrival()
 			synced.Source = content.Version{Kind: synced.Source.Kind, Size: synced.Source.Size, Mode: synced.Source.Mode}
