@@ -20,13 +20,13 @@ func (s *State) WritesFile() bool {
 	return s.Spec.Destination.Scheme().ServesFiles() || (s.Session.Protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method))
 }
 
-// StrengthFor returns the proof that decides whether spec, which repeats the completed upload s, has
+// StrictnessFor returns how strictly to check whether spec, which repeats the completed upload s, has
 // anything to do.
-func (s *State) StrengthFor(spec *request.Spec) current.Strength {
+func (s *State) StrictnessFor(spec *request.Spec) current.Strictness {
 	replaces := spec.Replaces() || spec.Destination.Scheme().TakesHTTPOptions()
 	switch {
 	case !spec.HasDerivedID():
-		return current.Uncontradicted
+		return current.Lenient
 	case s.WritesFile() && replaces:
 		return current.ByVersion
 	}

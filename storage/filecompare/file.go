@@ -21,9 +21,9 @@ type File struct {
 	HasCRC64 bool
 	// Failed means that the file could not be read.
 	Failed bool
-	// Precious keeps the file unopened on an SFTP server that may deliver it only once. Reading it there fails
+	// KeepUnopened keeps the file unopened on an SFTP server that may deliver it only once. Reading it there fails
 	// with [backend.ErrDeclined].
-	Precious bool
+	KeepUnopened bool
 
 	backend backend.Backend
 	at      backend.Location
@@ -110,7 +110,7 @@ func (f *File) copyTo(ctx context.Context, w io.Writer, expected []content.Check
 	if f.at.Scheme().HasBuckets() && f.version.ETag != "" {
 		req.Validator.ETag = `"` + f.version.ETag + `"`
 	}
-	if f.Precious && f.at.Scheme().SSH {
+	if f.KeepUnopened && f.at.Scheme().SSH {
 		req.BeforeOpen = backend.Decline
 	}
 	resp, err := f.backend.Open(ctx, req)

@@ -20,8 +20,8 @@ import (
 type File struct {
 	Backend backend.Backend
 	At      backend.Location
-	// precious is [filecompare.File.Precious].
-	precious bool
+	// keepUnopened is [filecompare.File.KeepUnopened].
+	keepUnopened bool
 }
 
 func fileOf(t filecopy.Target) File { return File{Backend: t.Backend, At: t.At} }
@@ -128,7 +128,7 @@ func Checksum(ctx context.Context, f File) (crc uint64, size int64, err error) {
 // comparable returns a version of the file for a comparison. Its content must have the expected checksums.
 func (f File) comparable(v content.Version, expected ...content.Checksum) *filecompare.File {
 	file := filecompare.NewFile(f.Backend, f.At, v, expected...)
-	file.Precious = f.precious
+	file.KeepUnopened = f.keepUnopened
 	return file
 }
 

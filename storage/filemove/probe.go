@@ -45,14 +45,14 @@ type markerPlan func(written, other File) (marker File, views []File)
 // of a partner, who would receive the marker. And if the ends share names, the destination may be a mount or a
 // server in front of the source, whose cache would hide a new marker there.
 func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan markerPlan) (bool, error) {
-	atSource := func() sighting {
+	atSource := func() probeResult {
 		if p.SparesSource {
-			return sighting{}
+			return probeResult{}
 		}
 		marker, views := plan(src, fileOf(dst))
 		return p.lookFor(ctx, marker, views, backend.CompleteOptions{Token: dst.Token, Replace: true})
 	}
-	var from sighting
+	var from probeResult
 	sourceFirst := dst.At.Scheme().HasBuckets() || (src.At.Scheme().IsLocal() && !p.SharesNames)
 	if sourceFirst {
 		// A destination that refuses the lookup may still be the source, and a move that overwrites would then
@@ -85,8 +85,8 @@ func markerOptions(dst filecopy.Target) backend.CompleteOptions {
 	return backend.CompleteOptions{Token: dst.Token, Replace: true, Header: header}
 }
 
-// sighting is the outcome of one marker.
-type sighting struct {
+// probeResult is the outcome of one marker.
+type probeResult struct {
 	// refused means that the other end has refused to tell whether it has the marker.
 	written, found, refused bool
 	// err is the error of the write, or a temporary error of the lookup.
@@ -94,9 +94,9 @@ type sighting struct {
 }
 
 // lookFor writes a marker, looks for it under other names, and removes it.
-func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options backend.CompleteOptions) sighting {
+func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options backend.CompleteOptions) probeResult {
 	if err := writeMarker(ctx, marker, options); err != nil {
-		return sighting{err: err}
+		return probeResult{err: err}
 	}
 	defer func() {
 		if removeMarker(ctx, marker) != nil {
@@ -105,14 +105,14 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 	}()
 	found, err := isMarker(ctx, views[0])
 	if !found && isTemporary(err) {
-		return sighting{written: true, err: err}
+		return probeResult{written: true, err: err}
 	}
 	for _, view := range views[1:] {
 		if !found {
 			found, _ = isMarker(ctx, view) // these paths are guesses, on which a server may always fail
 		}
 	}
-	return sighting{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
+	return probeResult{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
 }
 
 // Warn adds a marker that was left to the warning or error of a move, which may be nil.

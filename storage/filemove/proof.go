@@ -33,7 +33,7 @@ func Prove(ctx context.Context, src Copied) error {
 	if err != nil {
 		return err
 	}
-	dst.Precious = src.Collectable && src.Written != nil && src.Written.Compare(now) != content.Unequal
+	dst.KeepUnopened = src.CopyMayBeGone && src.Written != nil && src.Written.Compare(now) != content.Unequal
 	c := filecompare.Comparison{Need: evidence.Proof, Copy: dst}
 	c.WithinStore = src.Written != nil && src.At.SharesStore(src.Copy.At.End)
 	if c.Source, err = src.examineSource(ctx); c.Source == nil {
@@ -257,7 +257,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 		return nil, err
 	}
 	p.Source.Size = from.Size
-	src.precious = len(sums) == 0 && from.NewerThan(to) // no copy is older than its source
+	src.keepUnopened = len(sums) == 0 && from.NewerThan(to) // no copy is older than its source
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)
 	if err != nil {
 		return nil, err

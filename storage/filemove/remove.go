@@ -27,8 +27,8 @@ type Copied struct {
 	// Copy is optional. It is read if the checksum is needed and not known. The source is kept if the copy
 	// turns out to be another name for it.
 	Copy File
-	// Collectable allows the removal although Copy is missing, because its recipient may have taken it.
-	Collectable bool
+	// CopyMayBeGone allows the removal although Copy is missing, because its recipient may have taken it.
+	CopyMayBeGone bool
 	// Written is the version of the copy, if this move has written it. No other copy is removed if it
 	// turns out to be damaged.
 	Written *content.Version
@@ -212,7 +212,7 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	if err == nil {
 		return errSameFile()
 	}
-	if !errors.Is(err, ErrCopyLost) || !c.Collectable {
+	if !errors.Is(err, ErrCopyLost) || !c.CopyMayBeGone {
 		return err
 	}
 	c.Copy = File{}
@@ -308,7 +308,7 @@ func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) erro
 	}
 	now, err := c.statCopy(ctx)
 	switch {
-	case errors.Is(err, ErrCopyLost) && c.Collectable:
+	case errors.Is(err, ErrCopyLost) && c.CopyMayBeGone:
 		return nil
 	case err == nil && now.ETag == source.ETag && now.SameTime(source):
 		return errcode.Errorf(errcode.NotRemoved,

@@ -71,7 +71,7 @@ func EntriesProto(entries []syncs.Entry) *recordpb.Page {
 			Unrecorded:  e.Unrecorded,
 			Variant:     uint32(e.Variant),
 		}
-		if s := e.Sighting; s != nil {
+		if s := e.Observation; s != nil {
 			p.Sighted = versionProto(&s.Version)
 			p.SightedSince = s.Since.UnixNano()
 		}
@@ -128,7 +128,7 @@ func EntriesOf(page *recordpb.Page) ([]syncs.Entry, error) {
 			Variant:        uint8(p.GetVariant()),
 		}
 		if p.GetSighted() != nil {
-			e.Sighting = &syncs.Sighting{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}
+			e.Observation = &syncs.Observation{Version: versionOf(p.GetSighted()), Since: time.Unix(0, p.GetSightedSince()).UTC()}
 		}
 		if p.GetSyncedSource() != nil {
 			e.Synced = &syncs.Synced{

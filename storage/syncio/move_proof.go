@@ -49,7 +49,7 @@ func (r *sourceRemover) prove(ctx context.Context, e *syncs.Entry, path string, 
 	was := *e.Synced
 	source := filemove.Copied{File: r.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
 	source.Copy = r.destination.movable(path)
-	source.Collectable = r.rules.Outbox
+	source.CopyMayBeGone = r.rules.Outbox
 	if !was.Proven {
 		source.Written = &was.Destination
 		source.Verified = verified

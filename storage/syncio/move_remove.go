@@ -65,10 +65,10 @@ func (r *sourceRemover) checkCopy(ctx context.Context, e *syncs.Entry, path stri
 	if !r.rules.MustLookAtCopy(e) {
 		return true, nil
 	}
-	collectable := r.rules.Collectable(e)
+	mayBeGone := r.rules.CopyMayBeGone(e)
 	now, err := r.destination.Stat(ctx, path)
 	if err != nil || now == nil {
-		return collectable, err
+		return mayBeGone, err
 	}
 	if e.Outcome == syncs.Adopted && now.Kind == content.Regular {
 		if err := r.flushCopy(ctx, e.Path); err != nil {
@@ -82,7 +82,7 @@ func (r *sourceRemover) checkCopy(ctx context.Context, e *syncs.Entry, path stri
 		return true, nil
 	}
 	switch err := r.prove(ctx, e, path, false); {
-	case errors.Is(err, filemove.ErrCopyLost) && collectable:
+	case errors.Is(err, filemove.ErrCopyLost) && mayBeGone:
 		now, err := r.destination.Stat(ctx, path)
 		return now == nil, err
 	case errors.Is(err, filemove.ErrCopyLost), errors.Is(err, filemove.ErrDamaged):
@@ -110,11 +110,11 @@ func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) e
 		source.Version.Seen = r.rules.Started
 	}
 	source.Copy = r.destination.movable(path) // it may be a link to the source
-	source.Collectable = r.rules.Collectable(e)
+	source.CopyMayBeGone = r.rules.CopyMayBeGone(e)
 	if err := r.guard.check(ctx); err != nil {
 		return err
 	}
-	if r.archive == nil && !source.Collectable {
+	if r.archive == nil && !source.CopyMayBeGone {
 		return filemove.RemoveDuplicate(ctx, source, e.Outcome != syncs.New)
 	}
 	if r.archive == nil {

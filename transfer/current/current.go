@@ -74,24 +74,24 @@ type Upload struct {
 	Skipped bool
 }
 
-// Strength is the proof that a caller requires. It follows from what another copy would do.
-type Strength int
+// Strictness is the proof that a caller requires. It follows from what another copy would do.
+type Strictness int
 
-// The strengths.
+// The levels of strictness.
 const (
 	// ByVersion is for a copy that can simply be made again. Only a stable version proves the source.
-	ByVersion Strength = iota
+	ByVersion Strictness = iota
 	// ByContent is for a copy that would be refused, or would be a duplicate. A source whose version is in
 	// doubt is read. An uploaded file that cannot be read is accepted by its size and time.
 	ByContent
-	// Uncontradicted is for a transfer that cannot be repeated: a move, or one with an id of the user. It
+	// Lenient is for a transfer that cannot be repeated: a move, or one with an id of the user. It
 	// is like ByContent, but also accepts a source that is gone and a destination that nothing contradicts.
-	Uncontradicted
+	Lenient
 )
 
 // Policy specifies which destinations the caller accepts as current.
 type Policy struct {
-	Strength Strength
+	Strictness Strictness
 	// Adopt accepts a destination without a remembered download if it has the size of the source
 	// and is not older than the source.
 	Adopt bool
@@ -105,37 +105,37 @@ type Policy struct {
 	Checksums []content.Checksum
 }
 
-// Verdict is the result of [Compare].
-type Verdict int
+// Status is the result of [Compare].
+type Status int
 
-// The verdicts.
+// The statuses.
 const (
 	// Unproven: nothing proves that the destination is current.
-	Unproven Verdict = iota
+	Unproven Status = iota
 	// Different: the destination is not current.
 	Different
 	// Unchanged: the destination is current.
 	Unchanged
-	// NeedsSource: the verdict depends on the source, which was not given.
+	// NeedsSource: the status depends on the source, which was not given.
 	NeedsSource
-	// NeedsChecksums means that the verdict depends on digests of the destination that were not
+	// NeedsChecksums means that the status depends on digests of the destination that were not
 	// given. The caller must supply the CRC-64 and a digest for each algorithm in
 	// [Policy.Checksums].
 	NeedsChecksums
-	// NeedsSourceChecksum: the verdict depends on the CRC-64 of the source, which was not given.
+	// NeedsSourceChecksum: the status depends on the CRC-64 of the source, which was not given.
 	NeedsSourceChecksum
 )
 
-// String returns the name of the verdict.
-func (v Verdict) String() string {
+// String returns the name of the status.
+func (v Status) String() string {
 	return [...]string{"unproven", "different", "unchanged", "needs source", "needs checksums", "needs source checksum"}[v]
 }
 
 // Compare reports whether the destination holds the current content of the source. Source is nil if
 // the source has not been queried, and remembered is nil if no earlier transfer is known. Compare
-// asks for the source and for digests only when the verdict depends on them.
-func Compare(source *Source, destination Destination, remembered *Remembered, policy Policy) Verdict {
-	trustsHidden := policy.TrustHidden || policy.Strength == Uncontradicted
+// asks for the source and for digests only when the status depends on them.
+func Compare(source *Source, destination Destination, remembered *Remembered, policy Policy) Status {
+	trustsHidden := policy.TrustHidden || policy.Strictness == Lenient
 	switch {
 	case destination.Missing:
 		return Different
@@ -153,7 +153,7 @@ func Compare(source *Source, destination Destination, remembered *Remembered, po
 	if v := compareSource(source, remembered, policy); v != Unchanged {
 		return v
 	}
-	if v := compareContent(destination, remembered, policy); v != Unproven || policy.Strength != Uncontradicted {
+	if v := compareContent(destination, remembered, policy); v != Unproven || policy.Strictness != Lenient {
 		return v
 	}
 	return Unchanged
@@ -161,33 +161,33 @@ func Compare(source *Source, destination Destination, remembered *Remembered, po
 
 // compareSkipped judges an upload that has kept an existing file. Another upload would keep it too, and
 // is needed only to report that the source was not sent.
-func compareSkipped(source *Source, remembered *Remembered, policy Policy) Verdict {
-	if policy.Strength == Uncontradicted {
+func compareSkipped(source *Source, remembered *Remembered, policy Policy) Status {
+	if policy.Strictness == Lenient {
 		return Unchanged
 	}
-	return compareSource(source, remembered, Policy{Strength: ByVersion})
+	return compareSource(source, remembered, Policy{Strictness: ByVersion})
 }
 
 // compareSource reports whether the source still has the content that was copied.
-func compareSource(source *Source, remembered *Remembered, policy Policy) Verdict {
+func compareSource(source *Source, remembered *Remembered, policy Policy) Status {
 	copied := remembered.Validator.Version(remembered.Size)
 	switch {
-	case policy.Strength == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}):
+	case policy.Strictness == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}):
 		return Unproven
 	case source == nil:
 		return NeedsSource
-	case source.Missing && policy.Strength == Uncontradicted:
+	case source.Missing && policy.Strictness == Lenient:
 		return Unchanged
 	case source.Missing:
 		return Different
-	case policy.Strength == ByVersion && policy.Overwrite && source.hasOnlySizeAndTime():
+	case policy.Strictness == ByVersion && policy.Overwrite && source.hasOnlySizeAndTime():
 		return Unproven
 	}
-	verdict := compareVersions(&remembered.Source, source)
+	status := compareVersions(&remembered.Source, source)
 	crc := remembered.crc64()
 	switch {
-	case verdict == Unchanged, policy.Strength == ByVersion, crc == nil, !worthReading(&remembered.Source, source):
-		return verdict
+	case status == Unchanged, policy.Strictness == ByVersion, crc == nil, !worthReading(&remembered.Source, source):
+		return status
 	case source.Checksums == nil:
 		return NeedsSourceChecksum
 	}
@@ -220,7 +220,7 @@ func (r *Remembered) crc64() []content.Checksum {
 }
 
 // adopt judges a destination of unknown origin by size and time.
-func adopt(source *Source, destination Destination, policy Policy) Verdict {
+func adopt(source *Source, destination Destination, policy Policy) Status {
 	if source == nil {
 		return NeedsSource
 	}
@@ -241,7 +241,7 @@ func adopt(source *Source, destination Destination, policy Policy) Verdict {
 }
 
 // compareVersions compares the version that was fetched with the one that the source has now.
-func compareVersions(fetched, source *Source) Verdict {
+func compareVersions(fetched, source *Source) Status {
 	if differ(fetched.Requested, source.Requested) || differ(fetched.URL, source.URL) {
 		return Different // tags and dates say nothing about two resources
 	}
@@ -269,7 +269,7 @@ func differ(a, b string) bool { return a != "" && b != "" && a != b }
 // compareContent reports whether the destination still holds the remembered content, and whether
 // that content has the declared digests. A destination that was only touched, by chmod for example,
 // is recognized by its CRC-64.
-func compareContent(destination Destination, remembered *Remembered, policy Policy) Verdict {
+func compareContent(destination Destination, remembered *Remembered, policy Policy) Status {
 	if !destination.Hidden && !untouched(destination, remembered) {
 		if v := compareTouched(destination, remembered, policy); v != Unchanged {
 			return v
@@ -279,12 +279,12 @@ func compareContent(destination Destination, remembered *Remembered, policy Poli
 }
 
 // compareTouched judges a destination that may have been changed or replaced.
-func compareTouched(destination Destination, remembered *Remembered, policy Policy) Verdict {
+func compareTouched(destination Destination, remembered *Remembered, policy Policy) Status {
 	crc := remembered.crc64()
 	switch {
 	case crc != nil && !destination.Unreadable:
 		return compareChecksums(crc, destination.Checksums)
-	case remembered.Upload == nil, policy.Strength == ByVersion, destination.Size < 0, destination.Modified.IsZero():
+	case remembered.Upload == nil, policy.Strictness == ByVersion, destination.Size < 0, destination.Modified.IsZero():
 		return Unproven
 	case remembered.Upload.HasSet(destination.Modified, remembered.Finished):
 		return Unchanged
@@ -314,15 +314,15 @@ func untouched(destination Destination, remembered *Remembered) bool {
 }
 
 // compareChecksums compares each wanted digest with the first known digest in its algorithm.
-func compareChecksums(wanted, known []content.Checksum) Verdict {
-	verdict := Unchanged
+func compareChecksums(wanted, known []content.Checksum) Status {
+	status := Unchanged
 	for _, want := range wanted {
 		switch i := slices.IndexFunc(known, func(c content.Checksum) bool { return c.Algorithm == want.Algorithm }); {
 		case i < 0:
-			verdict = NeedsChecksums
+			status = NeedsChecksums
 		case known[i] != want:
 			return Different
 		}
 	}
-	return verdict
+	return status
 }

@@ -56,7 +56,7 @@ func (f *facts) forget() {
 // makeUnstable makes the version of the source unstable, for a copy that cannot be made again.
 func (f *facts) makeUnstable() {
 	f.labels("", date(time.Second))
-	f.policy.Strength = ByContent
+	f.policy.Strictness = ByContent
 }
 
 // upload turns the download into an upload to a server that keeps modification times.
@@ -69,11 +69,11 @@ func (f *facts) upload() {
 }
 
 // unreadable describes an uploaded file that cannot be read, and had an age at the end of the upload.
-func (f *facts) unreadable(strength Strength, age time.Duration) {
+func (f *facts) unreadable(strictness Strictness, age time.Duration) {
 	f.upload()
 	f.destination.Unreadable = true
 	f.destination.Modified = fetchTime.Add(-age)
-	f.policy.Strength = strength
+	f.policy.Strictness = strictness
 }
 
 func TestCompare(t *testing.T) {
@@ -83,7 +83,7 @@ func TestCompare(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*facts)
-		want   Verdict
+		want   Status
 	}{
 		{"same date and size", func(*facts) {}, Unchanged},
 		{"source not asked", func(f *facts) { f.source = nil }, NeedsSource},
@@ -165,7 +165,7 @@ func TestCompare(t *testing.T) {
 
 		{"missing copy", func(f *facts) { f.destination = Destination{Missing: true} }, Different},
 		{"missing source", func(f *facts) { f.source = &Source{Missing: true} }, Different},
-		{"missing source, uncontradicted", func(f *facts) { f.source = &Source{Missing: true}; f.policy.Strength = Uncontradicted }, Unchanged},
+		{"missing source, lenient", func(f *facts) { f.source = &Source{Missing: true}; f.policy.Strictness = Lenient }, Unchanged},
 		{"fresh date, by content", (*facts).makeUnstable, NeedsSourceChecksum},
 		{"fresh date, same content", func(f *facts) { f.makeUnstable(); f.source.Checksums = crc(1) }, Unchanged},
 		{"fresh date, other content", func(f *facts) { f.makeUnstable(); f.source.Checksums = crc(2) }, Different},
@@ -183,16 +183,16 @@ func TestCompare(t *testing.T) {
 		{"upload with the same content", func(f *facts) { f.upload(); f.destination.Checksums = crc(1) }, Unchanged},
 		{"upload with other content", func(f *facts) { f.upload(); f.destination.Checksums = crc(2) }, Different},
 		{"upload with another size", func(f *facts) { f.upload(); f.destination.Size = 11 }, Different},
-		{"hidden upload", func(f *facts) { f.upload(); f.destination = Destination{Hidden: true}; f.policy.Strength = ByContent }, Unproven},
-		{"hidden upload, uncontradicted", func(f *facts) {
+		{"hidden upload", func(f *facts) { f.upload(); f.destination = Destination{Hidden: true}; f.policy.Strictness = ByContent }, Unproven},
+		{"hidden upload, lenient", func(f *facts) {
 			f.upload()
 			f.destination = Destination{Hidden: true}
-			f.policy.Strength = Uncontradicted
+			f.policy.Strictness = Lenient
 		}, Unchanged},
 		{"unreadable upload", func(f *facts) { f.unreadable(ByVersion, time.Hour) }, Unproven},
 		{"unreadable upload with the time of its source", func(f *facts) { f.unreadable(ByContent, time.Hour) }, Unchanged},
 		{"unreadable upload with its own time", func(f *facts) { f.unreadable(ByContent, time.Second) }, Unchanged},
-		{"unreadable upload with a later time", func(f *facts) { f.unreadable(Uncontradicted, -time.Minute) }, Different},
+		{"unreadable upload with a later time", func(f *facts) { f.unreadable(Lenient, -time.Minute) }, Different},
 		{"skipped upload", func(f *facts) { f.upload(); f.remembered.Upload.Skipped = true; f.destination.Size = 11 }, Unchanged},
 		{"skipped upload of another version", func(f *facts) { f.upload(); f.remembered.Upload.Skipped = true; f.source.Size = 11 }, Different},
 

@@ -13,13 +13,13 @@ func arrivedEntry(path string) syncs.Entry {
 
 func TestConfirmation(t *testing.T) {
 	for name, c := range map[string]struct {
-		confirmation       syncs.Confirmation
-		action             syncs.Action
-		removed            bool
-		state              syncs.CopyState
-		named, collectable bool
+		confirmation     syncs.Confirmation
+		action           syncs.Action
+		removed          bool
+		state            syncs.CopyState
+		named, mayBeGone bool
 	}{
-		"a copy that is there":       {state: syncs.CopyPresent, named: true, collectable: true},
+		"a copy that is there":       {state: syncs.CopyPresent, named: true, mayBeGone: true},
 		"a lost copy":                {state: syncs.CopyLost},
 		"a lost copy without source": {state: syncs.CopyLost, removed: true},
 		"a disk that is not mounted": {state: syncs.CopyUnknown},
@@ -33,8 +33,8 @@ func TestConfirmation(t *testing.T) {
 		e.Removed = c.removed
 		c.confirmation.Decide(&e, c.state)
 		next := syncs.Rules{Run: 2, MayHaveRecipient: true}
-		if e.ArrivedIn(1) != c.named || next.Collectable(&e) != c.collectable {
-			t.Errorf("%s: named %t, collectable %t", name, e.ArrivedIn(1), next.Collectable(&e))
+		if e.ArrivedIn(1) != c.named || next.CopyMayBeGone(&e) != c.mayBeGone {
+			t.Errorf("%s: named %t, may be gone %t", name, e.ArrivedIn(1), next.CopyMayBeGone(&e))
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestEventDoesNotReplaceTheProof(t *testing.T) {
 	e.Synced.Announced = true
 	e.Synced.Proven = false
 	rules := syncs.Rules{Run: 2, MayHaveRecipient: true}
-	if rules.Collectable(&e) {
+	if rules.CopyMayBeGone(&e) {
 		t.Error("a copy that nobody could read counts as delivered")
 	}
 }

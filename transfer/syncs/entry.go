@@ -145,8 +145,8 @@ type Entry struct {
 	FailedEarlier bool
 	// Variant selects the id of the transfer that copies the file; see [Variants].
 	Variant uint8
-	// Sighting is nil unless the sync waits for stable files.
-	Sighting *Sighting
+	// Observation is nil unless the sync waits for stable files.
+	Observation *Observation
 }
 
 // OutcomeIn returns the outcome of the entry in the given run, whose pages must include the entry.
@@ -230,8 +230,8 @@ func (e *Entry) TextSize() int {
 			n += len(v.ETag)
 		}
 	}
-	if e.Sighting != nil {
-		n += len(e.Sighting.Version.ETag)
+	if e.Observation != nil {
+		n += len(e.Observation.Version.ETag)
 	}
 	if e.Synced != nil {
 		n += len(e.Synced.Source.ETag) + len(e.Synced.Destination.ETag)

@@ -78,9 +78,9 @@ func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Syn
 // AllowsRemoval reports whether s, which may be nil, is the copy of a source that may still have its content.
 func (s *Synced) AllowsRemoval() bool { return removalTerms[s.state()].allowed && !s.Superseded }
 
-// Collectable reports whether a copy counts as delivered even if it is gone. Any other source is removed only
+// CopyMayBeGone reports whether a copy counts as delivered even if it is gone. Any other source is removed only
 // while its copy is there, and is otherwise copied again.
-func (r *Rules) Collectable(e *Entry) bool {
+func (r *Rules) CopyMayBeGone(e *Entry) bool {
 	terms := removalTerms[e.Synced.state()]
 	// A run marks its arrivals as announced before it creates their event, so the mark of the current run does
 	// not show that the recipient has been told. Done files are the exception: StepRemoveDone removes them
@@ -94,14 +94,14 @@ func (r *Rules) Delivered(e *Entry) bool {
 	if r.IsFeed() {
 		return e.Synced != nil
 	}
-	return r.Collectable(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
+	return r.CopyMayBeGone(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
 // MustLookAtCopy reports whether the destination has to be asked for the copy before the source is removed. It
 // is false for a proven copy of an earlier run that the recipient may have taken, because another file may
 // have the name of that copy by now.
 func (r *Rules) MustLookAtCopy(e *Entry) bool {
-	return !r.Collectable(e) || !e.Synced.Proven || e.ArrivedIn(r.Run)
+	return !r.CopyMayBeGone(e) || !e.Synced.Proven || e.ArrivedIn(r.Run)
 }
 
 // MustProveCopy reports whether the regular file that has been found in the place of the copy has to be proven

@@ -64,14 +64,14 @@ func (r *Rules) carry(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false
 	}
-	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Sighting: last.Sighting, FilesDelivered: last.mayHaveDeliveredFiles()}
+	e = Entry{Path: last.Path, Synced: last.Synced, Differed: last.differed(), Observation: last.Observation, FilesDelivered: last.mayHaveDeliveredFiles()}
 	r.inheritFailure(&e, last)
 	if (r.DeliversOnce() || r.Partial) && r.policy().attempted(r, last) {
 		e.Source = last.Source
 		e.Destination = last.Destination
 		e.Unrecorded = last.mayHavePublished()
 	}
-	return e, e.Synced != nil || e.Differed || e.Sighting != nil || e.Source != nil || e.FilesDelivered || e.FailedEarlier
+	return e, e.Synced != nil || e.Differed || e.Observation != nil || e.Source != nil || e.FilesDelivered || e.FailedEarlier
 }
 
 // resembles reports whether two observations of one file show no change. One of them may be less exact.

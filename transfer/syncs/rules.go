@@ -124,7 +124,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	if last != nil {
 		e.Synced = r.policy().inherit(last.Synced)
 		e.Differed = destination != nil && last.differed()
-		e.Sighting = last.Sighting
+		e.Observation = last.Observation
 		e.FilesDelivered = source != nil && last.mayHaveDeliveredFiles()
 		r.inheritFailure(&e, last)
 	}
@@ -272,7 +272,7 @@ func (e *Entry) setLastingOutcome(outcome Outcome) {
 
 func (e *Entry) ignore() {
 	e.Source = nil
-	e.Sighting = nil
+	e.Observation = nil
 	e.setLastingOutcome(Ignored)
 }
 

@@ -10,9 +10,9 @@ import (
 // maxGrace limits [Rules.grace].
 const maxGrace = 15 * time.Second
 
-// Sighting says since when a source is known to have a version, by the clock of a node. It is replaced
+// Observation says since when a source is known to have a version, by the clock of a node. It is replaced
 // and never modified.
-type Sighting struct {
+type Observation struct {
 	Version content.Version
 	Since   time.Time
 }
@@ -33,29 +33,29 @@ func (r *Rules) grace() time.Duration { return min(r.StableFor/4, maxGrace) }
 
 // StableIn returns how long a batch must wait before it looks at the source of an entry for the last time.
 func (r *Rules) StableIn(e *Entry) time.Duration {
-	if r.StableFor == 0 || e.Sighting == nil {
+	if r.StableFor == 0 || e.Observation == nil {
 		return 0
 	}
-	return min(r.StableFor-r.Now().Sub(e.Sighting.Since), r.grace())
+	return min(r.StableFor-r.Now().Sub(e.Observation.Since), r.grace())
 }
 
-// observe updates the sighting of an entry, and reports whether its source is stable, or is about to be.
+// observe updates the observation of an entry, and reports whether its source is stable, or is about to be.
 func (r *Rules) observe(e *Entry) bool {
 	if r.StableFor == 0 || e.hasSyncedSource() || r.Filter.Done.Matches(e.Path) {
-		e.Sighting = nil
+		e.Observation = nil
 		return true
 	}
 	now := r.Now()
-	if s := e.Sighting; s == nil || s.Version.Compare(e.Source) == content.Unequal || s.Since.After(now.Add(clockMargin)) {
-		e.Sighting = &Sighting{Version: *e.Source, Since: now.UTC()}
+	if s := e.Observation; s == nil || s.Version.Compare(e.Source) == content.Unequal || s.Since.After(now.Add(clockMargin)) {
+		e.Observation = &Observation{Version: *e.Source, Since: now.UTC()}
 	}
-	return now.Sub(e.Sighting.Since) >= r.StableFor-r.grace()
+	return now.Sub(e.Observation.Since) >= r.StableFor-r.grace()
 }
 
 // Postpone ends the pending action for a source that has just been seen with a new version.
 func (r *Rules) Postpone(e *Entry, now content.Version) {
 	e.Source = &now
-	e.Sighting = nil
+	e.Observation = nil
 	r.observe(e)
 	e.Action = NoAction
 	e.Outcome = Unstable

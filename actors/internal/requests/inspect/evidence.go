@@ -21,13 +21,13 @@ type evidence struct {
 
 // compare fetches each fact at most once, the cheapest first.
 func (e *evidence) compare(remembered *current.Remembered, policy current.Policy) (c Comparison, err error) {
-	judge := func(source *current.Source) current.Verdict {
+	judge := func(source *current.Source) current.Status {
 		return current.Compare(source, e.there, remembered, policy)
 	}
 	if judge(nil) == current.NeedsSource {
 		c, err = e.askSource(func(source *current.Source) bool { return judge(source) != current.Unproven })
 	}
-	if isMissing(err) && policy.Strength == current.Uncontradicted {
+	if isMissing(err) && policy.Strictness == current.Lenient {
 		c.Source = &current.Source{Missing: true}
 		err = nil
 	}

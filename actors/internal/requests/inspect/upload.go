@@ -21,8 +21,8 @@ import (
 // CompareUpload uses [current.Compare] to check whether the result of the completed upload last is what
 // spec would send. The stored sources of spec must have their current versions; sourceMissing reports
 // that the source is known to be gone. It applies no access rules.
-func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last *transfer.State, sourceMissing bool, strength current.Strength) (bool, error) {
-	policy := current.Policy{Strength: strength, Overwrite: strength == current.ByVersion, TrustHidden: !last.WritesFile()}
+func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last *transfer.State, sourceMissing bool, strictness current.Strictness) (bool, error) {
+	policy := current.Policy{Strictness: strictness, Overwrite: strictness == current.ByVersion, TrustHidden: !last.WritesFile()}
 	copied, err := in.uploadedFile(ctx, spec, last)
 	if err != nil {
 		return false, err

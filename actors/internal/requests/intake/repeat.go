@@ -52,8 +52,8 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 	if !spool.TakePins(spec, &sent.Spec) || !isRepetition(spec, &sent.Spec) {
 		return false, nil
 	}
-	strength := sent.StrengthFor(spec)
-	if spec.IfExists == request.IfExistsSkip && !sent.Skipped && strength != current.Uncontradicted {
+	strictness := sent.StrictnessFor(spec)
+	if spec.IfExists == request.IfExistsSkip && !sent.Skipped && strictness != current.Lenient {
 		return false, nil // a new upload keeps the file without reading it
 	}
 	e := in.Spool.RenewPins(ctx, spec)
@@ -61,8 +61,8 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 	if e != nil && !missing {
 		return false, e
 	}
-	unchanged, err := in.Inspector.CompareUpload(ctx, spec, sent, missing, strength)
-	if err != nil && strength == current.ByVersion {
+	unchanged, err := in.Inspector.CompareUpload(ctx, spec, sent, missing, strictness)
+	if err != nil && strictness == current.ByVersion {
 		return false, nil // a new upload waits for the server, or reports the error
 	} else if err != nil {
 		return false, backend.AsError(err)
@@ -85,12 +85,12 @@ func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.
 		return false, nil
 	}
 	if spec.Direction == request.Upload {
-		return in.Inspector.CompareUpload(ctx, spec, moved, true, current.Uncontradicted)
+		return in.Inspector.CompareUpload(ctx, spec, moved, true, current.Lenient)
 	}
 	there, exists := in.Inspector.Destination(ctx, spec)
 	if !exists {
 		return false, nil
 	}
-	c, err := in.Inspector.CompareWith(ctx, spec, there, moved.Remembered(), current.Policy{Strength: current.Uncontradicted})
+	c, err := in.Inspector.CompareWith(ctx, spec, there, moved.Remembered(), current.Policy{Strictness: current.Lenient})
 	return c.Unchanged, err
 }

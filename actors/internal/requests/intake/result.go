@@ -82,7 +82,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
 		return true
 	}
-	c, err := in.Inspector.CompareWith(ctx, &t.Spec, inspect.AsDestination(there), remembered, current.Policy{Adopt: true, Strength: current.ByContent})
+	c, err := in.Inspector.CompareWith(ctx, &t.Spec, inspect.AsDestination(there), remembered, current.Policy{Adopt: true, Strictness: current.ByContent})
 	if err != nil || !c.Unchanged {
 		return false
 	}
@@ -146,7 +146,7 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	policy := current.Policy{Adopt: adopt, Overwrite: !adopt && spec.Replaces()}
 	if last != nil {
 		remembered = rememberedOf(last)
-		policy.Strength = downloadStrength(&spec, last.State.Spec.ID, adopt)
+		policy.Strictness = downloadStrictness(&spec, last.State.Spec.ID, adopt)
 	}
 	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
 		return nil, nil
@@ -181,15 +181,15 @@ func rememberedOf(last *record.Snapshot) *current.Remembered {
 	return remembered
 }
 
-// downloadStrength returns the proof that decides whether spec has anything to do after the download lastID.
-func downloadStrength(spec *request.Spec, lastID string, adopt bool) current.Strength {
+// downloadStrictness returns how strictly to check whether spec has anything to do after the download lastID.
+func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.Strictness {
 	switch derived := spec.HasDerivedID(); {
 	case adopt, !onlyReads(spec):
 		return current.ByVersion
 	case derived && spec.IfExists == request.IfExistsFail:
 		return current.ByContent
 	case !derived && spec.ID == lastID:
-		return current.Uncontradicted
+		return current.Lenient
 	}
 	return current.ByVersion
 }
