@@ -21,8 +21,8 @@ type File struct {
 	HasCRC64 bool
 	// Failed means that the file could not be read.
 	Failed bool
-	// KeepUnopened keeps the file unopened on an SFTP server that may deliver it only once. Reading it there fails
-	// with [backend.ErrDeclined].
+	// KeepUnopened forbids opening the file on an SFTP server that may be a mailbox, which removes a file
+	// once it has been read. Reading the file there fails with [backend.ErrDeclined].
 	KeepUnopened bool
 
 	backend backend.Backend

@@ -17,7 +17,8 @@ import (
 // CheckApart fails with dest.invalid if two folders are the same under different names, or if one contains
 // the other. It writes and removes a marker, whose name has the token of dst.
 //
-// It may miss a nested folder that a server presents under an unrelated path. No file is its own copy then.
+// CheckApart may miss a nested folder that a server presents under an unrelated path. In that case each file
+// still has another path than its copy, so no file is taken for its own copy.
 func (p *Probe) CheckApart(ctx context.Context, src File, dst filecopy.Target) error {
 	return p.checkApart(ctx, src, dst, markerPrefix)
 }
@@ -92,7 +93,7 @@ func (f File) resolved() File {
 }
 
 // RealPath returns the absolute path of a folder without symbolic links, with a final slash. The folder need
-// not exist. The result is "" if its place does not tell.
+// not exist. The result is "" if the server does not report real paths.
 func RealPath(ctx context.Context, folder File) (string, error) {
 	if folder.At.Scheme().IsLocal() {
 		return folder.resolved().At.Path(), nil
@@ -128,7 +129,9 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 	if isTemporary(err) || errcode.Has(err, errcode.Login) || (err == nil && to == nil) {
 		return err
 	}
-	if err != nil && !dst.Replace { // a file that cannot be seen is not taken for a copy
+	// The server refuses to describe the destination. The move then neither accepts that file as a copy nor
+	// replaces it, so it does not matter whether the file is the source.
+	if err != nil && !dst.Replace {
 		return nil
 	}
 	from, err := src.stat(ctx, content.Regular)
@@ -136,7 +139,8 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 		return err
 	}
 	if src.At.Scheme().IsLocal() && dst.At.Scheme().IsLocal() {
-		a, _ := os.Stat(src.At.Path()) // nil differs from every file
+		// The errors are ignored, because os.SameFile reports false for nil.
+		a, _ := os.Stat(src.At.Path())
 		b, _ := os.Stat(dst.At.Path())
 		if os.SameFile(a, b) && !areSeparateLinks(src, fileOf(dst)) {
 			return errSameFile()
@@ -154,8 +158,8 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 	return err
 }
 
-// markerName returns a name that ends like that of a file, so that the server decides whether two spellings
-// are one name.
+// markerName returns a name for a marker that ends with the name of a file. If a server treats two spellings
+// of that name as one, for example because it ignores case, it does the same for their markers.
 func markerName(token, name string) string {
 	if excess := len(markerPrefix+token+name) - maxName; excess > 0 {
 		name = strings.ToValidUTF8(name[excess:], "")
@@ -164,13 +168,18 @@ func markerName(token, name string) string {
 }
 
 // CheckAdoptable fails with dest.exists if a file that a move has found at its destination may be the source
-// itself, although no marker has shown that. The cache of a FUSE mount can hold a marker back, and go on
-// showing a file whose source has been removed.
+// itself, although no marker has shown that.
+//
+// The destination may be a FUSE mount of the source folder. Its cache can hide a marker, and can still show a
+// file while the source is set aside. The move would take the source for its own copy and remove it. So a
+// file that was already on such a mount is not accepted as a copy. TestFileOnAMountIsNoCopy in cmd/godwit
+// shows this.
 func CheckAdoptable(src, found File) error {
 	if !found.At.Scheme().IsLocal() || !disk.IsFUSEView(found.At.Path()) {
 		return nil
 	}
-	if src.At.Scheme().IsLocal() && onOneDevice(src, found) { // both ends have the same cache
+	// Both files are on the same mount and share its cache, so the other checks are reliable.
+	if src.At.Scheme().IsLocal() && onOneDevice(src, found) {
 		return nil
 	}
 	return errcode.Errorf(errcode.DestExists, "%s was already on a FUSE mount, whose cache may show the source itself, "+

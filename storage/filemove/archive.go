@@ -19,7 +19,9 @@ func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 	tag := tagOf(&src.Version)
 	to.Replace = false
 	to.InPlace = false
-	to.Token += tag // a store takes an object with its token for the result of an earlier attempt
+	// Each version gets its own token. A store takes an existing object with the same token for the result of
+	// an earlier attempt, and would not archive a second version.
+	to.Token += tag
 	archive := func(ctx context.Context, f File, now *content.Version) (err error) {
 		for n := range maxNames {
 			to.At = first.sibling(candidate(first.name(), tag, n)).At

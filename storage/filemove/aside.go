@@ -30,16 +30,16 @@ const (
 	minReadRate = 4 << 20
 )
 
-// tagOf returns eight digits that distinguish the versions of a file. It uses only what every record of a
-// version keeps.
+// tagOf returns eight hexadecimal digits that distinguish the versions of a file. It uses only fields that
+// survive when a version is stored, so that another node computes the same tag.
 func tagOf(v *content.Version) string {
 	text := fmt.Appendf(nil, "%d %d %s", v.Size, v.ModTime.Unix(), v.ETag)
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(text))
 }
 
-// asideName returns the name under which a version is compared and removed. Each version has its own,
-// so that a delayed request of an earlier owner does not remove a later version. No dot is put
-// before the name, because some servers do not list such files.
+// asideName returns the name under which a version is compared and removed. Each version has its own name, so
+// that a delayed request of a node that has lost the move cannot remove a later version. The name does not
+// begin with a dot, because some servers do not list such files.
 func asideName(name string, v *content.Version) string {
 	return name + ".godwit-" + tagOf(v) + place.AsideSuffix
 }
@@ -108,7 +108,10 @@ func Restore(ctx context.Context, aside File) (name string, err error) {
 	if name, err = restore(ctx, aside, maxNames); name != "" || err != nil {
 		return name, err
 	}
-	// Another call may have restored the file under a name that the caller has not listed.
+	// The file is gone from its temporary name. Another call may have restored it as "report~1a2b3c4d.csv"
+	// after the caller listed the folder. If Restore reported the file as gone, the run would succeed
+	// although the file still waits in the source. So the folder is searched for all such names.
+	// TestRestoreFindsAFileUnderALaterSpareName shows this.
 	original, tag, _ := place.ParseAside(aside.name())
 	spare := map[string]bool{}
 	for n := 1; n < maxNames; n++ {
@@ -118,7 +121,8 @@ func Restore(ctx context.Context, aside File) (name string, err error) {
 	return name, err
 }
 
-// restore tries a number of names, and fails with dest.exists if all are taken.
+// restore renames a file that is set aside to the first free name among the first names results of candidate.
+// It fails with dest.exists if all are taken, and returns "" if the file is gone.
 func restore(ctx context.Context, aside File, names int) (name string, err error) {
 	original, tag, ok := place.ParseAside(aside.name())
 	renamer, renames := aside.Backend.(backend.Renamer)

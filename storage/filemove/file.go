@@ -20,7 +20,7 @@ import (
 type File struct {
 	Backend backend.Backend
 	At      backend.Location
-	// keepUnopened is [filecompare.File.KeepUnopened].
+	// keepUnopened is passed on to comparisons; see [filecompare.File.KeepUnopened].
 	keepUnopened bool
 }
 
@@ -60,10 +60,13 @@ func (f File) stat(ctx context.Context, expected content.Kind) (*content.Version
 	return now, err
 }
 
-// describe is like stat for a regular file, and also returns all that the place has told.
+// describe is like stat for a regular file, and also returns the backend's full description, with any
+// checksums.
 func (f File) describe(ctx context.Context) (backend.Info, *content.Version, error) {
 	info, err := f.Backend.Stat(ctx, f.At)
-	if err == nil && info.Size < 0 { // such an FTP server responds in the same way for a missing file
+	// An FTP server that reports no size gives the same response for a missing file. Only the listing of the
+	// folder shows whether the file exists.
+	if err == nil && info.Size < 0 {
 		now, err := f.entry(ctx)
 		return info, now, err
 	}
@@ -101,7 +104,8 @@ func (f File) find(ctx context.Context, names map[string]bool) (string, *content
 	return "", nil, nil
 }
 
-// versionOf converts the result of describing a file.
+// versionOf converts the result of Stat to a version. It returns nil for a missing file, and the kind
+// content.Special for a folder or anything else that is not a file.
 func versionOf(info backend.Info, err error) (*content.Version, error) {
 	switch {
 	case errors.Is(err, backend.ErrFolder), errors.Is(err, backend.ErrNotFile):
@@ -125,14 +129,16 @@ func Checksum(ctx context.Context, f File) (crc uint64, size int64, err error) {
 	return f.comparable(content.Version{Size: content.UnknownSize}).ReadTo(ctx, io.Discard)
 }
 
-// comparable returns a version of the file for a comparison. Its content must have the expected checksums.
+// comparable prepares the version v of the file for a comparison. Reading the file fails unless its content
+// has the expected checksums.
 func (f File) comparable(v content.Version, expected ...content.Checksum) *filecompare.File {
 	file := filecompare.NewFile(f.Backend, f.At, v, expected...)
 	file.KeepUnopened = f.keepUnopened
 	return file
 }
 
-// unread is like comparable for a file about which its place is not asked.
+// unread is like comparable, but the comparison neither reads the file nor asks its store for checksums. The
+// caller adds the checksums that it knows.
 func (f File) unread(v content.Version) *filecompare.File {
 	known := filecompare.NewBareFile(f.Backend, f.At, v)
 	known.NoRead = true

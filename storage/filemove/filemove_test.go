@@ -159,6 +159,16 @@ func TestResumeNeedsTheCopy(t *testing.T) {
 	expectNames(t, dir, "copy")
 }
 
+func TestDamagedCopyStaysIfItsSourceIsGone(t *testing.T) {
+	dir := t.TempDir()
+	src := copied(t, dir+"/a", "one")
+	damaged := copied(t, dir+"/copy", "onx")
+	src.Copy = damaged.File
+	must(t, os.Remove(dir+"/a"))
+	expectCode(t, src.discardDamaged(t.Context(), &damaged.Version), errcode.DestExists)
+	expectNames(t, dir, "copy")
+}
+
 func TestArchiveOnAnotherFileSystem(t *testing.T) {
 	archive, err := os.MkdirTemp("/dev/shm", "archive") //nolint:usetesting // it must be another file system
 	if err != nil {

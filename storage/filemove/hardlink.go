@@ -16,7 +16,8 @@ type inode struct{ device, number uint64 }
 var busyInodes sync.Map
 
 // lockInode waits until this process removes no other hard link of a file. Renaming or removing one link
-// changes the status change time of all, which cannot be told from a write.
+// changes the status change time of all links. A concurrent removal of another link would take that for a
+// write, and keep its source as changed.
 func (f File) lockInode(ctx context.Context) (unlock func(), err error) {
 	id, shared := f.sharedInode()
 	if !shared {
@@ -53,7 +54,8 @@ func areSeparateLinks(a, b File) bool {
 	if !os.SameFile(folderA, folderB) {
 		return true
 	}
-	// A file system may accept several spellings of a name, but it lists only one.
+	// Both names are in one folder. They may be two spellings of one name, on a file system that ignores
+	// case. Such a file system lists only one of them, so the links are separate if both are listed.
 	entries, err := os.ReadDir(a.parent().At.Path())
 	isOther := func(e os.DirEntry) bool { return e.Name() != a.name() && e.Name() != b.name() }
 	return err == nil && len(slices.DeleteFunc(entries, isOther)) == 2

@@ -11,11 +11,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Two moves in opposite directions each take the other's source for their copy. Each therefore first shows
-// that its source is leaving, and only then looks for its copy, so that at least one of them stops. A file
-// shows it by being set aside, and an object by a marker.
+// This file keeps a move from removing the last copy of a file. If two moves run in opposite directions, each
+// takes the other's source for its copy. Each move therefore first makes visible that it is removing its
+// source, and only then looks for its copy, so that at least one of the two stops. A file is set aside for
+// that purpose, and an object in a bucket gets a marker.
 
-// ErrCopyLost is the cause of the error for a source that was kept because it no longer has a copy.
+// ErrCopyLost is the cause of the error for a source that was kept because its copy is gone or changed.
 var ErrCopyLost = errors.New("the copy is lost")
 
 func errCopyLost() *errcode.Error {
@@ -26,16 +27,26 @@ func errCopyLost() *errcode.Error {
 }
 
 // RemoveDuplicate is like [Remove], but keeps the source unless src.Copy still exists. The argument existed
-// reports that the name of the copy may have been in use before the move. Only then is a marker worth its cost.
+// reports that the name of the copy may have been in use before the move. Only then can an opposite move be
+// running, so only then is a marker written.
 func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	whole := src
 	if !existed && src.HasCRC64 && src.Copy.At.Scheme().IsStore() {
-		src.Copy = File{} // saves a request; a file server may have hidden a link to the source
+		// A new file on a disk or in a bucket is not a link to the source, so take need not look for it. That
+		// saves a request, and checkStays below still checks the copy. A file server may have hidden a link,
+		// and gets both checks.
+		src.Copy = File{}
 	}
+	// Two equal objects A and B exist, and "mv A B" runs at the same time as "mv B A". Each move finds its
+	// copy, and without this branch each would remove its source, so that both objects are lost. An object
+	// cannot be set aside, so the move announces its removal with a marker, and checkStays keeps a source
+	// whose copy has such a marker. TestOppositeMoves in cmd/godwit shows this.
 	if existed && src.At.Scheme().HasBuckets() {
 		marker := src.leavingMarker()
-		defer func() { _ = removeMarker(ctx, marker) }() // it stays only with its source, whose error is reported
-		// A user who may only read and delete has to do without it.
+		// The error is ignored. What keeps the marker from being removed normally keeps the source too, and
+		// that error is reported.
+		defer func() { _ = removeMarker(ctx, marker) }()
+		// A refusal is ignored, so that a user who may only read and delete can still move the object.
 		if err := writeMarker(ctx, marker, backend.CompleteOptions{Token: "leaving", Replace: true}); isTemporary(err) {
 			return err
 		}
@@ -89,8 +100,14 @@ func Resume(ctx context.Context, src Copied) error {
 		return keep
 	}
 	if src.At.Scheme().HasBuckets() {
-		_ = removeMarker(ctx, src.leavingMarker()) // it costs no data
+		// The interrupted attempt may have left its marker. The error is ignored, because a marker that stays
+		// loses no data.
+		_ = removeMarker(ctx, src.leavingMarker())
 	}
+	// The move was interrupted, perhaps with its source set aside, and the copy has since been changed or
+	// removed. Returning the error at once would leave the user's only good file as NAME.godwit-TAG.moving.
+	// So take runs with a disposal that only fails, which makes it restore the file. TestResumeNeedsTheCopy
+	// shows this.
 	src.Copy = File{}
 	return src.take(ctx, func(context.Context, File, *content.Version) error { return keep })
 }

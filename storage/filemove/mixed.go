@@ -8,9 +8,13 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// DiscardMixed is called if the source of a fresh copy that was resumed turns out to have other content. If the
-// source still has the size and the time that were copied, it was rewritten during the interruption, and the
-// copy has parts of both versions. The copy is then removed, and the error has the cause [ErrDamaged].
+// DiscardMixed removes a copy that consists of parts of two versions. The caller uses it when a resumed copy
+// has just ended, and the removal has found that the source has other content.
+//
+// A file server identifies a version only by its size and time. If the source is rewritten with the same size
+// and time while the copy is interrupted, the copy resumes with the new version. Without DiscardMixed that
+// mixture would stay under the final name. The error after the removal has the cause [ErrDamaged], so that
+// the file is copied again. TestResumedMoveOfRewrittenSource in cmd/godwit shows this.
 //
 // DiscardMixed returns nil if the copy may be a whole earlier version, or another writer's file.
 func DiscardMixed(ctx context.Context, src Copied) error {

@@ -23,27 +23,30 @@ const (
 	markerTimeout = 5 * time.Second
 )
 
-// Probe finds out with markers whether two locations are the same. Its zero value is ready for use. It is not
+// Probe finds out whether two locations are the same, such as a local folder and a server that exports it. It
+// writes a marker at one location and looks for it at the other. Its zero value is ready for use. It is not
 // safe for concurrent use.
 type Probe struct {
 	// SharesNames tells the probe that the destination already has a file with the name of a source file.
 	SharesNames bool
-	// SparesSource forbids a marker at the source.
+	// SparesSource forbids writing a marker at the source. A feed sets it, because a feed only reads its
+	// source.
 	SparesSource bool
 	// Left is the location of a marker that could not be removed, or "".
 	Left string
 }
 
-// A markerPlan returns the marker for one end, and where it would appear at the other: first if the ends are
-// the same, then if they are nested.
+// A markerPlan returns the marker to write in the location written, and the paths at which to look for it
+// through the location other. The marker appears at views[0] if the two locations are the same, and may
+// appear at one of the other views if one location contains the other.
 type markerPlan func(written, other File) (marker File, views []File)
 
 // run reports whether a marker that is written at one end appears at the other.
 //
-// A move must be able to delete at its source, while a destination may keep all that it gets, so the source is
-// tried first. There are two exceptions, unless the destination is a bucket. A remote source may be the mailbox
-// of a partner, who would receive the marker. And if the ends share names, the destination may be a mount or a
-// server in front of the source, whose cache would hide a new marker there.
+// The marker is preferably written at the source. A move needs the permission to delete there anyway, while a
+// destination may forbid deletions and so keep the marker forever. There are two exceptions, which do not
+// apply if the destination is a bucket. A source on a remote server may be the mailbox of a partner, who
+// would receive the marker. The other exception is [Probe.SharesNames].
 func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan markerPlan) (bool, error) {
 	atSource := func() probeResult {
 		if p.SparesSource {
@@ -53,10 +56,17 @@ func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan mar
 		return p.lookFor(ctx, marker, views, backend.CompleteOptions{Token: dst.Token, Replace: true})
 	}
 	var from probeResult
+	// The destination already shows a file with the name of a source file, so it may be a mount or a server
+	// in front of the source folder. Its cache can hide a marker that was just written at the source. The two
+	// would then pass for different folders, and the move would take the source for its own copy. A marker
+	// that is written through the destination appears at the source in spite of that cache.
+	// TestProbeFindsTheSourceBehindACache in cmd/godwit shows this.
 	sourceFirst := dst.At.Scheme().HasBuckets() || (src.At.Scheme().IsLocal() && !p.SharesNames)
 	if sourceFirst {
-		// A destination that refuses the lookup may still be the source, and a move that overwrites would then
-		// remove its own copy (TestProbeFindsTheSourceBehindAWriteOnlyDestination).
+		// The marker was written at the source, but the destination allows only writes and refuses the
+		// lookup. That does not show that the two differ. If they are the same, a move that overwrites would
+		// write the file onto itself and then remove it. So after a refusal a second marker is tried in the
+		// other direction. TestProbeFindsTheSourceBehindAWriteOnlyDestination in cmd/godwit shows this.
 		if from = atSource(); from.written && !from.refused {
 			return from.found, from.err
 		}
@@ -85,7 +95,7 @@ func markerOptions(dst filecopy.Target) backend.CompleteOptions {
 	return backend.CompleteOptions{Token: dst.Token, Replace: true, Header: header}
 }
 
-// probeResult is the outcome of one marker.
+// probeResult is the result of writing one marker and looking for it.
 type probeResult struct {
 	// refused means that the other end has refused to tell whether it has the marker.
 	written, found, refused bool
@@ -109,13 +119,16 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 	}
 	for _, view := range views[1:] {
 		if !found {
-			found, _ = isMarker(ctx, view) // these paths are guesses, on which a server may always fail
+			// These paths are guesses, and a server may answer a wrong guess with any error, so errors are
+			// ignored.
+			found, _ = isMarker(ctx, view)
 		}
 	}
 	return probeResult{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
 }
 
-// Warn adds a marker that was left to the warning or error of a move, which may be nil.
+// Warn returns the warning or error e of a move, extended by the location of a marker that could not be
+// removed. Both p and e may be nil.
 func (p *Probe) Warn(e *errcode.Error) *errcode.Error {
 	if p == nil || p.Left == "" {
 		return e
@@ -135,8 +148,8 @@ func writeMarker(ctx context.Context, f File, options backend.CompleteOptions) e
 	return err
 }
 
-// removeMarker also works when ctx has ended, because nothing else removes a marker. It waits for a busy server,
-// because Google Cloud Storage allows only one change of an object per second.
+// removeMarker removes a marker even if ctx has ended, because no later step would remove it. It retries if
+// the server is busy, because Google Cloud Storage allows only one change of an object per second.
 func removeMarker(ctx context.Context, f File) error {
 	ctx, cancel := hostgate.ForCleanup(ctx, markerTimeout)
 	defer cancel()
@@ -144,7 +157,8 @@ func removeMarker(ctx context.Context, f File) error {
 	return retry.Do(ctx, policy, func() error { return remove(ctx, f, &content.Version{}) })
 }
 
-// isMarker reads the file, because some servers claim to have every name.
+// isMarker reports whether f exists and has the text of a marker. It reads the file, because some servers
+// report success for every name.
 func isMarker(ctx context.Context, f File) (bool, error) {
 	resp, err := f.Backend.Open(ctx, f.At.Request())
 	if err != nil {

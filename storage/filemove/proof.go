@@ -20,11 +20,13 @@ import (
 // dest.exists.
 var ErrDamaged = errors.New("the copy is damaged")
 
-// Prove returns nil if src.Copy has the content that was copied, or if that version of the source is gone
-// and its checksum is unknown. It reads the copy unless its store has computed a checksum. A collectable
-// copy that the move has written counts by its size if reading it may take it from its recipient.
+// Prove returns nil if src.Copy has the content that was copied. It reads the copy unless its store has
+// computed a checksum. Prove also returns nil if there is nothing to compare with, because that version of
+// the source is gone and its checksum is unknown. With src.CopyMayBeGone, a copy that the move has written to
+// an SFTP mailbox is accepted by its size.
 //
-// The error has the cause [ErrCopyLost] or [ErrDamaged], or is temporary, or says that the copy cannot be read.
+// The error has the cause [ErrCopyLost] or [ErrDamaged], or is temporary, or says that the copy cannot be
+// read.
 func Prove(ctx context.Context, src Copied) error {
 	if src.Version.Kind != content.Regular {
 		return nil
@@ -33,6 +35,10 @@ func Prove(ctx context.Context, src Copied) error {
 	if err != nil {
 		return err
 	}
+	// An outbox has written its copy to an SFTP mailbox, which removes a file once it has been read. Reading
+	// the copy back would remove it before the recipient gets it. The missing copy would then count as
+	// collected, and the source would be removed too. So the copy stays unopened, and an equal size is
+	// enough. TestOutboxLeavesItsCopyInAMailbox in cmd/godwit shows this.
 	dst.KeepUnopened = src.CopyMayBeGone && src.Written != nil && src.Written.Compare(now) != content.Unequal
 	c := filecompare.Comparison{Need: evidence.Proof, Copy: dst}
 	c.WithinStore = src.Written != nil && src.At.SharesStore(src.Copy.At.End)
@@ -40,6 +46,7 @@ func Prove(ctx context.Context, src Copied) error {
 		return err
 	}
 	verdict, err := c.Run(ctx)
+	// If the source cannot be read again, the checksum that was computed during the copy stands in for it.
 	if c.Source.Failed && !isTemporary(err) && src.HasCRC64 {
 		c.Source = src.recorded()
 		verdict, err = c.Run(ctx)
@@ -57,6 +64,10 @@ func Prove(ctx context.Context, src Copied) error {
 		return Unreadable(errcode.Errorf(errcode.NotRemoved, "access is denied, and the store has confirmed no checksum"))
 	case src.Written == nil, src.Written.Compare(now) == content.Unequal, dst.Size != src.Version.Size:
 		return errCopyLost()
+	// The move has written its copy, and now finds other content of the same size. The copy may be damaged,
+	// or another program may have replaced it just after the write. Removing the file as a damaged copy would
+	// destroy that program's data. So both files stay, unless the file is known to be the move's own.
+	// TestFileThatReplacesANewCopyIsKept in cmd/godwit shows this.
 	case !src.hasWritten(dst, now):
 		return errDamaged(errcode.DestExists, "%s has other content than was sent, so the source was kept; "+
 			"it was damaged on the way, or another program has replaced it; check it, and remove it or repeat the command with --if-exists overwrite",
@@ -76,7 +87,8 @@ func (c *Copied) hasWritten(dst *filecompare.File, now *content.Version) bool {
 	return asReceived || evidence.TimeShowsCopy(&c.Version, now, time.Now())
 }
 
-// examineCopy returns the copy for a comparison, and its version.
+// examineCopy returns the copy for a comparison, and its version. It makes no request if the store has
+// confirmed the checksum during the write.
 func (c *Copied) examineCopy(ctx context.Context) (*filecompare.File, *content.Version, error) {
 	if c.Verified && c.HasCRC64 {
 		dst := c.Copy.unread(*c.Written)
@@ -106,16 +118,22 @@ func (c *Copied) examineSource(ctx context.Context) (*filecompare.File, error) {
 		return c.examineObject(ctx)
 	case !c.HasCRC64:
 		return c.comparable(c.Version), nil
-	case scheme.IsLocal(): // reading it again may save a download
+	// A local source may be read again. That saves downloading the copy if its store reports another kind of
+	// checksum than the CRC-64.
+	case scheme.IsLocal():
 		src := c.comparable(c.Version, content.CRC64Checksum(c.CRC64))
 		src.SetCRC64(c.CRC64)
 		return src, nil
 	}
-	return c.recorded(), nil // its removal reads it again
+	// The source is not downloaded for the proof, because the removal reads it anyway to see whether it has
+	// changed.
+	return c.recorded(), nil
 }
 
-// examineObject is examineSource for an object. Its removal compares only the ETag, so the content that was
-// read counts only if it was checked against a checksum of the store.
+// examineObject is examineSource for an object in a bucket. The object may have been damaged during its
+// download, and its removal would not notice that, because it compares only the ETag. So the CRC-64 of the
+// downloaded bytes stands for the object only if the download was checked against a checksum of the store, or
+// if that version of the object cannot be found any more.
 func (c *Copied) examineObject(ctx context.Context) (*filecompare.File, error) {
 	info, now, err := c.describe(ctx)
 	switch {
@@ -134,17 +152,20 @@ func (c *Copied) examineObject(ctx context.Context) (*filecompare.File, error) {
 	return nil, refusal("the source was kept, because it cannot be compared with its copy", err)
 }
 
-// recorded returns the content that was copied, which is known by its checksum.
+// recorded returns a stand-in for the content that was copied. It has the recorded CRC-64, and is never read.
 func (c *Copied) recorded() *filecompare.File {
 	src := c.unread(content.Version{Size: content.UnknownSize})
 	src.SetCRC64(c.CRC64)
 	return src
 }
 
-// mayBeWriteOnly reports whether the copy counts as present although its store refuses to describe it.
+// mayBeWriteOnly reports whether the copy counts as present although its store refuses to describe it. That
+// holds for a bucket that has just confirmed the write, because a user may be allowed to write but not to
+// read.
 func (c *Copied) mayBeWriteOnly() bool { return c.Fresh && c.Copy.At.Scheme().HasBuckets() }
 
-// Unreadable returns the error of a move whose copy cannot be examined because of err. It keeps a temporary error.
+// Unreadable returns the error of a move whose copy cannot be examined because of err. A temporary error or a
+// failed login is returned unchanged.
 func Unreadable(err error) error {
 	if isTemporary(err) || errcode.Has(err, errcode.Login) {
 		return err
@@ -182,6 +203,9 @@ func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error
 	if err != nil {
 		return refusal(damage+", and the source cannot be examined", err)
 	}
+	// The copy has arrived damaged, and the source has since been removed or replaced. The file cannot be
+	// copied again, so removing the damaged copy would destroy all that is left of it. The copy stays, and
+	// the user is told to check it. TestDamagedCopyStaysIfItsSourceIsGone shows this.
 	if !remains {
 		return errDamaged(errcode.DestExists, "%s, and the source has since changed or disappeared; check %s", damage, c.Copy.shown())
 	}
@@ -207,7 +231,8 @@ func (c *Copied) remains(ctx context.Context) (bool, error) {
 	if err != nil || (now != nil && !c.differs(now)) {
 		return err == nil, err
 	}
-	now, _ = c.sibling(asideName(c.name(), &c.Version)).stat(ctx, content.Regular) // the name may be too long
+	// The error is ignored, because the name with its suffix may be too long for the server.
+	now, _ = c.sibling(asideName(c.name(), &c.Version)).stat(ctx, content.Regular)
 	return now != nil, nil
 }
 
@@ -234,7 +259,9 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	if isTemporary(err) {
 		return nil, err
 	}
-	if to == nil { // writing will show whether the name is free
+	// The destination is missing, or the server refuses to describe it. The write will show whether the name
+	// is free.
+	if to == nil {
 		return nil, nil
 	}
 	var p Proof
@@ -250,14 +277,22 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	if isTemporary(err) {
 		return nil, err
 	}
-	if entry != nil && entry.Kind == content.Link { // it may lead to the source
+	// A link is not accepted as a copy. It may lead to the source, and would then break when the source is
+	// removed.
+	if entry != nil && entry.Kind == content.Link {
 		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symbolic link", dst.shown())
 	}
 	if err := CheckAdoptable(src, dst); err != nil && from.Size == to.Size {
 		return nil, err
 	}
 	p.Source.Size = from.Size
-	src.keepUnopened = len(sums) == 0 && from.NewerThan(to) // no copy is older than its source
+	// The source is in an SFTP mailbox, which removes a file once it has been read, and the destination has
+	// an older file of the same name and size. Comparing the two would consume the source. If they then
+	// differ, the move may not replace the destination, and the source's content is lost. A file that is
+	// older than the source is unlikely to be its copy, so the move fails without opening the mailbox's file,
+	// unless there are checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken in cmd/godwit shows this,
+	// in the case "mv FILE DST".
+	src.keepUnopened = len(sums) == 0 && from.NewerThan(to)
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)
 	if err != nil {
 		return nil, err
@@ -278,7 +313,9 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	if from.Kind != content.Regular || to.Kind != content.Regular {
 		return c, differ
 	}
-	if len(sums) > 0 { // the source must be read
+	// The user's checksums are verified only while the source is read. So the checksums that its store
+	// reports are dropped, because they could end the comparison without a read.
+	if len(sums) > 0 {
 		c.Source.Forget()
 	}
 	verdict, err := c.Run(ctx)
@@ -295,7 +332,8 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	return c, Flush(ctx, dst)
 }
 
-// Flush makes a local file durable that another program has written. It does nothing in other places.
+// Flush writes a local file and its folder entry to the disk, for a file that another program has written. It
+// does nothing in other places.
 func Flush(ctx context.Context, f File) error {
 	local, ok := f.Backend.(backend.FileSystem)
 	if !ok {

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Copied is a version of a source whose copy is durable.
+// Copied describes a source file that has been copied. The copy must be durable.
 type Copied struct {
 	File
 	// Version is the version that was read, including the time at which it was seen.
@@ -24,21 +24,23 @@ type Copied struct {
 	// CRC64 is the CRC-64/NVME of the copy, if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
-	// Copy is optional. It is read if the checksum is needed and not known. The source is kept if the copy
-	// turns out to be another name for it.
+	// Copy is the file at the destination, and is optional. It is read if the checksum is needed and not
+	// known. The source is kept if Copy turns out to be the source itself under another name.
 	Copy File
 	// CopyMayBeGone allows the removal although Copy is missing, because its recipient may have taken it.
 	CopyMayBeGone bool
-	// Written is the version of the copy, if this move has written it. No other copy is removed if it
-	// turns out to be damaged.
+	// Written is the version of the copy if this move has written it, and otherwise nil. A damaged copy is
+	// removed only if Written is set.
 	Written *content.Version
 	// Fresh means that the write has only just ended, and Verified that the store has also confirmed a
 	// checksum of the content. Both need Written.
 	Fresh, Verified bool
-	// StaysAside keeps a source aside if it cannot be removed and another file has taken its name. Under a
-	// new name it would be copied again. The caller must repeat the removal later.
+	// StaysAside applies if a source that is set aside cannot be removed, and a new file has taken its name.
+	// The source then stays aside, instead of getting a name like "report~1a2b3c4d.csv". The caller must
+	// repeat the removal later.
 	StaysAside bool
-	// OnlyAside finishes an earlier removal, and leaves the file that has the name of the source.
+	// OnlyAside restricts the call to a file that an earlier call has set aside. A file that has the source's
+	// own name is left alone.
 	OnlyAside bool
 
 	// raced means that the file has vanished during an attempt to remove it.
@@ -77,14 +79,15 @@ func Remove(ctx context.Context, src Copied) error {
 	return refusal("the file was copied, but the source cannot be removed", src.take(ctx, unlessOpen(remove)))
 }
 
-// alwaysRead is the size up to which a local file is compared although its version is stable. Such a file can
-// be rewritten, with its former time, in the moment before the rename, which hides the time of that change.
+// alwaysRead is the size in bytes up to which a local source is compared with its copy even if its version
+// shows no change. A larger file is not read again, to save time.
 const alwaysRead = 16 << 20
 
-// A disposal removes or archives a file that is known to have the copied content in the version now.
+// A disposal is the last step of a move: it removes or archives f. The caller has checked that f, whose
+// current version is now, has the content that was copied.
 type disposal func(ctx context.Context, f File, now *content.Version) error
 
-// take disposes of the source if it has the version that was copied.
+// take calls dispose for the source if that still has the version that was copied.
 func (c *Copied) take(ctx context.Context, dispose disposal) error {
 	unlock, err := c.lockInode(ctx)
 	if err != nil {
@@ -93,6 +96,10 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 	defer unlock()
 	for range maxRaces {
 		err = c.takeLocked(ctx, dispose)
+		// Two moves share a source folder. This move has set a file aside, and the other move removes it or
+		// renames it back while this one is comparing it. The removal then starts over, and finds the file
+		// gone or under its own name. Otherwise the move would fail although the file has been copied.
+		// TestSourceThatAnotherMoverTakes in cmd/godwit shows this.
 		if !errors.Is(err, errTaken) {
 			break
 		}
@@ -113,7 +120,9 @@ func errVanished() error {
 	return e
 }
 
-// explainRace replaces an error that may only follow from the absence of the file.
+// explainRace replaces a permanent error with one whose cause is errTaken, if the file has vanished. The
+// error of the step is then probably only a result of that. It returns any other error unchanged, including
+// nil.
 func (f File) explainRace(ctx context.Context, err error) error {
 	if err == nil || isTemporary(err) || errors.Is(err, ErrCopyLost) {
 		return err
@@ -121,16 +130,20 @@ func (f File) explainRace(ctx context.Context, err error) error {
 	if now, statErr := f.stat(ctx, content.Regular); now != nil || statErr != nil {
 		return err
 	}
-	if now, listErr := f.entry(ctx); now != nil || listErr != nil { // servers also report a protected file as missing
+	// Some servers also report a protected file as missing, so the listing must lack the file too.
+	if now, listErr := f.entry(ctx); now != nil || listErr != nil {
 		return err
 	}
 	return errVanished()
 }
 
+// takeLocked makes one attempt of take. It sets the source aside if that is possible.
 func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	renamer, ok := c.Backend.(backend.Renamer)
 	aside := c.sibling(asideName(c.name(), &c.Version))
-	if !ok || len(aside.name()) > maxName { // a shortened name could not be restored
+	// The name is not shortened to make room for the suffix, because [Restore] derives the original name from
+	// it.
+	if !ok || len(aside.name()) > maxName {
 		return c.takeInPlace(ctx, dispose)
 	}
 	before, err := c.stat(ctx, c.Version.Kind)
@@ -151,14 +164,25 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	switch {
 	case isTemporary(err):
 		return err
+	// Nothing seems to be set aside. But the source may be a symbolic link that an earlier call has set
+	// aside, and whose target was removed since. stat follows the link and finds nothing. Without the check
+	// for a broken link, the move would report success and leave the link as NAME.godwit-TAG.moving.
+	// TestBrokenLinkIsNotLeftAside shows this.
 	case now == nil && !renamed && !c.hasBrokenLink(ctx, aside):
 		return c.takeInPlace(ctx, dispose)
-	case now == nil: // the server hides the new name, the file was restored, or a link has lost its target
+	// The file was set aside and cannot be found: the server hides the new name, another move has restored
+	// the file, or a link has lost its target. Whatever is there is renamed back and handled under its own
+	// name.
+	case now == nil:
 		if _, err := restore(ctx, aside, maxNames); err != nil {
 			return err
 		}
 		return c.takeInPlace(ctx, dispose)
 	}
+	// A program can rewrite a local file, with the same size and modification time, between the stat and the
+	// rename above. The rename sets the status change time, which hides the only trace of that write. The new
+	// content would be removed without a copy. So only a file above alwaysRead is trusted by its version; a
+	// smaller one is read again. TestOnlyLargeStableFileIsNotRead shows this.
 	identified := renamed && now.Size > alwaysRead && c.identifies(before) && onlyRenamed(before, now)
 	return c.takeAside(ctx, aside, now, identified, dispose)
 }
@@ -173,13 +197,25 @@ func (c *Copied) hasBrokenLink(ctx context.Context, aside File) bool {
 	return entry != nil && entry.Kind == content.Link
 }
 
-// takeAside disposes of a file that is set aside, or restores it.
+// takeAside disposes of a file that is set aside, or restores it. With identified, the version now proves the
+// content, so the file is not read.
+//
+// The function has three parts. It first checks the copy and the content, and calls dispose. If any of that
+// fails permanently, it restores the file. If it was the check of the copy that failed, it then looks for the
+// copy again, to tell a link to the source from a copy that is really gone.
 func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version, identified bool, dispose disposal) error {
+	// The destination may be a symbolic link to the source, which has equal content in every comparison.
+	// Removing the source would then lose the file. Such a link is broken while the source is set aside, so
+	// this is the moment to look for the copy. TestLinks shows this.
 	err := c.findCopy(ctx)
 	if err == nil {
 		err = c.checkNotSuccessor(ctx)
 	}
-	copyGone := err != nil // for a broken link, some servers respond with another error than for a missing file
+	// Any error counts, because some servers answer a broken link with another error than a missing file.
+	copyGone := err != nil
+	// A program may have written to the source after it was copied and before it was set aside. Removing the
+	// file would lose what that program wrote. The comparison then fails with source.changed, and the file is
+	// restored below. TestChangedFileReturnsBesideItsSuccessor shows this.
 	if err == nil && !identified {
 		err = aside.explainRace(ctx, c.compare(ctx, aside, now))
 	}
@@ -190,6 +226,10 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 		return err
 	}
 	names := maxNames
+	// The source has been copied, but its removal is refused, and the sender has stored a new file under the
+	// same name. If the source were restored as "report~1a2b3c4d.csv", the next run would take it for a new
+	// file, and deliver it a second time. So only the original name is tried, and the file stays aside if
+	// that is taken. TestRefusedFileStaysAsideIfItsNameIsTaken shows this.
 	if c.StaysAside && !errcode.Has(err, errcode.SourceChanged) && (c.HasCRC64 || !copyGone) {
 		names = 1
 	}
@@ -198,7 +238,9 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	switch {
 	case stays && !copyGone:
 		return err
-	case stays: // the other file shows whether the copy is the source
+	// A new file has the name of the source. A link at the destination leads to that file, so the check below
+	// works without the restored source.
+	case stays:
 	case restoreErr != nil:
 		return restoreErr
 	case !copyGone:
@@ -207,7 +249,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 		return errChanged()
 	}
 
-	// A copy that returns with the source is the source.
+	// The copy was missing while the source was set aside. If it exists again now that a file has the
+	// source's name, it is a link to the source or another path to it.
 	err = c.findCopy(ctx)
 	if err == nil {
 		return errSameFile()
@@ -215,6 +258,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	if !errors.Is(err, ErrCopyLost) || !c.CopyMayBeGone {
 		return err
 	}
+	// The copy is really gone, and its recipient was allowed to take it. The removal starts over without the
+	// check of the copy.
 	c.Copy = File{}
 	return c.takeLocked(ctx, dispose)
 }
@@ -228,8 +273,13 @@ func (c *Copied) findCopy(ctx context.Context) error {
 	return err
 }
 
-// checkNotSuccessor is called while the source is set aside. A copy on a file server may be a link to the
-// source, which is not broken if a new file has taken that name. Such a copy is read again.
+// checkNotSuccessor fails unless the copy has the copied content, if a new file (the "successor") has taken
+// the name of the source. It is called while the source is set aside.
+//
+// The copy on a file server may be a link to the source, which findCopy notices because the link is broken.
+// But if the sender has just stored a new file under the source's name, the link leads to that file and
+// passes for a copy. The source would be removed without having been copied. So the copy is read again.
+// TestMoveModelWithLinkToSuccessor in actors/systemtest shows this.
 func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	scheme := c.Copy.At.Scheme()
 	if c.Copy.Backend == nil || !c.HasCRC64 || !scheme.HasHost() || scheme.HasBuckets() {
@@ -253,7 +303,9 @@ func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	return nil
 }
 
-// statCopy returns the version of the copy. An error of its place never shows that it exists.
+// statCopy returns the version of the copy. If the server answers with an error, the copy does not count as
+// present, because some servers answer a broken link with "access denied". The exception is a bucket that has
+// just confirmed the write; see mayBeWriteOnly.
 func (c *Copied) statCopy(ctx context.Context) (*content.Version, error) {
 	now, err := c.Copy.stat(ctx, c.Version.Kind)
 	switch {
@@ -276,7 +328,9 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 	if err != nil {
 		return err
 	}
-	if now == nil && !c.At.Scheme().HasBuckets() { // servers also report a protected file as missing
+	// Some servers also report a protected file as missing, so the listing decides whether the source is
+	// gone.
+	if now == nil && !c.At.Scheme().HasBuckets() {
 		now, err = c.entry(ctx)
 	}
 	switch {
@@ -295,12 +349,19 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 			return c.explainRace(ctx, err)
 		}
 	}
-	// A server without conditions also removes what is written while the request waits.
+	// A server without conditional requests removes whichever file has the name, including one that is stored
+	// after the comparison above. AfterCheck keeps that interval short: the request does not queue behind
+	// other transfers.
 	return c.explainRace(ctx, dispose(hostgate.AfterCheck(ctx), c.File, now))
 }
 
-// checkNoAlias fails if the copy of a source that cannot be set aside may be a link to that source. A web server
-// shows no links, but gives both names one entity tag.
+// checkNoAlias fails if the copy of a source that cannot be set aside may be a link to that source.
+//
+// The move has found an equal file at the destination, on the WebDAV server that also has the source. That
+// file may be a link to the source, but WebDAV shows no links, and without a rename the link cannot be
+// exposed by breaking it. Removing the source would lose the file. The server gives both names the same
+// entity tag and time, so the source is kept if those are equal. TestMoveOntoALinkToTheSource in cmd/godwit
+// shows this, in the case "long name".
 func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) error {
 	oneServer := c.Copy.Backend != nil && c.At.Scheme() == c.Copy.At.Scheme() && c.At.Host() == c.Copy.At.Host()
 	if !oneServer || c.At.Scheme().IsStore() || source.ETag == "" || c.Written != nil {
@@ -334,7 +395,9 @@ func (c *Copied) identifies(now *content.Version) bool {
 	switch {
 	case now.Kind != content.Regular, !c.Version.Same(now):
 		return false
-	case scheme.IsLocal(): // its tag consists of times, so it needs as long to become stable as that of a web server
+	// The tag of a local file is derived from its times, which two writes in quick succession can share. Like
+	// the tag of a web server, it counts only if the last change was some time before the version was seen.
+	case scheme.IsLocal():
 		changed := content.Version{ETag: now.ETag, ModTime: now.Changed, Seen: c.Version.Seen}
 		return !changed.Seen.IsZero() && changed.Stable(place.Scheme{})
 	}
@@ -375,7 +438,8 @@ func (c *Copied) compare(ctx context.Context, f File, now *content.Version) erro
 	return f.checkUnchanged(ctx, now)
 }
 
-// checkUnchanged looks at a file again after a step that has taken time.
+// checkUnchanged fails unless the file still has the version before. It is called after a step that has taken
+// time, during which another program may have changed the file.
 func (f File) checkUnchanged(ctx context.Context, before *content.Version) error {
 	switch now, err := f.stat(ctx, before.Kind); {
 	case err != nil:
@@ -390,7 +454,8 @@ func (f File) checkUnchanged(ctx context.Context, before *content.Version) error
 
 // remove is the disposal of [Remove].
 func remove(ctx context.Context, f File, now *content.Version) error {
-	ctx = hostgate.Urgent(ctx) // the copy may disappear during a wait
+	// The request goes to the front of the server's queue, because the copy could disappear while it waits.
+	ctx = hostgate.Urgent(ctx)
 	switch b := f.Backend.(type) {
 	case backend.FileSystem:
 		return b.Unlink(ctx, f.At)
@@ -399,7 +464,9 @@ func remove(ctx context.Context, f File, now *content.Version) error {
 		if !errors.Is(err, storage.ErrMismatch) {
 			return err
 		}
-		if other, err := f.stat(ctx, now.Kind); other == nil { // a repeated request finds no file
+		// The condition also fails if the request was repeated and its first attempt had removed the object.
+		// That is a success.
+		if other, err := f.stat(ctx, now.Kind); other == nil {
 			return err
 		}
 		return errChanged()

@@ -26,8 +26,8 @@ func (f File) folder() File {
 }
 
 // PlanRename describes a source that is about to be renamed, and which must have the given checksums. It
-// returns nil if the source is left to a copy: that follows a symbolic link, reports a missing source, and
-// knows what to do with a destination that must not be replaced.
+// returns nil if the file must be copied instead. That is the case for a symbolic link, a missing source, and
+// an existing destination that must not be replaced, because the code that copies handles all of these.
 func PlanRename(ctx context.Context, from, to File, replace bool, sums ...content.Checksum) (*backend.Info, error) {
 	if !CanRename(from, to) {
 		return nil, nil
@@ -75,7 +75,8 @@ func (f File) lstat(ctx context.Context) (backend.Info, error) {
 	return backend.Info{}, nil
 }
 
-// IsFolder reports whether a folder is known to exist, and to be neither a symbolic link nor the top of its place.
+// IsFolder reports whether a folder is known to exist, and to be neither a symbolic link nor the root or home
+// folder of its disk or server.
 func IsFolder(ctx context.Context, f File) (bool, error) {
 	if path := f.At.Path(); path == "/" || path == "/~/" || path == "" {
 		return false, nil
@@ -107,8 +108,9 @@ func Rename(ctx context.Context, from, to File, replace bool) error {
 	return errcode.Errorf(errcode.NotRenamed, "%s", backend.AsError(err).Message)
 }
 
-// renameOver replaces a file that is known to be another file than the source. A WebDAV server removes the
-// destination first, and a rename between two hard links does nothing.
+// renameOver replaces a file, after it has checked that the file is not the source under another name. A
+// WebDAV server removes the destination first, which would then remove the source. On a disk, a rename
+// between two hard links of one file does nothing.
 func renameOver(ctx context.Context, from, to File) error {
 	source, err := from.stat(ctx, content.Regular)
 	if err != nil {
@@ -133,7 +135,8 @@ func renameOver(ctx context.Context, from, to File) error {
 	return mover.Replace(ctx, from.At, to.Backend, to.At)
 }
 
-// mayBeOneFile reports whether two versions in the place of f agree in all that a rename keeps.
+// mayBeOneFile reports whether two versions on the disk or server of f may belong to one file: they agree in
+// all attributes that a rename preserves.
 func (f File) mayBeOneFile(a, b *content.Version) bool {
 	if f.At.Scheme().IsLocal() && a.Kind == content.Regular && a.ETag != "" && b.ETag != "" && !backend.SameFile(a.ETag, b.ETag) {
 		return false
@@ -141,8 +144,9 @@ func (f File) mayBeOneFile(a, b *content.Version) bool {
 	return a.SurvivesAs(b)
 }
 
-// IsRenamed reports whether an interrupted [Rename] has moved a version, and makes that durable. It fails
-// with source.changed if it has, and another file has taken the former name.
+// IsRenamed reports whether an interrupted [Rename] has moved the version planned. If so, it flushes a local
+// destination folder. It fails with source.changed if the file was moved and another file has taken the
+// former name.
 func IsRenamed(ctx context.Context, from, to File, planned content.Version) (bool, error) {
 	there, err := to.stat(ctx, planned.Kind)
 	if there == nil || !to.mayBeOneFile(&planned, there) {
@@ -199,7 +203,9 @@ func rename(ctx context.Context, from, to File) error {
 		return err
 	}
 	again := renamer.Rename(ctx, from.At, to.At)
-	if again != nil && isTemporary(err) { // the first rename may have succeeded
+	// The first rename may have succeeded in spite of its temporary error, and the second then fails because
+	// the source is gone. The temporary error is returned, so that the caller retries and finds out.
+	if again != nil && isTemporary(err) {
 		return err
 	}
 	return again

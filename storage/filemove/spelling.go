@@ -8,15 +8,16 @@ import (
 	"godwit/storage/filetree"
 )
 
-// SameName reports whether a folder takes two names for one, as it does if it ignores case. Nothing tells
-// that about an empty folder, so SameName writes and removes a marker.
+// SameName reports whether a folder treats two names as one, as it does if it ignores case. The folder may
+// have no file on which to try that, so SameName writes and removes a marker.
 func SameName(ctx context.Context, folder File, name, other string) (bool, error) {
 	token := rand.Text()
 	marker := folder.below(markerName(token, name))
 	if err := writeMarker(ctx, marker, backend.CompleteOptions{Token: token, Replace: true}); err != nil {
 		return false, err
 	}
-	defer func() { _ = removeMarker(ctx, marker) }() // a marker that stays costs no data
+	// The error is ignored, because a marker that stays loses no data.
+	defer func() { _ = removeMarker(ctx, marker) }()
 
 	found, err := isMarker(ctx, folder.below(markerName(token, other)))
 	if filetree.IsMissing(err) {

@@ -16,8 +16,8 @@ const (
 	closeInterval = 50 * time.Millisecond
 )
 
-// IsOpen reports whether a program is known to keep a file open for writing. What it writes after a removal
-// is lost. Only local file systems can tell.
+// IsOpen reports whether a program is known to keep a file open for writing. Only local file systems can
+// tell.
 func IsOpen(ctx context.Context, f File) bool {
 	local, ok := f.Backend.(backend.FileSystem)
 	if !ok {
@@ -40,10 +40,15 @@ func unlessOpen(dispose disposal) disposal {
 		if !f.At.Scheme().IsLocal() {
 			return dispose(ctx, f, now)
 		}
+		// A program such as a logger has the source open, and is between two writes. The file equals its copy
+		// at this moment. If it were removed, the program would continue to write to a file without a name,
+		// and that data would be lost. So the source is kept. TestFileThatIsOpenedAfterItsCopyStays shows
+		// this.
 		if IsOpen(ctx, f) {
 			return errOpen()
 		}
-		if err := f.checkUnchanged(ctx, now); err != nil { // a writer may have just ended
+		// A writer may have written and closed the file while IsOpen was waiting for it.
+		if err := f.checkUnchanged(ctx, now); err != nil {
 			return err
 		}
 		return dispose(ctx, f, now)

@@ -144,6 +144,18 @@ func TestUnreadableDestinationIsReplaced(t *testing.T) {
 	p.to.expect(p.from.files())
 }
 
+// An interrupted attempt has copied the file, and the source was rewritten within the same second.
+func TestResumedRunDoesNotAdoptAFileByItsTime(t *testing.T) {
+	p := newPair(t, "ftp", "file")
+	p.from.refuseFTP(&p.spec.Template.Source, "MLSD", "MLST")
+	p.from.clock = p.from.clock.Truncate(time.Second)
+	p.to.clock = p.from.clock
+	p.from.put("f", "new")
+	p.to.put("f", "old")
+	p.finish(p.plan(), syncio.Hooks{Resumed: true}, "f=changed")
+	p.to.expect(map[string]string{"f": "new"})
+}
+
 // refuseFTP points an end at an FTP server for the same folder that does not know some commands.
 func (p *side) refuseFTP(end *place.End, commands ...string) {
 	server := ftptest.New(p.T, filepath.Dir(p.folder))

@@ -17,7 +17,7 @@ type comparison struct {
 	source, destination content.Version
 }
 
-// unknownVersion stands for whichever file has a name.
+// unknownVersion is used to compare whichever file has a name now, in any version.
 var unknownVersion = content.Version{Size: content.UnknownSize}
 
 func (v *verifier) newComparison(e *syncs.Entry, need evidence.Strength) *comparison {
@@ -55,14 +55,18 @@ func (v *verifier) comparisonAfterChange(e *syncs.Entry) *comparison {
 	was := e.Synced
 	declared := v.spec.Checksums[e.Path]
 	sameSource := was != nil && was.Source.Same(e.Source)
-	stable := was == nil || !was.Recent // an ETag may look like an MD5 and be derived from the time
+	// The ETag of a file that had just been written proves nothing: it may look like an MD5, but be derived
+	// from the time.
+	stable := was == nil || !was.Recent
 	if was != nil && was.HasCRC64 && was.Destination.Same(e.Destination) {
 		c.Copy.SetCRC64(was.CRC64)
 	}
 	if stable && sameSource && c.Copy.Local {
 		c.Source.Add(declared, evidence.Computed)
 	}
-	if v.rules.Unverified(e) { // with a tag, the verdict might come without the read that checks the declared checksum
+	// The declared checksum is verified only while the source is read. No entity tag is added as evidence,
+	// because it could end the comparison without that read.
+	if v.rules.Unverified(e) {
 		return c
 	}
 	if stable && declared.Algorithm == "" && c.Copy.Local {
@@ -90,8 +94,9 @@ func md5Of(v *content.Version) content.Checksum {
 	return content.TagChecksum(v.ETag)
 }
 
-// acceptTimes lets equal modification times count, unless the history of the entry speaks against them. After an
-// interruption, for example, the destination may be the copy of content that has changed within a second.
+// acceptTimes lets equal modification times count as evidence, but only for a file that the sync has never
+// handled. After an interruption, for example, the destination may be the copy of a source that was rewritten
+// within the same second.
 func (v *verifier) acceptTimes(e *syncs.Entry, c *comparison) {
 	if e.Synced == nil && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {
 		c.Now = v.rules.Started

@@ -263,8 +263,9 @@ func (d *deleter) unchanged(ctx context.Context, e *syncs.Entry, now *content.Ve
 	return d.isStill(ctx, e.Path, now)
 }
 
-// isStill looks at a file again after a step that has taken time, such as a read or a backup. A disk, and some servers,
-// remove whichever file has the name, and so would remove one that was stored meanwhile. A file that is gone is no other.
+// isStill reports whether a file still has the version before, or is gone. It is called after a step that has
+// taken time, such as a read or a backup. A disk, and some servers, remove whichever file has the name, and
+// so would remove a file that was stored meanwhile.
 func (d *deleter) isStill(ctx context.Context, path string, before *content.Version) (bool, error) {
 	now, err := d.destination.Stat(ctx, path)
 	if err != nil || now == nil {

@@ -1,11 +1,13 @@
 // Package syncio does the input and output of a sync or a move, for every pair of backends. Package syncs
 // makes the decisions, package filecopy copies each small file, and package filework runs many at once.
+// The design is in docs/adr/syncs.md and docs/adr/moves.md.
 //
 // A [Syncer] connects the two folders for one run. Before the run, [Mounts] and [OverlapCheck] check them, and a
 // [Lister] feeds the plan. [Syncer.Apply] and [Syncer.Delete] execute the entries of one page, and leave a large
 // file to the caller. [Folders] finishes the run.
 //
-// A run is a mirror or a move. The steps in which they differ are listed in policy.go.
+// A run is a mirror, which keeps its source, a move, which removes it, or a feed, which delivers each version
+// of a file once. The steps in which they differ are listed in policy.go.
 //
 // Each step of an entry has its own type, which uses only those above it. A step gets the entry as an argument, or
 // only the path if that is enough. These steps keep nothing between calls:

@@ -15,8 +15,9 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// FailBlockedDoneFiles gives an error to each found done file that a move could not take along. It would stay
-// at the source, and vouch for the next file of the same name.
+// FailBlockedDoneFiles gives an error to each found done file that a move could not copy, because its name is
+// taken at the destination. Such a done file would stay at the source, and would mark the next data file of
+// the same name as complete while that is still being written.
 func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]syncs.File) error {
 	return l.policy.checkDoneFiles(ctx, l, found)
 }

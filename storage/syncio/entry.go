@@ -67,7 +67,9 @@ func (p *pair) result(e syncs.Entry, listed *content.Version, failure *errcode.E
 	}
 	p.rules.MarkVerified(&e)
 	if e.Outcome == syncs.Failed && e.Source != nil && listed != nil {
-		e.Source = listed // the run retries the entry, and must not take a refused response for the listing
+		// The run retries a failed entry. The retry must start from the listed version, and not from that of
+		// a response that was rejected.
+		e.Source = listed
 	}
 	return e
 }

@@ -8,14 +8,15 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// feed is the [policy] of an outbox that keeps its source. No later run repairs a copy, so it takes the care of a
-// [move], but it only ever reads the source.
+// feed is the [policy] of an outbox that keeps its source. No later run repairs a copy, so a feed checks its
+// copies as a [move] does. It only ever reads the source.
 type feed struct{ move }
 
 // listOptions allows ranges, because the source of a feed is not emptied.
 func (feed) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
 
-// markSources marks nothing, because a file that a move has set aside would be renamed.
+// markSources marks nothing. A marked file, which another move has set aside, would be renamed back, and a
+// feed must not change its source.
 func (feed) markSources(_ *filetree.Tree, yield func(syncs.File) bool) func(syncs.File) bool {
 	return yield
 }
@@ -40,6 +41,6 @@ func (f feed) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
 	return err
 }
 
-// mayExtend lets a longer version wait like any other. A recipient that has read the copy removes it by its name,
-// which would take the longer version unread.
+// mayExtend reports false, so a source that has grown does not replace its copy. The recipient may have read
+// the shorter copy and be about to remove it by name, which would remove the longer version unread.
 func (feed) mayExtend(*syncs.Entry) bool { return false }

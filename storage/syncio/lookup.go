@@ -142,7 +142,9 @@ func (l *Lister) counterparts(ctx context.Context, chunk []syncs.File) []syncs.F
 	if !l.destination.Scheme.HasBuckets() {
 		found = l.confirmByListing(ctx, found)
 	}
-	if len(paths) == 0 && last != "" { // or else the reader would make the source's listing run far ahead
+	// The plan reads both listings in step. Without an item here it would keep asking for the next one of the
+	// destination, and the listing of the source would run far ahead and pile up in memory.
+	if len(paths) == 0 && last != "" {
 		found = append(found, syncs.File{Path: last, Absent: true})
 	}
 	return found

@@ -87,9 +87,9 @@ func (x *side) holdsRoot(point string) bool {
 	return ok && files.HoldsRoot(point)
 }
 
-// hasLost reports whether a local folder lacks at least half of a sample of the files that it had. A
-// few files prove nothing, because programs also write into a mount point that is not mounted. A
-// subfolder that does not exist was removed on purpose.
+// hasLost reports whether a local folder lacks at least half of a sample of the files that it had. Finding
+// only a few of them does not show that the disk is there, because programs also write into a mount point
+// while nothing is mounted on it. A subfolder that does not exist at all counts as removed on purpose.
 func (x *side) hasLost(folder string, sample func(folder string) []syncs.Entry) bool {
 	if _, exists := x.folderMode(folder); !exists && folder != "" {
 		return false

@@ -11,13 +11,16 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// move is the [policy] of a sync that removes its source files. No later run can repair a copy whose source is gone.
+// move is the [policy] of a sync that removes its source files. It takes more care than a [mirror], because
+// no later run can repair a copy whose source is gone. The design is in docs/adr/moves.md.
 type move struct{}
 
 func (move) listOptions(x *filetree.Tree) backend.ListOptions {
 	opts := x.ListOptions()
+	// Listing ranges of keys in parallel takes more requests, which cost money, and an inbox is listed all
+	// day.
 	if x.Scheme.HasBuckets() {
-		opts.Concurrency = 1 // ranges cost requests, and an inbox is listed all day
+		opts.Concurrency = 1
 	}
 	return opts
 }
@@ -35,7 +38,8 @@ func (move) markSources(source *filetree.Tree, yield func(syncs.File) bool) func
 	}
 }
 
-// relist does not take an empty source for a missing disk, because an inbox is often empty.
+// relist lists the paths again. A mirror takes an empty source for a sign of an unmounted disk. A move does
+// not, because an inbox is often empty.
 func (move) relist(ctx context.Context, source *side, paths []string) (*syncs.Relisting, error) {
 	listing, err := source.relist(ctx, paths)
 	switch {
@@ -48,7 +52,8 @@ func (move) relist(ctx context.Context, source *side, paths []string) (*syncs.Re
 	return listing, nil
 }
 
-// hasLostCopies assumes the worst, because the index has no earlier files to look for.
+// hasLostCopies always reports true. The index of a move drops the files that have been moved, so there are
+// no earlier copies whose presence could show that the disk is still there.
 func (move) hasLostCopies(*side, string, func(string) []syncs.Entry) bool { return true }
 
 // watch watches nothing, because a move looks at each copy before it removes the source.
@@ -75,12 +80,14 @@ func (move) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
 	return a.deliver(ctx, e)
 }
 
-// findPublished compares the content, because a token does not tell which version the file has.
+// findPublished compares the content. A mirror trusts the token of the run, but the token does not tell which
+// version of the source was copied, and a move must know that before it removes the source.
 func (move) findPublished(ctx context.Context, r *recovery, e *syncs.Entry) error {
 	return r.findOwnCopy(ctx, e)
 }
 
-// postpone first looks for a copy of the planned version, which an earlier step may have made. No event would name it.
+// postpone first looks for a copy of the planned version, which an interrupted attempt may have made. If the
+// entry were simply postponed, that copy would stay at the destination without any event that announces it.
 func (move) postpone(ctx context.Context, r *recovery, e *syncs.Entry, now content.Version) error {
 	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == syncs.NoAction {
 		return err
@@ -93,15 +100,23 @@ func (move) awaitsWriter(ctx context.Context, source filemove.File) bool {
 	return filemove.IsOpen(ctx, source)
 }
 
-// changedSince looks at the source again. The copy of a file that has changed while it was read could mix two
-// versions, and would take the name that the new version needs.
+// changedSince looks at the source again after it has been read, and before its copy is published.
+//
+// The sender may have rewritten the file while it was read. The copy could then mix two versions. Once
+// published, it would also occupy the name, and the move of the new version would fail with dest.exists. So
+// the copy is dropped, and a later run moves the file. TestMovePublishesNoFileThatChangesWhileItIsRead shows
+// this.
 func (move) changedSince(ctx context.Context, p *pair, e *syncs.Entry, opened content.Version) *content.Version {
 	scheme := p.source.Scheme
 	justChecked := scheme.ReadsUnchecked() && opened.Size <= backend.SmallFile
+	// A bucket sends one whole version. For a small file on an SFTP or FTP server, the backend has just made
+	// this check.
 	if scheme.HasBuckets() || justChecked {
 		return nil
 	}
-	now, _ := p.source.Stat(ctx, e.Path) // some servers deliver a file only once, so a failure must not discard it
+	// The error is ignored. Some servers remove a file once it has been read, and the content in memory is
+	// then the only copy.
+	now, _ := p.source.Stat(ctx, e.Path)
 	if now == nil || !p.isUnplanned(e, *now) {
 		return nil
 	}
@@ -114,7 +129,7 @@ func (move) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
 
 func (move) mayExtend(e *syncs.Entry) bool { return e.MayHaveGrown() }
 
-// correctMode leaves the copy alone, because it may be its recipient's by now.
+// correctMode leaves the mode of the copy alone, because the recipient may have taken over the file by now.
 func (move) correctMode(_ context.Context, _ *attributeKeeper, _ *syncs.Entry, synced *syncs.Synced) (*syncs.Synced, error) {
 	return synced, nil
 }

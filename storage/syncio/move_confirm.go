@@ -11,7 +11,9 @@ import (
 // to the entry. After an error that concerns all files, the remaining states are [syncs.CopyUnknown].
 func (s *Syncer) LookAtCopies(ctx context.Context, entries []syncs.Entry, selects func(*syncs.Entry) bool) ([]syncs.CopyState, error) {
 	states := make([]syncs.CopyState, len(entries))
-	scratch := append([]syncs.Entry{}, entries...) // a failure must not become the outcome of an entry
+	// The work is done on copies of the entries, so that a failed lookup does not mark the entry itself as
+	// failed.
+	scratch := append([]syncs.Entry{}, entries...)
 	remover := sourceRemover{page: &page{pair: s.pair}}
 	look := func(ctx context.Context, i int, e *syncs.Entry, item *filework.Item) error {
 		ctx = item.Share(ctx, e)
@@ -35,7 +37,8 @@ func (s *Syncer) LookAtCopies(ctx context.Context, entries []syncs.Entry, select
 	return states, err
 }
 
-// hasCopy reports whether an event may name the entry. Once the source is gone, any file has to do.
+// hasCopy reports whether an event may name the entry. If the source has been removed, there is nothing to
+// compare with or to copy again, so any file at the destination counts.
 func (r *sourceRemover) hasCopy(ctx context.Context, e *syncs.Entry) (bool, error) {
 	if !e.Removed {
 		return r.checkCopy(ctx, e, e.Path)

@@ -56,9 +56,10 @@ func (move) isEmptied(l *Lister, err *errcode.Error) bool {
 	return errors.Is(err, backend.ErrNoKeys)
 }
 
-// RemoveSource removes the empty folders of the source, if the sync does that. With a filter those
-// are only the folders of the removed files, and not the source itself. A folder that stays does no harm,
-// so only a server that stays busy is an error. If the server may hide files that the move selects, it reports mayHide.
+// RemoveSource removes the empty folders of the source, if the sync is set to do that. With a filter it
+// removes only the folders of the removed files, and not the source folder itself. A folder that stays does
+// no harm, so the only error is that of a server that stays busy. The result mayHide reports that the
+// server's listings may omit files that the move selects.
 func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []syncs.FolderError) {
 	x := f.source
 	if !f.rules.RemoveSourceDirs {
@@ -90,7 +91,9 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		case backend.IsBusy(err):
 			return false, []syncs.FolderError{{Folder: folder, Err: backend.AsError(err)}}
 		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
-			return true, nil // the same holds for all other folders
+			// A server that hides files in this folder does so in all others, so there is no need to try
+			// them.
+			return true, nil
 		}
 	}
 	return false, nil
@@ -126,7 +129,8 @@ func (f *Folders) emptiesIntoBucket() bool {
 	return f.rules.RemoveSourceDirs && !f.rules.Filter.Restricts() && f.destination.Scheme.HasBuckets()
 }
 
-// movesMarkers reports whether the run removes the folders of a bucket that another bucket has to get.
+// movesMarkers reports whether the run moves from one bucket to another and removes empty folders. Those
+// folders must first be created at the destination.
 func (f *Folders) movesMarkers() bool { return f.emptiesIntoBucket() && f.source.Scheme.HasBuckets() }
 
 // unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
@@ -155,7 +159,8 @@ func (f *Folders) Dropped(ctx context.Context) int64 {
 	if !f.emptiesIntoBucket() || f.movesMarkers() || f.rules.MayHaveRecipient {
 		return 0
 	}
-	folders, _ := f.unmovedFolders(ctx, false) // a folder that cannot be listed is not removed
+	// The errors are ignored, because a folder that cannot be listed is not removed either.
+	folders, _ := f.unmovedFolders(ctx, false)
 	return int64(len(folders))
 }
 
@@ -166,7 +171,8 @@ func (f *Folders) copyMarkers(ctx context.Context) []syncs.FolderError {
 	if !ok {
 		return nil
 	}
-	folders, folderErrs := f.unmovedFolders(ctx, f.source.Root.Path() != "") // a whole bucket stays
+	// The source folder itself is included, unless it is a whole bucket, which is never removed.
+	folders, folderErrs := f.unmovedFolders(ctx, f.source.Root.Path() != "")
 	for _, folder := range folders {
 		to := f.targetIn(x, folder)
 		to.Header = placement(f.header)

@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// This file keeps what a bucket has besides content when its objects are moved.
+// This file preserves the attributes of objects, such as metadata and tags, when they are moved.
 
-// movesAttributes reports whether the copies have to get all that their source objects have.
+// movesAttributes reports whether the copies must get all attributes of their source objects.
 func (p *pair) movesAttributes() bool {
 	return p.rules.RemoveSource && p.source.Scheme.HasBuckets() && !p.spec.Template.NoMetadata
 }
@@ -26,8 +26,9 @@ func (c *copier) inherit(ctx context.Context, e *syncs.Entry, to *filecopy.Targe
 	return err
 }
 
-// noteAttributes saves the requests for the attributes of an object that becomes a file, if the response with its
-// content shows that it has none.
+// noteAttributes records whether the response with an object's content shows that the object has no user
+// metadata and no tags. A copy that becomes a file has then lost nothing, and keepingAttributes makes no
+// requests to check it.
 func (c *copier) noteAttributes(source *backend.Info) {
 	names := len(source.Metadata.User)
 	if _, dated := source.Metadata.User["mtime"]; dated {
@@ -36,8 +37,9 @@ func (c *copier) noteAttributes(source *backend.Info) {
 	c.keptAll = names == 0 && !source.Tagged
 }
 
-// keepingAttributes executes an action. If that finds or makes the copy of a moved object, the entry succeeds only if
-// the copy has what the object has, or is in a place that cannot have it.
+// keepingAttributes executes an action. If the action finds or makes the copy of a moved object, the entry
+// succeeds only if the copy has the attributes of the object, such as its metadata and tags, or is in a place
+// that cannot store them.
 func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action func() error) error {
 	if !c.movesAttributes() {
 		return action()
@@ -52,8 +54,10 @@ func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action f
 		return nil
 	}
 	warning, err := filecopy.CheckAttributes(ctx, c.source.file(e.Path, &e.Synced.Source), c.target(e, c.attempt.maybeWritten), e.Synced.Destination.ETag)
-	// The next attempt would not find a copy that is collected from an outbox meanwhile, and send it again; see
-	// TestMoveModelWithPausedOutbox. Only a copy that is known to lack its attributes is a failure there.
+	// The copy has been written to an outbox, and the check of its attributes was interrupted or has found no
+	// file. The recipient may collect the copy before the next attempt, which would then send the file a
+	// second time. So in an outbox, only a copy that is known to lack its attributes is a failure.
+	// TestMoveModelWithPausedOutbox in actors/systemtest shows this.
 	if err != nil && c.rules.Outbox && (ctx.Err() != nil || filetree.IsMissing(err) || !filetree.IsRefused(err)) {
 		return nil
 	}
@@ -61,6 +65,7 @@ func (c *copier) keepingAttributes(ctx context.Context, e *syncs.Entry, action f
 		*e = before
 		return err
 	}
-	e.Stripped = warning != nil && c.spec.ArchiveDir == "" // the archived object keeps them
+	// With an archive folder nothing is lost, because the archived object keeps the attributes.
+	e.Stripped = warning != nil && c.spec.ArchiveDir == ""
 	return nil
 }

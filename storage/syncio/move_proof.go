@@ -13,13 +13,15 @@ import (
 
 // This file finds out whether a file at the destination of a move is a copy of its source.
 
-// proofAttempts is how often a new copy is examined at once. A later attempt cannot tell a damaged copy from
-// that of an earlier version.
+// proofAttempts is how often the proof of a new copy is tried in a row after temporary errors. It is better
+// to succeed now, because a later attempt at the entry cannot tell a damaged copy from the copy of an earlier
+// version.
 const proofAttempts = 3
 
-// proveArrival proves the copy with which an entry has just ended, so that no event names a damaged file. If
-// the copy is damaged, or after a temporary error, it restores the pending entry and returns the error. A copy
-// that is missing or cannot be read is left to the removal of the source.
+// proveArrival proves the copy that has just been made for an entry, so that no event announces a damaged
+// file. If the copy is damaged, or after a temporary error, proveArrival resets the entry to pending and
+// returns the error, so that it is attempted again. A copy that is missing or cannot be read causes no error
+// here; the removal of the source checks it again.
 func (r *sourceRemover) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs.Entry, verified bool) (err error) {
 	if e.Synced == pending.Synced || !e.Synced.AllowsRemoval() || e.Synced.Proven {
 		return nil
@@ -36,7 +38,10 @@ func (r *sourceRemover) proveArrival(ctx context.Context, e *syncs.Entry, pendin
 		pending.Destination = nil
 	case err == nil, filetree.IsRefused(err):
 		return nil
-	case r.rules.Outbox: // the next attempt would not find a copy that is collected meanwhile, and send it again
+	// The write to an outbox was confirmed, and its proof has failed with a temporary error. The recipient
+	// may collect the file before the next attempt, which would find no copy and send the file a second time.
+	// So the entry succeeds. A copy that is still there is proven before its source is removed.
+	case r.rules.Outbox:
 		return nil
 	}
 	*e = pending
@@ -44,7 +49,8 @@ func (r *sourceRemover) proveArrival(ctx context.Context, e *syncs.Entry, pendin
 	return err
 }
 
-// prove proves the copy in the field Synced; see [filemove.Prove]. With verified, the store has confirmed its checksum.
+// prove proves the copy that e.Synced describes, and marks it as proven; see [filemove.Prove]. The argument
+// verified means that the store has confirmed a checksum during the write.
 func (r *sourceRemover) prove(ctx context.Context, e *syncs.Entry, path string, verified bool) error {
 	was := *e.Synced
 	source := filemove.Copied{File: r.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}

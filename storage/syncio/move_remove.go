@@ -32,7 +32,9 @@ func (r *sourceRemover) removeSource(ctx context.Context, e *syncs.Entry) error 
 		e.LoseCopy()
 	case errcode.Has(err, errcode.SourceChanged):
 		e.Supersede(syncs.Unstable)
-	case errcode.Has(err, errcode.DestInvalid): // the copy is the source itself
+	// The destination has turned out to be the source itself. The record of the copy is dropped, so that no
+	// later run removes the source because of it.
+	case errcode.Has(err, errcode.DestInvalid):
 		e.Synced = nil
 		return err
 	case err != nil:
@@ -60,7 +62,8 @@ func (r *sourceRemover) keepSource(ctx context.Context, e *syncs.Entry) error {
 	return nil
 }
 
-// checkCopy reports whether the copy is still there, or is the recipient's by now.
+// checkCopy reports whether the source may be removed as far as its copy is concerned: the copy is there and
+// proven, or the recipient was allowed to take it (see [syncs.Rules.CopyMayBeGone]).
 func (r *sourceRemover) checkCopy(ctx context.Context, e *syncs.Entry, path string) (intact bool, err error) {
 	if !r.rules.MustLookAtCopy(e) {
 		return true, nil
@@ -82,6 +85,8 @@ func (r *sourceRemover) checkCopy(ctx context.Context, e *syncs.Entry, path stri
 		return true, nil
 	}
 	switch err := r.prove(ctx, e, path, false); {
+	// The recipient may have taken the copy during the proof. That is fine if the name is free now. If a file
+	// is still there, it has other content, and the source is kept.
 	case errors.Is(err, filemove.ErrCopyLost) && mayBeGone:
 		now, err := r.destination.Stat(ctx, path)
 		return now == nil, err
@@ -109,7 +114,9 @@ func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) e
 	if e.ArrivedIn(r.rules.Run) {
 		source.Version.Seen = r.rules.Started
 	}
-	source.Copy = r.destination.movable(path) // it may be a link to the source
+	// Copy is set even if the recipient may have taken it, so that the removal notices a destination that is
+	// a link to the source.
+	source.Copy = r.destination.movable(path)
 	source.CopyMayBeGone = r.rules.CopyMayBeGone(e)
 	if err := r.guard.check(ctx); err != nil {
 		return err
@@ -129,8 +136,10 @@ func (r *sourceRemover) take(ctx context.Context, e *syncs.Entry, path string) e
 	return filemove.Archive(ctx, source, r.targetIn(r.archive, path))
 }
 
-// finishRemoval removes the source that an earlier run has delivered from a path and left aside. Without
-// the field Synced that file would arrive again. If it has other content, it is restored.
+// finishRemoval removes a source that an earlier run has copied from a path, and has left set aside as
+// NAME.godwit-TAG.moving. It must run before anything replaces e.Synced, which is the only record of that
+// copy. Without the record, the file would be restored and delivered a second time. If the file has other
+// content than was copied, it is restored.
 func (r *sourceRemover) finishRemoval(ctx context.Context, e *syncs.Entry, path string) (restored bool, err error) {
 	if !e.Synced.AllowsRemoval() || r.preview {
 		return false, nil
@@ -151,7 +160,8 @@ func (r *sourceRemover) restore(ctx context.Context, e *syncs.Entry) error {
 	original, _ := filemove.Original(e.Path)
 	switch restored, err := r.finishRemoval(ctx, e, original); {
 	case errcode.Has(err, errcode.NotRemoved):
-		e.Synced = nil // the entry of the former name keeps it
+		// The record of the copy stays in the entry of the file's original name.
+		e.Synced = nil
 		return err
 	case err != nil:
 		return err

@@ -25,7 +25,8 @@ type mover struct {
 
 // verifyMove executes the action Verify for a move.
 func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
-	if e.Destination != nil && e.Destination.Kind == content.Regular { // its recipient may have taken it
+	// The recipient may have taken the file since the listing, so the destination is looked up again.
+	if e.Destination != nil && e.Destination.Kind == content.Regular {
 		now, err := m.destination.Stat(ctx, e.Path)
 		if err != nil {
 			return err
@@ -39,8 +40,13 @@ func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
 	}
 	e.Outcome = syncs.Adopted
 	switch {
+	// The plan has listed a file at the destination, and the recipient has taken it since. The new copy could
+	// get the same size and time as that file. If the run were interrupted after the write, the next run
+	// would take the copy for the listed file, and no event would announce it. So the source waits for the
+	// next run, whose plan records that the name is free. TestMoveModelWithLookalikeCopy in actors/systemtest
+	// shows this.
 	case e.Destination == nil && m.copyMayLookListed(e):
-		e.Action = syncs.NoAction // until a plan has recorded that the name is free
+		e.Action = syncs.NoAction
 		e.Outcome = syncs.Unstable
 	case e.Destination == nil:
 		e.Action = syncs.Copy
@@ -67,8 +73,8 @@ func (m *mover) adopt(ctx context.Context, e *syncs.Entry) error {
 	return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Proof))
 }
 
-// copyMayLookListed reports whether a copy could get the size and the time of the file that the plan has
-// found at the destination. After an interruption, nobody would notice that the copy has arrived.
+// copyMayLookListed reports whether a new copy could get the size and the time of the file that the plan has
+// listed at the destination.
 func (m *mover) copyMayLookListed(e *syncs.Entry) bool {
 	listed := m.attempt.listedDestination
 	if listed == nil || listed.Size != e.Source.Size || m.destination.Scheme.HasBuckets() {

@@ -26,7 +26,8 @@ func (r *reader) beforeOpen(e *syncs.Entry, checked *bool) func(backend.Info) *e
 // declines reports whether the source that the field described describes must stay unopened.
 func (r *reader) declines(e *syncs.Entry) bool {
 	if !r.copying {
-		wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source) // and the server still has it
+		// An earlier run has read this version and the server still has it, so reading does not consume it.
+		wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
 		askedToRead := r.rules.Compare == syncs.CompareChecksum && r.rules.CompareMode != syncs.CompareOrOverwrite
 		mayBeUndelivered := r.source.Scheme.SSH && !wasRead && !askedToRead
 		return mayBeUndelivered && (r.preview || r.comparisonMayLose(e))

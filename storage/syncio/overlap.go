@@ -39,7 +39,9 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 		if x == nil || (x.Local != nil && o.source.Local != nil) || (x == o.archive && o.pathInSource(o.archive) != "") {
 			continue
 		}
-		if x.clonesFolders { // the marker would create the folder with the default mode
+		// The folder is created first, with the owner and mode of its source. Writing the marker would create
+		// it with the default mode.
+		if x.clonesFolders {
 			if err := x.cloneFolders(ctx, "", o.source); err != nil {
 				return err
 			}

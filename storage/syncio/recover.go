@@ -61,8 +61,9 @@ func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
 	return nil
 }
 
-// findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file has arrived
-// whatever has become of the source, but only equal content allows the removal.
+// findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file counts as
+// arrived and is announced, even if the source has since changed or disappeared. The source is removed only
+// if it has the same content.
 func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 	if err := r.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
@@ -109,11 +110,14 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 		return nil
 	}
 	r.succeed(e, filetree.Digest{Version: *e.Source, CRC64: c.Copy.CRC64}, *found)
-	e.Synced.MarkProven() // the checksum is that of the copy
+	// The recorded checksum was just computed from the copy, so the copy needs no further proof.
+	e.Synced.MarkProven()
 	if !gone {
 		e.Outcome = syncs.Unstable
 	}
-	if !aside { // otherwise the removal compares that file with the copy
+	// The source differs from the copy or is gone, so it must not be removed. A source that is set aside is
+	// the exception: it has not been compared yet, and its removal does that.
+	if !aside {
 		e.Supersede(e.Outcome)
 	}
 	return nil

@@ -17,8 +17,9 @@ type stability struct {
 	recovery *recovery
 }
 
-// confirmStable looks at the source once more when it has had its version for long enough. The plan may be
-// a moment early, or long ago. A move also leaves a file that is open for writing.
+// confirmStable waits until the source has had its version for the time of --stable-for, and then checks that
+// it still has that version. The plan admits a file a little early, and may also be old by now. A move also
+// postpones a file that is open for writing.
 func (s *stability) confirmStable(ctx context.Context, e *syncs.Entry) error {
 	if e.Action == syncs.NoAction || e.Source.Kind != content.Regular {
 		return nil

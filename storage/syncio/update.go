@@ -67,7 +67,8 @@ var errNewer = errors.New("the destination is newer")
 
 // mayKeepUnread reports whether a comparison could take a file from a mailbox that the sync would then skip.
 func (r *reader) mayKeepUnread(e *syncs.Entry) bool {
-	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source) // and the server still has it
+	// An earlier run has read this version and the server still has it, so reading does not consume it.
+	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
 	return r.rules.Update && e.Action == syncs.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
 }
 

@@ -22,7 +22,8 @@ type verifier struct {
 	attributes *attributeKeeper
 }
 
-// statBoth executes the action Stat.
+// statBoth executes the action Stat. It asks for the exact version of each file whose listing was imprecise,
+// and then chooses the next action.
 func (v *verifier) statBoth(ctx context.Context, e *syncs.Entry) error {
 	source := e.Source
 	destination := e.Destination
@@ -58,9 +59,11 @@ func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
 	v.rules.DecideExactly(&decided)
 	inSync := decided.Action == syncs.NoAction && (decided.Outcome == syncs.Unchanged || decided.Outcome == syncs.Adopted)
 	unrecorded := e.Synced == nil && (v.attempt.maybeWritten || v.rules.MayHide(e.Path))
+	// The two files have the same size and time, and the index has no record of the copy. An interrupted
+	// attempt or a canceled run may have written it, and the source may have been rewritten within the same
+	// second. Accepting the copy by its time would leave the old content there for good, so the content is
+	// compared. TestResumedRunDoesNotAdoptAFileByItsTime shows this.
 	if inSync && unrecorded && e.Source.Kind == content.Regular {
-		// An earlier attempt or a canceled run may have written the file, from content that has changed
-		// within the same second.
 		e.Action = syncs.Verify
 		e.Outcome = syncs.Adopted
 		return nil
@@ -75,8 +78,8 @@ func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
 	return nil
 }
 
-// verify executes the action Verify. If the index shows a change, and a proof would cost as much as a copy,
-// the files are treated as different.
+// verify executes the action Verify for a mirror. If the index shows that a file has changed, and comparing
+// the two files would cost as much as a copy, they are treated as different.
 func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
 	was := e.Synced
 	declared := v.spec.Checksums[e.Path]
@@ -87,8 +90,12 @@ func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
 	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
 		return v.adopt(ctx, e)
 	}
+	// A cp with --if-exists overwrite compares only to save a write. Here the source is on an SFTP or FTP
+	// server, which may deliver it only once, and is too large to keep in memory. A comparison would consume
+	// the file, and if the two differ, the copy would find nothing left to download. So the file is copied
+	// without a comparison. TestOverwritingCopyLeavesALargeFileToItsTransfer shows this.
 	if v.rules.CompareMode == syncs.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && e.Source.Size > syncs.LargeFile {
-		v.rules.Differs(e) // too large to keep, and the server may deliver it only once
+		v.rules.Differs(e)
 		return nil
 	}
 	if thorough {
@@ -102,8 +109,10 @@ func (v *verifier) verify(ctx context.Context, e *syncs.Entry) error {
 func (v *verifier) adopt(ctx context.Context, e *syncs.Entry) error {
 	c := v.newComparison(e, evidence.Likely)
 	v.acceptTimes(e, c)
+	// A large source on a server is not read for the comparison. Downloading it again costs the same, and a
+	// download can resume after an interruption.
 	if e.Source.Size > syncs.LargeFile && c.Copy.Local && !v.rules.MustCompare() {
-		c.Budget = evidence.ReadLocal // a download costs the same as reading the source, and resumes
+		c.Budget = evidence.ReadLocal
 	}
 	return v.compare(ctx, e, c)
 }
@@ -121,7 +130,11 @@ func (v *verifier) compare(ctx context.Context, e *syncs.Entry, c *comparison) e
 	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
 		return v.confirm(ctx, e, c)
 	}
-	v.rules.Differs(e) // a copy needs no readable destination, and that of a large file resumes
+	// The files differ, or the comparison was optional and has failed. The destination may be on a server
+	// that accepts files but does not send them, and failing the entry would then keep the file from ever
+	// being updated. Copying needs no readable destination, and for a large source it can resume after a
+	// failed read. TestUnreadableDestinationIsReplaced shows this.
+	v.rules.Differs(e)
 	return nil
 }
 
@@ -146,6 +159,9 @@ func (v *verifier) confirm(ctx context.Context, e *syncs.Entry, c *comparison) e
 	synced := v.rules.InSync(c.source, destination)
 	synced.CRC64, synced.HasCRC64 = c.CRC64()
 	synced.MarkProven()
+	// A node has replaced the destination with new content of the same size, and has died before it recorded
+	// that. The next node finds the two files equal. Without this branch, the run would report the file as
+	// unchanged although it has replaced it. TestUnrecordedReplacementCountsAsChanged shows this.
 	if synced.HasCRC64 && v.wasReplaced(e, synced.CRC64) {
 		e.Outcome = syncs.Changed
 	}
@@ -171,6 +187,10 @@ func (v *verifier) existing(ctx context.Context, e *syncs.Entry, source filetree
 	switch verdict, err := c.Run(ctx); {
 	case err != nil:
 		return v.policy.explainUnreadable(err)
+	// The name was free in the listing, and the write has found a file there. If an interrupted attempt has
+	// written that file, it is equal and the entry succeeds. This one has other content, so another program
+	// has stored it. Accepting it would record a copy that does not exist, and a move would go on to remove
+	// the source. TestRepeatedPage shows this, with the file "taken".
 	case verdict != evidence.Equal:
 		return errcode.Errorf(errcode.DestExists, "a file with other content has appeared at the destination since the listing; run the sync again")
 	}

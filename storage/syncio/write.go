@@ -16,8 +16,8 @@ import (
 
 var errTruncated = errors.New("the server has published less than it was sent")
 
-// leftTruncated returns the error for a truncated copy that stays. Its code ends the attempts of the run, because the
-// next one would make that copy the backup.
+// leftTruncated returns the error for a truncated copy that stays at the destination. Its code is permanent,
+// because another attempt would store the truncated copy as the backup of the old file.
 func leftTruncated() error {
 	return errcode.Errorf(errcode.DestExists, "the file on the server is shorter than what was sent; "+
 		"unless another program wrote it, remove it before the next run, which might keep it or back it up")
@@ -95,7 +95,9 @@ func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Di
 			return errTruncated
 		}
 		c.succeed(e, read, written)
-	case doubtful: // the object was recognized by its token alone, which all attempts of a run share
+	// The bucket may have answered with the object of an earlier attempt, because all attempts of a run share
+	// one token. That object may have other content than was just sent.
+	case doubtful:
 		return c.policy.endDoubtful(ctx, c.verifier, e, read, info)
 	default:
 		c.verified = info.Verified
@@ -104,9 +106,9 @@ func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Di
 	return nil
 }
 
-// overtaken handles a write that was refused because another writer has changed the destination. It
-// returns a temporary error, and the next attempt replaces what the destination has now. A node whose
-// run was taken over makes no such attempt, because the Guard hook is called after this look.
+// overtaken handles a write that was refused because another writer has changed the destination. It returns a
+// temporary error, and the next attempt replaces what the destination has now. If that writer is a node that
+// has taken over the run, the Guard hook stops this node before its next attempt.
 func (c *copier) overtaken(ctx context.Context, e *syncs.Entry) error {
 	if err := c.lookAgain(ctx, e); err != nil {
 		return err

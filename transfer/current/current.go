@@ -1,8 +1,14 @@
-// Package current decides whether a destination holds the content that its source has now.
+// Package current decides whether a destination holds the content that its source has now. The node asks that
+// when a download, an upload or a move is repeated, to find out whether anything has to be copied. The design
+// is in docs/adr/copying.md.
 //
-// A destination is current if the version at the source equals the version that was copied (see
-// [content.Version.Compare]), and the destination has not changed since. If equality cannot be proven,
-// the content is copied again.
+// A destination is current if two things hold: the source still has the version that was copied (see
+// [content.Version.Compare]), and the destination has not changed since. A wrong "current" leaves the user
+// with stale data, while a wrong "not current" usually only costs a copy. So a destination that cannot be
+// proven current is copied again, unless the [Strictness] says that another copy is impossible.
+//
+// [Compare] does no input or output. It returns a final [Status] (Unchanged, Different or Unproven), or one
+// that names a missing fact. The caller fetches that fact and calls Compare again.
 //
 // This package is not a supported API, and may change in any release.
 package current
@@ -17,7 +23,7 @@ import (
 
 // Source describes the content at a source.
 type Source struct {
-	// Missing: the source does not exist. The other fields are empty.
+	// Missing means that the source does not exist. The other fields are then empty.
 	Missing   bool
 	Validator content.Validator
 	// Requested identifies the source that the download names, ignoring any signature. URL is the
@@ -33,10 +39,10 @@ type Source struct {
 
 // Destination describes the file or object at a destination.
 type Destination struct {
-	// Missing: the destination does not exist. Hidden: its place does not describe it. In both cases
-	// the other fields are empty.
+	// Missing means that the destination does not exist. Hidden means that its server refuses to describe it,
+	// as a server does that only accepts uploads. In both cases the other fields are empty.
 	Missing, Hidden bool
-	// Unreadable: the place describes the destination, but does not send its content.
+	// Unreadable means that the server describes the destination, but does not send its content.
 	Unreadable bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
@@ -59,7 +65,7 @@ type Remembered struct {
 	Finished      time.Time
 	// Checksums are the known digests of the content.
 	Checksums []content.Checksum
-	// Adopted: the destination was not downloaded, but accepted under [Policy.Adopt].
+	// Adopted means that the destination was not downloaded, but accepted under [Policy.Adopt].
 	Adopted bool
 	// Upload is nil for a download.
 	Upload *Upload
@@ -70,22 +76,26 @@ type Remembered struct {
 type Upload struct {
 	// Created is when the upload was created, and Modified the time that it gave to the file.
 	Created, Modified time.Time
-	// Skipped: the upload has kept a file that existed, whatever its content.
+	// Skipped means that the upload has sent nothing, because it was told to keep a file that already
+	// existed.
 	Skipped bool
 }
 
-// Strictness is the proof that a caller requires. It follows from what another copy would do.
+// Strictness says how [Compare] treats facts that are in doubt. The caller chooses it by what would happen if
+// the file were copied again.
 type Strictness int
 
 // The levels of strictness.
 const (
-	// ByVersion is for a copy that can simply be made again. Only a stable version proves the source.
+	// ByVersion is for a file that can simply be copied again. The source is never read for the comparison:
+	// it counts as unchanged only if its version is equal and stable (see [content.Version.Stable]).
 	ByVersion Strictness = iota
-	// ByContent is for a copy that would be refused, or would be a duplicate. A source whose version is in
-	// doubt is read. An uploaded file that cannot be read is accepted by its size and time.
+	// ByContent is for a file whose second copy would be refused, or would be a duplicate. If the version of
+	// the source is in doubt, the source is read and its checksum is compared. An uploaded file that cannot
+	// be read is accepted by its size and time.
 	ByContent
-	// Lenient is for a transfer that cannot be repeated: a move, or one with an id of the user. It
-	// is like ByContent, but also accepts a source that is gone and a destination that nothing contradicts.
+	// Lenient is for a transfer that cannot be repeated: a move, or a transfer whose id the user has chosen.
+	// It is like ByContent, but also accepts a missing source, and a destination that is not known to differ.
 	Lenient
 )
 
@@ -110,19 +120,19 @@ type Status int
 
 // The statuses.
 const (
-	// Unproven: nothing proves that the destination is current.
+	// Unproven means that the destination may be current, but nothing proves it.
 	Unproven Status = iota
-	// Different: the destination is not current.
+	// Different means that the destination is not current.
 	Different
-	// Unchanged: the destination is current.
+	// Unchanged means that the destination is current.
 	Unchanged
-	// NeedsSource: the status depends on the source, which was not given.
+	// NeedsSource means that the status depends on the source, which was not given.
 	NeedsSource
 	// NeedsChecksums means that the status depends on digests of the destination that were not
 	// given. The caller must supply the CRC-64 and a digest for each algorithm in
 	// [Policy.Checksums].
 	NeedsChecksums
-	// NeedsSourceChecksum: the status depends on the CRC-64 of the source, which was not given.
+	// NeedsSourceChecksum means that the status depends on the CRC-64 of the source, which was not given.
 	NeedsSourceChecksum
 )
 
@@ -172,14 +182,24 @@ func compareSkipped(source *Source, remembered *Remembered, policy Policy) Statu
 func compareSource(source *Source, remembered *Remembered, policy Policy) Status {
 	copied := remembered.Validator.Version(remembered.Size)
 	switch {
+	// The copied version had no entity tag and no reliable date. No answer of the source could prove it
+	// unchanged, so the request is saved.
 	case policy.Strictness == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}):
 		return Unproven
 	case source == nil:
 		return NeedsSource
+	// A move has copied its file and removed the source, and the request is then repeated, for example
+	// because its response was lost. The missing source is the expected result. Without this case, the
+	// repeated move would fail although the file has arrived. TestCompare shows this, in the case "missing
+	// source, lenient".
 	case source.Missing && policy.Strictness == Lenient:
 		return Unchanged
 	case source.Missing:
 		return Different
+	// A file on an FTP or SFTP server was copied, and was then rewritten with the same size and modification
+	// time. The server shows no difference. The user repeats the copy with --if-exists overwrite, and without
+	// this case would keep the old content and be told that it is current. TestCompare shows this, in the
+	// case "overwrite from FTP".
 	case policy.Strictness == ByVersion && policy.Overwrite && source.hasOnlySizeAndTime():
 		return Unproven
 	}
@@ -199,10 +219,14 @@ func (s *Source) hasOnlySizeAndTime() bool {
 	return s.Validator.ETag == "" && (place.SchemeOf(s.Requested).ServesFiles() || s.Validator.FromFileServer())
 }
 
-// worthReading reports whether a source has the name, the size and the date of what was copied. A file
-// without a date on an SFTP or FTP server is not read: it may be a new one that is delivered only once.
+// worthReading reports whether reading the source may still show that it is unchanged: it has the name, the
+// size and the date of what was copied.
 func worthReading(copied, source *Source) bool {
 	modified := source.Validator.Modified()
+	// An SFTP or FTP server reports no date, so the file may be a new one with the name and size of the last.
+	// Some of these servers deliver a file only once. Reading it just for a checksum would consume it, and
+	// the copy that follows would find nothing. TestCompare shows this, in the case "no date on SFTP, by
+	// content".
 	if modified.IsZero() && place.SchemeOf(source.Requested).ReadsUnchecked() {
 		return false
 	}
@@ -219,7 +243,8 @@ func (r *Remembered) crc64() []content.Checksum {
 	return r.Checksums[i : i+1]
 }
 
-// adopt judges a destination of unknown origin by size and time.
+// adopt judges a destination that no known transfer has written. It counts as current if it has the size of
+// the source, is not older than the source, and has the declared checksums.
 func adopt(source *Source, destination Destination, policy Policy) Status {
 	if source == nil {
 		return NeedsSource
@@ -228,8 +253,10 @@ func adopt(source *Source, destination Destination, policy Policy) Status {
 	if changed.IsZero() {
 		changed = source.Validator.Modified()
 	}
+	// S3 and some file systems keep whole seconds. A copy made in the same second would otherwise look older
+	// than its source.
 	if destination.Modified.Nanosecond() == 0 {
-		changed = changed.Truncate(time.Second) // S3 and some file systems keep whole seconds
+		changed = changed.Truncate(time.Second)
 	}
 	switch {
 	case source.Size >= 0 && source.Size != destination.Size, changed.After(destination.Modified):
@@ -242,23 +269,39 @@ func adopt(source *Source, destination Destination, policy Policy) Status {
 
 // compareVersions compares the version that was fetched with the one that the source has now.
 func compareVersions(fetched, source *Source) Status {
+	// The destination was downloaded from one URL, and the request now names or is redirected to another, as
+	// when "latest" points to a new release. Entity tags and dates compare only versions of one URL, and two
+	// files can have the same by chance. Without this check the old release would count as current.
+	// TestCompare shows this, in the cases "other request" and "other final URL".
 	if differ(fetched.Requested, source.Requested) || differ(fetched.URL, source.URL) {
-		return Different // tags and dates say nothing about two resources
+		return Different
 	}
 	was := fetched.Validator.Version(fetched.Size)
 	now := source.Validator.Version(source.Size)
+	// The server sent an entity tag with the download, and sends none now, so only the dates are compared. A
+	// date must be much older than a tag before it is reliable. With the old tag left in place, Stable would
+	// apply the rule for tags, and a file that was rewritten within the precision of its date could count as
+	// unchanged. TestCompare shows this, in the case "fresh date, tag no longer reported".
 	if now.ETag == "" {
-		was.ETag = "" // the date alone must be stable
+		was.ETag = ""
 	}
 	switch match := was.Compare(&now); {
 	case match == content.Unequal, fetched.Validator.Contradicts(source.Validator):
 		return Different
 	case match == content.Incomparable:
 		return Unproven
+	// The versions are equal, but that is a proof only if the file was not brand new at its download. nginx
+	// and Apache derive the tag from the size and the time, so a file that is rewritten within the same
+	// second can keep both tag and date. Without this condition the first content would count as current
+	// forever. TestCompare shows this, in the case "fresh date, tag made of it".
 	case was.Stable(place.SchemeOf(source.Requested)):
 		return Unchanged
+	// Some servers send the time of each response as Last-Modified, so their files always look brand new.
+	// Here the date has advanced while the tag has stayed the same. The tag is therefore not derived from the
+	// date, and can be trusted. Without this case, such a file would be downloaded again every time.
+	// TestCompare shows this, in the case "date of each response, strong tag".
 	case was.ETag != "" && now.ModTime.After(was.ModTime):
-		return Unchanged // the tag has outlasted the date, so it is not derived from it
+		return Unchanged
 	}
 	return Unproven
 }
@@ -295,8 +338,8 @@ func compareTouched(destination Destination, remembered *Remembered, policy Poli
 // clockTolerance is how far the clock of a server may be from that of the node.
 const clockTolerance = 2 * time.Second
 
-// HasSet reports whether a modification time is that of the upload's source or, as on servers that keep no
-// times, is from the time of the upload, which has ended at finished.
+// HasSet reports whether the upload, which ended at finished, may have given a file its modification time.
+// That is the time of the upload's source or, on a server that cannot set times, a time during the upload.
 func (u *Upload) HasSet(modified, finished time.Time) bool {
 	during := modified.After(u.Created.Add(-clockTolerance)) && modified.Before(finished.Add(clockTolerance))
 	return during || modified.Unix() == u.Modified.Unix()
@@ -304,6 +347,10 @@ func (u *Upload) HasSet(modified, finished time.Time) bool {
 
 // untouched reports whether nothing has happened to the destination since it was published.
 func untouched(destination Destination, remembered *Remembered) bool {
+	// A file was uploaded, and someone may since have replaced it with another of the same size and time. A
+	// server keeps no token of the upload, so the comparisons below would find two empty tokens equal, and
+	// the other file would count as current. An uploaded file is therefore always checked further, if
+	// possible by its checksum. TestCompare shows this, in the case "upload with other content".
 	if remembered.Upload != nil {
 		return false
 	}

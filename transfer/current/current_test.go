@@ -110,6 +110,12 @@ func TestCompare(t *testing.T) {
 		{"fresh date, weak tag", func(f *facts) { f.labels(`W/"x"`, date(0)) }, Unproven},
 		{"fresh date, tag made of it", func(f *facts) { f.labels(nginxTag(0), date(0)) }, Unproven},
 		{"tag made of a past date", func(f *facts) { f.labels(nginxTag(5*time.Second), date(5*time.Second)) }, Unchanged},
+		{"fresh date, tag no longer reported", func(f *facts) { f.labels(`"x"`, date(5*time.Second)); f.source.Validator.ETag = "" }, Unproven},
+		{"overwrite from FTP", func(f *facts) {
+			f.source.Requested = "ftp://example.com/a"
+			f.remembered.Requested = "ftp://example.com/a"
+			f.policy.Overwrite = true
+		}, Unproven},
 		{"weak tag alone", func(f *facts) { f.labels(`W/"x"`, "") }, Unchanged},
 		{"other tag", func(f *facts) { f.labels(`"x"`, date(time.Hour)); f.source.Validator.ETag = `"y"` }, Different},
 		{"same tag, other size", func(f *facts) { f.labels(`"x"`, ""); f.source.Size = 11 }, Different},

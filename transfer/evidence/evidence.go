@@ -1,6 +1,15 @@
-// Package evidence decides whether two files have the same content. [Judge] takes what is known about them
-// and the required [Strength], and returns either a verdict or the cheapest step that can lead to one.
-// Package filecompare executes the steps.
+// Package evidence decides whether two files have the same content. A sync uses the answer to skip a copy,
+// and a move to remove a source. The design is in docs/adr/copying.md.
+//
+// [Judge] takes what is known about the two files and the required [Strength]. It returns either a [Verdict]
+// or the cheapest [Action] that can lead to one, such as reading one file. Package filecompare executes the
+// action and calls Judge again. This package does no input or output.
+//
+// Two rules hold for every question. Files are called different only because of their sizes, or because of
+// checksums that were computed from the content. And a verdict never rests on evidence that is weaker than
+// the required strength; the table in table.go gives the strength of each kind of evidence.
+//
+// A "place" is the disk, bucket or server that holds a file.
 //
 // This package is not a supported API, and may change in any release.
 package evidence
@@ -14,12 +23,14 @@ import (
 	"godwit/transfer/place"
 )
 
-// Strength is what a verdict must rest on. Each strength satisfies those before it.
+// Strength is how reliable the evidence for a verdict must be. Evidence of one strength also satisfies the
+// strengths before it.
 type Strength int
 
 // The strengths.
 const (
-	// Likely also accepts checksums that a writer has stored, and equal times if [Question.Now] is set.
+	// Likely is the weakest strength. Besides what Proof accepts, it accepts checksums that a writer has
+	// stored with a file, and equal modification times if [Question.Now] is set.
 	Likely Strength = iota
 	// Proof needs the bytes of each file, or a checksum that its place has computed or verified. It allows
 	// the removal of a source.
@@ -35,14 +46,15 @@ type Origin int
 
 // The origins. Only a computed checksum can show a difference.
 const (
-	// Computed: the checksum was computed from the content, by godwit or by the place.
+	// Computed means that godwit or the place has computed the checksum from the content.
 	Computed Origin = iota
-	// Stored: the place keeps the checksum, but any writer can set it, as with the MD5 of a blob in Azure.
+	// Stored means that the place keeps the checksum, but any writer can set it, as with the MD5 of a blob in
+	// Azure.
 	Stored
-	// Noted: the uploader has put the checksum into user metadata. A program that edits an object may keep
-	// the note of the earlier content, but not its time.
+	// Noted means that the uploader has put the checksum into the user metadata of an object.
 	Noted
-	// Tag: the entity tag of a store has the form of a checksum.
+	// Tag means that the entity tag of an object looks like a checksum. It need not be one, for example in an
+	// encrypted bucket.
 	Tag
 )
 
@@ -58,8 +70,9 @@ type File struct {
 	Size int64
 	// Time has the modification time that a copy of the file gets, and the change time of a local file.
 	Time content.Version
-	// Undated means that an object has only the time of its upload. Its copies get that time, but it is not
-	// the time of the object's own source.
+	// Undated means that an object has no modification time in its metadata, so Time is that of its upload. A
+	// copy of the object gets that time. But if the object is itself a copy, its time says nothing about its
+	// source.
 	Undated bool
 	// Sums has the most reliable checksum first. Refuted has the checksums that the content was found not
 	// to have.
@@ -76,10 +89,13 @@ type File struct {
 	Read bool
 }
 
-// Add records a checksum, unless it is the zero value or a tag of zeros, which some servers report
-// for all objects whose checksum they lack. It does not modify the earlier slice.
+// Add records a checksum, unless it is the zero value or an entity tag of zeros. It does not modify the
+// earlier slice.
 func (f *File) Add(sum content.Checksum, origin Origin) {
 	digits, _, _ := strings.Cut(sum.Digits, "-")
+	// Some S3 servers report an entity tag of zeros for every object whose checksum they lack. If that
+	// counted as a checksum, any two such objects of one size would be equal, and a sync would skip a file
+	// that differs. TestJudge shows this, in the case "tags of zeros".
 	if sum.Algorithm == "" || (origin == Tag && strings.Trim(digits, "0") == "") {
 		return
 	}
@@ -103,8 +119,8 @@ type Budget int
 const (
 	// ReadAnything reads both files if necessary.
 	ReadAnything Budget = iota
-	// ReadSource reads local files, and a source on a server unless the copy lacks a checksum that the source reports.
-	// That checksum may be no hash of the content, but the read would cost as much as a needless copy.
+	// ReadSource reads local files, and also a source on a server. It does not read that source if the copy
+	// was found not to have a checksum that the source reports.
 	ReadSource
 	// ReadLocal reads only local files.
 	ReadLocal
@@ -164,23 +180,30 @@ type Step struct {
 // cargoTime is the Unix time of the files in a Rust crate.
 const cargoTime = 1153704088
 
-// IsPackageDate reports whether a time is a constant that a packer gives to the files of every release: 1970 in
-// container images, 1980 in ZIP archives, 1985 in npm, or that of Rust crates.
+// IsPackageDate reports whether a time is a constant that a packaging tool gives to the files of every
+// release: 1970 in container images, 1980 in ZIP archives, 1985 in npm, or that of Rust crates.
 func IsPackageDate(t time.Time) bool {
 	return !t.IsZero() && (t.Year() < 1990 || t.Unix() == cargoTime)
 }
 
-// isPlaceholder reports whether a time may be such a constant. Other packers choose a midnight in some time zone, such
-// as 2010-01-01 in Bazel or 2020-02-02 in Python wheels. A real time that looks like one only costs a read.
+// isPlaceholder reports whether a time may be a constant of a packaging tool. Besides those of
+// [IsPackageDate], tools choose a midnight in some time zone, such as 2010-01-01 in Bazel or 2020-02-02 in
+// Python wheels. If a real time is mistaken for a placeholder, the only cost is that the file is read.
 func isPlaceholder(t, now time.Time) bool {
 	const zoneStep = 15 * time.Minute
 	round := t.Truncate(zoneStep).Equal(t) && t.Before(now.AddDate(-1, 0, 0))
 	return round || IsPackageDate(t)
 }
 
-// TimeShowsCopy reports whether one file seems to have got its modification time from the other. A time
-// does not count if files can share it by chance: if it is a placeholder, if it is shortly before now, or
-// if it is still the change time of both.
+// TimeShowsCopy reports whether one file seems to have got its modification time from the other, as a copy
+// does.
+//
+// Different files can also have equal times: two releases of a package have the same placeholder time, and
+// two files that were written at the same moment have the same real time. If their sizes are equal too, a
+// sync would take one for a copy of the other, and never copy the new content. So a time does not count if it
+// is a placeholder, if it is shortly before now, or if it is still the status change time of both files,
+// which shows that nobody has set it. TestTimeShowsCopy shows this, in the cases "npm", "recent" and "written
+// in one tick".
 func TimeShowsCopy(a, b *content.Version, now time.Time) bool {
 	timeOnly := content.Version{ModTime: a.ModTime, Seen: now}
 	neverSet := a.Changed.Equal(a.ModTime) && b.Changed.Equal(b.ModTime)

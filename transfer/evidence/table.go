@@ -24,7 +24,7 @@ var table = []struct {
 	{Digest, readBothFiles},
 }
 
-// Judge returns the verdict on a question, or the action whose result the question lacks.
+// Judge returns the verdict on a question, or the next action that is needed to reach one.
 func Judge(q *Question) Step {
 	for _, row := range table {
 		if q.Need > row.upTo {
@@ -64,6 +64,9 @@ func (q *Question) mayRead(f *File) bool {
 	case f.Local, q.Budget == ReadAnything:
 		return true
 	}
+	// If the copy lacks a checksum that the source reports, the files most likely differ. Downloading the
+	// source to make sure would cost as much as copying it, and the copy would then download it a second
+	// time. TestBudget shows this, in the case "tag refuted".
 	return q.Budget == ReadSource && f == &q.Source && len(q.Copy.Refuted) == 0
 }
 
@@ -71,8 +74,16 @@ func (q *Question) mayRead(f *File) bool {
 func (q *Question) sums(f *File) []Sum {
 	return slices.DeleteFunc(slices.Clone(f.Sums), func(s Sum) bool {
 		switch s.Origin {
+		// Any writer can set such a checksum, so an object can carry the MD5 of content that it does not
+		// have. If the checksum counted as proof, a move would remove its source although the object differs.
+		// It counts only for the strength Likely, or with [Question.WithinStore]. TestJudge shows this, in
+		// the case "stored by a writer".
 		case Stored:
 			return q.Need > Likely && !q.WithinStore
+		// An uploader has put an MD5 into the metadata, and another program has later changed the content and
+		// kept that metadata. If the stale MD5 counted, a sync would take the changed object for a copy and
+		// never repair it. Such a change gives the object another time, so the MD5 counts only if both files
+		// have the same time, and never as proof. TestJudge shows this, in the case "noted, other time".
 		case Noted:
 			return q.Need > Likely || !q.haveSameTime()
 		}
@@ -84,7 +95,7 @@ func (q *Question) haveSameTime() bool {
 	return q.Source.Time.SameTime(&q.Copy.Time) && !q.Copy.Undated
 }
 
-// compareSizes can only show a difference.
+// compareSizes decides if the sizes are known and differ. Equal sizes decide nothing.
 func compareSizes(q *Question) Step {
 	if q.Source.Size >= 0 && q.Copy.Size >= 0 && q.Source.Size != q.Copy.Size {
 		return Step{Verdict: Different}
@@ -102,8 +113,9 @@ func compareComputedSums(q *Question) Step {
 	return Step{}
 }
 
-// compareWithContent decides if the content of one file has a checksum that is reported for the other, or
-// lacks one that was computed for it.
+// compareWithContent uses what is known about the content of one file. The files are equal if that content
+// has a checksum that is reported for the other file. They differ if it lacks a checksum that was computed
+// for the other file.
 func compareWithContent(q *Question) Step {
 	for _, f := range q.files() {
 		for _, sum := range q.sums(q.other(f)) {
@@ -137,9 +149,14 @@ func describeFiles(q *Question) Step {
 	return Step{}
 }
 
-// compareReportedSums accepts equal checksums although neither is known to be computed. A less reliable pair
-// does not overrule the first.
+// compareReportedSums accepts equal checksums although neither is known to be computed. Only the most
+// reliable pair in a common algorithm is compared. If that pair differs, a less reliable pair cannot make the
+// files equal.
 func compareReportedSums(q *Question) Step {
+	// Two objects report the same entity tag, and it looks like an MD5. But such a tag need not be a hash of
+	// the content, so two servers can give it to different objects. If equal tags counted as proof, a move
+	// could remove a source that has no copy. So for a proof one of the files is read, unless one store has
+	// made the copy and both tags. TestJudge shows this, in the case "equal tags".
 	if q.Need > Likely && !q.WithinStore {
 		return Step{}
 	}
@@ -157,8 +174,9 @@ func compareReportedSums(q *Question) Step {
 	return Step{}
 }
 
-// readOneFile tests a file on a server against a checksum of the other file. It prefers a test that also
-// decides if it fails.
+// readOneFile reads a file on a server to test it against a checksum of the other file. If either file could
+// be read, it prefers a test against a computed checksum, because a mismatch then proves a difference. A
+// mismatch with any other checksum proves nothing, and a second read would follow.
 func readOneFile(q *Question) Step {
 	ofSource := q.test(&q.Source)
 	ofCopy := q.test(&q.Copy)
@@ -180,7 +198,9 @@ func (q *Question) test(f *File) Step {
 	best := sums[0].Checksum
 	_, compared := f.computed(best.Algorithm)
 	_, hasCRC := f.computed(content.CRC64)
-	// Reading the other file costs the same as reading this one again, and decides.
+	// The test is skipped if this file's checksum in that algorithm is known already. It is also skipped if
+	// the file is on a server and its CRC-64 is known: reading the other file then costs the same as reading
+	// this one, and always leads to a verdict.
 	if compared || (hasCRC && !f.Local && q.mayRead(q.other(f))) {
 		return Step{}
 	}
@@ -191,7 +211,8 @@ func (q *Question) test(f *File) Step {
 	return step
 }
 
-// compareTimes applies only if no place has a checksum.
+// compareTimes accepts equal sizes and modification times. It applies only if neither place reports a
+// checksum, because a checksum is better evidence.
 func compareTimes(q *Question) Step {
 	lacksSums := func(f *File) bool { return len(q.sums(f)) == 0 || (f.Local && f.Read) }
 	unknown := lacksSums(&q.Source) && lacksSums(&q.Copy)
@@ -202,7 +223,8 @@ func compareTimes(q *Question) Step {
 	return Step{}
 }
 
-// readBothFiles reads nothing unless that leads to a verdict.
+// readBothFiles is the last resort: it reads each file whose checksum is still needed, and compares the
+// checksums. If one of those files cannot be read, it reads neither, because no verdict could follow.
 func readBothFiles(q *Question) Step {
 	algorithm := content.CRC64
 	action := Read

@@ -10,8 +10,8 @@ import (
 // maxGrace limits [Rules.grace].
 const maxGrace = 15 * time.Second
 
-// Observation says since when a source is known to have a version, by the clock of a node. It is replaced
-// and never modified.
+// Observation records a version of a source, and the time at which a node first saw it, by that node's clock.
+// It is replaced and never modified.
 type Observation struct {
 	Version content.Version
 	Since   time.Time
