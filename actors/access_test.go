@@ -46,7 +46,8 @@ func TestRulesApplyToResolvers(t *testing.T) {
 		}
 		found, err := cfg.Resolver.Resolve(t.Context(), webhook.Delivery{})
 		if found.Found == denied || errors.Is(err, &errcode.Error{Code: errcode.Egress}) != denied {
-			t.Errorf("%s: %+v, %v", url, found, err)
+			t.Errorf("Resolve with the answer %s = %+v, %v; want found: %t, refused by the egress rules: %t",
+				url, found, err, !denied, denied)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestDiscardKeepsSizesOfMultipartUploads(t *testing.T) {
 	_, _, text := call(t, s.URL, http.MethodPost, "/b/k?uploads", "", "X-Amz-Meta-Token", "t1")
 	var created struct{ UploadId string }
 	if err := xml.Unmarshal([]byte(text), &created); err != nil || created.UploadId == "" {
-		t.Fatalf("%q, %v", text, err)
+		t.Fatalf("the response to POST ?uploads is %q, %v; want XML with an UploadId", text, err)
 	}
 	for number, body := range map[string]string{"1": "abc", "2": "defgh"} {
 		if status, header, _ := call(t, s.URL, http.MethodPut, "/b/k?uploadId="+created.UploadId+"&partNumber="+number, body); status != 200 || header.Get("ETag") == "" {
@@ -52,7 +52,7 @@ func TestDiscardKeepsSizesOfMultipartUploads(t *testing.T) {
 	}
 	_, header, _ := call(t, s.URL, http.MethodHead, "/b/k", "")
 	if header.Get("Content-Length") != "8" || header.Get("X-Amz-Meta-Token") != "t1" {
-		t.Errorf("%v", header)
+		t.Errorf("HEAD of the completed upload has the headers %v, want Content-Length 8 and X-Amz-Meta-Token t1", header)
 	}
 	if status, _, _ := call(t, s.URL, http.MethodPost, "/b/k?uploadId="+created.UploadId, "<x/>"); status != http.StatusNotFound {
 		t.Errorf("the upload is still there: status %d", status)
@@ -82,7 +82,7 @@ func TestCheckDiscardedComparesSizes(t *testing.T) {
 	for body, right := range map[string]bool{"abc": true, "ab": false} {
 		call(t, s.URL, http.MethodPut, "/b/k", body)
 		if err := checkDiscarded(t.Context(), s.URL+"/b/", source); (err == nil) != right {
-			t.Errorf("%q: %v", body, err)
+			t.Errorf("checkDiscarded after a PUT of %q = %v, want success: %t", body, err, right)
 		}
 		if err := checkDiscarded(t.Context(), s.URL+"/b/", source); err == nil {
 			t.Errorf("%q: the object would count for the next run too", body)

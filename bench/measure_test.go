@@ -18,14 +18,14 @@ func TestMeasureCountsChildren(t *testing.T) {
 		t.Fatal(err)
 	}
 	if took.cpu == 0 || took.rss == 0 || took.wall == 0 {
-		t.Errorf("%+v", took)
+		t.Errorf("measure of a busy child = %+v, want cpu, rss and wall above 0", took)
 	}
 }
 
 func TestMeasureReportsWhatAFailedCommandSaid(t *testing.T) {
 	_, err := measure(t.Context(), command{argv: shell(`echo "$1" >&2; exit 3`, "no such\nhost")})
 	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "no such host") {
-		t.Errorf("%v", err)
+		t.Errorf(`measure of a failing command: %v, want an error with "exit status 3" and "no such host"`, err)
 	}
 }
 
@@ -89,7 +89,7 @@ func TestListFormats(t *testing.T) {
 		"wget2":  "http://h/small-00000.bin\nhttp://h/small-00001.bin\n",
 	} {
 		if got, err := os.ReadFile(lists[program]); err != nil || string(got) != want {
-			t.Errorf("%s: %q, %v", program, got, err)
+			t.Errorf("the list for %s is %q, %v; want %q, nil", program, got, err, want)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestCompare(t *testing.T) {
 		"mixed (33 % of another version)": io.MultiReader(read(before, 0, webtest.BlockSize), read(after, webtest.BlockSize, size)),
 	} {
 		if got, err := compare(result, after, size); got != want || err != nil {
-			t.Errorf("%s: %s %v", want, got, err)
+			t.Errorf("compare = %q, %v; want %q, nil", got, err, want)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func TestParseOptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(o.rows, []string{"disk", "rtt"}) || o.rounds != 5 || o.killSize != 64 {
-		t.Errorf("%+v", o)
+		t.Errorf("parseOptions = %+v, want the rows disk and rtt, 5 rounds and the kill size 64", o)
 	}
 	if !wants(o.tools, "curl -o", false) || wants(o.tools, "wget2", false) || !wants(nil, "wget2", true) || wants(o.rows, "dis", true) {
 		t.Error("the selection is wrong")

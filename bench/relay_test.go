@@ -58,7 +58,8 @@ func TestRelayLimitsWhatIsUnderWay(t *testing.T) {
 
 func TestRoomDoublesUpToTheFullWindow(t *testing.T) {
 	if room(0) != firstWindow/2 || room(firstWindow) != firstWindow || room(1<<40) != fullWindow/2 {
-		t.Errorf("%d, %d, %d", room(0), room(firstWindow), room(1<<40))
+		t.Errorf("room of 0, firstWindow and 1<<40 = %d, %d, %d; want %d, %d, %d",
+			room(0), room(firstWindow), room(1<<40), firstWindow/2, firstWindow, fullWindow/2)
 	}
 }
 
@@ -93,6 +94,6 @@ func TestRelayForwardsBothWays(t *testing.T) {
 	}
 	conn.(*net.TCPConn).CloseWrite()
 	if got, err := io.ReadAll(conn); err != nil || string(got) != "there and back" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf(`read %q, %v through the relay; want "there and back", nil`, got, err)
 	}
 }

@@ -87,7 +87,7 @@ func TestCheckListing(t *testing.T) {
 		"1/a\na\nb\n": false,
 	} {
 		if err := source.checkListing(text); (err == nil) != right {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("checkListing(%q) = %v, want success: %t", text, err, right)
 		}
 	}
 }

@@ -129,7 +129,7 @@ func sourceIn(t *testing.T, text string) string {
 	t.Helper()
 	var made struct{ Source struct{ URL string } }
 	if err := json.Unmarshal([]byte(text), &made); err != nil {
-		t.Errorf("%v: %.300s", err, text)
+		t.Errorf("decoding the transfer %.300s: %v", text, err)
 	}
 	return made.Source.URL
 }
@@ -170,7 +170,7 @@ func TestURLsAreSentAsGiven(t *testing.T) {
 		id := fmt.Sprint("t", i)
 		s.create(download(id, strings.Replace(origin.URL, "http", "HTTP", 1)+target+"#fragment", s.file(id)))
 		if last := s.ended(id); last.GetStatus() != pb.Transfer_COMPLETED {
-			t.Errorf("%s: %v", target, last)
+			t.Errorf("the download of %s ended as %v, want COMPLETED", target, last)
 		}
 		if got.Load() != target {
 			t.Errorf("%s was sent as %s", target, got.Load())

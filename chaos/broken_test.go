@@ -24,7 +24,7 @@ func wantHeld(t *testing.T, r MixReport, promises ...string) {
 	t.Helper()
 	t.Log(r.String())
 	for _, v := range r.Violations() {
-		t.Error(v)
+		t.Errorf("the run broke a promise: %v", v)
 	}
 	for _, id := range promises {
 		if r.Coverage[id] == 0 {

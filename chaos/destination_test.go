@@ -96,7 +96,7 @@ func (d destination) holds(t testing.TB, any ...webtest.Content) {
 		}
 	}
 	if ok && len(wrong) == len(any) {
-		t.Error(errors.Join(wrong...))
+		t.Errorf("the result matches none of the allowed contents: %v", errors.Join(wrong...))
 	}
 	if left := d.left(t); len(left) > 0 {
 		t.Errorf("left behind: %v", left)

@@ -71,7 +71,7 @@ func wait(t testing.TB, p *nodes.Process) result {
 	defer cancel()
 	code, err := p.Wait(ctx)
 	if err != nil {
-		t.Fatalf("%v\n%s%s", err, p.Stdout(), p.Stderr())
+		t.Fatalf("waiting for the process to end: %v\n%s%s", err, p.Stdout(), p.Stderr())
 	}
 	return result{code: code, stdout: p.Stdout(), stderr: p.Stderr()}
 }
@@ -237,7 +237,7 @@ func refusal(t testing.TB, answer string) *pb.Error {
 		err = proto.Unmarshal(raw, e)
 	}
 	if err != nil {
-		t.Errorf("%.300q: %v", answer, err)
+		t.Errorf("decoding the error detail of %.300q: %v", answer, err)
 	}
 	return e
 }
@@ -338,7 +338,7 @@ func matches(t testing.TB, path string, content interface{ Verify(io.Reader) err
 		return
 	}
 	if err := content.Verify(bytes.NewReader(data)); err != nil {
-		t.Errorf("%s: %v", path, err)
+		t.Errorf("%s differs from the source: %v", path, err)
 	}
 }
 
@@ -366,6 +366,6 @@ func putObject(t testing.TB, fake *s3test.Fake, name string, data []byte) {
 	}
 	resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		t.Fatal(resp.Status)
+		t.Fatalf("PUT %s: status %s, want 200", name, resp.Status)
 	}
 }

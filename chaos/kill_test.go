@@ -125,7 +125,7 @@ func (k *killed) killAt(n int64) bool {
 	select {
 	case err := <-served:
 		if err != nil {
-			k.t.Fatalf("%v\n%s", err, p.Stderr())
+			k.t.Fatalf("waiting until the origin has served %d bytes: %v\n%s", n, err, p.Stderr())
 		}
 	case <-p.Done():
 	}
@@ -146,7 +146,7 @@ func (k *killed) finish() (code int, p *nodes.Process) {
 	code, err = p.Wait(ctx)
 	if err != nil {
 		p.Kill()
-		k.t.Fatalf("%v\n%s", err, p.Stderr())
+		k.t.Fatalf("waiting for the last run to end: %v\n%s", err, p.Stderr())
 	}
 	return code, p
 }

@@ -49,7 +49,7 @@ func TestLibrariesPrintNothing(t *testing.T) {
 	s := serve(t, nil)
 	s.create(download("f", source, s.file("f")))
 	if last := s.ended("f"); last.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("%v", last)
+		t.Fatalf("the download ended as %v, want COMPLETED", last)
 	}
 	if err := s.AwaitStderr(t.Context(), complaint); err != nil {
 		t.Fatal(err)

@@ -189,7 +189,7 @@ func TestDeniedNetwork(t *testing.T) {
 			code = s.ended(transfer.GetId()).GetError().GetCode()
 		}
 		if code != "egress.denied" {
-			t.Errorf("%s: %q", transfer.GetId(), code)
+			t.Errorf("transfer %s has the error code %q, want egress.denied", transfer.GetId(), code)
 		}
 	}
 	if total, _ := denied.Connections(); total > 0 {

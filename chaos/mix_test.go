@@ -26,7 +26,7 @@ func TestMix(t *testing.T) {
 	}
 	t.Log(r.String())
 	for _, v := range r.Violations() {
-		t.Error(v)
+		t.Errorf("the run broke a promise: %v", v)
 	}
 	if r.Kills == 0 || r.Verified == 0 || len(r.Faults) < 3 {
 		t.Error("nothing was judged")
@@ -51,7 +51,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	t.Log(r.String())
 	for _, v := range r.Violations() {
-		t.Error(v)
+		t.Errorf("the upgrade broke a promise: %v", v)
 	}
 	if r.Faults[faultUpgrade] == 0 || r.Verified == 0 {
 		t.Error("nothing was judged")

@@ -83,7 +83,7 @@ func TestRemoteNames(t *testing.T) {
 			id := filepath.Base(folder)
 			s.create(download(id, origin.URL+c.path, filepath.Join(folder, "given")))
 			if last := s.ended(id); last.GetStatus() != pb.Transfer_COMPLETED {
-				t.Errorf("%v", last)
+				t.Errorf("the download to an explicit destination ended as %v, want COMPLETED", last)
 			}
 			holdsOnly(t, folder, "given", "new")
 		})

@@ -71,7 +71,7 @@ func TestEveryPairSurvivesAKill(t *testing.T) {
 	err := moving.Wait()
 	victim.Kill()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, c.Tails())
+		t.Fatalf("moving half of every pair's content: %v\n%s", err, c.Tails())
 	}
 	for _, p := range pairs {
 		if place.SchemeNamed(p.to.Kind).TakesHTTPOptions() {

@@ -65,7 +65,7 @@ func TestBadRequests(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			status, answer := s.call(c.procedure, c.body, c.header...)
 			if e := refusal(t, answer); status != c.status || e.GetCode() != c.code {
-				t.Errorf("%d %s: %.300s", status, e.GetCode(), answer)
+				t.Errorf("%s = %d %s: %.300s; want %d %s", c.procedure, status, e.GetCode(), answer, c.status, c.code)
 			}
 			quiet(t, answer)
 			s.healthy()
@@ -73,7 +73,7 @@ func TestBadRequests(t *testing.T) {
 	}
 	for _, path := range []string{"/godwit.v1.NobodyService/CreateGroup", "/debug/pprof/"} {
 		if status, _ := s.get(path); status != http.StatusNotFound {
-			t.Errorf("%s: %d", path, status)
+			t.Errorf("GET %s: status %d, want 404", path, status)
 		}
 	}
 	if left := records(t, s.data); len(left) > 0 {
@@ -115,7 +115,7 @@ func TestBadFraming(t *testing.T) {
 			}
 			defer resp.Body.Close()
 			if resp.StatusCode < 400 || resp.StatusCode >= 600 {
-				t.Errorf("%v", resp.Status)
+				t.Errorf("the malformed request got the status %v, want 4xx or 5xx", resp.Status)
 			}
 		})
 	}
@@ -218,7 +218,7 @@ func TestIdempotence(t *testing.T) {
 	expect("", "ResumeTransfer", `{"id":"one"}`)
 	close(finish)
 	if last := s.ended("one"); last.GetStatus() != pb.Transfer_COMPLETED {
-		t.Errorf("%v", last)
+		t.Errorf("the resumed transfer ended as %v, want COMPLETED", last)
 	}
 	matches(t, s.file("one"), o.Content())
 	expect("", "CreateTransfer", create("one", "/f", "one"))
@@ -297,12 +297,12 @@ func TestBadPlaces(t *testing.T) {
 	for _, name := range []string{"~", "$HOME", "*", "{a,b}", "%s", "%2e%2e", ".bashrc"} {
 		s.create(download("literal-"+fmt.Sprintf("%x", name), o.URL("/f"), s.file("names/"+strings.ReplaceAll(name, "%2e", "%252e"))))
 		if last := s.ended("literal-" + fmt.Sprintf("%x", name)); last.GetStatus() != pb.Transfer_COMPLETED {
-			t.Errorf("%s: %v", name, last)
+			t.Errorf("the download to the name %s ended as %v, want COMPLETED", name, last)
 			continue
 		}
 		matches(t, s.file("names/"+name), o.Content())
 		if info, err := os.Stat(s.file("names/" + name)); err != nil || info.Mode().Perm()&0o022 != 0 {
-			t.Errorf("%v %v", info.Mode(), err)
+			t.Errorf("Stat(%s) = mode %v, %v; want no write permission for group and others", name, info.Mode(), err)
 		}
 	}
 	s.healthy()

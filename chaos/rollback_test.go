@@ -26,7 +26,7 @@ func TestSimulatedRollbacks(t *testing.T) {
 	r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Mix: MixOptions{Scenario: scenario, Faults: 10}})
 	postgrestest.Check(t, err)
 	for _, v := range r.Runs[0].Violations() {
-		t.Error(v)
+		t.Errorf("the rollbacks broke a promise: %v", v)
 	}
 	if _, total := r.Faults(); total < 10 {
 		t.Errorf("only %d rollbacks were judged", total)
@@ -115,7 +115,7 @@ func awaitEach(ctx context.Context, t *testing.T, c *nodes.Cluster, ids []string
 	t.Helper()
 	for waiting := slices.Clone(ids); len(waiting) > 0; {
 		if err := nodes.Idle(ctx, 10*nodes.Glance); err != nil {
-			t.Fatalf("%v: %v\n%s", waiting, err, c.Tails())
+			t.Fatalf("waiting for the transfers %v to meet the condition: %v\n%s", waiting, err, c.Tails())
 		}
 		waiting = slices.DeleteFunc(waiting, func(id string) bool {
 			shown, err := c.Nodes()[0].Get(ctx, id)

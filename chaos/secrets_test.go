@@ -58,7 +58,7 @@ func TestSecrets(t *testing.T) {
 	s.create(moved)
 	for _, id := range []string{"done", "s3", "moved"} {
 		if last := s.ended(id); last.GetStatus() != pb.Transfer_COMPLETED {
-			t.Errorf("%v", last)
+			t.Errorf("transfer %s ended as %v, want COMPLETED", id, last)
 		}
 	}
 	bad := secret("bad", "/nowhere", "file://"+s.file("bad"))
@@ -89,7 +89,7 @@ func TestSecrets(t *testing.T) {
 	s.run(client.Config{})
 	s.Client = h.client(s)
 	if last := s.ended("killed"); last.GetStatus() != pb.Transfer_COMPLETED {
-		t.Errorf("%v", last)
+		t.Errorf("after the kill the transfer ended as %v, want COMPLETED", last)
 	}
 	for _, r := range o.Requests() {
 		if r.Header.Get("X-Api-Key") != placed("apikey") || r.Query != "sig="+placed("query") {

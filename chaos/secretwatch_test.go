@@ -51,7 +51,7 @@ func TestSecretsOfWatches(t *testing.T) {
 	s.until("moved", func(t *pb.Transfer) bool { return t.GetProgress().GetBytesOnWire() > 0 })
 	for _, command := range []string{"pause", "resume"} {
 		if got := godwit(t, environment(t), "transfer", command, "moved", "--server", s.url); got.code != 0 {
-			t.Fatal(got.stderr)
+			t.Fatalf("transfer %s: exit code %d, want 0\n%s", command, got.code, got.stderr)
 		}
 	}
 	for name, w := range watches {

@@ -195,7 +195,7 @@ func buildSeeded(t *testing.T, pkg string, command ...string) string {
 	program := filepath.Join(folder, "seeded")
 	args := append(command, "-overlay", write("overlay.json", overlay), "-o", program, pkg)
 	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("building %s with the seeded bugs: %v\n%s", pkg, err, out)
 	}
 	return program
 }

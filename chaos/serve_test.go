@@ -40,7 +40,7 @@ func TestStopAndGoOn(t *testing.T) {
 	}
 	s.run(client.Config{})
 	if last := s.ended("big"); last.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("%v\n%s", last, s.Stderr())
+		t.Fatalf("after the restart the transfer ended as %v, want COMPLETED\n%s", last, s.Stderr())
 	}
 	matches(t, s.file("big"), o.Content())
 	if again := o.BytesServed() - size; again > inFlight {
@@ -71,7 +71,7 @@ func TestKillUnderLoad(t *testing.T) {
 	for i := range transfers {
 		id := fmt.Sprintf("t%d", i)
 		if last := s.ended(id); last.GetStatus() != pb.Transfer_COMPLETED {
-			t.Errorf("%v", last)
+			t.Errorf("after two kills %s ended as %v, want COMPLETED", id, last)
 		}
 		matches(t, s.file(id), o.Content())
 	}
@@ -154,7 +154,7 @@ func TestDiskFull(t *testing.T) {
 	s.create(download("full", o.URL("/f"), path))
 	stuck := s.until("full", func(t *pb.Transfer) bool { return t.GetError().GetCode() == "store.full" })
 	if stuck.GetError().GetCode() != "store.full" {
-		t.Fatalf("%v", stuck)
+		t.Fatalf("on a full disk the transfer is %v, want the error store.full", stuck)
 	}
 	if _, err := os.Stat(path); err == nil {
 		t.Error("a short file was published")
@@ -163,7 +163,7 @@ func TestDiskFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last := s.ended("full"); last.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("%v", last)
+		t.Fatalf("after the disk has grown the transfer ended as %v, want COMPLETED", last)
 	}
 	matches(t, path, o.Content())
 	s.healthy()
@@ -190,7 +190,7 @@ func TestDeadStore(t *testing.T) {
 	}, true)
 	var refused *client.Error
 	if !errors.As(err, &refused) || refused.Code != "store.unavailable" || !refused.Retryable {
-		t.Errorf("%v", err)
+		t.Errorf("Create with a dead store: %v, want a retryable store.unavailable", err)
 	}
 	if left := records(t, s.data); len(left) > 0 {
 		t.Errorf("recorded: %v", left)

@@ -27,7 +27,7 @@ func TestSimulation(t *testing.T) {
 		}
 	}
 	for _, state := range r.Missed() {
-		t.Error(state)
+		t.Errorf("the runs missed a state that they must reach: %s", state)
 	}
 	if _, total := r.Faults(); total < faults {
 		t.Errorf("only %d faults were judged", total)
@@ -42,7 +42,7 @@ func TestCrashedSeedKeepsItsLog(t *testing.T) {
 	}
 	r, err := Simulate(t.Context(), SimulationOptions{Program: program, Folder: t.TempDir(), Seed: 7, Seeds: 2})
 	if err != nil || len(r.Runs) != 2 {
-		t.Fatal(r, err)
+		t.Fatalf("Simulate with a crashing worker = %v, %v; want 2 runs, nil", r, err)
 	}
 	for i, run := range r.Runs {
 		if run.Seed != uint64(7+i) || !slices.Equal(run.Violations(), []string{"exit code 2: panic: on purpose"}) {

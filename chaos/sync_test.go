@@ -49,7 +49,7 @@ func TestSyncCommandOutlivesItsServers(t *testing.T) {
 		n.Kill()
 	}
 	if result := wait(t, command); result.code != 0 {
-		t.Fatalf("%+v\n%s", result, c.Tails())
+		t.Fatalf("after two servers were killed sync ended with %+v, want exit code 0\n%s", result, c.Tails())
 	}
 	for _, name := range names {
 		if !isCopied(name) {

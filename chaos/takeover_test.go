@@ -50,7 +50,7 @@ func completedElsewhere(ctx context.Context, t *testing.T, c *nodes.Cluster, id 
 	shown := &pb.Transfer{}
 	for !client.Terminal(shown.GetStatus()) {
 		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
-			t.Fatalf("%v: %v\n%s", err, shown, c.Tails())
+			t.Fatalf("waiting for the transfer to end: %v; it is %v\n%s", err, shown, c.Tails())
 		}
 		if now, err := nodes.AskAny(ctx, c, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) { return n.Get(ctx, id) }); err == nil {
 			shown = now
@@ -143,7 +143,7 @@ func TestKillNodeMidTransferWithFiles(t *testing.T) {
 	}
 	limit := func(name string, rate int64) {
 		if _, err := c.Nodes()[0].Client.Update(ctx, &pb.UpdateTransferRequest{Id: ids[name], LimitRate: &rate}); err != nil {
-			t.Fatalf("%s: %v\n%s", name, err, c.Tails())
+			t.Fatalf("changing the rate limit of %s: %v\n%s", name, err, c.Tails())
 		}
 	}
 	// Each transfer slows down at the halfway point, so that none ends while another lags.
@@ -160,7 +160,7 @@ func TestKillNodeMidTransferWithFiles(t *testing.T) {
 			}
 		}
 		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
-			t.Fatalf("%v\n%s", err, c.Tails())
+			t.Fatalf("waiting until every transfer has moved half of its content: %v\n%s", err, c.Tails())
 		}
 	}
 	sealer, err := secret.LoadSealer(filepath.Join(filepath.Dir(victim.Log), "secrets.key"), "")
@@ -170,7 +170,7 @@ func TestKillNodeMidTransferWithFiles(t *testing.T) {
 	// An upload resumes at its last checkpoint, and checkpoints are rare when the disk is busy.
 	for recordedOffset(t, state, sealer, ids["upload"]) < size/4 {
 		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
-			t.Fatalf("%v\n%s", err, c.Tails())
+			t.Fatalf("waiting for a checkpoint at a quarter of the upload: %v\n%s", err, c.Tails())
 		}
 	}
 	victim.Kill()
@@ -221,7 +221,7 @@ func createOn(ctx context.Context, t *testing.T, c *nodes.Cluster, n *nodes.Node
 		want.Destination.Url = folder + want.GetId()
 		got, err := n.Create(ctx, want, false)
 		if err != nil {
-			t.Fatalf("%v\n%s", err, c.Tails())
+			t.Fatalf("creating transfer %s: %v\n%s", want.GetId(), err, c.Tails())
 		}
 		if got.GetOwner().GetNode() == n.Name {
 			if _, err := n.Client.Start(ctx, want.GetId()); err != nil {

@@ -45,7 +45,7 @@ func TestThousand(t *testing.T) {
 	for i := range transfers {
 		id := fmt.Sprintf("t%04d", i)
 		if last := s.ended(id); last.GetStatus() != pb.Transfer_COMPLETED {
-			t.Errorf("%v", last)
+			t.Errorf("transfer %s ended as %v, want COMPLETED", id, last)
 		}
 		matches(t, s.file(id), origins[i%len(origins)].Content())
 	}

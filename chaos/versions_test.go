@@ -64,7 +64,7 @@ func rollBack(t *testing.T, old string) {
 		t.Helper()
 		r := godwit(t, env, args...)
 		if r.code != 0 {
-			t.Fatalf("%v: %+v", args, r)
+			t.Fatalf("godwit %v = %+v, want exit code 0", args, r)
 		}
 		return r.stdout
 	}

@@ -52,7 +52,7 @@ func TestWarmSetOutlivesItsNode(t *testing.T) {
 	var shown *pb.WarmSet
 	for shown == nil || shown.GetRunning() {
 		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
-			t.Fatalf("%v: %v\n%s", err, shown, c.Tails())
+			t.Fatalf("waiting for the run of the set to end: %v; the set is %v\n%s", err, shown, c.Tails())
 		}
 		if now, err := nodes.AskAny(ctx, c, func(ctx context.Context, n *nodes.Node) (*pb.WarmSet, error) { return n.WarmSet(ctx, "w") }); err == nil {
 			shown = now
@@ -60,11 +60,11 @@ func TestWarmSetOutlivesItsNode(t *testing.T) {
 	}
 	t.Logf("%s was killed", keeper.Name)
 	if shown.GetCounts()["new"] != 2 || shown.GetSuccessTime() == nil {
-		t.Errorf("%v\n%s", shown, c.Tails())
+		t.Errorf("after its node was killed the set is %v, want 2 new items and a success time\n%s", shown, c.Tails())
 	}
 	for _, name := range []string{"results/warm/a", "results/warm/b"} {
 		if err := origin.Content().Verify(bytes.NewReader(fake.Objects()[name])); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s differs from the source: %v", name, err)
 		}
 	}
 }

@@ -175,7 +175,7 @@ func TestEndsAreNoticedAndDeleted(t *testing.T) {
 	}
 	c := connectTo(t, serve(t, broken), serve(t, second))
 	if got, err := c.Acknowledge(t.Context(), "a"); err != nil || got.GetId() != "a" {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("Acknowledge with a broken first server = %v, %v; want transfer a, nil", got, err)
 	}
 	c = connectTo(t, serve(t, broken), serve(t, second))
 	if err := c.Delete(t.Context(), "a"); client.CodeOf(err) != "transfer.not_found" {

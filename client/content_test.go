@@ -109,14 +109,14 @@ func TestContentOfArchive(t *testing.T) {
 	content := openTestContent(t, &contentServer{}, archive.Bytes())
 	z, err := zip.NewReader(content, content.Size())
 	if err != nil || len(z.File) != 10 {
-		t.Fatalf("%v", err)
+		t.Fatalf("zip.NewReader over the content: %v, want no error and 10 files", err)
 	}
 	f, err := z.Open("file 7")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got, err := io.ReadAll(f); err != nil || string(got) != "content of 7" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf(`"file 7" of the archive reads %q, %v; want "content of 7", nil`, got, err)
 	}
 }
 

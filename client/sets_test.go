@@ -221,7 +221,8 @@ func TestSetsFailOver(t *testing.T) {
 		c := connectTo(t, urls...)
 		got, want := setCalls(t.Context(), c)[name]()
 		if got.err != nil || got.text != want || !slices.Contains(s.recordedCalls(), name) || !slices.Contains(broken.recordedCalls(), name) {
-			t.Errorf("%s: %q, %v", name, got.text, got.err)
+			t.Errorf("%s = %q, %v after the calls %v and %v; want %q, nil after a call to both servers",
+				name, got.text, got.err, broken.recordedCalls(), s.recordedCalls(), want)
 		}
 	}
 }
@@ -245,7 +246,8 @@ func TestSetsDoneOnce(t *testing.T) {
 			t.Errorf("%s: %v, then %v", name, err, s.recordedCalls())
 		}
 		if err := do(connectTo(t, unusedURL(t), stopping.serve(t), s.serve(t))); err != nil || !slices.Equal(s.recordedCalls(), []string{name}) {
-			t.Errorf("%s: %v, %v", name, err, s.recordedCalls())
+			t.Errorf("%s past an unreachable and a stopping server: %v with the calls %v at the third, want nil and that one call",
+				name, err, s.recordedCalls())
 		}
 	}
 }
@@ -294,7 +296,7 @@ func TestCompletionGroupsHaveIdsBeforeTheyAreSent(t *testing.T) {
 	}
 	g, err := connectTo(t, s.serve(t)).CreateCompletionGroup(t.Context(), &pb.CompletionGroup{})
 	if err != nil || len(s.created) != 2 || len(g.GetId()) != 26 || s.created[0].GetId() != s.created[1].GetId() {
-		t.Errorf("%v, %v: %v", g, err, s.created)
+		t.Errorf("CreateCompletionGroup = %v, %v after sending %v; want two requests with the same id of 26 characters", g, err, s.created)
 	}
 }
 

@@ -200,7 +200,7 @@ func handOver(t *testing.T, p *project, destination string) {
 func contained(t *testing.T, p *project) {
 	for _, name := range nodeNames {
 		if got := p.inspect(t, name, "{{.HostConfig.ReadonlyRootfs}} {{.Config.User}} {{.HostConfig.CapDrop}} {{.HostConfig.SecurityOpt}}"); got != "true 65532:65532 [ALL] [no-new-privileges:true]" {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("container %s runs with %s, want a read-only root, user 65532:65532, all capabilities dropped and no-new-privileges", name, got)
 		}
 	}
 	id := p.container(t, nodeNames[0])

@@ -32,6 +32,6 @@ func TestInstalled(t *testing.T) {
 	cmd.Dir = t.TempDir()
 	cmd.Env = cloudtest.Environ(nil, "HOME="+cmd.Dir, "PATH="+os.Getenv("PATH"))
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("%s: %v\n%s", cmd, err, out)
+		t.Errorf("%s: %v, want exit code 0\n%s", cmd, err, out)
 	}
 }

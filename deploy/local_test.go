@@ -45,7 +45,7 @@ func (l local) call(t *testing.T, command string) string {
 	cmd.Env = cloudtest.Environ(os.Environ())
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", command, err, out)
+		t.Fatalf("godwit %s: %v, want exit code 0\n%s", command, err, out)
 	}
 	return string(out)
 }
@@ -59,7 +59,7 @@ func TestLocal(t *testing.T) {
 	}
 	program := filepath.Join(t.TempDir(), "godwit")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program, "../cmd/godwit").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("building godwit: %v\n%s", err, out)
 	}
 	content := make([]byte, 1<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
@@ -89,7 +89,7 @@ func try(t *testing.T, l local, flags []string, origin string, content []byte) {
 	}
 	env, err := os.ReadFile(filepath.Join(l.home, "env"))
 	if err != nil || strings.Count(string(env), scheme) != 3 {
-		t.Errorf("%v: %s", err, env)
+		t.Errorf("the file env reads %q, %v; want three %s addresses, nil", env, err, scheme)
 	}
 	l.run(t, "kill", "n2")
 	if out := l.run(t, "status"); !strings.Contains(out, "n2 does not run") || !strings.Contains(out, "n3 runs") {

@@ -48,7 +48,7 @@ func buildRootFS(t *testing.T, buildContext string) rootFS {
 			err = json.Unmarshal([]byte(command), &fs.health)
 		}
 		if err != nil {
-			t.Fatalf("%s %s: %v", instruction, rest, err)
+			t.Fatalf("applying the instruction %s %s: %v", instruction, rest, err)
 		}
 	}
 	return fs

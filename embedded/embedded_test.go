@@ -179,7 +179,7 @@ func TestDownloadResumesAfterReopening(t *testing.T) {
 			// Changed settings do not hold the download back.
 			defer syscall.Umask(syscall.Umask(0o027))
 			if last, err := must(open(t, folder).Attach(ctx, "a")).Wait(ctx, nil); err != nil {
-				t.Fatal(last, err)
+				t.Fatalf("Wait after reopening = %v, %v; want no error", last, err)
 			}
 			if !bytes.Equal(must(os.ReadFile(folder+"/a")), o.content) {
 				t.Error("the content differs")
@@ -258,7 +258,7 @@ func TestCloseEndsCallsAndGoroutines(t *testing.T) {
 		leak = goleak.Find(before)
 	}
 	if leak != nil {
-		t.Error(leak)
+		t.Errorf("goroutines remain 10 seconds after Close: %v", leak)
 	}
 }
 
@@ -292,7 +292,7 @@ func TestCloseDuringCalls(t *testing.T) {
 				m.Id = id
 				if _, err := e.Create(ctx, m, false); err != nil {
 					if client.CodeOf(err) != client.CodeUnreachable {
-						t.Errorf("%s: %v", id, err)
+						t.Errorf("Create(%s) during Close: %v, want nil or %s", id, err, client.CodeUnreachable)
 					}
 					return
 				}

@@ -52,7 +52,7 @@ func TestStrictCalls(t *testing.T) {
 		} {
 			// A method without an id rejects it as an unknown field.
 			if got := b.ask(method, body); got.status != http.StatusBadRequest || (got.code() != errcode.JSON && got.code() != errcode.ID) {
-				t.Errorf("%s %.40q: %d %s", method, body, got.status, got.body)
+				t.Errorf("%s with %.40q = %d %s, want 400 and %s or %s", method, body, got.status, got.body, errcode.JSON, errcode.ID)
 			}
 		}
 		path := "/godwit.v1." + method
@@ -74,7 +74,7 @@ func TestStrictCalls(t *testing.T) {
 			{"lower case", b.send("POST", strings.ToLower(path), `{}`), http.StatusNotFound},
 		} {
 			if row.got.status != row.status {
-				t.Errorf("%s %s: %d %.200s", method, row.what, row.got.status, row.got.body)
+				t.Errorf("%s, case %q: got %d %.200s, want %d", method, row.what, row.got.status, row.got.body, row.status)
 			}
 		}
 		for _, odd := range []string{"/" + path, "/.." + path, "/x/.." + path, "/x/%2e%2e" + path, "/x/..%2f" + path[1:], path + "/../" + "x"} {
@@ -172,7 +172,7 @@ func TestStaleEtags(t *testing.T) {
 		b.want(errcode.Stale, method, fmt.Sprintf(body, 4096, first))
 		b.want(errcode.Stale, method, fmt.Sprintf(body, 4096, "forged"))
 		if got := b.want("", method, fmt.Sprintf(body, 2048, second)); got.field("limit") != 2048.0 && got.field("limitRate") != "2048" {
-			t.Errorf("%s: %s", method, got.body)
+			t.Errorf("%s with the current etag = %s, want the limit 2048", method, got.body)
 		}
 	}
 	b.want(errcode.GroupNotFound, "GroupService/UpdateGroup", `{"name":"none","limit":1,"etag":"x"}`)
@@ -223,7 +223,7 @@ func TestHiddenCharacters(t *testing.T) {
 	for _, kind := range b.kinds() {
 		b.want("", kind.create, kind.body("x", `<script>&'\" ü`))
 		if got := b.want("", kind.get, kind.named("x")); got.field("labels.a") != `<script>&'" ü` {
-			t.Errorf("%s", got.body)
+			t.Errorf("%s = %s, want the label a as it was given", kind.get, got.body)
 		}
 	}
 }

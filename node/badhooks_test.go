@@ -84,7 +84,7 @@ func (b *badNode) attempted(group string) attempt {
 	b.until("TaskService/GetTask", fmt.Sprintf(`{"id":%q}`, fired.field("task.id")), func(a answer) bool {
 		shown = shownTask{}
 		if err := json.Unmarshal([]byte(a.body), &shown); err != nil {
-			b.t.Fatalf("%v: %s", err, a.body)
+			b.t.Fatalf("decoding the response of GetTask: %v: %s", err, a.body)
 		}
 		return len(shown.AttemptHistory) > 0 && shown.AttemptHistory[0].EndTime != nil
 	})
@@ -117,7 +117,7 @@ func TestReceiversThatAreRefused(t *testing.T) {
 			}
 		}
 		if got := b.want("", "CompletionService/ListCompletionGroups", `{}`); strings.Contains(got.body, `"id"`) {
-			t.Errorf("%s", got.body)
+			t.Errorf("after the refusals ListCompletionGroups = %s, want no group", got.body)
 		}
 	})
 }
@@ -150,10 +150,11 @@ func TestReceiversThatMisbehave(t *testing.T) {
 	} {
 		got := b.fire(fmt.Sprint("c", i), hookField(row.url))
 		if got.code() != row.code || got.StatusCode != row.http || got.Task.Status != row.status || len(got.Output) > 4<<10 {
-			t.Errorf("%s: %s %+v", row.url, got.code(), got)
+			t.Errorf("the delivery to %s has the code %q: %+v; want %q, HTTP status %d, a task that is %s and at most 4 KiB of output",
+				row.url, got.code(), got, row.code, row.http, row.status)
 		}
 		if strings.ContainsAny(got.Output, "\x1b\u009b") || strings.Contains(fmt.Sprint(got, got.Error), "CANARY") {
-			t.Errorf("%s: %+v", row.url, got)
+			t.Errorf("the delivery to %s is shown as %+v, want no control characters and no CANARY", row.url, got)
 		}
 	}
 	for _, r := range b.origin.Requests() {
@@ -313,7 +314,7 @@ func TestDeliveriesCannotBeForged(t *testing.T) {
 		{"for another receiver", "whsec_" + strings.Repeat("CANARY", 6), r.Header, string(body), now, webhook.ErrSignature},
 	} {
 		if err := webhook.Verify(row.secret, row.header, []byte(row.body), row.now); !errors.Is(err, row.want) {
-			t.Errorf("%s: %v", row.name, err)
+			t.Errorf("%s: Verify = %v, want %v", row.name, err, row.want)
 		}
 	}
 	// A manual redelivery has the same id and a different signature.
@@ -353,15 +354,16 @@ func TestTemplatesAndNames(t *testing.T) {
 	}
 	if err := json.NewDecoder((<-deliveries).Body).Decode(&event); err != nil || len(event.Data.Transfers) != 1 ||
 		event.Data.Transfers[0].Destination.URL != "file://"+filepath.Join(b.root, "hook"+name) {
-		t.Errorf("%+v, %v", event, err)
+		t.Errorf("the delivered event is %+v, %v; want one transfer to the file %q, nil", event, err, "hook"+name)
 	}
 	made := b.attempted("copy").Task.Submitted
 	if len(made) != 1 {
-		t.Fatalf("%v", made)
+		t.Fatalf("the task submitted %v, want one transfer", made)
 	}
 	got := b.want("", "TransferService/GetTransfer", `{"id":"`+made[0]+`"}`)
 	if got.field("destination.url") != "file://"+filepath.Join(b.root, "copy", "copy"+name) ||
 		got.field("source.url") != b.origin.URL("/of/copya%22b%2C%7Btask%7D%25%7Bx%7D%26%3Cscript%3E%27%24%28id%29%7D.bin") {
-		t.Errorf("%s", got.body)
+		t.Errorf("the submitted transfer is %s, want the name %q literal in the destination and escaped in the source",
+			got.body, "copy"+name)
 	}
 }

@@ -199,7 +199,8 @@ func TestManyCreatesOfOneID(t *testing.T) {
 			case a.code() == errcode.IDConflict:
 				conflicts++
 			case a.status != http.StatusOK, a.field("createTime") != made.field("createTime"), a.field("labels.a") != made.field("labels.a"):
-				t.Errorf("%s: %d %s", kind.create, a.status, a.body)
+				t.Errorf("concurrent %s = %d %s, want %s or 200 with the createTime and label of %s",
+					kind.create, a.status, a.body, errcode.IDConflict, made.body)
 			}
 		}
 		if conflicts != 50 {
@@ -239,7 +240,7 @@ func TestMembersOfACompletionGroup(t *testing.T) {
 	b.want("", createCompletion, `{"completionGroup":{"id":"empty"}}`)
 	b.want("", enable, `{"id":"empty"}`)
 	if got := b.untilEnded("empty"); got.field("status") != "DONE" || got.field("members.total") != 0.0 {
-		t.Errorf("%s", got.body)
+		t.Errorf("the empty group ended as %s, want DONE with 0 members", got.body)
 	}
 }
 
@@ -257,7 +258,7 @@ func TestEnabledCompletionGroup(t *testing.T) {
 	b.want(errcode.State, "CompletionService/DeleteCompletionGroup", `{"id":"c"}`)
 	for range 3 {
 		if got := b.want("", enable, `{"id":"c"}`); got.field("status") != "ENABLED" {
-			t.Errorf("%s", got.body)
+			t.Errorf("EnableCompletionGroup = %s, want the status ENABLED", got.body)
 		}
 	}
 	b.want(errcode.CompletionEnabled, addTransfers, `{"id":"c","transfers":["late"]}`)
@@ -269,18 +270,18 @@ func TestEnabledCompletionGroup(t *testing.T) {
 	for _, id := range []string{"m1", "m2", "m1", "m2"} {
 		all.Go(func() {
 			if a := b.ask("TransferService/CancelTransfer", `{"id":"`+id+`"}`); a.field("status") != "CANCELED" {
-				t.Errorf("%s", a.body)
+				t.Errorf("CancelTransfer(%s) = %s, want the status CANCELED", id, a.body)
 			}
 		})
 	}
 	all.Wait()
 	got := b.untilEnded("c")
 	if got.field("members.canceled") != 2.0 || got.field("task.status") != "SUCCEEDED" || got.field("task.attempts") != 1.0 {
-		t.Errorf("%s", got.body)
+		t.Errorf("the group ended as %s, want 2 canceled members and a task that succeeded at the first attempt", got.body)
 	}
 	// The group's decision is final.
 	if again := b.want("", enable, `{"id":"c"}`); again.field("status") != "DONE" {
-		t.Errorf("%s", again.body)
+		t.Errorf("EnableCompletionGroup after the end = %s, want the status DONE", again.body)
 	}
 	tasks, _ := b.want("", "TaskService/ListTasks", `{}`).field("tasks").([]any)
 	if id := <-hooks; len(tasks) != 1 || len(hooks) != 0 || id != got.field("task.id") {
@@ -296,7 +297,7 @@ func TestCommandsThatDoNotFit(t *testing.T) {
 		now := got.field("status")
 		// A queued transfer may already be running.
 		if code == "" && now != status && (status != "QUEUED" || now != "RUNNING") {
-			t.Errorf("%s %s: %s", name, id, got.body)
+			t.Errorf("%sTransfer(%s) = %s, want the status %s", name, id, got.body, status)
 		}
 	}
 	for _, name := range []string{"Cancel", "Pause", "Resume", "Retry", "Start", "Delete", "Acknowledge"} {

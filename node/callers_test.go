@@ -89,7 +89,7 @@ func (c testCommand) get(id, source, destination string) *pb.Transfer {
 func wantCompleted(t *testing.T, got *pb.Transfer) {
 	t.Helper()
 	if got.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatal(got)
+		t.Fatalf("the transfer is %v, want COMPLETED", got)
 	}
 }
 
@@ -163,7 +163,7 @@ func TestTransferWaitsForItsCommand(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	first := startCommand(t, dir, "old", store.settings())
 	if got := first.get("a", origin.URL("/f"), "s3://bucket/key"); got.GetStatus() != pb.Transfer_FAILED {
-		t.Fatal(got)
+		t.Fatalf("with a key that the store denies the transfer is %v, want FAILED", got)
 	}
 	first.end()
 

@@ -42,7 +42,7 @@ func TestDoctorFailsOnlyForRecordsThatStopWork(t *testing.T) {
 		d := &doctor{ctx: t.Context()}
 		d.records(config.StateStore{Dir: t.TempDir()}, records, sealer)
 		if found := d.report.Findings; d.report.Safe() != tc.safe || len(found) != 1 || found[0].Severity == SeverityOK {
-			t.Errorf("%s: %+v", name, found)
+			t.Errorf("%s: doctor finds %+v, safe: %t; want one finding that is not ok, safe: %t", name, found, d.report.Safe(), tc.safe)
 		}
 	}
 }

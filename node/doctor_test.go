@@ -33,13 +33,13 @@ func TestDoctorOnAGoodConfiguration(t *testing.T) {
 	for _, f := range r.Findings {
 		// The store's own tests cover its guarantees for objects.
 		if f.Severity == SeverityError && f.Area != "files in "+root {
-			t.Errorf("%+v", f)
+			t.Errorf("doctor finds %+v in a good configuration, want no error", f)
 		}
 	}
 	find(t, r, "state store", "create race")
 	find(t, r, "files in "+root, "publish")
 	if f := find(t, r, "data dir", "secrets key"); f.Severity != SeverityOK {
-		t.Errorf("%+v", f)
+		t.Errorf("the finding on the secrets key is %+v, want ok", f)
 	}
 	left, err := os.ReadDir(root)
 	if err != nil || len(left) != 0 {
@@ -58,14 +58,14 @@ func TestDoctorFindsFaults(t *testing.T) {
 	}
 	r := Doctor(t.Context(), DoctorConfig{Config: config.Config{DataDir: data}})
 	if f := find(t, r, "data dir", "permissions"); f.Severity != SeverityWarning {
-		t.Errorf("%+v", f)
+		t.Errorf("the finding on a data dir with mode 0755 is %+v, want a warning", f)
 	}
 	if f := find(t, r, "data dir", "secrets key"); f.Severity != SeverityError || r.Safe() {
-		t.Errorf("%+v", f)
+		t.Errorf("the finding on a damaged secrets key is %+v, safe: %t; want an error and an unsafe report", f, r.Safe())
 	}
 	r = Doctor(t.Context(), DoctorConfig{Config: config.Config{DataDir: data, StateStore: "nfs://x"}})
 	if f := find(t, r, "configuration", "values"); f.Severity != SeverityError || len(r.Findings) != 1 {
-		t.Errorf("%+v", r.Findings)
+		t.Errorf("with an invalid state store doctor finds %+v, want only an error in the values", r.Findings)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestDoctorSaysOnceThatAStoreDoesNotAnswer(t *testing.T) {
 		DataDir: t.TempDir(), StateStore: "s3://bucket/prefix?endpoint=http://127.0.0.1:1",
 	}})
 	if f := find(t, r, "state store", "reach"); f.Severity != SeverityError {
-		t.Errorf("%+v", f)
+		t.Errorf("the finding on a store that does not respond is %+v, want an error", f)
 	}
 	for _, f := range r.Findings {
 		if f.Area == "state store" && f.Check != "reach" {

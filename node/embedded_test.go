@@ -84,12 +84,12 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 	}
 	got, err := attached(first).GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: "t1"}))
 	if err != nil || got.Msg.GetStatus() != pb.Transfer_IDLE {
-		t.Fatalf("%v %v", got, err)
+		t.Fatalf("GetTransfer through the first process = %v, %v; want an IDLE transfer, nil", got, err)
 	}
 	for _, file := range []string{lockFile, socketFile, secret.KeyFile} {
 		info, err := os.Stat(filepath.Join(dir, file))
 		if err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v %v", file, info, err)
+			t.Errorf("Stat(%s) = %v, %v; want mode 0600, nil", file, info, err)
 		}
 	}
 	select {
@@ -122,7 +122,7 @@ func TestTheNextTakesOver(t *testing.T) {
 	<-second.Closed()
 	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	if got := goOn(t, dir); got.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("%v", got)
+		t.Fatalf("after the first process has closed the transfer ended as %v, want COMPLETED", got)
 	}
 	checkContent(t, dest, origin)
 }
@@ -162,7 +162,7 @@ func TestSocketOfALongPath(t *testing.T) {
 	}
 	socket, err := socketPath(dir)
 	if err != nil || len(socket) > maxSocketPath {
-		t.Fatalf("%s %v", socket, err)
+		t.Fatalf("socketPath of a long folder = %s, %v; want at most %d bytes, nil", socket, err, maxSocketPath)
 	}
 	t.Cleanup(func() { _ = os.Remove(filepath.Dir(socket)) })
 	_ = first
@@ -201,7 +201,7 @@ func TestAttachGivesUpWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(http.ErrAbortHandler)
 	if _, err := Attach(ctx, EmbedConfig{DataDir: dir}); !errors.Is(err, http.ErrAbortHandler) {
-		t.Fatalf("%v", err)
+		t.Fatalf("Attach with a canceled context: %v, want the cause of the context", err)
 	}
 }
 
@@ -224,6 +224,6 @@ func TestAttachClearsTheSpool(t *testing.T) {
 	defer a.Close(context.Background())
 	entries, err := os.ReadDir(spool)
 	if err != nil || len(entries) != 1 || entries[0].Name() != "01y" {
-		t.Errorf("%v, %v", entries, err)
+		t.Errorf("after Attach the spool has %v, %v; want only 01y, nil", entries, err)
 	}
 }

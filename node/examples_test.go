@@ -115,7 +115,7 @@ func TestInboxExample(t *testing.T) {
 		cmd.Env = []string{"PATH=/usr/bin:/bin", "GNUPGHOME=" + env["GNUPGHOME"]}
 		out, err := cmd.CombinedOutput()
 		if err != nil {
-			t.Fatalf("%s: %v\n%s", line, err, out)
+			t.Fatalf("%s: %v, want exit code 0\n%s", line, err, out)
 		}
 		return string(out)
 	}

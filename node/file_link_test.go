@@ -57,7 +57,7 @@ func TestLinkToAFileGivesOnlyThatFile(t *testing.T) {
 	wantRefusal := func(link string) {
 		t.Helper()
 		if res := getAs(t, n, writer, link); res.StatusCode != http.StatusForbidden {
-			t.Errorf("%s: %s", link, res.Status)
+			t.Errorf("GET %s: status %s, want 403", link, res.Status)
 		}
 	}
 	wantRefusal(strings.Replace(link, "first", "second", 1))

@@ -29,7 +29,7 @@ func logged(t *testing.T, log, id string) []map[string]any {
 		}
 		var fields map[string]any
 		if err := json.Unmarshal([]byte(line), &fields); err != nil {
-			t.Fatalf("%s: %v", line, err)
+			t.Fatalf("decoding the log line %s: %v", line, err)
 		}
 		if fields["transfer"] != id || strings.Count(line, id) != 1 {
 			t.Errorf("not named by the field transfer alone: %s", line)
@@ -123,12 +123,12 @@ func firstPage(t *testing.T, url string) []listed {
 	for lines.Scan() {
 		var message struct{ Page *struct{ Transfers []listed } }
 		if err := json.Unmarshal(lines.Bytes(), &message); err != nil {
-			t.Fatalf("%s: %v", lines.Bytes(), err)
+			t.Fatalf("decoding the message %s: %v", lines.Bytes(), err)
 		}
 		if message.Page != nil {
 			return message.Page.Transfers
 		}
 	}
-	t.Fatalf("%s: %v", response.Status, lines.Err())
+	t.Fatalf("the watch ended without a page: status %s, error %v", response.Status, lines.Err())
 	return nil
 }

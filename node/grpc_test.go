@@ -62,7 +62,7 @@ func TestGRPCReflection(t *testing.T) {
 	defer stream.Close()
 	for _, symbol := range []protoreflect.FullName{"godwit.v1.Nothing", "godwit.record.v1.Teams"} {
 		if _, err := stream.FileContainingSymbol(symbol); connect.CodeOf(err) != connect.CodeNotFound {
-			t.Errorf("%s: %v", symbol, err)
+			t.Errorf("FileContainingSymbol(%s): %v, want not_found", symbol, err)
 		}
 	}
 	if numbers, err := stream.AllExtensionNumbers("godwit.v1.Sync"); len(numbers) != 0 || err != nil {
@@ -79,15 +79,15 @@ func TestGRPCReflection(t *testing.T) {
 	for _, name := range services {
 		files, err := stream.FileContainingSymbol(name)
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("FileContainingSymbol(%s): %v, want no error", name, err)
 		}
 		registry, err := protodesc.NewFiles(&descriptorpb.FileDescriptorSet{File: files})
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("building a registry from the files of %s: %v", name, err)
 		}
 		service, err := registry.FindDescriptorByName(name)
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("finding %s in its own files: %v", name, err)
 		}
 		described += service.(protoreflect.ServiceDescriptor).Methods().Len()
 	}

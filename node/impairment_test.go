@@ -321,7 +321,7 @@ func TestNodeWithAFullDiskGivesUpItsShards(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		for i := range 12 {
 			if got := c.get(api, fmt.Sprint("waiting", i)); got.GetStatus() != pb.Transfer_COMPLETED {
-				c.Errorf("%v", got)
+				c.Errorf("20 seconds after space was freed the transfer is %v, want COMPLETED", got)
 			}
 		}
 		if got := c.nodes()[ip3]; got.GetImpairment() != "shortage" || got.GetShards() > 0 || !c.isReady(ip3) {

@@ -28,7 +28,8 @@ func TestInProcess(t *testing.T) {
 	body, err := io.ReadAll(resp.Body)
 	_ = resp.Body.Close()
 	if string(body) != "localhost/a?b!" || resp.StatusCode != http.StatusTeapot || resp.Header.Get("Content-Type") != "text/plain" || err != nil {
-		t.Errorf("%d %v %q, %v", resp.StatusCode, resp.Header, body, err)
+		t.Errorf(`POST in the process = %d %v %q, %v; want 418, text/plain and "localhost/a?b!", nil`,
+			resp.StatusCode, resp.Header, body, err)
 	}
 	if resp, err := call("application/connect+proto"); err == nil {
 		_ = resp.Body.Close()

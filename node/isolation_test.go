@@ -82,7 +82,7 @@ func (m team) call(method protoreflect.MethodDescriptor, request string) (code, 
 	status, response := m.send(http.MethodPost, path, "application/json", []byte(request))
 	var failure struct{ Code string }
 	if status != http.StatusOK && (json.Unmarshal([]byte(response), &failure) != nil || failure.Code == "") {
-		m.Fatalf("%s: %d %s", path, status, response)
+		m.Fatalf("POST %s = %d %s, want 200 or an error with a code", path, status, response)
 	}
 	return failure.Code, response
 }
@@ -342,7 +342,7 @@ func (m team) forge(method protoreflect.MethodDescriptor, request string) {
 	at := firstID.FindStringIndex(request)[1]
 	request = request[:at] + namespace.Prefix("ml") + request[at:]
 	if code, response := m.call(method, request); code != "invalid_argument" {
-		m.Errorf("%s %s: %s", method.Name(), request, response)
+		m.Errorf("%s with the forged request %s = %s, want invalid_argument", method.Name(), request, response)
 	}
 }
 
@@ -482,7 +482,7 @@ func TestOnlyOperatorsListAllNamespaces(t *testing.T) {
 	}
 	for _, query := range []string{"watch", "group=q"} {
 		if status, body := bodyAs(t, n, operator, "/v1/transfers?allNamespaces=true&"+query); status != http.StatusBadRequest {
-			t.Errorf("%s: %d %s", query, status, body)
+			t.Errorf("listing all namespaces with %s = %d %s, want 400", query, status, body)
 		}
 	}
 	_, err := clientAs(t, n, rootToken, "").Bulk(ctx, &pb.BulkTransfersRequest{

@@ -19,7 +19,7 @@ func TestJoinErrorsNameTheSetting(t *testing.T) {
 		wantConfigError(t, joinError(err), key)
 	}
 	if e := (*config.Error)(nil); errors.As(joinError(errors.New("another")), &e) {
-		t.Errorf("%v", e)
+		t.Errorf("joinError of an unrelated error is the configuration error %v, want none", e)
 	}
 }
 

@@ -206,7 +206,7 @@ func TestKeyChangesWhileNodesWork(t *testing.T) {
 		}
 		for _, ip := range ips {
 			if fenced := s.metric(ip, "godwit_fenced_writes_total"); fenced != nil {
-				s.Errorf("%s: %v", ip, fenced)
+				s.Errorf("node %s has godwit_fenced_writes_total %v, want no such series", ip, fenced)
 			}
 			s.kills[ip]()
 		}
@@ -218,7 +218,7 @@ func TestKeyChangesWhileNodesWork(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		for at, failure := range s.listed(c) {
 			if failure != "" {
-				s.Errorf("%s: %s", at, failure)
+				s.Errorf("with only the new key %s is listed with the error %s, want none", at, failure)
 			}
 		}
 		same, err := c.CreateSync(ctx, s.syncRequest(origin, "x"))
@@ -262,7 +262,8 @@ func TestNodesMustOpenEachOthersSecrets(t *testing.T) {
 		member := &Node{sealer: sealer(tt.member)}
 		err := compareKeys("n1", hello, &clusterpb.HelloResult{SameKey: member.sharesKeys(sent), Keys: member.sealer.KeyIDs()})
 		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
-			t.Errorf("%+v: %v", tt, err)
+			t.Errorf("compareKeys with the keys %q joining %q (released: %t) = %v, want an error with %q (nil if empty)",
+				tt.joining, tt.member, tt.released, err, tt.want)
 		}
 	}
 }
@@ -426,7 +427,7 @@ func TestRecordsReturnWhenTheStoreServesThem(t *testing.T) {
 		}
 		for at, failure := range s.listed(c) {
 			if failure != "" {
-				s.Errorf("%s: %s", at, failure)
+				s.Errorf("after the store serves the records again %s is listed with the error %s, want none", at, failure)
 			}
 		}
 	})
@@ -485,7 +486,7 @@ func TestRecordsReturnWithTheirKey(t *testing.T) {
 		}
 		for at, failure := range s.listed(c) {
 			if failure != "" {
-				s.Errorf("%s: %s", at, failure)
+				s.Errorf("after the key was reloaded %s is listed with the error %s, want none", at, failure)
 			}
 		}
 	})

@@ -102,7 +102,7 @@ func TestNodesFormACluster(t *testing.T) {
 			}
 			got, err := other.GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: id}))
 			if err != nil || got.Msg.GetStatus() != pb.Transfer_IDLE || strings.Contains(got.Msg.String(), "secret") {
-				t.Fatalf("%v, %v", got, err)
+				t.Fatalf("GetTransfer at another node = %v, %v; want an IDLE transfer without its secrets, nil", got, err)
 			}
 			if _, err := other.CancelTransfer(t.Context(), connect.NewRequest(&pb.CancelTransferRequest{Id: id, Reason: "enough"})); err != nil {
 				t.Fatal(err)

@@ -191,7 +191,7 @@ func TestTransferCanBeRemovedAfterItsNamespaceLostThePlace(t *testing.T) {
 		ml.status(id, pb.Transfer_PAUSED)
 		must(ml.c.Cancel(p.ctx, id, ""))(p)
 		if err := ml.c.Delete(p.ctx, id); err != nil {
-			t.Errorf("%s: %v", id, err)
+			t.Errorf("Delete(%s) after the namespace lost the place: %v, want no error", id, err)
 		}
 	}
 	if left := must(os.ReadDir(ml.root))(p); len(left) > 0 {

@@ -132,7 +132,7 @@ func TestNodeDownloadsAFile(t *testing.T) {
 	}
 	got := await(t, client)
 	if got.GetStatus() != pb.Transfer_COMPLETED || got.GetChecksums().GetSha256() != origin.SHA256() {
-		t.Fatalf("%v", got)
+		t.Fatalf("the download ended as %v, want COMPLETED with the SHA-256 %s", got, origin.SHA256())
 	}
 	checkContent(t, dest, origin)
 	checkRead(t, client, "t1", origin)
@@ -220,7 +220,7 @@ func get(t *testing.T, client *http.Client, url string, want int) string {
 	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil || resp.StatusCode != want {
-		t.Fatalf("%s: %d %s, %v", url, resp.StatusCode, body, err)
+		t.Fatalf("GET %s = %d %s, %v; want %d", url, resp.StatusCode, body, err, want)
 	}
 	return string(body)
 }
@@ -320,7 +320,7 @@ func TestHTTP2WithoutTLS(t *testing.T) {
 	}
 	_ = resp.Body.Close()
 	if resp.StatusCode != http.StatusOK || resp.ProtoMajor != 2 {
-		t.Fatalf("%s %s", resp.Status, resp.Proto)
+		t.Fatalf("GET /readyz = %s over %s, want 200 over HTTP/2", resp.Status, resp.Proto)
 	}
 }
 
@@ -399,10 +399,10 @@ func TestTLSAndTokens(t *testing.T) {
 	}
 	good := tlsClient(t, cert, key, true, 0)
 	if status, err := call(good, "the-first-token-1234"); status != http.StatusOK || err != nil {
-		t.Fatalf("%d %v", status, err)
+		t.Fatalf("a call with the right token = %d, %v; want 200, nil", status, err)
 	}
 	if status, err := call(good, "another-token-123456"); status != http.StatusUnauthorized || err != nil {
-		t.Fatalf("%d %v", status, err)
+		t.Fatalf("a call with a wrong token = %d, %v; want 401, nil", status, err)
 	}
 	bare := tlsClient(t, cert, key, false, 0)
 	if status, err := call(bare, "the-first-token-1234"); status != http.StatusUnauthorized || err != nil {
@@ -486,7 +486,7 @@ func TestStopLeavesNothingOwned(t *testing.T) {
 		origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 		again := startNode(t, config.Config{DataDir: data, FileRoots: cfg.FileRoots, EgressAllow: cfg.EgressAllow})
 		if got := await(t, rpc(again)); got.GetStatus() != pb.Transfer_COMPLETED {
-			t.Fatalf("%v", got)
+			t.Fatalf("after the restart the transfer ended as %v, want COMPLETED", got)
 		}
 		checkContent(t, filepath.Join(root, "f"), origin)
 	})

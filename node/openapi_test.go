@@ -100,7 +100,7 @@ func (d *describedNode) call(name string, request any) (messages []any, failure 
 	}
 	decode := func(text string) (message any) {
 		if err := json.Unmarshal([]byte(text), &message); err != nil {
-			d.t.Fatalf("%s: %v", name, err)
+			d.t.Fatalf("decoding the response of %s: %v", name, err)
 		}
 		return message
 	}

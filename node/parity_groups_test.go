@@ -224,7 +224,7 @@ func parityRegroup(t *testing.T) {
 		t.Errorf("in completion group %q", got.GetCompletionGroup())
 	}
 	if group := p.enable("c"); group.GetMembers().GetTotal() != 1 {
-		t.Errorf("%v", group)
+		t.Errorf("the enabled group is %v, want one member", group)
 	}
 	p.done("c")
 	p.completed("later", o)

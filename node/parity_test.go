@@ -246,7 +246,7 @@ func (p *parity) json(method string, request any) map[string]any {
 	text := must(io.ReadAll(resp.Body))(p)
 	var out map[string]any
 	if err := json.Unmarshal(text, &out); err != nil {
-		p.Fatalf("%s: %d %s", method, resp.StatusCode, text)
+		p.Fatalf("%s = %d %s, want a JSON object", method, resp.StatusCode, text)
 	}
 	return out
 }

@@ -58,7 +58,7 @@ func parityUploadKilledPut(t *testing.T) {
 	f := newFarSide(t)
 	got := killed(t, f, &pb.Upload{Protocol: "put"})
 	if got.GetStatus() != pb.Transfer_COMPLETED || got.GetProgress().GetRestarts() != 1 || got.GetUpload().GetMaybeDuplicate() {
-		t.Errorf("%v", got)
+		t.Errorf("after the kill the PUT is %v, want COMPLETED with one restart and no possible duplicate", got)
 	}
 	checkUploaded(t, f, "t1")
 	if n := len(f.requests()); n != 2 {
@@ -70,7 +70,7 @@ func parityUploadKilledPost(t *testing.T) {
 	f := newFarSide(t)
 	got := killed(t, f, &pb.Upload{Protocol: "post"})
 	if got.GetStatus() != pb.Transfer_FAILED || got.GetError().GetCode() != "upload.maybe_duplicate" {
-		t.Errorf("%v", got)
+		t.Errorf("after the kill the POST is %v, want FAILED with upload.maybe_duplicate", got)
 	}
 	if n := len(f.requests()); n != 1 {
 		t.Errorf("%d requests", n)
@@ -81,7 +81,7 @@ func parityUploadKey(t *testing.T) {
 	f := newFarSide(t)
 	got := killed(t, f, &pb.Upload{Protocol: "post", IdempotencyKey: "of-t1"})
 	if got.GetStatus() != pb.Transfer_COMPLETED || got.GetUpload().GetMaybeDuplicate() {
-		t.Errorf("%v", got)
+		t.Errorf("after the kill the POST with a key is %v, want COMPLETED and no possible duplicate", got)
 	}
 	checkUploaded(t, f, "t1")
 	for _, r := range f.requests() {
@@ -182,7 +182,7 @@ func parityUploadCancel(t *testing.T) {
 	for _, id := range []string{"idle", "running", "running"} {
 		must(p.c.Cancel(p.ctx, id, "no longer wanted"))(p)
 		if got := p.status(id, pb.Transfer_CANCELED); got.GetCanceledBy() != "api" || got.GetCancelReason() != "no longer wanted" {
-			t.Errorf("%s: %v", id, got)
+			t.Errorf(`after Cancel %s is %v, want it canceled by api with the reason "no longer wanted"`, id, got)
 		}
 	}
 	if paths := f.paths(); !slices.Equal(paths, []string{"/held"}) {

@@ -50,7 +50,7 @@ func TestListingsObeyTheFileRoots(t *testing.T) {
 	for _, path := range []string{data, data + "/self"} {
 		for entry, err := range p.c.Entries(p.ctx, &pb.ListEntriesRequest{Url: "file://" + path, Recursive: true}) {
 			if err != nil || strings.HasPrefix(entry.GetPath(), "state") || entry.GetPath() == "secrets.key" {
-				t.Errorf("%s: %v, %v", path, entry, err)
+				t.Errorf("the listing of %s has %v, %v; want neither the state, the secrets key nor an error", path, entry, err)
 			}
 		}
 	}
@@ -98,7 +98,8 @@ func TestListingWithPlainHTTP(t *testing.T) {
 		body := string(must(io.ReadAll(resp.Body))(p))
 		_ = resp.Body.Close()
 		if resp.StatusCode != tc.status || strings.Count(body, `{"path":`) != tc.lines {
-			t.Errorf("%+v: %s %s", tc, resp.Status, body)
+			t.Errorf("listing %q from the site %q = %s %s, want %d with %d entries",
+				tc.query, tc.site, resp.Status, body, tc.status, tc.lines)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func TestPlayers(t *testing.T) {
 		t.Helper()
 		out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
 		if err != nil {
-			t.Fatalf("%s: %v\n%s", name, err, out)
+			t.Fatalf("%s: %v, want exit code 0\n%s", name, err, out)
 		}
 		return out
 	}

@@ -69,7 +69,7 @@ func (p proxied) do(method, path string, body io.Reader, headers ...string) *htt
 	}
 	res, err := httpClient(p.Node).Do(req)
 	if err != nil {
-		p.t.Fatalf("%s %s: %v", method, path, err)
+		p.t.Fatalf("%s %s: %v, want a response", method, path, err)
 	}
 	p.t.Cleanup(func() { _ = res.Body.Close() })
 	return res

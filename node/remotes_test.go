@@ -314,7 +314,7 @@ func TestEndpointsPassTheEgressRules(t *testing.T) {
 		t.Errorf("the server got %d requests", n)
 	}
 	if f := find(t, Doctor(p.ctx, DoctorConfig{Config: p.cfg}), "remotes", "lake"); f.Severity != SeverityWarning {
-		t.Errorf("%+v", f)
+		t.Errorf("the finding on a remote that the egress rules deny is %+v, want a warning", f)
 	}
 }
 
@@ -391,7 +391,7 @@ func TestRemotesSurviveExportAndANewSecretsKey(t *testing.T) {
 	}
 	p.begin()
 	if f := find(t, Doctor(p.ctx, DoctorConfig{Config: p.cfg}), "remotes", "lake"); f.Severity != SeverityWarning {
-		t.Errorf("%+v", f)
+		t.Errorf("the finding on a remote whose secret is lost is %+v, want a warning", f)
 	}
 	// Another change keeps the unreadable secret: the remote must not fall back to unsigned requests.
 	if got := must(p.c.UpdateRemote(p.ctx, &pb.Remote{Name: "lake"}, "read_only"))(p); got.GetError().GetCode() != "remote.secret" {

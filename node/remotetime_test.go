@@ -25,7 +25,7 @@ func TestRemoteTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := await(t, rpc(n)); got.GetStatus() != pb.Transfer_COMPLETED || !got.GetRemoteTime() {
-		t.Fatalf("%v", got)
+		t.Fatalf("the download ended as %v, want COMPLETED with remoteTime", got)
 	}
 	info, err := os.Stat(path)
 	if err != nil {

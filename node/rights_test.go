@@ -54,13 +54,13 @@ func TestRightToPutIsEnough(t *testing.T) {
 	close(firstStored)
 	_ = stream.Close()
 	if got := await(t, client); got.GetError().GetCode() != "store.denied" {
-		t.Fatalf("%v", got)
+		t.Fatalf("the first attempt ended as %v, want the error store.denied", got)
 	}
 	if _, err := client.RetryTransfer(t.Context(), connect.NewRequest(&pb.RetryTransferRequest{Id: "t1"})); err != nil {
 		t.Fatal(err)
 	}
 	if got := await(t, client); got.GetStatus() != pb.Transfer_COMPLETED || got.GetProgress().GetRestarts() != 0 {
-		t.Fatalf("%v", got)
+		t.Fatalf("after RetryTransfer the transfer ended as %v, want COMPLETED without a restart", got)
 	}
 	if len(fake.Objects()["bucket/key"]) != 12<<20 || fake.Calls("ListParts") == 0 {
 		t.Errorf("%d bytes, %d lists of parts", len(fake.Objects()["bucket/key"]), fake.Calls("ListParts"))

@@ -47,7 +47,7 @@ func TestTransferStaysAtItsServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := await(t, client); got.GetStatus() != pb.Transfer_COMPLETED {
-			t.Error(got)
+			t.Errorf("with another AWS_ENDPOINT_URL the transfer ended as %v, want COMPLETED", got)
 		}
 	})
 	if got := <-class; got != "GLACIER_IR" {
@@ -75,7 +75,7 @@ func TestStateStoreFollowsTheSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 		if cfg, err := state.ObjectConfig(nil); err != nil || cfg.Site() != want {
-			t.Errorf("%s: %s, %v", raw, cfg.Site(), err)
+			t.Errorf("ObjectConfig of %s has the site %s, %v; want %s, nil", raw, cfg.Site(), err, want)
 		}
 	}
 }

@@ -101,7 +101,7 @@ func TestListByKind(t *testing.T) {
 		for kinds, want := range map[string]int{"upload": 1, "download": 1, "copy,move": 0, "upload,download": 2} {
 			found, _ := b.send(http.MethodGet, "/v1/transfers?kind="+kinds, "").field("transfers").([]any)
 			if len(found) != want || (want == 1 && found[0].(map[string]any)["kind"] != kinds) {
-				t.Errorf("%s: %v", kinds, found)
+				t.Errorf("the list with kind=%s is %v, want %d transfers of that kind", kinds, found, want)
 			}
 		}
 		b.want(errcode.Filter, "TransferService/ListTransfers", `{"kinds": ["sync"]}`)

@@ -171,7 +171,7 @@ func TestNodeOnS3(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := await(t, client); got.GetStatus() != pb.Transfer_COMPLETED || got.GetChecksums().GetCrc64Nvme() == "" {
-		t.Fatalf("%v", got)
+		t.Fatalf("the download to S3 ended as %v, want COMPLETED with a CRC64", got)
 	}
 	checkRead(t, client, "t1", origin)
 	_, err = client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
@@ -195,6 +195,6 @@ func TestSocketIsPrivateFromTheStart(t *testing.T) {
 	}
 	defer l.Close()
 	if info, err := os.Lstat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", info.Mode(), err)
+		t.Errorf("Lstat of the socket = mode %v, %v; want 0600, nil", info.Mode(), err)
 	}
 }

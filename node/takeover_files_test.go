@@ -58,7 +58,7 @@ func TestTakeoverOfFileServers(t *testing.T) {
 			<-ours.Closed()
 			got := goOn(t, dir)
 			if got.GetStatus() != pb.Transfer_COMPLETED {
-				t.Fatalf("%v", got)
+				t.Fatalf("after the takeover the transfer ended as %v, want COMPLETED", got)
 			}
 			if there, err := os.ReadFile(dest); err != nil || !bytes.Equal(there, content) {
 				t.Errorf("%d bytes are there, %v", len(there), err)

@@ -63,7 +63,7 @@ func TestTakeoverFromAKilledProcess(t *testing.T) {
 	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	got := goOn(t, dir)
 	if got.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("%v", got)
+		t.Fatalf("after the takeover the transfer ended as %v, want COMPLETED", got)
 	}
 	checkContent(t, dest, origin)
 	// Only the bytes in flight are fetched again. (The origin's count is less precise, because it

@@ -123,7 +123,7 @@ func readAudit(t *testing.T, path string) (lines []auditLine, text string) {
 	for raw := range strings.Lines(string(content)) {
 		var line auditLine
 		if err := json.Unmarshal([]byte(raw), &line); err != nil || (line.From == "") != (line.Action == "SyncDeletedFiles" || line.Action == "SyncRemovedSources") {
-			t.Fatalf("%s: %v", raw, err)
+			t.Fatalf("the audit line %s: %v; want JSON with a From unless a sync deleted or removed files", raw, err)
 		}
 		lines = append(lines, line)
 	}

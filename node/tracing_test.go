@@ -39,7 +39,7 @@ func startCollector(t *testing.T) <-chan *tracepb.Span {
 		var body tracepb.TracesData
 		raw, err := io.ReadAll(r.Body)
 		if err := errors.Join(err, proto.Unmarshal(raw, &body)); err != nil || strings.Contains(string(raw), "SECRET") {
-			t.Errorf("%q: %v", raw, err)
+			t.Errorf("the collector got %q, %v; want valid traces without SECRET", raw, err)
 			return
 		}
 		for _, s := range body.ResourceSpans[0].ScopeSpans[0].Spans {
@@ -76,7 +76,7 @@ func TestTraceOverATakeover(t *testing.T) {
 	<-ours.Closed()
 	origin.Set(func(b *webtest.Behavior) { b.StallTimes = 0 })
 	if got := goOn(t, dir); got.GetStatus() != pb.Transfer_COMPLETED {
-		t.Fatalf("%v", got)
+		t.Fatalf("after the takeover the transfer ended as %v, want COMPLETED", got)
 	}
 	first := <-exported
 	second := <-exported

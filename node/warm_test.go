@@ -200,12 +200,12 @@ func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
 			bad := p.runAgain()
 			wantOutcomes(t, bad, "a:NEW")
 			if bad.GetError().GetCode() != want || !bad.GetSuccessTime().AsTime().Equal(good.GetRunTime().AsTime()) {
-				t.Errorf("%v", bad)
+				t.Errorf("after a run with a bad list the set is %v, want the error %s and the success time of the good run", bad, want)
 			}
 		}
 		s.change(func() { s.list = nil })
 		if again := p.runAgain(); again.GetError() != nil || again.GetItems()[0].GetOutcome() != pb.WarmItem_UNCHANGED {
-			t.Errorf("%v", again)
+			t.Errorf("with a good list again the set is %v, want no error and its item UNCHANGED", again)
 		}
 	})
 }
@@ -226,7 +226,7 @@ func TestWarmSetUnchanged(t *testing.T) {
 	p := newParity(t)
 	p.warm(s, func(*pb.WarmSet) {})
 	if first := p.ran(); int(first.GetCounts()["new"]) != n {
-		t.Fatalf("%v", first.GetCounts())
+		t.Fatalf("the first run counts %v, want %d new", first.GetCounts(), n)
 	}
 	s.change(func() {})
 	began := time.Now()
@@ -234,7 +234,8 @@ func TestWarmSetUnchanged(t *testing.T) {
 	requests, bytes := s.counts()
 	t.Logf("%d URLs: %v, %d requests, %d bytes", n, time.Since(began), requests, bytes)
 	if int(again.GetCounts()["unchanged"]) != n || requests > n || bytes > 0 {
-		t.Errorf("%v", again.GetCounts())
+		t.Errorf("the second run counts %v after %d requests and %d bytes, want %d unchanged, at most a request each and no bytes",
+			again.GetCounts(), requests, bytes, n)
 	}
 }
 
@@ -251,7 +252,8 @@ func TestWarmSetKeepsVersions(t *testing.T) {
 		item := last.GetItems()[0]
 		found, err := filepath.Glob(filepath.Join(p.root, "warm", "*"))
 		if err != nil || len(found) != 2 || len(item.GetOlder()) != 1 || "file://"+found[0] != item.GetOlder()[0] || "file://"+found[1] != item.GetDestination() {
-			t.Fatalf("%q, %v, %v", found, err, item)
+			t.Fatalf("after three versions the files are %q, %v and the item is %v; want two files: its older version and its destination",
+				found, err, item)
 		}
 		p.wantFile(filepath.Base(found[0]), "2")
 		p.wantFile(filepath.Base(found[1]), "3")
@@ -350,7 +352,7 @@ func TestWarmSetGoesOnAfterARestart(t *testing.T) {
 		held.open()
 		p.begin()
 		if after := p.ran(); after.GetRun() != before.GetRun() || after.GetCounts()["new"] != 1 {
-			t.Errorf("%v", after)
+			t.Errorf("after the restart the set is %v, want the run %v with 1 new item", after, before.GetRun())
 		}
 	})
 }
@@ -378,7 +380,7 @@ func TestWarmSetRefuses(t *testing.T) {
 		change(set)
 		_, err := p.c.CreateWarmSet(p.ctx, set)
 		if e := (*client.Error)(nil); !errors.As(err, &e) || e.Field != field {
-			t.Errorf("%s: %+v", field, err)
+			t.Errorf("CreateWarmSet: %+v, want an error in the field %s", err, field)
 		}
 	}
 	if all := slices.Collect(maps.Keys(maps.Collect(p.c.WarmSets(p.ctx)))); len(all) > 0 {

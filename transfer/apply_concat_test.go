@@ -28,12 +28,12 @@ func TestPartsOfTheirOwnAreSentWithoutAsking(t *testing.T) {
 	s.Session = outgoing.Session{Protocol: outgoing.ProtocolTus}
 	s, effects, err := Apply(s, SessionOpened{Session: opened}, Context{Now: time.Unix(1, 0)})
 	if err != nil || !slices.Contains(effects, Effect(Send{})) || !slices.Contains(effects, Effect(Persist{})) || !s.Session.Concatenate {
-		t.Errorf("%v %v %+v", effects, err, s.Session)
+		t.Errorf("Apply(SessionOpened) = %v, %v with the session %+v; want Send and Persist, nil and Concatenate", effects, err, s.Session)
 	}
 	s.Phase = PhaseQueued
 	_, effects, err = Apply(s, Granted{}, Context{Now: time.Unix(2, 0)})
 	if err != nil || !slices.Contains(effects, Effect(Send{})) {
-		t.Errorf("%v %v", effects, err)
+		t.Errorf("Apply(Granted) = %v, %v; want Send, nil", effects, err)
 	}
 }
 
@@ -59,6 +59,7 @@ func TestPartsMayBePutTogetherTwice(t *testing.T) {
 	// After the parts are lost, the content is sent again as new parts.
 	s, _, err := Apply(inParts(), SendFailed{Err: errcode.Errorf(errcode.SessionLost, "gone"), Lost: true}, Context{Now: time.Unix(1, 0)})
 	if err != nil || s.Session.Concatenate || len(s.Session.Parts) > 0 || s.SessionsLost != 1 {
-		t.Errorf("%+v %v", s.Session, err)
+		t.Errorf("after losing the session it is %+v, %v with %d lost; want no parts, no Concatenate, nil and 1 lost",
+			s.Session, err, s.SessionsLost)
 	}
 }

@@ -17,7 +17,7 @@ func expectEffects(t *testing.T, s *State, events []Event, want ...Effect) {
 	for _, ev := range events {
 		var err *errcode.Error
 		if got, err = s.Apply(ev, Context{}); err != nil {
-			t.Fatalf("%T: %v", ev, err)
+			t.Fatalf("Apply(%T): %v, want no error", ev, err)
 		}
 	}
 	if !slices.Equal(got, want) {

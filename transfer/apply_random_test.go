@@ -26,7 +26,8 @@ func TestRandomAccess(t *testing.T) {
 		running := State{Spec: request.Spec{Direction: request.Download, Size: content.UnknownSize, RandomAccess: true}, Phase: PhaseRunning, Traits: Traits{Limits: parts.Limits{PreferredPart: 4}}}
 		s, _, err := Apply(running, tc.opened, Context{Now: time.Unix(1, 0)})
 		if err != nil || s.Phase == PhaseFailed != (tc.code != "") || (tc.code != "" && s.Err.Code != tc.code) {
-			t.Errorf("%s: %s, %v, %v", name, s.Phase, s.Err, err)
+			t.Errorf("%s: Apply(Opened) = phase %s with error %v, %v; want the error code %q (FAILED unless empty), nil",
+				name, s.Phase, s.Err, err, tc.code)
 		}
 	}
 	spec := request.Spec{ID: "a", Direction: request.Upload, Source: place.EndAt("file:///f"), Destination: place.EndAt("https://h/f"), Size: content.UnknownSize, RandomAccess: true}

@@ -48,7 +48,8 @@ func TestReplaceKeepsWhatMayBeGoneOnWith(t *testing.T) {
 		tc.change(&spec)
 		s, _, err := Apply(s, Replace{Spec: spec}, Context{})
 		if err != nil || s.Spec.ID != "x" || s.Spec.Destination.URL() != "file:///f.iso" || s.Spec.Source.Place != spec.Source.Place || s.Phase != PhasePaused {
-			t.Errorf("%s: %+v, %v", name, s.Spec, err)
+			t.Errorf("%s: Apply(Replace) = %+v in phase %s, %v; want the old id and destination, the new source and PAUSED, nil",
+				name, s.Spec, s.Phase, err)
 		}
 		if kept := s.Gen.Ledger.Count() == 1; kept != tc.keeps || s.Restarts == 0 != tc.keeps {
 			t.Errorf("%s: kept %v, %d restarts", name, kept, s.Restarts)
@@ -102,7 +103,7 @@ func TestReplaceIsForDownloadsAtRest(t *testing.T) {
 		s := stoppedDownload()
 		s.Phase = phase
 		if _, _, err := Apply(s, Replace{Spec: s.Spec}, Context{}); err == nil || err.Code != errcode.State {
-			t.Errorf("%s: %v", phase, err)
+			t.Errorf("Apply(Replace) in phase %s: %v, want %s", phase, err, errcode.State)
 		}
 	}
 	s := stoppedDownload()

@@ -36,7 +36,7 @@ func (u *sftpUpload) expect(want Effect, events ...Event) {
 	for _, ev := range events {
 		var err *errcode.Error
 		if u.State, effects, err = Apply(u.State, ev, Context{Now: time.Unix(1, 0)}); err != nil {
-			u.t.Fatalf("%T: %v", ev, err)
+			u.t.Fatalf("Apply(%T): %v, want no error", ev, err)
 		}
 	}
 	if !slices.Contains(effects, want) {
@@ -86,11 +86,11 @@ func TestSyncedOffset(t *testing.T) {
 	u := newSFTPUpload(t, false)
 	u.expect(Persist{}, Confirmed{Offset: 3}, Confirmed{Offset: 3, Synced: true}, Confirmed{Offset: 10})
 	if s := u.Session; s.Offset != 10 || s.Synced != 3 {
-		t.Errorf("%+v", s)
+		t.Errorf("after three confirmations the session is %+v, want Offset 10 and Synced 3", s)
 	}
 	u.expect(Remove{Upload: UploadRef{Name: "sftp", ID: u.Session.URL}}, SendFailed{Err: errcode.Errorf(errcode.UploadRename, "no")})
 	if u.Session.Synced != 0 {
-		t.Errorf("%+v", u.Session)
+		t.Errorf("after a failed rename the session is %+v, want Synced 0", u.Session)
 	}
 }
 

@@ -21,7 +21,7 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 	} {
 		spec, err := request.Normalize(request.Spec{ID: "a", Direction: request.Upload, Source: place.EndAt("file:///d/x"), Destination: place.EndAt(url), Size: content.UnknownSize})
 		if (err == nil) != good || (err == nil && spec.Destination.URL() != url) {
-			t.Errorf("%s: %v, %s", url, err, spec.Destination.URL())
+			t.Errorf("Normalize of an upload to %s = %s, %v; want it accepted unchanged: %t", url, spec.Destination.URL(), err, good)
 		}
 		upload := State{Spec: request.Spec{Direction: request.Upload, Destination: place.EndAt("http://h/")}, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
 		canonical, _ := place.NormalizeURL(url, "url")
@@ -65,7 +65,7 @@ func TestNewURLsOfEveryScheme(t *testing.T) {
 	} {
 		url, e := place.NormalizeReplacement(c.url, "url")
 		if e != nil {
-			t.Fatal(e)
+			t.Fatalf("NormalizeReplacement(%q): %v, want no error", c.url, e)
 		}
 		paused := State{Spec: c.spec, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
 		for _, ev := range []Event{Update{Source: &url}, Resolved{Found: true, Source: &url}} {

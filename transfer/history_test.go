@@ -46,7 +46,7 @@ func TestHistories(t *testing.T) {
 				return
 			}
 			if got != string(want) {
-				t.Errorf("%s\n%s", file, firstDifference(got, string(want)))
+				t.Errorf("the replay differs from %s:\n%s", file, firstDifference(got, string(want)))
 			}
 		})
 	}

@@ -22,7 +22,7 @@ func TestSendURL(t *testing.T) {
 	} {
 		s := State{Spec: request.Spec{Destination: place.EndAt(tc.destination), Outgoing: request.Outgoing{Name: tc.name}}, Session: outgoing.Session{Protocol: tc.protocol}}
 		if got := s.SendURL(); got != tc.want {
-			t.Errorf("%+v: %s", tc, got)
+			t.Errorf("SendURL for %q at %s by %s = %s, want %s", tc.name, tc.destination, tc.protocol, got, tc.want)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func inBubble(t *testing.T, rate int64, test func(f *fixture)) {
 		}
 		spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
 		if invalid != nil {
-			t.Fatal(invalid)
+			t.Fatalf("Normalize of the fixture's sync: %v", invalid)
 		}
 		f.settings = spec
 		test(f)
@@ -183,7 +183,7 @@ func (f *fixture) ask(id, op string, body proto.Message) *recordpb.BatchStatus {
 	f.Helper()
 	status, err := f.try(id, op, body)
 	if err != nil {
-		f.Fatalf("%s %s: %v", op, id, err)
+		f.Fatalf("%s of batch %s: %v, want no error", op, id, err)
 	}
 	return status
 }

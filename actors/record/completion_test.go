@@ -73,6 +73,7 @@ func TestPathOfAWebhookIsSealed(t *testing.T) {
 	g, groupErr := DecodeCompletion(group, openSealer{})
 	d, taskErr := DecodeTask(delivery, openSealer{})
 	if groupErr != nil || taskErr != nil || g.Spec.Task.URL != spec.URL || d.Spec.URL != spec.URL {
-		t.Errorf("%+v, %v, %+v, %v", g.Spec.Task, groupErr, d.Spec, taskErr)
+		t.Errorf("decoded the group's task as %+v, %v and the task as %+v, %v; want the URL %s in both and no error",
+			g.Spec.Task, groupErr, d.Spec, taskErr, spec.URL)
 	}
 }

@@ -20,7 +20,7 @@ func TestSecretUploadsAreSealed(t *testing.T) {
 	s.Garbage = []transfer.UploadRef{{Name: "bucket/a", ID: "upload_id=old"}}
 	raw, _, err := NewTransfer("a").Encode(s, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
 	if err != nil || bytes.Contains(raw, []byte("upload_id")) {
-		t.Fatalf("%q, %v", raw, err)
+		t.Fatalf("Encode = %q, %v; want a record without a readable upload_id, nil", raw, err)
 	}
 	r, err := parseTransfer(storage.Record{Key: TransferKey("a"), Body: raw}, testSealer{})
 	if err != nil {

@@ -225,7 +225,7 @@ func TestCreate(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		state := actorstest.Transfer(request.Spec{ID: "a"}, transfer.PhaseIdle)
 		if res := w.ask(&message.Create{ID: "a", State: state}); res.Err != nil || !res.Created {
-			t.Fatalf("%+v", res)
+			t.Fatalf("Create of a new transfer = %+v, want Created and no error", res)
 		}
 		if rec, err := w.records.Read(t.Context(), "a"); err != nil || rec.Envelope.GetOwner().GetNode() != "n" {
 			t.Errorf("recorded: %v, %v", rec, err)
@@ -237,11 +237,11 @@ func TestCreate(t *testing.T) {
 func TestGet(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		if res := w.ask(&message.Get{ID: "b"}); !errors.Is(res.Err, &errcode.Error{Code: errcode.NotFound}) {
-			t.Errorf("%+v", res)
+			t.Errorf("Get of an unknown transfer = %+v, want %s", res, errcode.NotFound)
 		}
 		w.write(request.Spec{ID: "b"}, transfer.PhaseIdle, "other")
 		if res := w.ask(&message.Get{ID: "b"}); res.Err != nil || res.Snapshot.State.Spec.ID != "b" {
-			t.Errorf("%+v", res)
+			t.Errorf("Get of another node's transfer = %+v, want the snapshot of b", res)
 		}
 		w.records.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault { return storagetest.Refused() }}).Records(w.records.Records)
 		if res := w.ask(&message.Get{ID: "c"}); !errors.Is(res.Err, &errcode.Error{Code: errcode.StoreUnavailable}) {
@@ -259,7 +259,7 @@ func TestLeave(t *testing.T) {
 		}
 		state := actorstest.Transfer(request.Spec{ID: "late"}, transfer.PhaseIdle)
 		if res := w.ask(&message.Create{ID: "late", State: state}); !errors.Is(res.Err, record.ErrNotHere) {
-			t.Errorf("%+v", res)
+			t.Errorf("Create after StopAll = %+v, want ErrNotHere", res)
 		}
 	})
 }

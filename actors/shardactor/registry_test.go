@@ -161,7 +161,7 @@ func TestOneWriter(t *testing.T) {
 			t.Fatal(res.Err)
 		}
 		if res := w.create(request.Spec{ID: "second", Destination: place.EndAt(same)}); !errors.Is(res.Err, &errcode.Error{Code: errcode.DestBusy}) {
-			t.Errorf("%+v", res)
+			t.Errorf("Create of a second transfer to one destination = %+v, want %s", res, errcode.DestBusy)
 		}
 		if res := w.create(request.Spec{ID: "third"}); res.Err != nil {
 			t.Error(res.Err)
@@ -222,7 +222,7 @@ func TestStop(t *testing.T) {
 		w.create(request.Spec{ID: "a"})
 		w.ask(&message.StopAll{})
 		if res := w.ask(&message.Get{ID: "a"}).(*message.Result); !errors.Is(res.Err, record.ErrNotHere) {
-			t.Errorf("%+v", res)
+			t.Errorf("Get after StopAll = %+v, want ErrNotHere", res)
 		}
 	})
 }

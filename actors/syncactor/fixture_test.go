@@ -78,7 +78,7 @@ func inBubble(t *testing.T, test func(f *fixture)) {
 		}
 		spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
 		if invalid != nil {
-			t.Fatal(invalid)
+			t.Fatalf("Normalize of the fixture's sync: %v", invalid)
 		}
 		f.settings = spec
 		test(f)

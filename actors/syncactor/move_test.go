@@ -32,7 +32,7 @@ func (f *fixture) startMove(change func(*syncs.Spec)) {
 	change(&spec)
 	spec, invalid := syncs.Normalize(spec)
 	if invalid != nil {
-		f.Fatal(invalid)
+		f.Fatalf("Normalize of the move: %v", invalid)
 	}
 	f.settings = spec
 	f.start()

@@ -51,7 +51,7 @@ func newBatchFixture(b *bubble, rate int64) *batchFixture {
 	template := request.Spec{Source: place.EndAt("file://" + f.from + "/"), Destination: place.EndAt("file://" + f.to + "/"), RateLimit: rate, Retries: 10}
 	spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template, Delete: syncs.DeleteAll})
 	if invalid != nil {
-		b.Fatal(invalid)
+		b.Fatalf("Normalize of the fixture's sync: %v", invalid)
 	}
 	f.settings = spec
 	b.config = func(c *actors.Config) { c.Backends = f.backends }
@@ -109,7 +109,7 @@ func (f *batchFixture) ask(sys *actors.System, id, op string, body proto.Message
 	f.Helper()
 	status, err := f.try(sys, id, op, body)
 	if err != nil {
-		f.Fatalf("%s %s: %v", op, id, err)
+		f.Fatalf("%s of batch %s: %v, want no error", op, id, err)
 	}
 	return status
 }

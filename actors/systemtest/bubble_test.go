@@ -189,7 +189,7 @@ func (b *bubble) command(sys *actors.System, id string, ev transfer.Event) *reco
 	b.Helper()
 	snap, err := sys.Command(b.Context(), id, ev, "")
 	if err != nil {
-		b.Fatalf("%T %s: %v", ev, id, err)
+		b.Fatalf("Command(%T) for transfer %s: %v, want no error", ev, id, err)
 	}
 	return snap
 }
@@ -242,7 +242,7 @@ func (b *bubble) completed(sys *actors.System, id string) *record.Snapshot {
 func (b *bubble) checkResult(id string) {
 	b.Helper()
 	if err := b.source.Content().Verify(bytes.NewReader(b.objects.Result("/results/" + id))); err != nil {
-		b.Fatalf("%s: %v", id, err)
+		b.Fatalf("the result of %s differs from the source: %v", id, err)
 	}
 }
 

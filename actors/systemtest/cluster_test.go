@@ -400,7 +400,7 @@ func TestClusterDrain(t *testing.T) {
 			c.Errorf("received %d bytes for %d of 12 files, %d of them moved", got, want, mine)
 		}
 		if n, err := c.any(2).Cordon(c.Context(), "n1", false); err != nil || n.State != actors.MemberAlive {
-			c.Fatalf("%+v, %v", n, err)
+			c.Fatalf("Cordon(n1, false) = %+v, %v; want an alive member, nil", n, err)
 		}
 		settle(2 * time.Second)
 		nodes, err := c.any(0).Nodes(c.Context())
@@ -573,7 +573,7 @@ func TestClusterCommandsAnywhere(t *testing.T) {
 			headers := []place.Header{{Name: "X-Key", Value: "v"}}
 			c.command(c.any(i+1), id, transfer.Update{Source: &source, Headers: &headers})
 			if got, err := c.any(i+2).Command(c.Context(), id, transfer.Resume{}, c.get(c.any(i), id).ETag); err != nil {
-				c.Fatalf("%v %v", got, err)
+				c.Fatalf("Resume with the current ETag = %v, %v; want no error", got, err)
 			}
 			_, reasons, err := c.any(i+2).Explain(c.Context(), id)
 			if err != nil || len(reasons) == 0 {
@@ -616,7 +616,7 @@ func TestClusterWithoutAnybody(t *testing.T) {
 func (c *testCluster) cordon(name string, cordoned bool) {
 	c.Helper()
 	if n, err := c.any(0).Cordon(c.Context(), name, cordoned); err != nil || n.Cordoned != cordoned {
-		c.Fatalf("%+v, %v", n, err)
+		c.Fatalf("Cordon(%s, %t) = %+v, %v; want Cordoned %t, nil", name, cordoned, n, err, cordoned)
 	}
 }
 

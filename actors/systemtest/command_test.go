@@ -446,7 +446,7 @@ func TestExplain(t *testing.T) {
 			inPhase(t, phase, func(b *bubble, sys *actors.System) {
 				snap, reasons, err := sys.Explain(b.Context(), "a")
 				if err != nil || snap.State.Phase != phase {
-					b.Fatalf("%s: %v", snap.State.Phase, err)
+					b.Fatalf("Explain = phase %s, %v; want %s, nil", snap.State.Phase, err, phase)
 				}
 				if want := words[phase]; !strings.Contains(strings.Join(reasons, "\n"), want) {
 					b.Errorf("explained by %q, want %q", reasons, want)

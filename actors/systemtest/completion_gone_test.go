@@ -59,7 +59,7 @@ func TestCompletionStaysDeleted(t *testing.T) {
 						t.Errorf("it is in %q, %v", left, err)
 					}
 				} else if codeOf(err) != errcode.CompletionNotFound {
-					t.Errorf("%s: %v", what, err)
+					t.Errorf("%s while the group is being deleted: %v, want %s", what, err, errcode.CompletionNotFound)
 				}
 				got, err := c.any(0).Completion(c.Context(), "g")
 				if codeOf(err) != errcode.CompletionNotFound {

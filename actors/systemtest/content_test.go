@@ -35,7 +35,7 @@ func TestContentKeepsItsTag(t *testing.T) {
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		first := b.describe(sys)
 		if first.Size != 8*partSize || first.Name != "a" || first.Tag == "" {
-			b.Fatalf("%+v", first)
+			b.Fatalf("the content is described as %+v, want the name a, %d bytes and a tag", first, 8*partSize)
 		}
 		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{Tag: first.Tag, Offset: partSize})
 		if err != nil {

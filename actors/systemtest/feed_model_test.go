@@ -34,7 +34,7 @@ func playFeed(r *randomCase) *moveCase {
 	c.spec.Outbox = true
 	spec, invalid := syncs.Normalize(c.spec)
 	if invalid != nil {
-		c.Fatal(invalid)
+		c.Fatalf("Normalize of the feed: %v", invalid)
 	}
 	c.spec = spec
 	c.play()

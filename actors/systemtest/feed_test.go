@@ -78,7 +78,7 @@ func TestFeedNamesTheCopiesOfAMirror(t *testing.T) {
 		in.spec.Outbox = true
 		spec, invalid := syncs.Normalize(in.spec)
 		if invalid != nil {
-			in.Fatal(invalid)
+			in.Fatalf("Normalize of the sync with an outbox: %v", invalid)
 		}
 		if _, err := in.sys.Syncs().Create(in.Context(), &spec, true, false); err != nil {
 			in.Fatal(err)

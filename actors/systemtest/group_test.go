@@ -104,7 +104,7 @@ func TestGroupSerialized(t *testing.T) {
 		ids := c.queueUp(6, ofGroup("q"))
 		settle(time.Second)
 		if got := c.getGroup("q"); got.Total != 6 || got.Running != 1 || got.Queued != 5 || !slices.Equal(got.Order, ids) {
-			c.Errorf("%+v", got)
+			c.Errorf("the serialized group is %+v, want 6 members, 1 running and 5 queued, in the order %v", got, ids)
 		}
 		if got := c.ends(ids); !slices.Equal(got, ids) {
 			c.Errorf("ended in the order %v", got)
@@ -112,13 +112,13 @@ func TestGroupSerialized(t *testing.T) {
 		c.checkMaxActive(1)
 		settle(time.Minute)
 		if got := c.getGroup("q"); got.Total != 0 {
-			c.Errorf("%+v", got)
+			c.Errorf("a minute after all transfers have ended the group is %+v, want no members", got)
 		}
 		if err := c.any(0).DeleteGroup(c.Context(), "q"); err != nil {
 			c.Fatal(err)
 		}
 		if _, err := c.any(1).Group(c.Context(), "q"); codeOf(err) != errcode.GroupNotFound {
-			c.Errorf("%v", err)
+			c.Errorf("Group after DeleteGroup: %v, want %s", err, errcode.GroupNotFound)
 		}
 	})
 }
@@ -152,7 +152,7 @@ func TestGroupUpsert(t *testing.T) {
 		c.ends(ids)
 		page, more, err := c.any(1).Groups(c.Context(), "", 10)
 		if err != nil || more || len(page) != 1 || page[0].State.Spec.Name != "new" || page[0].State.Spec.Behavior != group.Parallel {
-			c.Errorf("%+v, %v, %v", page, more, err)
+			c.Errorf(`Groups = %+v, %v, %v; want only the parallel group "new", false, nil`, page, more, err)
 		}
 	})
 }

@@ -70,7 +70,7 @@ func TestPartsInOrder(t *testing.T) {
 				first.Abandon()
 
 				if end := w.await(start(), "a").State; end.Phase != transfer.PhaseCompleted {
-					t.Fatalf("%s: %v", end.Phase, end.Err)
+					t.Fatalf("after the restart the transfer is %s with error %v, want COMPLETED", end.Phase, end.Err)
 				}
 				o, _ := fake.Get(testBucket, "a")
 				if err := w.origin.Content().Verify(bytes.NewReader(o.Data)); err != nil || fake.Uploads() > 0 {

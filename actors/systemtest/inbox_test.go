@@ -123,7 +123,7 @@ func (s limitedServer) Send(ctx context.Context, u *upload.Upload, from int64, p
 func (in *inbox) start() {
 	spec, invalid := syncs.Normalize(in.spec)
 	if invalid != nil {
-		in.Fatal(invalid)
+		in.Fatalf("Normalize of the inbox: %v", invalid)
 	}
 	l := &life{around: func(_ context.Context, do func() error) (err error) {
 		in.change(func() {

@@ -355,7 +355,7 @@ func TestGroupWindow(t *testing.T) {
 		opens := local.Add(2 * time.Hour)
 		spec, e := group.Normalize(group.Spec{Name: "nightly", Timetable: opens.Format("15:04") + ",off " + opens.Add(time.Hour).Format("15:04") + ",0"})
 		if e != nil {
-			b.Fatal(e)
+			b.Fatalf("Normalize of the group with a timetable: %v", e)
 		}
 		if _, _, err := sys.CreateGroup(b.Context(), spec); err != nil {
 			b.Fatal(err)

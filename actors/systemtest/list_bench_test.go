@@ -42,7 +42,7 @@ func BenchmarkList(b *testing.B) {
 		b.Run(fmt.Sprint("summary of ", many), func(b *testing.B) {
 			for b.Loop() {
 				if got, err := sys.Summary(b.Context()); err != nil || got.Transfers["IDLE"] != many {
-					b.Fatal(got, err)
+					b.Fatalf("Summary = %+v, %v; want %d idle transfers, nil", got, err, many)
 				}
 			}
 		})

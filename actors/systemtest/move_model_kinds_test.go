@@ -26,7 +26,7 @@ func (c *moveCase) chooseKind() {
 	}
 	spec, invalid := syncs.Normalize(c.spec)
 	if invalid != nil {
-		c.Fatal(invalid)
+		c.Fatalf("Normalize of the drawn move: %v", invalid)
 	}
 	c.spec = spec
 	c.tell("outbox %t, to %s, archive %q, events %t", spec.Outbox, c.to.url(), spec.ArchiveDir, spec.Task != nil)

@@ -199,7 +199,7 @@ func (c *moveCase) chooseSettings() {
 	}
 	spec, invalid := syncs.Normalize(spec)
 	if invalid != nil {
-		c.Fatal(invalid)
+		c.Fatalf("Normalize of the drawn move: %v", invalid)
 	}
 	c.spec = spec
 	c.tell("from %s to %s, on demand %t, every %v, stable for %v, archive %q, backups %q, events %t",

@@ -35,11 +35,11 @@ func TestLifeOverNodes(t *testing.T) {
 		}
 		for i, want := range []string{"INFO transfer started ", "INFO transfer claimed ", "INFO transfer started ", "INFO transfer completed "} {
 			if len(life) != 4 || !strings.HasPrefix(life[i], want) {
-				b.Fatalf("%q", life)
+				b.Fatalf("the log of the first transfer is %q, want 4 lines of which line %d begins with %q", life, i+1, want)
 			}
 		}
 		if !strings.Contains(life[1], "reason=restart host=origin.example bytes=0") {
-			b.Errorf("%q", life[1])
+			b.Errorf("the claim is logged as %q, want reason=restart host=origin.example bytes=0", life[1])
 		}
 		// One transfer resumes after 11 s, the other 20 s later; the first had stored nothing yet.
 		if got := b.meter.count("waited DEFAULT"); got < 40 || got > 45 {

@@ -78,7 +78,7 @@ func TestShare(t *testing.T) {
 				b.share(sys, 5, func(s *request.Spec) { s.WantSHA256 = true })
 				_, reasons, err := sys.Explain(b.Context(), "s3")
 				if text := strings.Join(reasons, "\n"); err != nil || !strings.Contains(text, "transfer s0 downloads") {
-					b.Errorf("%q, %v", text, err)
+					b.Errorf(`Explain(s3) = %q, %v; want "transfer s0 downloads" in it, nil`, text, err)
 				}
 				for i := range 5 {
 					if snap := b.completed(sys, fmt.Sprint("s", i)); snap.State.SHA256 != b.digest() {

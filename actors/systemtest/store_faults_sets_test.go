@@ -122,7 +122,7 @@ func (c *testCluster) again(what string, try func() error) {
 			return
 		}
 		if code := codeOf(err); code.Class() != errcode.Transient {
-			c.Fatalf("%s: %v", what, err)
+			c.Fatalf("%s: %v, want success or a transient error", what, err)
 		}
 		settle(time.Second)
 	}

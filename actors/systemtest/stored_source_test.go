@@ -62,7 +62,8 @@ func TestFileToObjectAndBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		if last := w.await(sys, hop[0]); last.State.Phase != transfer.PhaseCompleted || last.State.Gen.Number != 1 {
-			t.Fatalf("%s: %s %v", hop[0], last.State.Phase, last.State.Err)
+			t.Fatalf("transfer %s is %s in generation %d with error %v, want COMPLETED in generation 1",
+				hop[0], last.State.Phase, last.State.Gen.Number, last.State.Err)
 		}
 	}
 	if got, err := os.ReadFile(back); err != nil || !bytes.Equal(got, content) {

@@ -138,7 +138,7 @@ func TestSummary(t *testing.T) {
 		settle(6 * time.Second)
 		got, err := c.any(2).Summary(c.Context())
 		if err != nil || !got.Complete {
-			t.Fatalf("%+v, %v", got, err)
+			t.Fatalf("Summary = %+v, %v; want a complete summary, nil", got, err)
 		}
 		if n := got.Transfers; n["IDLE"] != 9 || n["RUNNING"] != 1 || n["FAILED"] != 1 || n["PAUSED"] != 1 {
 			t.Errorf("transfers %v", n)

@@ -553,7 +553,7 @@ func (c *modelCase) settings(dry bool) *syncs.Spec {
 	}
 	spec, invalid := syncs.Normalize(spec)
 	if invalid != nil {
-		c.Fatal(invalid)
+		c.Fatalf("Normalize of the drawn sync: %v", invalid)
 	}
 	return &spec
 }

@@ -35,7 +35,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 			template := request.Spec{Source: f.settings.Template.Source, Destination: place.EndAt(bucket.url()), Retries: 5}
 			spec, invalid := syncs.Normalize(syncs.Spec{Name: "s", Template: template})
 			if invalid != nil {
-				b.Fatal(invalid)
+				b.Fatalf("Normalize of the sync to the bucket: %v", invalid)
 			}
 			f.settings = spec
 			sys := b.node()

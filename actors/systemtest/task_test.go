@@ -114,7 +114,7 @@ func TestTaskKinds(t *testing.T) {
 		c.wantCompletion("exec", completion.PhaseDone)
 		got := c.getTask(c.taskOf("exec"))
 		if len(got.History) != 1 || !got.History[0].HasExit || !strings.HasPrefix(got.History[0].Output, "index 1 ") {
-			c.Errorf("%+v", got.History)
+			c.Errorf(`history of the exec task = %+v, want one attempt with an exit code and output that begins with "index 1 "`, got.History)
 		}
 
 		template := c.spec("template", func(s *request.Spec) {
@@ -230,7 +230,7 @@ func TestCompletionRetried(t *testing.T) {
 		}
 		got := c.wantCompletion(child.State.Spec.ID, completion.PhaseDone)
 		if got.State.Spec.Parent != "g" || got.Total != 2 || got.Completed != 2 {
-			c.Errorf("%+v", got)
+			c.Errorf("the retry of the group is %+v, want the parent g and 2 of 2 members completed", got)
 		}
 		if ids := r.distinct(); len(ids) != 2 {
 			c.Errorf("delivered %v", ids)
@@ -267,7 +267,7 @@ func TestCompletionDeleted(t *testing.T) {
 		}
 		settle(time.Minute)
 		if _, err := c.any(0).Completion(c.Context(), "g"); codeOf(err) != errcode.CompletionNotFound {
-			c.Errorf("%v", err)
+			c.Errorf("Completion after DeleteCompletion: %v, want %s", err, errcode.CompletionNotFound)
 		}
 		if keys, err := c.records.List(c.Context(), "members/", "", 10); err != nil || len(keys) > 0 {
 			c.Errorf("left behind: %v, %v", keys, err)
@@ -301,7 +301,7 @@ func TestCreatedTwiceAtOnce(t *testing.T) {
 				if err := <-answers; codeOf(err) == errcode.IDConflict {
 					conflicts++
 				} else if err != nil {
-					c.Errorf("%v", err)
+					c.Errorf("concurrent creation of one id: %v, want nil or %s", err, errcode.IDConflict)
 				}
 			}
 			if conflicts != 1 && conflicts != 5 {

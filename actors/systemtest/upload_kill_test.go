@@ -3,7 +3,6 @@ package systemtest
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"sync"
 	"testing"
 	"time"
@@ -262,7 +261,7 @@ func TestPostOnce(t *testing.T) {
 			b.Errorf("retried, it is %s: %v", snap.State.Phase, snap.State.Err)
 		}
 		if n := len(far.Arrived(farURL)); n != 2 {
-			b.Error(fmt.Sprint(n, " arrived"))
+			b.Errorf("after the retry %d uploads have arrived, want 2", n)
 		}
 	})
 }

@@ -80,7 +80,8 @@ func TestUploadResolver(t *testing.T) {
 		}), true)
 		snap := b.await(sys, "a")
 		if snap.State.Phase != transfer.PhaseCompleted || len(far.Arrived(fresh)) != 1 {
-			b.Fatalf("%s: %v", snap.State.Phase, snap.State.Err)
+			b.Fatalf("the upload is %s with error %v and arrived %d times at the resolved URL, want COMPLETED and once",
+				snap.State.Phase, snap.State.Err, len(far.Arrived(fresh)))
 		}
 		_, bodies := resolver.asked()
 		if text := strings.Join(bodies, ""); !strings.Contains(text, "https://far.example/put") || strings.Contains(text, "SECRET") {

@@ -113,7 +113,7 @@ func TestWarmSetRestartsAfterAPanic(t *testing.T) {
 		settle(time.Minute)
 		b.checkResult("a")
 		if s := b.warmSet(sys); s.Running || s.Succeeded.IsZero() {
-			t.Errorf("%+v", s)
+			t.Errorf("a minute after the panic the set is %+v, want a run that has ended and succeeded", s)
 		}
 	})
 }

@@ -17,7 +17,7 @@ func TestCompletionTally(t *testing.T) {
 		r.count(&transfer.State{Phase: phase})
 	}
 	if c.Completed != 2 || c.Failed != 1 || c.Canceled != 1 || c.WaitingOn != nil {
-		t.Errorf("%+v", c)
+		t.Errorf("after counting five members the group is %+v, want 2 completed, 1 failed, 1 canceled and no WaitingOn", c)
 	}
 }
 
@@ -31,7 +31,7 @@ func TestCommonTrace(t *testing.T) {
 				r.count(&transfer.State{Spec: request.Spec{Traceparent: traces[i]}})
 			}
 			if got := r.trace; got != want {
-				t.Errorf("%q: %q", traces, got)
+				t.Errorf("the common trace of %q is %q, want %q", traces, got, want)
 			}
 		}
 	}

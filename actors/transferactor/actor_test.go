@@ -124,7 +124,7 @@ func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 				log := run(t, actorstest.NewSource(2*partSize), &meter{}, tc.spec)
 				told := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !strings.Contains(line, " host=") })
 				if len(told) != len(tc.want) || !strings.Contains(told[0], tc.want[0]) || !strings.Contains(told[1], tc.want[1]) {
-					t.Errorf("%q", log)
+					t.Errorf("the log is %q, want two lines with a host that contain %q", log, tc.want)
 				}
 				if strings.Contains(strings.Join(log, " "), "SECRET") {
 					t.Errorf("a secret is logged: %q", log)

@@ -165,7 +165,7 @@ func TestHangingDownloadHoldsUpNoOtherItem(t *testing.T) {
 		f.complete("good")
 		first := f.get()
 		if !first.Running || first.Items[0].Outcome != "" || first.Items[1].Outcome != warm.New {
-			t.Fatalf("%+v", first)
+			t.Fatalf("while slow hangs the set is %+v, want it running, slow without an outcome and good new", first)
 		}
 		entitytest.Settle(time.Minute)
 		f.complete("good")
@@ -175,7 +175,7 @@ func TestHangingDownloadHoldsUpNoOtherItem(t *testing.T) {
 		}
 		f.complete("slow")
 		if last := f.get(); last.Running || !last.Succeeded.Equal(last.Started) {
-			t.Errorf("%+v", last)
+			t.Errorf("after slow has completed the set is %+v, want it ended, with Succeeded equal to Started", last)
 		}
 	})
 }
@@ -246,7 +246,8 @@ func TestOversizedWarmSetFails(t *testing.T) {
 		entitytest.Settle(time.Minute)
 		s := f.get()
 		if s.Running || s.Err == nil || s.Err.Code != errcode.TooLarge || len(f.downloads.States()) > 0 || f.isOpen(s.Run) {
-			t.Errorf("%+v", s)
+			t.Errorf("the oversized set is %+v with %d downloads, want it ended with %s, no downloads and its run closed",
+				s, len(f.downloads.States()), errcode.TooLarge)
 		}
 	})
 }

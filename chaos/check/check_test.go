@@ -93,7 +93,7 @@ func (tc promiseCase) check(t *testing.T) {
 	}
 	for _, violation := range v.Violations {
 		if strings.Contains(violation.String(), "%!") {
-			t.Errorf("%s: %s", tc.id, violation)
+			t.Errorf("the violation of %s reads %q, want no formatting error in it", tc.id, violation)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func TestTakeoverIsMeasured(t *testing.T) {
 		})
 		all := Measures(h)
 		if len(all) != 1 || len(all[0].Values) != 1 || all[0].Values[0] < 2 || all[0].Values[0] > 2.2 {
-			t.Errorf("%s: %+v", kind, all)
+			t.Errorf("Measures after the fault %s = %+v, want one measure with one value from 2 to 2.2", kind, all)
 		}
 		if machine := strings.Contains(all[0].Name, "machine"); machine != (kind == history.FaultMachine) {
 			t.Errorf("%s is measured as %q", kind, all[0].Name)

@@ -20,14 +20,14 @@ func TestLives(t *testing.T) {
 		{At: 20, Finding: &Finding{}},
 	})
 	if got := h.Nodes(); !slices.Equal(got, []string{"a", "b"}) {
-		t.Error(got)
+		t.Errorf("Nodes() = %v, want [a b]", got)
 	}
 	want := []Life{
 		{Node: "a", Number: 1, Start: 1, Ready: 2, End: 6, Ended: true, Code: -1, Wanted: true},
 		{Node: "a", Number: 2, Start: 9, End: 20},
 	}
 	if got := h.Lives("a"); !slices.Equal(got, want) {
-		t.Errorf("%+v", got)
+		t.Errorf(`Lives("a") = %+v, want %+v`, got, want)
 	}
 	for at, want := range map[int]int{0: 0, 1: 1, 6: 1, 7: 0, 9: 2, 20: 2} {
 		got := 0
@@ -52,7 +52,7 @@ func TestRecorder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h.Run.Seed != 7 || len(h.Findings) != 1 || h.Healed() != 9*time.Hour || !h.Faults[0].Fault.Is(FaultKill) {
-		t.Errorf("%+v", h)
+		t.Errorf("the recorded history is %+v, want seed 7, one finding and a kill that is healed at 9h", h)
 	}
 	if _, err := r.Close(); err == nil {
 		t.Error("closed twice")

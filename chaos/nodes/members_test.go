@@ -28,13 +28,13 @@ func TestMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := got["n1"]; m.State != "ALIVE" || m.Shards != 341 || m.Transfers.Running != 2 || m.Transfers.Queued != 9 {
-		t.Errorf("%+v", m)
+		t.Errorf("member n1 = %+v, want ALIVE with 341 shards, 2 running and 9 queued transfers", m)
 	}
 	if m := got["n2"]; len(got) != 2 || m.State != "DEAD" || m.Shards != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("Members = %+v, want two, with n2 DEAD and without shards", got)
 	}
 	answer = "{"
 	if got, err := n.Members(t.Context()); err == nil {
-		t.Errorf("%+v", got)
+		t.Errorf("Members with a truncated response = %+v, nil; want an error", got)
 	}
 }

@@ -106,7 +106,7 @@ func TestNetworkCuts(t *testing.T) {
 		{"healed again", func() error { return heal(t.Context()) }, true},
 	} {
 		if err := step.do(); err != nil {
-			t.Fatalf("%s: %v", step.name, err)
+			t.Fatalf("step %q: %v, want no error", step.name, err)
 		}
 		dial := order(1, "dial "+listener)
 		if code, err := dial.Wait(t.Context()); err != nil || (code == 0) != step.want {

@@ -116,7 +116,7 @@ func TestDuplicate(t *testing.T) {
 	defer s.mu.Unlock()
 	want := []string{"PUT /results/a first", "PUT /results/b other", "PUT /results/a second", "PUT /results/a first"}
 	if !slices.Equal(s.asked, want) {
-		t.Errorf("%q", s.asked)
+		t.Errorf("the store received %q, want %q", s.asked, want)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestEvents(t *testing.T) {
 		Epoch: 3, Owner: "n1", Incarnation: "i1", Phase: "RUNNING", Released: true,
 	}
 	if got := *(<-s.events).Store; !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v", got)
+		t.Errorf("the event of the PUT is %+v, want %+v", got, want)
 	}
 }
 

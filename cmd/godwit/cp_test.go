@@ -226,7 +226,7 @@ func TestCopyKeepsHeadersWithTheirEnd(t *testing.T) {
 	w.cp(t, 0, from, to, "--source-user=reader:x", "--dest-user=writer:x", "--source-header=X-Trace: reader", "--dest-header=X-Trace: writer")
 	for _, ambiguous := range []string{"--user=reader:x", "--header=X-Trace: reader"} {
 		if out := w.cp(t, 2, from, to, ambiguous); !strings.Contains(out, "--source-user") {
-			t.Errorf("%s: %s", ambiguous, out)
+			t.Errorf("cp with %s printed %q, want the advice --source-user", ambiguous, out)
 		}
 	}
 }
@@ -246,7 +246,7 @@ func TestCopyRefuses(t *testing.T) {
 		"source and destination are the same":     {server + "a", server},
 	} {
 		if out := w.cp(t, 2, args...); !strings.Contains(out, want) {
-			t.Errorf("%s: %s", args, out)
+			t.Errorf("cp %s printed %q, want %q in it", args, out, want)
 		}
 	}
 }

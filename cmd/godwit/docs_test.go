@@ -103,7 +103,7 @@ func TestWrongCommand(t *testing.T) {
 		"get URL --checksum sha256:HEX -q": true, "transfer ls": true, "get --sum URL": false, "fetch URL": false, "transfer look": false, "get -Z URL": false,
 	} {
 		if why := wrongCommand(root, strings.Fields(line)); (why == "") != right {
-			t.Errorf("%s: %q", line, why)
+			t.Errorf("wrongCommand(%q) = %q, want the command accepted: %t", line, why, right)
 		}
 	}
 }

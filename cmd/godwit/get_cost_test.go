@@ -45,7 +45,7 @@ func TestSmallFileOfListTakesOneRequestAndThreeWrites(t *testing.T) {
 	out := newCopyWorld(t).exits(t, 0, "get", "-q", "-o", "json", "-i", listOfSmallFiles(t, server.URL, files), t.TempDir()+"/")
 	var list pb.ListTransfersResponse
 	if err := protojson.Unmarshal([]byte(out), &list); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("decoding the output of get -o json: %v: %s", err, out)
 	}
 	if len(list.GetTransfers()) != files || requests.Load() != files {
 		t.Errorf("%d transfers and %d requests, want %d of each", len(list.GetTransfers()), requests.Load(), files)

@@ -38,7 +38,7 @@ func TestSystemCallsOfSmallDownload(t *testing.T) {
 		"godwit", "get", "-q", "--data-dir", t.TempDir(), "-i", list, folder+"/")
 	cmd.Env = cloudtest.Environ(os.Environ(), "HOME="+t.TempDir())
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("get under strace: %v\n%s", err, out)
 	}
 	trace, err := os.ReadFile(log)
 	if err != nil {

@@ -24,7 +24,7 @@ func helpOf(t *testing.T, cmd *cobra.Command, flag string, columns int) string {
 	root := newRoot(&cli.App{Stdout: &out, Args: args, Lookup: func(name string) (string, bool) { return fmt.Sprint(columns), name == "COLUMNS" }})
 	root.SetArgs(args)
 	if err := root.Execute(); err != nil {
-		t.Fatalf("%s %s: %v", cmd.CommandPath(), flag, err)
+		t.Fatalf("%s %s: %v, want the help", cmd.CommandPath(), flag, err)
 	}
 	return out.String()
 }

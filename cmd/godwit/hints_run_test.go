@@ -94,7 +94,7 @@ func TestMessagesNameOnlyCommandsThatExist(t *testing.T) {
 			for _, m := range quotedCommand.FindAllStringSubmatch(text, -1) {
 				checked++
 				if why := wrongCommand(root, strings.Fields(m[1])); why != "" && !strings.ContainsAny(why, "%[") && !strings.Contains(m[1], "help") {
-					t.Errorf("%s: %s: %s", path, m[0], why)
+					t.Errorf("%s names %s, which is not a valid command: %s", path, m[0], why)
 				}
 			}
 		}

@@ -31,7 +31,7 @@ func checkAdvice(t *testing.T, cmd *cobra.Command, advice string) {
 			continue
 		}
 		if why := wrongCommand(cmd.Root(), strings.Fields(m[1])); why != "" {
-			t.Errorf("%s: %s: %s", cmd.CommandPath(), advice, why)
+			t.Errorf("the advice of %s, %q, names a command that is not valid: %s", cmd.CommandPath(), advice, why)
 		}
 	}
 	for _, m := range advisedFlag.FindAllStringSubmatch(quotedCommand.ReplaceAllString(advice, ""), -1) {
@@ -218,7 +218,7 @@ func TestAdviceFitsAMove(t *testing.T) {
 			flags = append(flags, m[1])
 		}
 		if strings.Join(flags, " ") != want {
-			t.Errorf("%s: %s", line, out.String())
+			t.Errorf("the advice for %q names the flags %q, want %q:\n%s", line, strings.Join(flags, " "), want, out.String())
 		}
 	}
 }

@@ -90,7 +90,8 @@ func TestRenameWhoseResponseIsLost(t *testing.T) {
 		pending.Store(&dir)
 		out := w.exits(t, 0, strings.Fields(strings.ReplaceAll(c.command, "@", url))...)
 		if pending.Load() != nil || strings.Contains(out, "vanished") || strings.Contains(out, "does not keep") {
-			t.Errorf("%s:\n%s", c.command, out)
+			t.Errorf("%s: response lost: %t; want true, and neither \"vanished\" nor \"does not keep\" in the output:\n%s",
+				c.command, pending.Load() == nil, out)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func TestMoveAfterRefusedRemoval(t *testing.T) {
 		refused.Store("DELE")
 		out := w.exits(t, 1, args...)
 		if _, err := os.Stat(dir + "/source"); err != nil || !strings.Contains(out, "source.not_removed") {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("after a refused DELE, Stat of the source: %v; want the source kept and source.not_removed in the output:\n%s", err, out)
 		}
 		if losesCopy {
 			_ = os.Remove(dir + "/copy")
@@ -293,7 +293,7 @@ func TestMoveToArchiveWithoutRenames(t *testing.T) {
 	})
 	out := newCopyWorld(t).exits(t, 7, "mv", "-r", url, t.TempDir(), "--archive-dir", url+"old")
 	if !strings.Contains(out, "which archiving needs") {
-		t.Error(out)
+		t.Errorf(`mv --archive-dir without renames printed %q, want "which archiving needs" in it`, out)
 	}
 }
 
@@ -315,12 +315,12 @@ func TestMoveOnServerThatRefusesNames(t *testing.T) {
 		t.Errorf("the server has %q", got)
 	}
 	if out := w.exits(t, 1, "mv", dir+"/a.csv", url+"old/"); !strings.Contains(out, "cp --inplace") {
-		t.Error(out)
+		t.Errorf(`mv to a server that refuses hidden names printed %q, want the advice "cp --inplace"`, out)
 	}
 
 	_, url = refuse("godwit")
 	if out := w.exits(t, 1, "sync", url+"in", t.TempDir(), "--archive-dir", url+"old"); !strings.Contains(out, "--archive-dir inside") {
-		t.Error(out)
+		t.Errorf(`sync on a server that refuses names with godwit printed %q, want "--archive-dir inside" in it`, out)
 	}
 	w.exits(t, 0, "sync", url+"in", t.TempDir(), "--archive-dir", url+"in/old")
 }
@@ -331,7 +331,7 @@ func TestMoveExplainsSuffixWithoutTime(t *testing.T) {
 		writeFiles(t, dir, map[string]string{"from/a": "newer", "to/a": "old"})
 		out := newCopyWorld(t).exits(t, code, "mv", "-r", dir+"/from", dir+"/to", "--backup-suffix", suffix)
 		if strings.Contains(out, "without {time}") != (code != 0) {
-			t.Errorf("%s: %s", suffix, out)
+			t.Errorf(`mv --backup-suffix %s printed %q, want "without {time}" in it: %t`, suffix, out, code != 0)
 		}
 	}
 }

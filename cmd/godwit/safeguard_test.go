@@ -174,7 +174,7 @@ func TestNameWithTwoReadings(t *testing.T) {
 			{"sync", "src", p.URL + "a%20b", "--delete=all"},
 		} {
 			if out := godwit(2, args...); !strings.Contains(out, "two readings") {
-				t.Errorf("%q: %s", args, out)
+				t.Errorf(`godwit %q printed %q, want "two readings" in it`, args, out)
 			}
 		}
 		godwit(2, "mv", "-r", p.URL+"e ", "moved")

@@ -157,7 +157,7 @@ func exitStatus(ts *testscript.TestScript, neg bool, args []string) {
 	if err := ts.Exec(args[1], args[2:]...); err != nil {
 		exited, ok := err.(interface{ ExitCode() int })
 		if !ok {
-			ts.Fatalf("%v", err)
+			ts.Fatalf("running %s: %v, want an exit code", args[1], err)
 		}
 		code = strconv.Itoa(exited.ExitCode())
 	}

@@ -286,7 +286,7 @@ func (r *secretRun) searchAPI() {
 		body, err := io.ReadAll(response.Body)
 		_ = response.Body.Close()
 		if err != nil || response.StatusCode != http.StatusOK {
-			r.Errorf("%s: %s, %v", path, response.Status, err)
+			r.Errorf("the request for %s = %s, %v; want 200, nil", path, response.Status, err)
 		}
 		r.world.search(r.T, path, string(body))
 	}

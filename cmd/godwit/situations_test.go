@@ -57,7 +57,7 @@ func playSituations(t *testing.T, all []situation) {
 				}
 				out, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput()
 				if err != nil && s.code == 0 {
-					t.Errorf("%v\n%s", err, out)
+					t.Errorf("%q: %v, want exit code 0\n%s", args, err, out)
 				}
 			})
 		})

@@ -20,7 +20,7 @@ func TestInitializationAllocatesLittle(t *testing.T) {
 	cmd.Env = cloudtest.Environ(os.Environ(), "GODEBUG=inittrace=1")
 	trace, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v: %s", err, trace)
+		t.Fatalf("running the test binary with inittrace: %v: %s", err, trace)
 	}
 	total := 0
 	for _, line := range regexp.MustCompile(`(?m)^init godwit/.* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1) {

@@ -71,7 +71,7 @@ func TestAdviceForTwoLogins(t *testing.T) {
 		{[]string{"cp", server + "a", server + "e", "--dest-user=" + login}, 3, "pass --source-user "},
 	} {
 		if out := w.exits(t, c.code, c.args...); !strings.Contains(out, c.want) {
-			t.Errorf("%s: %s", c.args, out)
+			t.Errorf("godwit %s printed %q, want %q in it", c.args, out, c.want)
 		}
 	}
 }

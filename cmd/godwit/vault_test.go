@@ -43,7 +43,7 @@ func TestNewObjectStore(t *testing.T) {
 		child.Env = cloudtest.Environ(os.Environ(), withVault+"=1")
 		out, err := child.CombinedOutput()
 		if err != nil || !bytes.Contains(out, []byte("--- PASS: TestNewObjectStore/sync")) {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("the test in a child process: %v, want no error and a PASS of its subtest sync\n%s", err, out)
 		}
 		return
 	}

@@ -53,7 +53,7 @@ func TestWebDAVRoundTrip(t *testing.T) {
 	}
 	for _, path := range []string{filepath.Join(served, "new", name), filepath.Join(back, "ä", name)} {
 		if got, err := os.ReadFile(path); err != nil || string(got) != "content" {
-			t.Errorf("%q, %v", got, err)
+			t.Errorf(`ReadFile(%s) = %q, %v; want "content", nil`, path, got, err)
 		}
 	}
 }

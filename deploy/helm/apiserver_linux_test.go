@@ -80,7 +80,7 @@ func (c *cluster) sh(script string) string {
 	cmd.Stderr = &trouble
 	out, err := cmd.Output()
 	if err != nil || strings.Contains(strings.ToLower(trouble.String()), "warning") {
-		c.Fatalf("%s\n%v\n%s%s", script, err, out, &trouble)
+		c.Fatalf("the script\n%s\nended with %v, want no error and no warning\n%s%s", script, err, out, &trouble)
 	}
 	return string(out)
 }

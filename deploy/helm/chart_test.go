@@ -94,7 +94,7 @@ func valueFiles(t *testing.T) []string {
 	t.Helper()
 	files, err := filepath.Glob("godwit/ci/*-values.yaml")
 	if err != nil || len(files) < 3 {
-		t.Fatalf("%v, %v", files, err)
+		t.Fatalf("the value files are %v, %v; want at least 3, nil", files, err)
 	}
 	return files
 }
@@ -102,7 +102,7 @@ func valueFiles(t *testing.T) []string {
 func TestChartIsValid(t *testing.T) {
 	for _, file := range valueFiles(t) {
 		if out, trouble, err := helm(t, "lint", "--strict", "godwit", "--values", file); err != nil {
-			t.Errorf("%s: %v\n%s%s", file, err, out, trouble)
+			t.Errorf("helm lint with %s: %v\n%s%s", file, err, out, trouble)
 		}
 		render(t, "--values", file)
 	}
@@ -119,10 +119,10 @@ func TestNodesTakeTheConfiguration(t *testing.T) {
 		}
 		cfg, err := config.Load(path)
 		if err != nil {
-			t.Errorf("%s: %v", file, err)
+			t.Errorf("loading the configuration rendered from %s: %v", file, err)
 		}
 		if cfg.SecretsKeyFile == "" || cfg.GossipKeyFile == "" || cfg.APITokenFile == "" || cfg.StateStore == "" {
-			t.Errorf("%s: %+v", file, cfg)
+			t.Errorf("the configuration rendered from %s is %+v, want a secrets key, a gossip key, a token file and a state store", file, cfg)
 		}
 		if secret := cfg.TLSCert != "" && cfg.TLSKey != "" && cfg.TLSCA != ""; secret == cfg.Insecure {
 			t.Errorf("%s: with certificates %v, insecure %v", file, secret, cfg.Insecure)
@@ -229,7 +229,7 @@ func TestRefusedValues(t *testing.T) {
 		out, trouble, err := helm(t, "template", "trial", "godwit", "--kube-version", kubeVersion,
 			"--values", "godwit/ci/minimal-values.yaml", "--set", set)
 		if err == nil || !strings.Contains(trouble, want) {
-			t.Errorf("%s: %v\n%s%s", set, err, out, trouble)
+			t.Errorf("helm template --set %s: %v, want a failure that names %q\n%s%s", set, err, want, out, trouble)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func rerunIsolated(t *testing.T) {
 	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", bin, "godwit/cmd/godwit")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("building godwit: %v\n%s", err, out)
 	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), isolatedVariable+"=1", "PATH="+bin+":"+os.Getenv("PATH"))
@@ -91,7 +91,7 @@ func rerunIsolated(t *testing.T) {
 		t.Skipf("only root makes namespaces: %v", err)
 	}
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("the test in its own namespaces: %v\n%s", err, out)
 	}
 }
 
@@ -232,7 +232,7 @@ func (r *release) checkValidation() {
 	} {
 		out, err := r.command("bash", "-c", submit, "submit", "--values", "deploy/helm/godwit/ci/minimal-values.yaml", "--set", values).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
-			r.Errorf("%s: %v\n%s", values, err, out)
+			r.Errorf("submitting the chart with %s: %v, want a failure with %q\n%s", values, err, want, out)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (c *cluster) createPod(manifest string, images map[string]image) *pod {
 	p.syncVolumes()
 	for _, spec := range p.spec.InitContainers {
 		if out, err := p.newContainer(spec).command().CombinedOutput(); err != nil {
-			c.Fatalf("%s: %v\n%s", spec.Command, err, out)
+			c.Fatalf("the init container %s: %v, want exit code 0\n%s", spec.Command, err, out)
 		}
 	}
 	p.main = p.newContainer(p.spec.Containers[0])

@@ -168,7 +168,7 @@ func TestLimitsAreThoseOfTheCode(t *testing.T) {
 		dot := strings.LastIndex(place, ".")
 		want, err := parseLimit(value)
 		if err != nil {
-			t.Errorf("%q: %v", what, err)
+			t.Errorf("parsing the documented limit %q: %v", what, err)
 			continue
 		}
 		got, err := constantOf(filepath.Join(root, place[:dot]), place[dot+1:])

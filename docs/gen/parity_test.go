@@ -56,7 +56,7 @@ func TestParityPageNamesTests(t *testing.T) {
 		}
 		for _, name := range names {
 			if why := noTest(name[1], sources); why != "" {
-				t.Errorf("%s: %s", cells[0], why)
+				t.Errorf("the row %s names a test that was not found: %s", cells[0], why)
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func TestParityPageNamesTheAPI(t *testing.T) {
 		}
 		for _, m := range quoted.FindAllStringSubmatch(cells[2], -1) {
 			if _, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName("godwit.v1." + m[1])); err != nil {
-				t.Errorf("%s: %s: %v", cells[0], m[1], err)
+				t.Errorf("the row %s names %s, which the API lacks: %v", cells[0], m[1], err)
 			}
 		}
 		for _, m := range quoted.FindAllStringSubmatch(cells[1], -1) {
@@ -178,7 +178,7 @@ func TestNoTest(t *testing.T) {
 		"node.TestParity/Control/start is idempotent": true, "node.TestParity/Control/stop is": false, "transfer.TestHistories/offline": true,
 	} {
 		if why := noTest(name, map[string]string{}); (why == "") != there {
-			t.Errorf("%s: %q", name, why)
+			t.Errorf("noTest(%q) = %q, want the test found: %t", name, why, there)
 		}
 	}
 }

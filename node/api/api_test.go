@@ -135,7 +135,7 @@ func TestCreateIsIdempotent(t *testing.T) {
 	a := startAPI(t, nil)
 	status, first := a.post(t, "CreateTransfer", goodTransfer)
 	if status != http.StatusOK || !strings.Contains(first, `"status":"IDLE"`) {
-		t.Fatalf("%d %s", status, first)
+		t.Fatalf("CreateTransfer = %d %s, want 200 and the status IDLE", status, first)
 	}
 	if status, again := a.post(t, "CreateTransfer", goodTransfer); status != http.StatusOK || again != first {
 		t.Errorf("again: %d %s", status, again)
@@ -154,7 +154,7 @@ func TestCreateStartsAndNames(t *testing.T) {
 		`{"transfer":{"source":{"url":"http://example.com"},"destination":{"url":"s3://bucket/key"}}}`)
 	var got struct{ ID, Status string }
 	if err := json.Unmarshal([]byte(body), &got); err != nil || status != http.StatusOK {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("CreateTransfer without an id = %d %s, want 200 and JSON", status, body)
 	}
 	if len(got.ID) != 26 || got.Status != "QUEUED" {
 		t.Errorf("id %q, status %q", got.ID, got.Status)
@@ -175,7 +175,7 @@ func TestCommands(t *testing.T) {
 	for _, step := range steps {
 		status, body := a.post(t, step.method, `{"id":"t1"}`)
 		if status != http.StatusOK || !strings.Contains(body, `"status":"`+step.status+`"`) {
-			t.Fatalf("%s: %d %s", step.method, status, body)
+			t.Fatalf("%s = %d %s, want 200 and the status %s", step.method, status, body, step.status)
 		}
 	}
 	for _, method := range []string{"RetryTransfer", "ResumeTransfer", "PauseTransfer", "StartTransfer"} {
@@ -195,14 +195,14 @@ func TestAcknowledgeAndDelete(t *testing.T) {
 	for range 2 {
 		status, body := a.post(t, "AcknowledgeTransfer", `{"id":"t1"}`)
 		if status != http.StatusOK || !strings.Contains(body, `"acknowledgeTime":"2026-05-04T03:02:01Z"`) {
-			t.Fatalf("%d %s", status, body)
+			t.Fatalf("AcknowledgeTransfer = %d %s, want 200 and the acknowledgeTime 2026-05-04T03:02:01Z", status, body)
 		}
 	}
 	if _, body := a.post(t, "ListTransfers", `{"unacknowledged":true}`); strings.Contains(body, `"t1"`) {
 		t.Errorf("listed: %s", body)
 	}
 	if status, body := a.post(t, "DeleteTransfer", `{"id":"t1"}`); status != http.StatusOK || body != "{}" {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("DeleteTransfer = %d %s, want 200 {}", status, body)
 	}
 	status, body := a.post(t, "DeleteTransfer", `{"id":"t1"}`)
 	wantFailure(t, status, body, http.StatusNotFound, errcode.NotFound, "")
@@ -215,7 +215,8 @@ func TestResolverSecretIsMade(t *testing.T) {
 	create := strings.Replace(goodTransfer, `"id":"t1"`, `"id":"t1","attentionTtl":"90s","resolver":{"url":"https://r.example/?CANARY"}`, 1)
 	status, first := a.post(t, "CreateTransfer", create)
 	if status != http.StatusOK || !strings.Contains(first, `"resolver":{"url":"https://r.example/","secret":"whsec_`) || !strings.Contains(first, `"attentionTtl":"90s"`) {
-		t.Fatalf("%d %s", status, first)
+		t.Fatalf("CreateTransfer = %d %s, want 200, the resolver's URL without its query, a new secret and the attentionTtl 90s",
+			status, first)
 	}
 	if _, again := a.post(t, "CreateTransfer", create); again != first {
 		t.Errorf("again: %s", again)
@@ -224,7 +225,7 @@ func TestResolverSecretIsMade(t *testing.T) {
 		t.Errorf("shown: %s", body)
 	}
 	if _, e := request.ParseSecret(a.engine.snaps["t1"].State.Spec.Resolver.Secret, ""); e != nil {
-		t.Error(e)
+		t.Errorf("ParseSecret of the generated secret: %v", e)
 	}
 	given := strings.Replace(create, `CANARY"}`, `CANARY","secret":"whsec_c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0"}`, 1)
 	if _, body := a.post(t, "CreateTransfer", strings.Replace(given, `"t1"`, `"t2"`, 1)); strings.Contains(body, "whsec_") {
@@ -241,7 +242,7 @@ func TestListOfGroups(t *testing.T) {
 	} {
 		_, body := a.post(t, "ListTransfers", filter)
 		if got := strings.Contains(body, `"group":"g"`) && strings.Contains(body, `"completionGroup":"c"`); got != want {
-			t.Errorf("%s: %s", filter, body)
+			t.Errorf("ListTransfers(%s) = %s, want the transfer listed: %t", filter, body, want)
 		}
 	}
 }
@@ -252,7 +253,7 @@ func TestUpdate(t *testing.T) {
 	status, body := a.post(t, "UpdateTransfer", `{"id":"t1","etag":"v1","priority":"HIGH","limitRate":"2048",`+
 		`"url":"HTTPS://Example.com:443/g","headers":[{"name":"x-a","value":"b"}],"replaceHeaders":true}`)
 	if status != http.StatusOK || !strings.Contains(body, `"priority":"HIGH"`) || !strings.Contains(body, `"limitRate":"2048"`) {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("UpdateTransfer = %d %s, want 200, the priority HIGH and the limitRate 2048", status, body)
 	}
 	spec := a.engine.snaps["t1"].State.Spec
 	if spec.Source.URL() != "https://example.com/g" || len(spec.Server().Headers) != 1 || spec.Server().Headers[0].Name != "X-A" {
@@ -304,7 +305,7 @@ func TestSummary(t *testing.T) {
 	want := `{"transfers":{"CANCELED":0,"COMPLETED":0,"FAILED":3,"IDLE":0,"PAUSED":0,"QUEUED":0,"RUNNING":2},` +
 		`"downloadRate":"1099511627776","uploadRate":"0","rates":{},"needsAttention":3,"attentionCodes":{"disk.full":1,"http.status":2},"incomplete":true}`
 	if status, body := a.post(t, "GetSummary", `{}`); status != 200 || body != want {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("GetSummary = %d %s, want 200 %s", status, body, want)
 	}
 }
 
@@ -319,7 +320,7 @@ func TestPageTokensAreAuthenticated(t *testing.T) {
 	}
 	got, err := p.decode(with(token, pb.Transfer_FAILED))
 	if err != nil || got != cursor {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("decode of an encoded token = %+v, %v; want %+v, nil", got, err, cursor)
 	}
 	flipped := []byte(token)
 	flipped[3] ^= 1
@@ -339,7 +340,7 @@ func TestPageTokensAreAuthenticated(t *testing.T) {
 		"short":        with("AAAA", pb.Transfer_FAILED),
 	} {
 		if _, err := p.decode(req); !errors.Is(err, &errcode.Error{Code: errcode.PageToken}) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: decode: %v, want %s", name, err, errcode.PageToken)
 		}
 	}
 }
@@ -427,7 +428,7 @@ func TestExplain(t *testing.T) {
 	a.post(t, "CreateTransfer", goodTransfer)
 	status, body := a.post(t, "ExplainTransfer", `{"id":"t1"}`)
 	if status != http.StatusOK || !strings.Contains(body, "It waits for a slot.") {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf(`ExplainTransfer = %d %s, want 200 and "It waits for a slot."`, status, body)
 	}
 }
 
@@ -440,7 +441,7 @@ func TestErrorDetailReachesClients(t *testing.T) {
 			_, err := a.connect(opts...).GetTransfer(t.Context(), connect.NewRequest(&pb.GetTransferRequest{Id: "none"}))
 			var ce *connect.Error
 			if !errors.As(err, &ce) || ce.Code() != connect.CodeNotFound || len(ce.Details()) != 1 {
-				t.Fatalf("%v", err)
+				t.Fatalf("GetTransfer of an unknown id: %v, want not_found with one detail", err)
 			}
 			detail, err := ce.Details()[0].Value()
 			if err != nil {
@@ -473,7 +474,7 @@ func TestEveryCodeHasItsConnectCode(t *testing.T) {
 	for _, info := range errcode.Codes() {
 		out, status := apigate.Failure(&errcode.Error{Code: info.Code, Err: errors.New("CANARY")})
 		if status != info.HTTP || strings.Contains(out.Error(), "CANARY") || len(out.Details()) != 1 {
-			t.Errorf("%s: %d %v", info.Code, status, out)
+			t.Errorf("Failure(%s) = %d, %v; want %d and an error with one detail that hides its cause", info.Code, status, out, info.HTTP)
 		}
 		if info.HTTP < 500 && (out.Code() == connect.CodeInternal || out.Code() == connect.CodeUnavailable) {
 			t.Errorf("%s is the client's fault but answers %s", info.Code, out.Code())
@@ -525,7 +526,7 @@ func TestMessagesTooLargeInEveryProtocol(t *testing.T) {
 			_, err := a.connect(opts...).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
 			// The server may close the connection before the client has sent the whole request.
 			if code := connect.CodeOf(err); code != connect.CodeResourceExhausted && code != connect.CodeUnavailable && code != connect.CodeUnknown {
-				t.Fatalf("%v", err)
+				t.Fatalf("CreateTransfer with a body of 5 MiB: %v, want resource_exhausted, unavailable or unknown", err)
 			}
 			if err == nil || a.engine.creates != 0 {
 				t.Fatal("it was taken")

@@ -230,7 +230,7 @@ func TestAcceptedJSON(t *testing.T) {
 		"largest body":       with(`"method":"POST","body":"` + strings.Repeat("AAAA", (1<<20)/3) + `"`),
 	} {
 		if status, answer := a.post(t, "CreateTransfer", body); status != http.StatusOK {
-			t.Errorf("%s: %d %s", name, status, answer)
+			t.Errorf("%s: CreateTransfer = %d %s, want 200", name, status, answer)
 		}
 	}
 	if status, answer := a.post(t, "ListTransfers", `{}`, "Content-Type", "application/json; charset=UTF-8"); status != http.StatusOK {
@@ -265,7 +265,7 @@ func TestMediaTypes(t *testing.T) {
 			}
 			status, body := a.post(t, method, row.body, row.header...)
 			if status != want || !strings.Contains(body, string(errcode.MediaType)) {
-				t.Errorf("%d %s", status, body)
+				t.Errorf("%s = %d %s, want %d and %s", method, status, body, want, errcode.MediaType)
 			}
 		})
 	}

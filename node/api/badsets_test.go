@@ -149,7 +149,7 @@ func TestNodeWithoutCommandsAndChannels(t *testing.T) {
 	status, body = a.post(t, "CompletionService/CreateCompletionGroup", `{"completionGroup":{"notifications":[{"channel":"ops"}]}}`)
 	wantFailure(t, status, body, 400, errcode.Channel, "completionGroup.notifications[0].channel")
 	if status, body := a.post(t, "CompletionService/CreateCompletionGroup", `{"completionGroup":{"notifications":[{"channel":"log","success":"done"}]}}`); status != 200 {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("CreateCompletionGroup with the channel log = %d %s, want 200", status, body)
 	}
 }
 
@@ -162,13 +162,13 @@ func TestBinarySetsOutOfRange(t *testing.T) {
 		errcode.JSON:     {Deadline: &timestamppb.Timestamp{Nanos: -1}},
 	} {
 		if _, _, e := n.ToCompletionSpec(m); e == nil || e.Code != code {
-			t.Errorf("%s: %v", code, e)
+			t.Errorf("ToCompletionSpec(%v): %v, want %s", m, e, code)
 		}
 	}
 	if _, e := translate.ToGroupSpec(&pb.Group{Name: "g", Behavior: 99}); e == nil || e.Code != errcode.Enum {
-		t.Errorf("%v", e)
+		t.Errorf("ToGroupSpec with the behavior 99: %v, want %s", e, errcode.Enum)
 	}
 	if _, e := translate.ToGroupChange(&pb.UpdateGroupRequest{Behavior: 99}); e == nil || e.Code != errcode.Enum {
-		t.Errorf("%v", e)
+		t.Errorf("ToGroupChange with the behavior 99: %v, want %s", e, errcode.Enum)
 	}
 }

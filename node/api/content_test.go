@@ -163,21 +163,21 @@ func TestLinks(t *testing.T) {
 	token := []string{"Authorization", "Bearer a token of sixteen or more"}
 	for _, id := range []string{"t1", "t2"} {
 		if status, body := a.post(t, "CreateTransfer", strings.Replace(goodTransfer, `"t1"`, `"`+id+`"`, 1), token...); status != http.StatusOK {
-			t.Fatal(body)
+			t.Fatalf("CreateTransfer(%s) = %d %s, want 200", id, status, body)
 		}
 	}
 	link := func(request string) string {
 		status, body := a.post(t, "LinkContent", request, token...)
 		var answer struct{ Path string }
 		if err := json.Unmarshal([]byte(body), &answer); err != nil || status != http.StatusOK {
-			t.Fatalf("%d %s %v", status, body, err)
+			t.Fatalf("LinkContent(%s) = %d %s, %v; want 200 and JSON", request, status, body, err)
 		}
 		return answer.Path
 	}
 	good := link(`{"id":"t1"}`)
 	resp, body, err := a.get(t, a.Client(), http.MethodGet, good, "Range", "bytes=3-4")
 	if err != nil || resp.StatusCode != http.StatusPartialContent || string(body) != "34" {
-		t.Fatalf("%d %s %v", resp.StatusCode, body, err)
+		t.Fatalf(`GET of bytes 3-4 by the link = %d %q, %v; want 206 "34", nil`, resp.StatusCode, body, err)
 	}
 	for name, tc := range map[string]struct {
 		path   string
@@ -189,7 +189,7 @@ func TestLinks(t *testing.T) {
 		"unknown":      {strings.Replace(good, "t1", "t3", 1), http.StatusForbidden},
 	} {
 		if resp, body, _ := a.get(t, a.Client(), http.MethodGet, tc.path); resp.StatusCode != tc.status {
-			t.Errorf("%s: %d %s", name, resp.StatusCode, body)
+			t.Errorf("%s: GET = %d %s, want %d", name, resp.StatusCode, body, tc.status)
 		}
 	}
 	if resp, body, _ := a.get(t, a.Client(), http.MethodPost, good); resp.StatusCode == http.StatusOK {

@@ -30,7 +30,7 @@ func TestBrowsersOfOthersAreRefused(t *testing.T) {
 	} {
 		status, body := a.post(t, "ListTransfers", `{}`, row.header...)
 		if status != http.StatusForbidden || !strings.Contains(body, string(row.code)) {
-			t.Errorf("%s: %d %s", name, status, body)
+			t.Errorf("%s: ListTransfers = %d %s, want 403 and %s", name, status, body, row.code)
 		}
 	}
 	for _, host := range []string{"localhost", "LOCALHOST:7480", "127.0.0.1:1", "[::1]:7480", "127.8.8.8"} {
@@ -44,7 +44,7 @@ func TestCallsBeforeTheStartAreRefused(t *testing.T) {
 	starting := errcode.Errorf(errcode.ShuttingDown, "the node is starting")
 	a := startAPI(t, func(c *Config) { c.Started = func() error { return starting } })
 	if status, body := a.post(t, "ListTransfers", `{}`); status != http.StatusServiceUnavailable || !strings.Contains(body, string(starting.Code)) {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("ListTransfers before the start = %d %s, want 503 and %s", status, body, starting.Code)
 	}
 }
 
@@ -89,7 +89,7 @@ func TestTokens(t *testing.T) {
 	} {
 		status, body := a.post(t, "ListTransfers", `{}`, "Authorization", value)
 		if status != http.StatusUnauthorized || !strings.Contains(body, string(errcode.Auth)) {
-			t.Errorf("%s: %d %s", name, status, body)
+			t.Errorf("token %q: ListTransfers = %d %s, want 401 and %s", name, status, body, errcode.Auth)
 		}
 	}
 	for _, token := range []string{testToken, "the-old-token-0123456"} {
@@ -116,7 +116,7 @@ func TestTokenFailuresInGRPC(t *testing.T) {
 	a := startAPI(t, withTokens(t))
 	_, err := a.connect(connect.WithGRPC()).ListTransfers(t.Context(), connect.NewRequest(&pb.ListTransfersRequest{}))
 	if connect.CodeOf(err) != connect.CodeUnauthenticated {
-		t.Fatalf("%v", err)
+		t.Fatalf("ListTransfers over gRPC without a token: %v, want unauthenticated", err)
 	}
 }
 

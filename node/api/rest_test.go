@@ -44,7 +44,8 @@ func TestGet(t *testing.T) {
 	} {
 		resp, body := a.read(t, path)
 		if resp.StatusCode != want.status || !strings.Contains(body, want.text) || resp.Header.Get("Content-Type") != "application/json" {
-			t.Errorf("%s: %d %s", path, resp.StatusCode, body)
+			t.Errorf("GET %s = %d %s as %q, want %d and %q in application/json",
+				path, resp.StatusCode, body, resp.Header.Get("Content-Type"), want.status, want.text)
 		}
 	}
 }
@@ -67,7 +68,8 @@ func TestGetWatches(t *testing.T) {
 		close(a.engine.changes)
 		resp, body := a.read(t, test.path, "Accept", test.accept)
 		if resp.Header.Get("Content-Type") != test.media || !strings.HasPrefix(body, test.begin) || !strings.HasSuffix(body, test.end) {
-			t.Errorf("%s: %v %s", test.path, resp.Header, body)
+			t.Errorf("GET %s = %v %q, want %s that begins with %q and ends in %q",
+				test.path, resp.Header, body, test.media, test.begin, test.end)
 		}
 	}
 }

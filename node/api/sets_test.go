@@ -28,7 +28,7 @@ func TestGroupsAreIdempotentByName(t *testing.T) {
 	a := startAPI(t, nil)
 	status, first := a.post(t, "GroupService/CreateGroup", goodGroup)
 	if status != http.StatusOK || !strings.Contains(first, `"limit":2,"strictOrder":true,"paused":false`) {
-		t.Fatalf("%d %s", status, first)
+		t.Fatalf("CreateGroup = %d %s, want 200 and a group with limit 2 and strict order that is not paused", status, first)
 	}
 	if status, again := a.post(t, "GroupService/CreateGroup", goodGroup); status != http.StatusOK || again != first {
 		t.Errorf("again: %d %s", status, again)
@@ -37,7 +37,7 @@ func TestGroupsAreIdempotentByName(t *testing.T) {
 	wantFailure(t, status, body, http.StatusConflict, errcode.IDConflict, "group.name")
 	status, body = a.post(t, "GroupService/CreateGroup", `{"group":{"name":"g2","behavior":"SERIALIZED"}}`)
 	if status != http.StatusOK || !strings.Contains(body, `"behavior":"SERIALIZED","limit":1`) {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("CreateGroup of a serialized group = %d %s, want 200, SERIALIZED and limit 1", status, body)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestGroupChanges(t *testing.T) {
 		{"DeleteGroup", `{"name":"g1"}`, `{}`},
 	} {
 		if status, body := a.post(t, "GroupService/"+step.method, step.body); status != http.StatusOK || !strings.Contains(body, step.want) {
-			t.Errorf("%s: %d %s", step.method, status, body)
+			t.Errorf("%s = %d %s, want 200 and %s", step.method, status, body, step.want)
 		}
 	}
 	want := []group.Move{{ID: "t1", Where: group.Before, Other: "t2"}, {ID: "t1", Where: group.PlayFromHere}}
@@ -82,7 +82,7 @@ func TestCompletionGroupLife(t *testing.T) {
 		`"notifications":[{"channel":"log","success":"{id} is done","ttl":"60s"},{"channel":"ops","failure":"{error}"}]}}`
 	status, first := a.post(t, "CompletionService/CreateCompletionGroup", create)
 	if status != http.StatusOK {
-		t.Fatalf("%d %s", status, first)
+		t.Fatalf("CreateCompletionGroup = %d %s, want 200", status, first)
 	}
 	for _, want := range []string{
 		`"id":"c1","enabled":false,"status":"OPEN","members":{"total":0,"completed":0,"failed":0,"canceled":0,"waitingOn":[]}`,
@@ -107,7 +107,7 @@ func TestCompletionGroupLife(t *testing.T) {
 		{"EnableCompletionGroup", `{"id":"c1"}`, `"enabled":true,"status":"ENABLED"`},
 	} {
 		if status, body := a.post(t, "CompletionService/"+step.method, step.body); status != http.StatusOK || !strings.Contains(body, step.want) {
-			t.Errorf("%s: %d %s", step.method, status, body)
+			t.Errorf("%s = %d %s, want 200 and %s", step.method, status, body, step.want)
 		}
 	}
 	status, body = a.post(t, "CompletionService/AddTransfers", `{"id":"c1","transfers":["t3"]}`)
@@ -115,7 +115,7 @@ func TestCompletionGroupLife(t *testing.T) {
 	status, body = a.post(t, "CompletionService/RetryCompletionGroup", `{"id":"c1"}`)
 	wantFailure(t, status, body, http.StatusConflict, errcode.State, "")
 	if status, body := a.post(t, "CompletionService/DeleteCompletionGroup", `{"id":"c1"}`); status != http.StatusOK || body != "{}" {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("DeleteCompletionGroup = %d %s, want 200 {}", status, body)
 	}
 	status, body = a.post(t, "CompletionService/GetCompletionGroup", `{"id":"c1"}`)
 	wantFailure(t, status, body, http.StatusNotFound, errcode.CompletionNotFound, "")
@@ -130,10 +130,10 @@ func TestCompletionGroupDefaults(t *testing.T) {
 		Task          *struct{}
 	}
 	if err := json.Unmarshal([]byte(body), &got); err != nil || status != http.StatusOK {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("CreateCompletionGroup without fields = %d %s, want 200 and JSON", status, body)
 	}
 	if len(got.ID) != 26 || got.Policy != "ALL_FINISHED" || !got.StartOnEnable || got.Task != nil {
-		t.Errorf("%s", body)
+		t.Errorf("the group without fields is %s, want an id of 26 characters, ALL_FINISHED, startOnEnable and no task", body)
 	}
 }
 
@@ -144,11 +144,11 @@ func TestMadeSecretIsShownOnce(t *testing.T) {
 	status, body := a.post(t, "CompletionService/CreateCompletionGroup", create)
 	var got struct{ Webhook struct{ URL, Secret string } }
 	if err := json.Unmarshal([]byte(body), &got); err != nil || status != http.StatusOK {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("CreateCompletionGroup with a webhook = %d %s, want 200 and JSON", status, body)
 	}
 	if got.Webhook.Secret != a.sets.completions["c1"].State.Spec.Task.Secret || len(got.Webhook.Secret) != len("whsec_")+44 ||
 		got.Webhook.URL != "https://hook.example/" {
-		t.Fatalf("%+v", got)
+		t.Fatalf("the new group shows %+v, want the stored secret (whsec_ and 44 characters) and the URL without its query", got)
 	}
 	for method, request := range map[string]string{
 		"CreateCompletionGroup": create, "GetCompletionGroup": `{"id":"c1"}`, "ListCompletionGroups": `{}`,
@@ -156,7 +156,7 @@ func TestMadeSecretIsShownOnce(t *testing.T) {
 	} {
 		status, body := a.post(t, "CompletionService/"+method, request)
 		if status != http.StatusOK || strings.Contains(body, "whsec_") || strings.Contains(body, "CANARY") {
-			t.Errorf("%s: %d %s", method, status, body)
+			t.Errorf("%s = %d %s, want 200 without the secret and the query", method, status, body)
 		}
 	}
 	status, body = a.post(t, "CompletionService/CreateCompletionGroup", strings.Replace(create, "hook.example", "other.example", 1))
@@ -198,7 +198,7 @@ func TestGivenSecretIsNeverShown(t *testing.T) {
 	create := `{"completionGroup":{"id":"c1","webhook":{"url":"https://hook.example/","secret":"` + secret + `"}}}`
 	for range 2 {
 		if status, body := a.post(t, "CompletionService/CreateCompletionGroup", create); status != http.StatusOK || strings.Contains(body, secret) {
-			t.Errorf("%d %s", status, body)
+			t.Errorf("CreateCompletionGroup with a given secret = %d %s, want 200 without the secret", status, body)
 		}
 	}
 	other := strings.Replace(create, secret, translate.NewSecret(), 1)
@@ -214,11 +214,11 @@ func TestSubmitTemplate(t *testing.T) {
 	if status != http.StatusOK || strings.Contains(body, "CANARY") ||
 		!strings.Contains(body, `"source":{"url":"https://mirror.example/{name}"`) ||
 		!strings.Contains(body, `"destination":{"url":"s3://archive/{group}/{name}"`) {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("CreateCompletionGroup with a template = %d %s, want 200 and both URLs with their variables, without CANARY", status, body)
 	}
 	spec := a.sets.completions["c1"].State.Spec.Task.Template
 	if spec.Source.URL() != "https://mirror.example/{name}?sig=CANARY" || spec.Labels["from"] != "{id}" {
-		t.Errorf("%+v", spec)
+		t.Errorf("the stored template is %+v, want the whole source URL and the label from={id}", spec)
 	}
 }
 
@@ -240,7 +240,7 @@ func TestTasks(t *testing.T) {
 	a.sets.tasks["task1"] = fullTask()
 	status, body := a.post(t, "TaskService/GetTask", `{"id":"task1"}`)
 	if status != http.StatusOK || strings.Contains(body, "CANARY") {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("GetTask = %d %s, want 200 without CANARY", status, body)
 	}
 	for _, want := range []string{
 		`"id":"task1","status":"PENDING","kind":"WEBHOOK","completionGroup":"c1"`, `"target":"https://hook.example/in"`,
@@ -255,17 +255,17 @@ func TestTasks(t *testing.T) {
 	wantFailure(t, status, body, http.StatusConflict, errcode.State, "")
 	status, body = a.post(t, "TaskService/UpdateTask", `{"id":"task1","webhook":{"url":"https://new.example?CANARY","timeout":"60s","headers":[{"name":"x-key","value":"CANARY"}]}}`)
 	if status != http.StatusOK || !strings.Contains(body, `"target":"https://new.example/"`) || strings.Contains(body, "CANARY") {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("UpdateTask = %d %s, want 200 and the target https://new.example/, without CANARY", status, body)
 	}
 	status, body = a.post(t, "TaskService/UpdateTask", `{"id":"task1","webhook":{"headers":[{"name":"webhook-id","value":"CANARY"}]}}`)
 	wantFailure(t, status, body, http.StatusBadRequest, errcode.HeaderResrvd, "webhook.headers")
 	status, body = a.post(t, "TaskService/UpdateTask", `{"id":"task1"}`)
 	wantFailure(t, status, body, http.StatusBadRequest, errcode.JSON, "webhook")
 	if status, body = a.post(t, "TaskService/CancelTask", `{"id":"task1"}`); !strings.Contains(body, `"status":"DEAD_LETTER"`) {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("CancelTask = %d %s, want the status DEAD_LETTER", status, body)
 	}
 	if status, body = a.post(t, "TaskService/DeleteTask", `{"id":"task1"}`); status != http.StatusOK {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("DeleteTask = %d %s, want 200", status, body)
 	}
 	status, body = a.post(t, "TaskService/GetTask", `{"id":"none"}`)
 	wantFailure(t, status, body, http.StatusNotFound, errcode.TaskNotFound, "")
@@ -306,19 +306,19 @@ func TestListsOfSets(t *testing.T) {
 			}
 		}
 		if got := strings.Join(ids, " "); got != want {
-			t.Errorf("%v: %s", req.GetStatuses(), got)
+			t.Errorf("the pages of ListTasks(%v) have %q, want %q", req.GetStatuses(), got, want)
 		}
 	}
 	status, body := a.post(t, "GroupService/ListGroups", `{"pageSize":1}`)
 	var page struct{ NextPageToken string }
 	if err := json.Unmarshal([]byte(body), &page); err != nil || status != http.StatusOK || page.NextPageToken == "" {
-		t.Fatalf("%d %s", status, body)
+		t.Fatalf("ListGroups with pageSize 1 = %d %s, want 200 and a nextPageToken", status, body)
 	}
 	// A token is valid only for the list that it came from.
 	status, body = a.post(t, "TaskService/ListTasks", `{"pageToken":"`+page.NextPageToken+`"}`)
 	wantFailure(t, status, body, http.StatusBadRequest, errcode.PageToken, "pageToken")
 	if status, body = a.post(t, "GroupService/ListGroups", `{"pageToken":"`+page.NextPageToken+`"}`); status != http.StatusOK || strings.Contains(body, `"x0"`) {
-		t.Errorf("%d %s", status, body)
+		t.Errorf("the second page of ListGroups = %d %s, want 200 without x0", status, body)
 	}
 }
 

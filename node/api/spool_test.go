@@ -80,7 +80,7 @@ func TestSpoolSourceFails(t *testing.T) {
 	}
 	_, err := stream.CloseAndReceive()
 	if got := detail(err).GetCode(); got != string(errcode.StoreUnavailable) {
-		t.Errorf("%v", err)
+		t.Errorf("SpoolSource without the store: %v, want %s", err, errcode.StoreUnavailable)
 	}
 }
 

@@ -134,7 +134,7 @@ func TestSeveralGrants(t *testing.T) {
 	} {
 		_, err := g.decide(t.Context(), who, []string{tc.ns}, tc.route)
 		if (err == nil) != (tc.want == "") || (err != nil && !errors.Is(err, &errcode.Error{Code: tc.want})) {
-			t.Errorf("%+v: %v", tc, err)
+			t.Errorf("decide(%q, %s) = %v, want the error code %q", tc.ns, tc.route, err, tc.want)
 		}
 	}
 }

@@ -147,7 +147,7 @@ func TestCreateAndRevokeToken(t *testing.T) {
 		} {
 			time.Sleep(time.Second)
 			if _, err := r.CreateToken(t.Context(), tc.ns, "root", &pb.CreateTokenRequest{Name: tc.name, Role: tc.role, Ttl: durationpb.New(tc.ttl)}); codeOf(err) != tc.want {
-				t.Errorf("%+v: %v", tc, err)
+				t.Errorf("CreateToken(%s, %s, %s, %v): %v, want the error code %q", tc.ns, tc.name, tc.role, tc.ttl, err, tc.want)
 			}
 		}
 		admin := Scope{Namespace: "default"}
@@ -165,7 +165,7 @@ func TestBindings(t *testing.T) {
 	r := open(t, storagetest.NewMemory())
 	for _, b := range []*pb.Binding{{Issuer: "k8s", Role: "viewer"}, {Issuer: "other", Subject: "*", Role: "viewer"}, {Issuer: "k8s", Subject: "*", Role: "root"}} {
 		if _, err := r.CreateBinding(t.Context(), "default", b); codeOf(err) != errcode.BindingInvalid {
-			t.Errorf("%v: %v", b, err)
+			t.Errorf("CreateBinding(%v): %v, want %s", b, err, errcode.BindingInvalid)
 		}
 	}
 	for range 2 {
@@ -189,7 +189,7 @@ func TestBindings(t *testing.T) {
 			}
 		}
 		if got := fmt.Sprint(roles); got != tc.want {
-			t.Errorf("%+v: %s", tc, got)
+			t.Errorf("Grants(%q, %q, %q) = %s, want %s", tc.issuer, tc.subject, tc.group, got, tc.want)
 		}
 	}
 }

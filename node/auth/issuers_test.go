@@ -75,7 +75,7 @@ func TestDiscoveryWithACAAndAToken(t *testing.T) {
 	}
 	cfg.TokenFile = write(t, []byte("of-the-node\n"))
 	if claims, err := newSet(cfg).Verify(t.Context(), key.token(server.URL)); err != nil || claims.Subject != "system:serviceaccount:ml:train" {
-		t.Errorf("%+v, %v", claims, err)
+		t.Errorf("Verify with the CA and the token = %+v, %v; want the subject system:serviceaccount:ml:train, nil", claims, err)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestKeysFileMustHaveAPublicKey(t *testing.T) {
 	for _, content := range []string{"", "{}", `{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}`} {
 		_, err := NewIssuers(map[string]config.Issuer{"k8s": {URL: "k8s", KeysFile: write(t, []byte(content))}}, slog.New(slog.DiscardHandler))
 		if _, ok := errors.AsType[*config.Error](err); !ok {
-			t.Errorf("%q: %v", content, err)
+			t.Errorf("NewIssuers with the keys file %q: %v, want a *config.Error", content, err)
 		}
 	}
 }

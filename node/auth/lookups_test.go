@@ -38,7 +38,7 @@ func TestSharedLookups(t *testing.T) {
 	ctx := WithSharedLookups(t.Context())
 	for i := range 100 {
 		if e := rules.Check(ctx, downloadTo(filepath.Join(out, strconv.Itoa(i)))); e != nil {
-			t.Fatal(e)
+			t.Fatalf("Check of download %d: %v, want no error", i, e)
 		}
 	}
 	resolved := 0

@@ -34,7 +34,7 @@ func TestTasksThatWouldFailAreRefused(t *testing.T) {
 			continue
 		}
 		if e == nil || e.Code != row.code || e.Field != row.field {
-			t.Errorf("%+v: %v", row.spec, e)
+			t.Errorf("CheckTask(%+v) = %v, want the error code %q in the field %q", row.spec, e, row.code, row.field)
 		}
 	}
 }

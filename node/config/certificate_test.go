@@ -78,7 +78,7 @@ func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 		_, err := client.Call(t.Context(), listener.Addr().String(), "1", "kind", nil)
 		client.Close()
 		if (err == nil) != tc.answered || (err != nil && !errors.Is(err, peers.ErrNotCarriedOut)) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Call: %v, want a response: %t, and otherwise ErrNotCarriedOut", name, err, tc.answered)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func TestParseConfigTakesWhatPeopleWrite(t *testing.T) {
 		"{\"name\": \"n1\",\n\t\"slots\": 4}": {Name: "n1", Slots: 4},
 	} {
 		if got, err := parseConfig([]byte(text)); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: %+v, %v", text, got, err)
+			t.Errorf("parseConfig(%q) = %+v, %v; want %+v, nil", text, got, err, want)
 		}
 	}
 }
@@ -126,7 +126,7 @@ func TestLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	if cfg, err := Load(path); err != nil || cfg.Slots != 3 {
-		t.Fatalf("%+v, %v", cfg, err)
+		t.Fatalf("Load = %+v, %v; want 3 slots, nil", cfg, err)
 	}
 	_, err := Load(path + ".missing")
 	wantConfigError(t, err, "")
@@ -227,7 +227,7 @@ func TestValidateAccepts(t *testing.T) {
 	for name, cfg := range tests {
 		cfg.DataDir = dir
 		if _, err := cfg.Validate(); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Validate: %v, want no error", name, err)
 		}
 	}
 }
@@ -268,7 +268,7 @@ func TestDefaultDataDir(t *testing.T) {
 			return value, value != ""
 		})
 		if got != want || err != nil {
-			t.Errorf("%q: %s, %v", variables, got, err)
+			t.Errorf("DefaultDataDir with XDG_DATA_HOME and HOME %q = %s, %v; want %s, nil", variables, got, err, want)
 		}
 	}
 }

@@ -30,14 +30,14 @@ links:
 		t.Fatal(err)
 	}
 	if limits.Node == nil || len(limits.Links) != 2 {
-		t.Fatalf("%+v", limits)
+		t.Fatalf("Limits = %+v, want limits of the node and 2 links", limits)
 	}
 	lte := limits.Links[0]
 	if lte.Name != "lte" || lte.Rates != (link.Rates{Down: 20 << 20, Up: link.Unlimited}) || lte.Class != link.Metered || lte.Location.String() != "Europe/Berlin" {
-		t.Errorf("%+v", lte)
+		t.Errorf("the first link is %+v, want lte: metered, 20 MiB per second down, unlimited up, in Europe/Berlin", lte)
 	}
 	if want := (link.Budget{Bytes: 500 << 30, Period: link.Month, FirstDay: 1, Reserve: 10}); lte.Budget != want || lte.Price != 0.09 {
-		t.Errorf("%+v", lte)
+		t.Errorf("the first link is %+v, want the budget %+v and the price 0.09", lte, want)
 	}
 	if found := link.Find(limits.Links, "www.example.com"); found != lte {
 		t.Errorf("www.example.com is reached over %v", found)

@@ -26,7 +26,7 @@ func TestSpoolPlace(t *testing.T) {
 		// The spool must be outside the records, and its name must be a valid location.
 		if want != "" {
 			if _, e := place.ParseStored(want+"x", "source"); e != nil {
-				t.Errorf("%s: %v", raw, e)
+				t.Errorf("ParseStored of a name in the spool of %s: %v, want no error", raw, e)
 			}
 		}
 	}

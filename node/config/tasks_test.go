@@ -36,7 +36,7 @@ channels:
 		Channels: map[string]Channel{"ops": {Webhook: "https://h/x", SecretFile: "/etc/s"}},
 	}
 	if err != nil || !reflect.DeepEqual(cfg, want) {
-		t.Fatalf("%+v, %v", cfg, err)
+		t.Fatalf("the parsed configuration is %+v, %v; want %+v, nil", cfg, err, want)
 	}
 }
 
@@ -133,12 +133,12 @@ func TestLoadChannels(t *testing.T) {
 		"plain":  {URL: "http://127.0.0.1/x"},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("LoadChannels = %v, %v; want %v, nil", got, err, want)
 	}
 	write("whsec_c2hvcnQ=")
 	_, err = cfg.LoadChannels()
 	wantConfigError(t, err, "channels.signed.secret_file")
 	if strings.Contains(err.Error(), "c2hvcnQ") {
-		t.Errorf("%v", err)
+		t.Errorf("LoadChannels with a short secret: %v, want an error that does not repeat the secret", err)
 	}
 }

@@ -216,11 +216,11 @@ func checkField(t *testing.T, in schema, fd protoreflect.FieldDescriptor) {
 		t.Errorf("%s is not described", fd.FullName())
 	case fd.IsMap():
 		if got.Type != "object" || got.Additional == nil {
-			t.Errorf("%s: %+v", fd.FullName(), got)
+			t.Errorf("the map %s is described as %+v, want an object with additional properties", fd.FullName(), got)
 		}
 	case fd.IsList():
 		if got.Type != "array" || got.Items == nil {
-			t.Errorf("%s: %+v", fd.FullName(), got)
+			t.Errorf("the list %s is described as %+v, want an array with items", fd.FullName(), got)
 			return
 		}
 		checkValue(t, *got.Items, fd)

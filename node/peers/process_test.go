@@ -73,7 +73,7 @@ func startProcess(t *testing.T, addr, incarnation string) *process {
 	t.Cleanup(p.kill)
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
-		t.Fatalf("%q, %v", line, err)
+		t.Fatalf("the first line of the child process is %q, %v; want a whole line", line, err)
 	}
 	p.addr = strings.TrimSpace(line)
 	return p
@@ -92,7 +92,7 @@ func (p *process) pause(t *testing.T) {
 	}
 	var status syscall.WaitStatus
 	if _, err := syscall.Wait4(p.cmd.Process.Pid, &status, syscall.WUNTRACED, nil); err != nil || !status.Stopped() {
-		t.Fatal(err, status)
+		t.Fatalf("Wait4 after SIGSTOP = status %v, %v; want a stopped process, nil", status, err)
 	}
 }
 

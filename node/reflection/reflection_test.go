@@ -25,7 +25,7 @@ func TestIdleStreamsEndWithTheNode(t *testing.T) {
 		stream := grpcreflect.NewClient(server.Client(), server.URL).NewStream(t.Context())
 		defer stream.Close()
 		if names, err := stream.ListServices(); len(names) != 2 {
-			t.Fatalf("%s: %v, %v", procedure, names, err)
+			t.Fatalf("ListServices by %s = %v, %v; want 2 names", procedure, names, err)
 		}
 		close(closing)
 		select {

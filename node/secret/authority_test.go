@@ -57,7 +57,7 @@ func TestNodeCertificates(t *testing.T) {
 	for _, host := range []string{"10.0.0.1", "n1.example", "a.pods.example", "fd00::1", "localhost", "127.0.0.1", "::1"} {
 		for _, use := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 			if err := verify(t, dir, made.Path(NodeCert), host, use, now); err != nil {
-				t.Errorf("%s: %v", host, err)
+				t.Errorf("verifying the node's certificate for %s: %v", host, err)
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func TestNodeCertificates(t *testing.T) {
 	}
 	bare, err := IssueNode(dir, "n2", nil)
 	if err != nil || !slices.Equal(bare.Hosts, []string{"n2", "localhost", "127.0.0.1", "::1"}) {
-		t.Errorf("%v, %v", bare.Hosts, err)
+		t.Errorf("IssueNode(n2) without hosts has the hosts %v, %v; want [n2 localhost 127.0.0.1 ::1], nil", bare.Hosts, err)
 	}
 }
 
@@ -114,10 +114,10 @@ func TestNothingIsOverwritten(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := InitAuthority(dir); !errors.Is(err, fs.ErrExist) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("InitAuthority in a folder with %s: %v, want ErrExist", name, err)
 		}
 		if entries, _ := os.ReadDir(dir); len(entries) != 1 || string(read(t, filepath.Join(dir, name))) != "mine" {
-			t.Errorf("%s: %v", name, entries)
+			t.Errorf("after InitAuthority the folder with %s has %v, want only that file, unchanged", name, entries)
 		}
 	}
 	dir := initialized(t)
@@ -127,11 +127,11 @@ func TestNothingIsOverwritten(t *testing.T) {
 	before, _ := os.ReadDir(dir)
 	for _, name := range []string{"n1", TokenFile} {
 		if _, err := IssueNode(dir, name, []string{"n1"}); !errors.Is(err, fs.ErrExist) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("IssueNode(%s), whose name is taken: %v, want ErrExist", name, err)
 		}
 	}
 	if after, _ := os.ReadDir(dir); len(after) != len(before) {
-		t.Errorf("%v", after)
+		t.Errorf("after the refusals the folder has %v, want %v", after, before)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestAuthoritiesThatCannotBeUsed(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := IssueNode(dir, "n1", nil); !errors.Is(err, ErrAuthority) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: IssueNode: %v, want ErrAuthority", name, err)
 		}
 		if _, err := os.Lstat(filepath.Join(dir, "n1")); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: a folder was made: %v", name, err)
@@ -197,6 +197,6 @@ func TestNamesAndHosts(t *testing.T) {
 		}
 	}
 	if err := checkHosts(make([]string, maxHosts+1)); !errors.Is(err, ErrInvalidName) {
-		t.Errorf("%v", err)
+		t.Errorf("checkHosts of %d hosts: %v, want ErrInvalidName", maxHosts+1, err)
 	}
 }

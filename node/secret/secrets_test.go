@@ -134,7 +134,7 @@ func TestParseKey(t *testing.T) {
 	}
 	for name, content := range good {
 		if got, err := parseKey(content); err != nil || !bytes.Equal(got, key) {
-			t.Errorf("%s: %x, %v", name, got, err)
+			t.Errorf("%s: parseKey = %x, %v; want %x, nil", name, got, err, key)
 		}
 	}
 	for _, content := range []string{"", "short", strings.Repeat("a", 31), strings.Repeat("0", 62), strings.Repeat("z", 64)} {
@@ -159,7 +159,7 @@ func TestParseKeys(t *testing.T) {
 		"\ufeff" + hexA + "\r\n\ufeff" + base64B + "\r\n":         {a, b},
 	} {
 		if got, err := parseKeys([]byte(content)); err != nil || !slices.EqualFunc(got, want, bytes.Equal) {
-			t.Errorf("%q: %x, %v", content, got, err)
+			t.Errorf("parseKeys(%q) = %x, %v; want %x, nil", content, got, err, want)
 		}
 	}
 	for content, want := range map[string]string{

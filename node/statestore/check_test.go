@@ -51,7 +51,7 @@ func TestEveryKindOfDamage(t *testing.T) {
 	w.put(kindTask, "k1", &recordpb.Task{Id: "k1"})
 	w.put(kindCompletion, "g2", &recordpb.CompletionGroup{Id: "g2", Phase: "TRIGGERED", Task: "k1"})
 	if r := check(t, CheckConfig{Records: w.records}); r.Damaged() || len(r.Findings) > 0 || r.Records["transfers"] != 1 || r.Records["completionGroups"] != 2 {
-		t.Fatalf("%+v", r)
+		t.Fatalf("the check of a sound store reports %+v, want no findings, 1 transfer and 2 completion groups", r)
 	}
 	env := envelope([]byte("x"))
 	env.Checksum++
@@ -238,7 +238,7 @@ func TestUploadsWithoutADateAreLeftAlone(t *testing.T) {
 	cfg.Repair = true
 	cfg.Unclaimed = true
 	if r := check(t, cfg); len(r.Findings) > 0 || !p.has(t, up) {
-		t.Errorf("%+v", r)
+		t.Errorf("the repair reports %+v, want no findings and the undated upload kept", r)
 	}
 }
 
@@ -342,7 +342,7 @@ func leftovers(t *testing.T, p *testObjects) {
 	}
 	for name, there := range map[string]bool{resultName("ended"): true, p.spool + "/wanted": true, p.spool + "/unwanted": false} {
 		if _, err := p.store.Stat(t.Context(), storagetest.At(name)); (err == nil) != there {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Stat(%s) after the repair: %v, want the object to exist: %t", name, err, there)
 		}
 	}
 	if r := check(t, cfg); len(r.Findings) > 0 {

@@ -134,7 +134,7 @@ func TestDamagedRecordsAreLeftOut(t *testing.T) {
 	w.raw(recordKey(kindTransfer, "b"), marshal(t, env))
 	text, summary := export(t, w.records)
 	if len(summary.LeftOut) != 1 || summary.LeftOut[0] != recordKey(kindTransfer, "b") || summary.Records != 2 {
-		t.Fatalf("%+v", summary)
+		t.Fatalf("the summary of the export is %+v, want 2 records and only transfer b left out", summary)
 	}
 	if err := importInto(t, storagetest.NewMemory(), text, false); err != nil {
 		t.Error(err)
@@ -209,7 +209,7 @@ func TestCopiesWithOtherContent(t *testing.T) {
 		}
 		target := storagetest.NewMemory()
 		if err := importInto(t, target, out.Bytes(), false); !errors.Is(err, ErrCopy) || len(content(t, target)) != 0 {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: import: %v, want ErrCopy and an empty store", name, err)
 		}
 	}
 }
@@ -222,7 +222,7 @@ func TestImportWantsAnEmptyStore(t *testing.T) {
 	used.put(kindTransfer, "b", &recordpb.Transfer{Id: "b"})
 	used.lease("n1", false)
 	if err := importInto(t, used.records, text, false); !errors.Is(err, ErrNotEmpty) || len(content(t, used.records)) != 3 {
-		t.Errorf("%v", err)
+		t.Errorf("import into a used store: %v, want ErrNotEmpty and its 3 records kept", err)
 	}
 	// The node is gone: its lease does not change.
 	if err := importInto(t, used.records, text, true); err != nil {
@@ -254,7 +254,7 @@ func TestImportLeavesAStoreInUseAlone(t *testing.T) {
 	w.lease("n1", false)
 	w.put(kindTransfer, "a", &recordpb.Transfer{Id: "a"})
 	if err := importInto(t, leaseRenewingStore{w.records}, text, true); !errors.Is(err, ErrInUse) || len(content(t, w.records)) != 3 {
-		t.Errorf("%v", err)
+		t.Errorf("import while a node renews its lease: %v, want ErrInUse and the 3 records kept", err)
 	}
 }
 
@@ -274,7 +274,7 @@ func TestImportNoticesAnIdleNode(t *testing.T) {
 	text, _ := export(t, w.records)
 	w.raw(actors.LeasePrefix+"n1", marshal(t, &recordpb.Lease{Node: "n1", Incarnation: "i1", Idle: true}))
 	if err := importInto(t, idleNodeStore{w.records}, text, true); !errors.Is(err, ErrInUse) {
-		t.Errorf("%v", err)
+		t.Errorf("import beside an idle node: %v, want ErrInUse", err)
 	}
 }
 
@@ -374,7 +374,7 @@ func TestImportSeesANodeThatWasStarted(t *testing.T) {
 	text, _ := export(t, w.records)
 	target := storagetest.NewMemory()
 	if err := importInto(t, joiningNodeStore{target}, text, false); !errors.Is(err, ErrInUse) {
-		t.Errorf("%v", err)
+		t.Errorf("import while a node joins: %v, want ErrInUse", err)
 	}
 	if _, err := record.CheckCluster(t.Context(), target); err == nil {
 		t.Error("another node would start")

@@ -61,7 +61,7 @@ func rekeyDespite(t *testing.T, faults *storagetest.Faults) {
 		report, err = RekeyRecords(t.Context(), w.records, RekeyConfig{Sealer: sealerOf("no")})
 	}
 	if err != nil || !report.Complete() {
-		t.Errorf("%+v, %v", report, err)
+		t.Errorf("RekeyRecords = %+v, %v; want a complete report, nil", report, err)
 	}
 	wantOpened("n")
 	next := sealerOf("n")

@@ -99,7 +99,7 @@ func TestRun(t *testing.T) {
 	t.Setenv("GODWIT_SECRET", "secret")
 	res := run(t, r)
 	if res.Err != nil || !res.HasExit || res.Exit != 0 {
-		t.Fatalf("%+v", res)
+		t.Fatalf("Run = %+v, want exit code 0 and no error", res)
 	}
 	want := []string{`{"id":"g"}`, "; rm -rf / $(id) --flag", "GODWIT_TASK_ATTEMPT=3", "GODWIT_TASK_ID=t1", "PATH=/usr/bin:/bin", "REGION=eu west", "/"}
 	var got []string
@@ -136,7 +136,7 @@ func TestRunFails(t *testing.T) {
 				code = res.Err.Code
 			}
 			if code != tt.code || res.HasExit != tt.hasExit || res.Exit != tt.exit {
-				t.Errorf("%+v", res)
+				t.Errorf("Run = %+v, want the error code %q, HasExit %t and exit code %d", res, tt.code, tt.hasExit, tt.exit)
 			}
 		})
 	}
@@ -216,7 +216,7 @@ func TestGroupIsKilled(t *testing.T) {
 				code = res.Err.Code
 			}
 			if code != tt.code || res.HasExit == (code == errcode.ExecTimeout) {
-				t.Errorf("%+v", res)
+				t.Errorf("Run = %+v, want the error code %q, and an exit code unless the command timed out", res, tt.code)
 			}
 			gone()
 		})
@@ -231,7 +231,7 @@ func TestDaemonHoldsNobodyUp(t *testing.T) {
 	}
 	r := newRunner(t, Config{Argv: []string{script(t, "/usr/bin/setsid sh -c 'echo $$; exec sleep 3' & sleep 0.1; exit 0")}})
 	if res := run(t, r); res.Err != nil {
-		t.Errorf("%+v", res)
+		t.Errorf("Run of a command that leaves a daemon = %+v, want no error", res)
 	}
 }
 
@@ -246,11 +246,11 @@ func TestRunIsCanceled(t *testing.T) {
 	res := r.Run(ctx, Request{Name: "c"})
 	if res.Err == nil || !errors.Is(res.Err, context.Canceled) || res.HasExit ||
 		!strings.HasPrefix(res.Output, "started\n") || !strings.HasSuffix(res.Output, "bye\n") {
-		t.Errorf("%+v", res)
+		t.Errorf(`the canceled Run = %+v, want context.Canceled, no exit code and the output from "started" to "bye"`, res)
 	}
 	gone()
 	if res := r.Run(ctx, Request{Name: "c"}); res.Err == nil || !errors.Is(res.Err, context.Canceled) || res.Output != "" {
-		t.Errorf("%+v", res)
+		t.Errorf("Run with a canceled context = %+v, want context.Canceled and no output", res)
 	}
 }
 
@@ -291,7 +291,7 @@ func TestSwappedProgramIsNotRun(t *testing.T) {
 			r := newRunner(t, Config{Argv: []string{path}})
 			swap(t, path)
 			if res := run(t, r); res.Err == nil || res.Err.Code != errcode.ExecFailed || res.Output != "" {
-				t.Errorf("%+v", res)
+				t.Errorf("Run of a swapped program = %+v, want %s and no output", res, errcode.ExecFailed)
 			}
 		})
 	}
@@ -309,7 +309,7 @@ func TestSwappedLinkIsNotFollowed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if res := run(t, r); res.Err != nil || res.Output != "good\n" {
-		t.Errorf("%+v", res)
+		t.Errorf(`Run after the link was swapped = %+v, want the output "good" of the first program`, res)
 	}
 }
 
@@ -351,7 +351,7 @@ func TestNewRefuses(t *testing.T) {
 		_, err := New(map[string]Config{"name": tt.config})
 		var e *ConfigError
 		if !errors.As(err, &e) || e.Name != "name" || e.Key != tt.key {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf(`%s: New: %v, want a ConfigError for the key %s of the command "name"`, name, err, tt.key)
 		}
 	}
 	var e *ConfigError
@@ -360,7 +360,7 @@ func TestNewRefuses(t *testing.T) {
 	}
 	r, err := New(map[string]Config{"b": {Argv: []string{good}}, "a": {Argv: []string{good}}})
 	if err != nil || !r.Has("a") || r.Has("c") || strings.Join(r.Names(), " ") != "a b" {
-		t.Errorf("%v, %v", r.Names(), err)
+		t.Errorf("New with two commands has the names %v, %v; want exactly a and b, nil", r.Names(), err)
 	}
 }
 
@@ -375,7 +375,7 @@ func TestTailKeepsTheEnd(t *testing.T) {
 			}
 			all = append(all, p...)
 			if m, err := kept.Write(p); m != n || err != nil {
-				t.Fatal(m, err)
+				t.Fatalf("Write = %d, %v; want %d, nil", m, err, n)
 			}
 			if cap(kept.kept) > 4*maxOutput {
 				t.Fatalf("%d bytes are held", cap(kept.kept))

@@ -56,7 +56,7 @@ func TestThrottledSecondsOverlap(t *testing.T) {
 		m.HostFailed("a", 10*time.Second)
 		m.HostFailed("a", 0)
 		if got := m.hostSeries(t); got["throttled_seconds_total a"] != 14 || got["errors_total a"] != 3 {
-			t.Error(got)
+			t.Errorf("the series of the host are %v, want 14 throttled seconds and 3 errors", got)
 		}
 	})
 }

@@ -95,10 +95,10 @@ func TestHeadersAreSentAndNotLogged(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "Api-Key=SECRET%20key, tenant = a")
 	log := export(t)
 	if h := (<-got).Header; h.Get("Api-Key") != "SECRET key" || h.Get("Tenant") != "a" || h.Get("Content-Type") != "application/x-protobuf" {
-		t.Errorf("%v", h)
+		t.Errorf(`the collector got the headers %v, want Api-Key "SECRET key", Tenant a and Content-Type application/x-protobuf`, h)
 	}
 	if !strings.Contains(log, "401 Unauthorized") || strings.Contains(log, "SECRET") {
-		t.Error(log)
+		t.Errorf(`the log is %q, want "401 Unauthorized" in it and no SECRET`, log)
 	}
 }
 

@@ -123,7 +123,7 @@ func syncIdentity(t *testing.T, template *pb.Transfer) string {
 	}
 	file, e := loaded.File("x", &syncs.Entry{Path: "sub/c %41#.bin"})
 	if e != nil {
-		t.Fatal(e)
+		t.Fatalf("File of the reopened sync: %v", e)
 	}
 	child, err := record.EncodeNew(&transfer.State{Spec: file}, clearSealer{})
 	if err != nil {

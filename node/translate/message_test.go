@@ -276,7 +276,7 @@ func TestSpecRoundTrip(t *testing.T) {
 			spec, e = request.Normalize(spec)
 		}
 		if e != nil {
-			t.Fatal(e)
+			t.Fatalf("ToSpec and Normalize of %v: %v", in, e)
 		}
 		out := ToMessage(&record.Snapshot{State: transfer.State{Spec: spec}})
 		in.Direction = pb.Transfer_DOWNLOAD
@@ -304,7 +304,7 @@ func TestUploadRoundTrip(t *testing.T) {
 	}
 	spec, e := ToSpec(in)
 	if e != nil {
-		t.Fatal(e)
+		t.Fatalf("ToSpec of the upload: %v", e)
 	}
 	want := request.Presigned{PartURLs: []string{"https://h/1"}, CompleteURL: "https://h/c", AbortURL: "https://h/a", ObjectURL: "https://h/o"}
 	if got := spec.Outgoing.Presigned; !reflect.DeepEqual(got, want) {
@@ -340,7 +340,7 @@ func TestSentRanges(t *testing.T) {
 func TestBinaryEnumsOutOfRange(t *testing.T) {
 	m := &pb.Transfer{Priority: 99}
 	if _, e := ToSpec(m); e == nil || e.Code != errcode.Enum {
-		t.Fatalf("%v", e)
+		t.Fatalf("ToSpec with the priority 99: %v, want %s", e, errcode.Enum)
 	}
 }
 

@@ -55,7 +55,7 @@ func TestSyncIsShownWithoutSecrets(t *testing.T) {
 	}
 	shown := protojson.Format(ToSync(&syncs.State{Spec: spec}, nil))
 	if strings.Contains(shown, "CANARY") || strings.Contains(shown, secret) || !strings.Contains(shown, "https://example.com/pub/") {
-		t.Error(shown)
+		t.Errorf("the sync is shown as %s, want its source without CANARY, and no secret", shown)
 	}
 }
 
@@ -63,7 +63,8 @@ func TestSyncEntriesKeepTheirOutcome(t *testing.T) {
 	for outcome := syncs.New; outcome <= syncs.Failed; outcome++ {
 		m := ToSyncEntry(namespace.Default, &syncs.Entry{Path: "a\xff", Outcome: outcome, Err: errcode.Errorf(errcode.PathInvalid, "a\xff")})
 		if _, err := proto.Marshal(m); err != nil || syncs.Outcome(m.GetOutcome()) != outcome {
-			t.Errorf("%v: %v, %v", outcome, m.GetOutcome(), err)
+			t.Errorf("ToSyncEntry with the outcome %v has %v, and Marshal returns %v; want the same outcome, nil",
+				outcome, m.GetOutcome(), err)
 		}
 	}
 }

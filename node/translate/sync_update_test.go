@@ -28,7 +28,7 @@ func TestUpdateEqualsCreation(t *testing.T) {
 			spec, e = syncs.Normalize(spec)
 		}
 		if e != nil {
-			t.Fatal(e)
+			t.Fatalf("readSync and Normalize with %s: %v", fields, e)
 		}
 		return &spec
 	}

@@ -149,7 +149,7 @@ func TestHandler(t *testing.T) {
 	for path, kind := range map[string]string{"": "text/html", "lib/api.js": "text/javascript", "style.css": "text/css", "icon.svg": "image/svg+xml"} {
 		answer := get(Path + path)
 		if answer.StatusCode != http.StatusOK || !strings.HasPrefix(answer.Header.Get("Content-Type"), kind) {
-			t.Errorf("%q: %d, %s", path, answer.StatusCode, answer.Header.Get("Content-Type"))
+			t.Errorf("GET %q = %d %s, want 200 %s", path, answer.StatusCode, answer.Header.Get("Content-Type"), kind)
 		}
 		if !strings.Contains(answer.Header.Get("Content-Security-Policy"), "default-src 'none'") {
 			t.Errorf("%q has no policy", path)
@@ -178,7 +178,7 @@ func TestRedirect(t *testing.T) {
 		answer := httptest.NewRecorder()
 		handler.ServeHTTP(answer, request)
 		if answer.Code != want {
-			t.Errorf("%s: %d", accept, answer.Code)
+			t.Errorf("GET / with Accept %s: status %d, want %d", accept, answer.Code, want)
 		}
 		if to := answer.Header().Get("Location"); strings.HasPrefix(to, "/") {
 			t.Errorf("%s leads out of a proxy's path", to)

@@ -69,12 +69,12 @@ func TestNormalize(t *testing.T) {
 			got, err := Normalize(spec, now)
 			if tc.code != "" {
 				if err == nil || err.Code != tc.code || err.Field != tc.field {
-					t.Fatalf("%v", err)
+					t.Fatalf("Normalize: %v, want %s in the field %q", err, tc.code, tc.field)
 				}
 				return
 			}
 			if err != nil || got.Policy == "" {
-				t.Fatalf("%+v, %v", got, err)
+				t.Fatalf("Normalize = %+v, %v; want a spec with a policy, nil", got, err)
 			}
 		})
 	}
@@ -85,7 +85,7 @@ func TestNormalizeMakesEqualOnesEqual(t *testing.T) {
 	spec := Spec{ID: "g", Deadline: now.Add(time.Hour).In(zone), Labels: map[string]string{"a": "b"}}
 	got, err := Normalize(spec, now)
 	if err != nil || got.Policy != AllFinished || got.Deadline != now.Add(time.Hour) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("Normalize = %+v, %v; want the policy %s and the deadline %v, nil", got, err, AllFinished, now.Add(time.Hour))
 	}
 	got.Labels["a"] = "c"
 	if !maps.Equal(spec.Labels, map[string]string{"a": "b"}) {
@@ -140,12 +140,13 @@ func TestRetrySpec(t *testing.T) {
 			spec, err := RetrySpec(tc.parent, tc.failed, now)
 			if tc.code != "" {
 				if err == nil || err.Code != tc.code {
-					t.Fatalf("%v", err)
+					t.Fatalf("RetrySpec: %v, want %s", err, tc.code)
 				}
 				return
 			}
 			if err != nil || spec.ID != tc.id || spec.Quorum != tc.quorum || spec.Parent != tc.parent.Spec.ID || spec.AutoEnableAfter != 0 {
-				t.Fatalf("%+v, %v", spec, err)
+				t.Fatalf("RetrySpec = %+v, %v; want the id %s, quorum %d, parent %s and no AutoEnableAfter, nil",
+					spec, err, tc.id, tc.quorum, tc.parent.Spec.ID)
 			}
 		})
 	}
@@ -178,7 +179,7 @@ func TestDerivedIDs(t *testing.T) {
 			}
 			for _, id := range ids {
 				if err := checkID(id); err != nil {
-					t.Errorf("%q: %v", id, err)
+					t.Errorf("checkID of the derived id %q: %v, want no error", id, err)
 				}
 				if other := seen[id]; other != "" {
 					t.Errorf("%s and %s both have %s", group, other, id)

@@ -426,7 +426,7 @@ func TestTooManyMembers(t *testing.T) {
 	}
 	s, _, err := Apply(s, Join{ID: "one-more"}, Context{})
 	if err == nil || err.Code != errcode.Members {
-		t.Fatalf("%v", err)
+		t.Fatalf("Join of one more than MaxMembers: %v, want %s", err, errcode.Members)
 	}
 	if s, _, err = Apply(s, Join{ID: fmt.Sprintf("t%025d", 7)}, Context{}); err != nil || len(s.Members) != MaxMembers {
 		t.Fatalf("a member that asks again gets %v", err)

@@ -49,7 +49,7 @@ func TestReadChecksumSpellings(t *testing.T) {
 		"sha384-" + base64.StdEncoding.EncodeToString(sum[:]), "sha384:" + base64.URLEncoding.EncodeToString(sum[:]),
 	} {
 		if got, err := ReadChecksum(text); err != nil || got != want {
-			t.Errorf("%s: %v, %v", text, got, err)
+			t.Errorf("ReadChecksum(%q) = %v, %v; want %v, nil", text, got, err, want)
 		}
 	}
 	// 64 hexadecimal digits are also Base64 of 48 bytes.
@@ -72,7 +72,7 @@ func TestChecksumsAdd(t *testing.T) {
 	sha384 := Checksum{"sha384", "03"}
 	got, err := Checksums{}.Add(md5, sha384, sha256, md5)
 	if err != nil || !slices.Equal(got, Checksums{sha384, sha256, md5}) || got.Strongest() != sha384 {
-		t.Fatalf("%v, %v", got, err)
+		t.Fatalf("Add(md5, sha384, sha256, md5) = %v, %v; want sha384 as the strongest, then sha256 and md5, nil", got, err)
 	}
 	if _, err := got.Add(Checksum{"md5", "04"}); err == nil || err.Code != errcode.Mismatch {
 		t.Errorf("two different MD5 digests: %v", err)

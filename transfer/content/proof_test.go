@@ -43,7 +43,7 @@ func TestTagsThatAreNoChecksums(t *testing.T) {
 	const digits = "d41d8cd98f00b204e9800998ecf8427e"
 	for _, tag := range []string{"", "5f3a-1b", digits + "-0", digits + "-gzip", digits + "0"} {
 		if sum := content.TagChecksum(tag); sum.Algorithm != "" {
-			t.Errorf("%q: %v", tag, sum)
+			t.Errorf("TagChecksum(%q) = %v, want no checksum", tag, sum)
 		}
 	}
 }

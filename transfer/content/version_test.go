@@ -57,7 +57,7 @@ func TestHasFineTag(t *testing.T) {
 		"9e107d9d372bb6826bd81d3542a419d6":         false,
 	} {
 		if got := (&Version{ETag: tag, ModTime: fetchTime}).HasFineTag(); got != want {
-			t.Errorf("%s: %t", tag, got)
+			t.Errorf("HasFineTag with the ETag %s = %t, want %t", tag, got, want)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func TestCodeRowsAreSound(t *testing.T) {
 	for _, row := range Codes() {
 		if !dotted.MatchString(string(row.Code)) || !snake.MatchString(row.WebStatus) || !exits[row.Exit] ||
 			row.HTTP < 400 || row.HTTP > 599 || !strings.HasSuffix(row.Advice, ".") {
-			t.Errorf("%+v", row)
+			t.Errorf("the row %+v is malformed; want a dotted code, an upper-case WebStatus, a known exit code, an HTTP status from 400 to 599 and advice that ends in a period", row)
 		}
 		if row.Class == Refused && row.HTTP >= 500 {
 			t.Errorf("%s is the caller's fault but answers %d", row.Code, row.HTTP)
@@ -82,7 +82,7 @@ func TestCodesAreACopy(t *testing.T) {
 func TestUnknownCodeIsAnInternalError(t *testing.T) {
 	info := Code("newer.version").Info()
 	if info.Code != "newer.version" || info.Class != Permanent || info.Exit != 1 {
-		t.Fatalf("%+v", info)
+		t.Fatalf("Info of an unknown code = %+v, want the same code, Permanent and exit code 1", info)
 	}
 }
 

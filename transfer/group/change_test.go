@@ -39,12 +39,12 @@ func TestNormalize(t *testing.T) {
 			got, err := Normalize(tc.spec)
 			if tc.code != "" {
 				if err == nil || err.Code != tc.code || err.Field != tc.field {
-					t.Fatalf("%v", err)
+					t.Fatalf("Normalize: %v, want %s in the field %q", err, tc.code, tc.field)
 				}
 				return
 			}
 			if err != nil || got.Limit != tc.limit || got.Behavior == "" {
-				t.Fatalf("%+v, %v", got, err)
+				t.Fatalf("Normalize = %+v, %v; want the limit %d and a behavior, nil", got, err, tc.limit)
 			}
 		})
 	}
@@ -59,11 +59,11 @@ func TestARefusedChangeChangesNothing(t *testing.T) {
 	paused := true
 	got, err := ApplyChange(before, m, Change{Limit: &limit, Paused: &paused, Move: &Move{ID: "x", Where: First}}, now.Add(1))
 	if err == nil || got.Spec.Limit != 0 || got.Paused || !got.Updated.Equal(now) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("ApplyChange that moves an unknown member = %+v, %v; want the unchanged group and an error", got, err)
 	}
 	got, err = ApplyChange(before, m, Change{Limit: &limit, Paused: &paused, Move: &Move{ID: "a", Where: First}}, now.Add(1))
 	if err != nil || got.Spec.Limit != 3 || !got.Paused || !got.Updated.After(now) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("ApplyChange that moves a member = %+v, %v; want a paused group with limit 3 and a later Updated, nil", got, err)
 	}
 }
 
@@ -114,11 +114,11 @@ func TestMembers(t *testing.T) {
 	}
 	state := New(Spec{}, now)
 	if order := m.Order(state, 2); len(order) != 2 || order[0] != "a" {
-		t.Errorf("%v", order)
+		t.Errorf("Order(2) = %v, want 2 members with a first", order)
 	}
 	m.Put(Member{ID: "b", Created: now, Priority: request.PriorityHigh, Status: Running})
 	if order := m.Order(state, 9); len(order) != 4 || order[0] != "b" {
-		t.Errorf("%v", order)
+		t.Errorf("Order(9) after b got a high priority = %v, want 4 members with b first", order)
 	}
 	m.Remove("b")
 	m.Remove("b")

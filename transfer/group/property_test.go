@@ -180,7 +180,7 @@ func (q *randomGroup) move(id string) {
 	}
 	state, err := applyMove(q.state, q.members, mv, q.now)
 	if err != nil {
-		q.t.Fatalf("%+v: %v", mv, err)
+		q.t.Fatalf("applyMove(%+v): %v, want no error", mv, err)
 	}
 	q.state = state
 	if got := q.members.Order(state, q.members.Len()); !slices.Equal(got, want) {
@@ -286,7 +286,7 @@ func TestNewMembersComeLast(t *testing.T) {
 		}
 		q.members.Put(Member{ID: "a", Created: q.now.Add(time.Second), Status: Waiting})
 		if order := q.members.Order(q.state, n+1); order[n] != "a" {
-			t.Fatalf("%v", order)
+			t.Fatalf("after the moves the order is %v, want the new member a last", order)
 		}
 	})
 }

@@ -34,7 +34,7 @@ func TestWindow(t *testing.T) {
 	}
 	for _, text := range []string{"at night", "22:00,1M 06:00,0", "0"} {
 		if _, err := Normalize(Spec{Name: "nightly", Timetable: text}); err == nil || err.Code != errcode.Enum || err.Field != "timetable" {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("Normalize with the timetable %q: %v, want %s in the field timetable", text, err, errcode.Enum)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func mustTimetable(t testing.TB, text string) Timetable {
 	t.Helper()
 	table, err := ParseTimetable(text)
 	if err != nil {
-		t.Fatalf("%q: %v", text, err)
+		t.Fatalf("ParseTimetable(%q): %v, want no error", text, err)
 	}
 	return table
 }

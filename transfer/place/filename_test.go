@@ -8,7 +8,7 @@ func TestNameless(t *testing.T) {
 		"http://h/": true, "http://h": true, "http://h/download.php?id=1": true, "http://h/d?file=a.iso": true, "http://h/x/download": true,
 	} {
 		if got := Nameless(url); got != want {
-			t.Errorf("%s: %v", url, got)
+			t.Errorf("Nameless(%q) = %v, want %v", url, got, want)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestNormalizeRemote(t *testing.T) {
 	} {
 		got, err := NormalizeRemote(in, "source")
 		if got != want || (err == nil) != (want != "") {
-			t.Errorf("%s: %q, %v", in, got, err)
+			t.Errorf("NormalizeRemote(%q) = %q, %v; want %q and an error: %t", in, got, err, want, want == "")
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestRemoteNameOnFileServer(t *testing.T) {
 		"sftp://h/a;type=i":                  "a;type=i",
 	} {
 		if got := FileName(in); got != want {
-			t.Errorf("%s: %q", in, got)
+			t.Errorf("FileName(%q) = %q, want %q", in, got, want)
 		}
 	}
 }

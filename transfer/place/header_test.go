@@ -18,7 +18,7 @@ func FuzzNormalizeHeaders(f *testing.F) {
 		got, err := NormalizeHeaders([]Header{{name, value}})
 		if err != nil {
 			if strings.ContainsFunc(err.Error(), chars.Unprintable) {
-				t.Fatalf("%q", err.Error())
+				t.Fatalf("NormalizeHeaders(%q, %q) fails with %q, want only printable characters", name, value, err.Error())
 			}
 			return
 		}
@@ -37,7 +37,7 @@ func TestReservedHeaders(t *testing.T) {
 		"If-Range", "If-Match", "Proxy-Authorization", "proxy-connection", ":authority",
 	} {
 		if _, err := NormalizeHeaders([]Header{{name, "v"}}); err == nil || err.Code != errcode.HeaderResrvd {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("NormalizeHeaders(%s): %v, want %s", name, err, errcode.HeaderResrvd)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func FuzzParseStored(f *testing.F) {
 		got, err := ParseStored(raw, "destination")
 		if err != nil {
 			if err.Code.Class() != errcode.Refused || !utf8.ValidString(err.Error()) {
-				t.Fatalf("%q: %+v", raw, err)
+				t.Fatalf("ParseStored(%q): %+v, want an error of the class Refused in valid UTF-8", raw, err)
 			}
 			return
 		}

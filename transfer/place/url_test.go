@@ -129,7 +129,7 @@ func FuzzNormalizeURL(f *testing.F) {
 		got, err := NormalizeURL(raw, "source")
 		if err != nil {
 			if err.Code.Class() != errcode.Refused || err.Error() == "" || !utf8.ValidString(err.Error()) {
-				t.Fatalf("%q: %+v", raw, err)
+				t.Fatalf("NormalizeURL(%q): %+v, want an error of the class Refused with a message in valid UTF-8", raw, err)
 			}
 			return
 		}

@@ -98,6 +98,6 @@ func TestSecretIsNotPrinted(t *testing.T) {
 	r := Remote{Secret: Secret{Password: "CANARY"}}
 	encoded, err := json.Marshal(r)
 	if text := fmt.Sprintf("%v %+v %#v %s", r, r, r, encoded); err != nil || strings.Contains(text, "CANARY") {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("the remote is printed and encoded as %s, %v; want no password, nil", text, err)
 	}
 }

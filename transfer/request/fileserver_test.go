@@ -56,7 +56,7 @@ func TestUploadToFileServer(t *testing.T) {
 		"sftp://h/~":   func(s *Spec) { s.Outgoing.Name = "c" },
 	} {
 		if err := upload(to, change); err != nil {
-			t.Errorf("%s: %v", to, err)
+			t.Errorf("the upload to %s is refused with %v, want it accepted", to, err)
 		}
 	}
 	for name, change := range map[string]func(*Spec){

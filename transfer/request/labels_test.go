@@ -12,7 +12,7 @@ func TestLabelText(t *testing.T) {
 		want       bool
 	}{{"a", "", true}, {"a.b", "x y", true}, {"b", "1=2", true}, {"b", "1", false}, {"b", "", false}, {"a.b", "x", false}, {"c", "", true}, {"c", "1", false}} {
 		if got := HasLabel(text, test.key, test.value); got != test.want {
-			t.Errorf("%s=%s: %v", test.key, test.value, got)
+			t.Errorf("HasLabel(%q, %q) = %v, want %v", test.key, test.value, got, test.want)
 		}
 	}
 	if LabelText(nil) != "" || HasLabel("", "a", "b") || !HasLabel("", "a", "") {

@@ -29,7 +29,7 @@ func TestObjectHeaders(t *testing.T) {
 		case err == nil && (tc.code != "" || s.ObjectHeaders[0].Value != "v"):
 			t.Errorf("%s: accepted as %v", name, s.ObjectHeaders)
 		case err != nil && (err.Code != tc.code || err.Field != "objectHeaders"):
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: checkObjectHeaders: %v, want the error code %q in the field objectHeaders (nil if empty)", name, err, tc.code)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestRank(t *testing.T) {
 		"unknown is default":      {"", PriorityLow, 0, true},
 	} {
 		if before := Rank(tc.first, at(0)).Before(Rank(tc.second, at(tc.later))); before != tc.before {
-			t.Errorf("%s: %v", name, before)
+			t.Errorf("%s: the first ranks before the second: %v, want %v", name, before, tc.before)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func TestExpandTemplate(t *testing.T) {
 	for _, text := range []string{"{", "}", "{}", "{ID}", "{ id }", "{{id}}", "{.Secrets}", "{id", "id}", "{id}}", "{sec\nret}", "{{.Secrets}}", "%{id"} {
 		_, err := ExpandTemplate(text, "f", values)
 		if err == nil || err.Code != errcode.Template || err.Field != "f" || strings.Contains(err.Error(), "ecret") {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("ExpandTemplate(%q): %v, want %s in the field f, without the text", text, err, errcode.Template)
 		}
 	}
 }
@@ -58,7 +58,7 @@ func TestParseSecret(t *testing.T) {
 	} {
 		_, err := ParseSecret(secret, "f")
 		if err == nil || err.Code != errcode.Secret || err.Field != "f" {
-			t.Errorf("%q: %v", secret, err)
+			t.Errorf("ParseSecret(%q): %v, want %s in the field f", secret, err, errcode.Secret)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func FuzzParseSecret(f *testing.F) {
 func TestNormalizeWebhook(t *testing.T) {
 	got, err := NormalizeWebhook(Webhook{URL: "HTTPS://Example.COM:443", Secret: goodSecret}, "resolver")
 	if err != nil || got != (Webhook{URL: "https://example.com/", Secret: goodSecret}) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("NormalizeWebhook = %v, %v; want https://example.com/ with the same secret, nil", got, err)
 	}
 	for _, tt := range []struct {
 		w     Webhook
@@ -90,7 +90,7 @@ func TestNormalizeWebhook(t *testing.T) {
 	} {
 		_, err := NormalizeWebhook(tt.w, "resolver")
 		if err == nil || err.Code != tt.code || err.Field != tt.field || strings.Contains(err.Error(), "pw") {
-			t.Errorf("%v: %v", tt.w, err)
+			t.Errorf("NormalizeWebhook(%v): %v, want %s in the field %s, without the password", tt.w, err, tt.code, tt.field)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestNormalizeWebhook(t *testing.T) {
 func TestNormalizeNotification(t *testing.T) {
 	good := Notification{Channel: "log", Success: "{id} {status}: {completed}/{total}", Failure: "{error} {failed} {canceled}", Tag: "a", TTL: time.Hour}
 	if got, err := normalizeNotification(good); err != nil || got != good {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("normalizeNotification = %v, %v; want %v, nil", got, err, good)
 	}
 	for name, tt := range map[string]struct {
 		change func(*Notification)
@@ -122,7 +122,7 @@ func TestNormalizeNotification(t *testing.T) {
 		n := good
 		tt.change(&n)
 		if _, err := normalizeNotification(n); err == nil || err.Code != tt.code {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: normalizeNotification: %v, want %s", name, err, tt.code)
 		}
 	}
 }
@@ -131,7 +131,7 @@ func TestNoticeRender(t *testing.T) {
 	n := Notice{ID: "a", Status: "FAILED", Error: "http.status", Total: 4, Completed: 1, Failed: 2, Canceled: 1}
 	got, err := n.Render("{id} {status} {error}: {completed}+{failed}+{canceled}={total}")
 	if err != nil || got != "a FAILED http.status: 1+2+1=4" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf(`Render = %q, %v; want "a FAILED http.status: 1+2+1=4", nil`, got, err)
 	}
 	n.ID = strings.Repeat("é\x1b", maxNotice)
 	if got, err := n.Render("{id}"); err != nil || len(got) > maxNotice || strings.Contains(got, "\x1b") {

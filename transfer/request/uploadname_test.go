@@ -19,7 +19,7 @@ func TestUploadName(t *testing.T) {
 		{"http://h/in/", "/a.bin", false},
 	} {
 		if err := checkName(&Spec{Destination: place.EndAt(tc.destination), Outgoing: Outgoing{Name: tc.name}}); (err == nil) != tc.good {
-			t.Errorf("%+v: %v", tc, err)
+			t.Errorf("checkName of %q at %s = %v, want success: %t", tc.name, tc.destination, err, tc.good)
 		}
 	}
 }

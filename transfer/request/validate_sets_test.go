@@ -65,7 +65,7 @@ func TestNormalizeWhatComesAfter(t *testing.T) {
 		tt.change(&s)
 		got, err := Normalize(s)
 		if (err == nil && tt.code != "") || (err != nil && (err.Code != tt.code || err.Field != tt.field)) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Normalize: %v, want the error code %q in the field %q", name, err, tt.code, tt.field)
 		}
 		if err != nil {
 			continue

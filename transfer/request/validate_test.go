@@ -61,7 +61,7 @@ func TestNormalizeUpload(t *testing.T) {
 	in.Destination.Place = place.Of("HTTP://h:80/x")
 	got, err := Normalize(in)
 	if err != nil || got.Source.URL() != "file:///d/x" || got.Destination.URL() != "http://h/x" || got.Method != "PUT" {
-		t.Fatalf("%+v (%v)", got, err)
+		t.Fatalf("Normalize = %+v, %v; want a PUT of file:///d/x to http://h/x, nil", got, err)
 	}
 }
 
@@ -214,7 +214,7 @@ func TestNormalizeAccepts(t *testing.T) {
 		spec := goodSpec()
 		change(&spec)
 		if _, err := Normalize(spec); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Normalize: %v, want no error", name, err)
 		}
 	}
 }
@@ -226,7 +226,7 @@ func TestCheckID(t *testing.T) {
 		"a/b": false, "a%2fb": false, "ü": false, "a b": false, "a\n": false,
 	} {
 		if err := CheckID(id); (err == nil) != ok {
-			t.Errorf("%q: %v", id, err)
+			t.Errorf("CheckID(%q) = %v, want success: %t", id, err, ok)
 		}
 	}
 }
@@ -240,7 +240,7 @@ func TestDeriveID(t *testing.T) {
 	for _, id := range ids {
 		distinct[id] = true
 		if err := CheckID(id); err != nil || id[0] < 'a' || id[0] > 'z' || strings.Contains(id, "http") {
-			t.Errorf("%q: %v", id, err)
+			t.Errorf(`DeriveID = %q, for which CheckID returns %v; want a valid id that begins with a letter and has no "http"`, id, err)
 		}
 	}
 	if len(distinct) != len(ids) {

@@ -205,7 +205,7 @@ func TestNormalizeUploadAccepts(t *testing.T) {
 		change(&in)
 		got, err := Normalize(in)
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Normalize: %v, want no error", name, err)
 			continue
 		}
 		if again, err := Normalize(got); err != nil || !reflect.DeepEqual(again, got) {
@@ -221,13 +221,14 @@ func TestNormalizeUploadLeavesItsArgument(t *testing.T) {
 	f, err := Normalize(form)
 	s, err2 := Normalize(signed)
 	if err != nil || err2 != nil {
-		t.Fatal(err, err2)
+		t.Fatalf("Normalize of the form: %v, of the presigned upload: %v; want no errors", err, err2)
 	}
 	if p := f.Outgoing.Form.Parts; p[0].Headers[0] != (place.Header{Name: "X-A", Value: "v"}) || p[1].Source.URL() != "file:///d/x" || f.Outgoing.Form.Subtype != formData {
-		t.Errorf("%+v", f.Outgoing.Form)
+		t.Errorf("the normalized form is %+v, want the header X-A: v, the source file:///d/x and the subtype %s",
+			f.Outgoing.Form, formData)
 	}
 	if p := s.Outgoing.Presigned; p.PartURLs[0] != "http://h/1" || p.CompleteURL != "http://h/c" || p.AbortURL != "" {
-		t.Errorf("%+v", p)
+		t.Errorf("the normalized URLs are %+v, want the part http://h/1, the completion http://h/c and no AbortURL", p)
 	}
 	if form.Outgoing.Form.Parts[0].Headers[0].Name != "x-a" || form.Outgoing.Form.Parts[1].Source.URL() != "file:///d//x" || signed.Outgoing.Presigned.PartURLs[0] != "http://H/1" {
 		t.Error("the argument was changed")
@@ -303,7 +304,7 @@ func FuzzNormalizeUpload(f *testing.F) {
 		got, err := Normalize(s)
 		if err != nil {
 			if strings.ContainsFunc(err.Error(), chars.Unprintable) {
-				t.Fatalf("%q", err.Error())
+				t.Fatalf("Normalize fails with %q, want only printable characters", err.Error())
 			}
 			return
 		}
@@ -324,6 +325,6 @@ func TestAllowedHostsAreOrigins(t *testing.T) {
 	spec.Outgoing.AllowedHosts = []string{"Upload.example", "h:8080", "https://h:443/"}
 	got, err := Normalize(spec)
 	if want := []string{"http://upload.example", "http://h:8080", "https://h"}; err != nil || !slices.Equal(got.Outgoing.AllowedHosts, want) {
-		t.Errorf("%v %v", got.Outgoing.AllowedHosts, err)
+		t.Errorf("Normalize has the allowed hosts %v, %v; want %v, nil", got.Outgoing.AllowedHosts, err, want)
 	}
 }

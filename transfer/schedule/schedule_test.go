@@ -27,7 +27,7 @@ func TestCronTimes(t *testing.T) {
 		{"hourly", "CRON_TZ=Europe/Berlin 30 * * * *", "2026-10-24T23:30 2026-10-25T00:30 2026-10-25T01:30 2026-10-25T02:30"},
 	} {
 		if e := Check(0, tc.cron); e != nil {
-			t.Errorf("%s: %v", tc.name, e)
+			t.Errorf("%s: Check(%q) = %v, want nil", tc.name, tc.cron, e)
 		}
 		times := strings.Fields(tc.times)
 		now, _ := time.Parse(layout, times[0])
@@ -63,12 +63,12 @@ var invalidCron = []string{
 func TestCheckNamesTheField(t *testing.T) {
 	for _, cron := range invalidCron {
 		if e := Check(0, cron); e == nil || e.Field != "cron" {
-			t.Errorf("%q: %v", cron, e)
+			t.Errorf("Check(0, %q) = %v, want an error in the field cron", cron, e)
 		}
 	}
 	for _, every := range []time.Duration{-time.Hour, time.Second, maxInterval + 1} {
 		if e := Check(every, ""); e == nil || e.Field != "every" {
-			t.Errorf("%v: %v", every, e)
+			t.Errorf(`Check(%v, "") = %v, want an error in the field every`, every, e)
 		}
 	}
 	if Check(time.Hour, "@daily") == nil || Check(time.Minute, "") != nil || Check(0, "") != nil {

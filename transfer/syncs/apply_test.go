@@ -14,7 +14,7 @@ import (
 // start creates the sync and requests a run.
 func (w *simulation) start(spec syncs.Spec) {
 	if err := w.apply(syncs.Create{Spec: &spec, Replace: true, Run: true}); err != nil {
-		w.t.Fatalf("%v", err)
+		w.t.Fatalf("applying Create: %v, want no error", err)
 	}
 }
 

@@ -17,7 +17,7 @@ func compiled(t testing.TB, f Filter) *Selection {
 	t.Helper()
 	s := f.Compile()
 	if e := s.Err(); e != nil {
-		t.Fatalf("%+v: %v", f, e)
+		t.Fatalf("Compile(%+v): %v, want no error", f, e)
 	}
 	return &s
 }
@@ -161,7 +161,8 @@ func TestSelectionsOfNothingAreRefused(t *testing.T) {
 	} {
 		s := Filter{Include: strings.Fields(tc.include), Exclude: strings.Fields(tc.exclude), Files: strings.Fields(tc.files)}.Compile()
 		if (s.Err() != nil) != tc.refused {
-			t.Errorf("%+v: %v", tc, s.Err())
+			t.Errorf("Compile with include %q, exclude %q and files %q: %v, want an error: %t",
+				tc.include, tc.exclude, tc.files, s.Err(), tc.refused)
 		}
 	}
 }
@@ -181,7 +182,7 @@ func TestAbsolutePathsAreRefused(t *testing.T) {
 		spec.Template.Source.Place = place.Of("file:///srv/data/")
 		spec.Template.Destination.Place = place.Of("s3://bucket/copy/")
 		if s := spec.Selection(); (s.Err() != nil) != refused {
-			t.Errorf("%s: %v", pattern, s.Err())
+			t.Errorf("Selection that excludes %s: %v, want an error: %t", pattern, s.Err(), refused)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestOnlyLastingSyncsAreMonitoredByName(t *testing.T) {
 		s := syncs.Sync{State: syncs.State{Spec: settings(), Created: now}}
 		change(&s)
 		if h := healthOf(s, now); h != nil && h.Lasting {
-			t.Errorf("%s: %+v", name, h)
+			t.Errorf("%s: the health is %+v, want none or one that is not Lasting", name, h)
 		}
 	}
 }

@@ -11,7 +11,7 @@ func TestNameThatFTPServersGarbleIsRefused(t *testing.T) {
 	for scheme, refused := range map[string]bool{"ftp": true, "sftp": false} {
 		rules := Rules{SourceScheme: place.SchemeNamed("file"), DestinationScheme: place.SchemeNamed(scheme)}
 		if err := rules.CheckPath("a\xffb"); (err != nil) != refused {
-			t.Errorf("%s: %v", scheme, err)
+			t.Errorf("CheckPath of a name with the byte 0xff for %s = %v, want an error: %t", scheme, err, refused)
 		}
 	}
 }

@@ -321,7 +321,7 @@ func TestFilteredFilesAreNotDeleted(t *testing.T) {
 	w.destination = map[string]file{"large": {"three", epoch}, "small": {"two", epoch}}
 	w.run(t)
 	if w.outcomes() != "a:new small:deleted" {
-		t.Error(w.outcomes())
+		t.Errorf(`the run has the outcomes %q, want "a:new small:deleted"`, w.outcomes())
 	}
 }
 
@@ -344,7 +344,7 @@ func TestFileOfAnUnfinishedRunIsNotAdoptedByItsTime(t *testing.T) {
 	w.source["a"] = file{"two", epoch}
 	w.run(t)
 	if w.destination["a"].content != "two" {
-		t.Error(w.outcomes())
+		t.Errorf(`after a run with the outcomes %q the destination has %q, want "two"`, w.outcomes(), w.destination["a"].content)
 	}
 }
 

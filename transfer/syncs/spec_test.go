@@ -18,7 +18,7 @@ func normalized(t *testing.T, s syncs.Spec) *syncs.Spec {
 	t.Helper()
 	normal, e := syncs.Normalize(s)
 	if e != nil {
-		t.Fatal(e)
+		t.Fatalf("Normalize: %v, want no error", e)
 	}
 	if again, e := syncs.Normalize(normal); e != nil || !again.Equal(&normal) {
 		t.Fatalf("normalized again: %+v, %v; want %+v", again, e, normal)

@@ -239,7 +239,7 @@ func TestPlanTakesThreeDays(t *testing.T) {
 
 func TestCutOutput(t *testing.T) {
 	if got := cutOutput("a\x1b[31m\u202eb\tc\n", false); got != "a\uFFFD[31m\uFFFDb\tc\n" {
-		t.Errorf("%q", got)
+		t.Errorf("cutOutput = %q, want the escape and the direction override replaced by U+FFFD, and the rest kept", got)
 	}
 	long := strings.Repeat("é", maxOutput) + "end"
 	for _, end := range []bool{true, false} {

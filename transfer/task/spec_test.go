@@ -33,7 +33,7 @@ func TestNormalizeUpdate(t *testing.T) {
 		"timeout": {Kind: Webhook, Hook: Hook{Timeout: time.Minute}},
 	} {
 		if got, err := NormalizeUpdate(in); err != nil || !reflect.DeepEqual(got, in) {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: NormalizeUpdate = %+v, %v; want %+v, nil", name, got, err, in)
 		}
 	}
 	if _, err := NormalizeUpdate(Spec{Kind: Webhook, URL: "ftp://h/"}); err == nil || err.Field != "webhook.url" {
@@ -66,7 +66,7 @@ func TestNormalize(t *testing.T) {
 	} {
 		got, err := Normalize(tt.in)
 		if err != nil || !reflect.DeepEqual(got, tt.want) {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("%s: Normalize = %+v, %v; want %+v, nil", name, got, err, tt.want)
 			continue
 		}
 		if again, err := Normalize(got); err != nil || !reflect.DeepEqual(again, got) {
@@ -120,7 +120,7 @@ func TestNormalizeRefuses(t *testing.T) {
 func TestNewSecret(t *testing.T) {
 	s := NewSecret(bytes.Repeat([]byte{7}, 32))
 	if key, err := request.ParseSecret(s, "f"); err != nil || len(key) != 32 || key[0] != 7 {
-		t.Errorf("%s: %v", s, err)
+		t.Errorf("ParseSecret of the new secret %s = %x, %v; want the 32 given bytes, nil", s, key, err)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestExpand(t *testing.T) {
 	}
 	if got.Source.URL() != "https://api/convert?file=file%3A%2F%2F%2Fd%2Fa%20b%26c.bin" ||
 		got.Destination.URL() != "s3://results/g/m.1-a b&c.bin" || got.Labels["task"] != "t1" {
-		t.Errorf("%+v", got)
+		t.Errorf(`Expand = %+v, want the file escaped in the source, the destination "s3://results/g/m.1-a b&c.bin" and the label task=t1`, got)
 	}
 	if got.ID != submitID("t1", "m.1") || got.ID == submitID("t1", "m.2") || got.ID == submitID("t2", "m.1") || request.CheckID(got.ID) != nil {
 		t.Errorf("id %s", got.ID)
@@ -155,7 +155,7 @@ func TestExpand(t *testing.T) {
 	upload := request.Spec{Direction: request.Upload, Source: place.EndAt("{destination}"), Destination: place.EndAt("https://h/{name}"), Size: content.UnknownSize}
 	got, err = Expand(upload, VarsOf("m", "file:///d/ä?.bin", "g", "t"))
 	if err != nil || got.Source.URL() != "file:///d/ä?.bin" || got.Destination.URL() != "https://h/%C3%A4%3F.bin" {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("Expand of an upload = %+v, %v; want the name literal in the source and escaped in the destination, nil", got, err)
 	}
 }
 

@@ -260,7 +260,7 @@ func (w *simulation) configure(keep int) {
 		s.Keep = keep
 	}))
 	if e != nil {
-		w.t.Fatal(e)
+		w.t.Fatalf("Normalize with Keep %d: %v", keep, e)
 	}
 	w.now = w.now.Add(time.Second) // a request takes time
 	w.apply(Configure{Spec: settings, Replace: true})

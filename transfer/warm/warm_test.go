@@ -26,7 +26,7 @@ func startedState(t *testing.T, change func(*Spec)) *State {
 	t.Helper()
 	s, e := Normalize(spec(change))
 	if e != nil {
-		t.Fatal(e)
+		t.Fatalf("Normalize of the fixture's set: %v", e)
 	}
 	state := &State{Spec: s}
 	state.beginRun(noon)
@@ -50,7 +50,7 @@ func TestNormalizeRefuses(t *testing.T) {
 		"download.destination": func(s *Spec) { s.Download.Destination.Place = place.Of("srv") },
 	} {
 		if _, e := Normalize(spec(change)); e == nil || e.Field != field {
-			t.Errorf("%s: %v", field, e)
+			t.Errorf("Normalize: %v, want an error in the field %s", e, field)
 		}
 	}
 	if _, e := Normalize(spec(func(s *Spec) {
@@ -67,13 +67,13 @@ func TestNormalizeAccepts(t *testing.T) {
 		s.Download.Destination.Place = place.Of("s3://results")
 	}))
 	if e != nil || s.Download.Destination.URL() != "s3://results/" || s.Download.Source.URL() != "s3://lists/today" || s.MaxItems != defaultItems || s.Keep != 1 {
-		t.Errorf("%+v, %v", s, e)
+		t.Errorf("Normalize = %+v, %v; want the same source, the destination s3://results/, the default MaxItems and Keep 1, nil", s, e)
 	}
 	if s, e = Normalize(spec(func(s *Spec) {
 		s.Download.Source.Place = place.Place{}
 		s.List = []byte("http://h/a")
 	})); e != nil || s.Download.Source.URL() != "" {
-		t.Errorf("%+v, %v", s, e)
+		t.Errorf("Normalize with a given list = %+v, %v; want no source, nil", s, e)
 	}
 }
 
@@ -93,14 +93,15 @@ func TestTake(t *testing.T) {
 	s.Items[0].Versions = []Version{{Destination: "file:///srv/w/a"}}
 	s.setList([]ListEntry{{URL: "http://h/a?sig=2"}, {URL: "http://h/new/a", Name: "a2"}}, withoutQuery)
 	if s.Items[0].Latest() == nil || s.Items[1].Latest() != nil || s.Omitted != 0 {
-		t.Errorf("%+v", s.Items)
+		t.Errorf("after the second list the items are %+v with %d omitted, want a version only for the first and none omitted",
+			s.Items, s.Omitted)
 	}
 	// A second item of the same name takes no versions from the first.
 	for range 2 {
 		s.setList([]ListEntry{{URL: "http://h/a?id=1"}, {URL: "http://h/a?id=2"}}, withoutQuery)
 	}
 	if s.Items[0].Latest() == nil || s.Items[1].Outcome != Failed {
-		t.Errorf("%+v", s.Items)
+		t.Errorf("with two items of one name the items are %+v, want the first to keep its version and the second FAILED", s.Items)
 	}
 }
 
@@ -111,7 +112,7 @@ func TestRequest(t *testing.T) {
 	s.setList([]ListEntry{{URL: "https://lists.example/a", Checksum: "sha256:" + sum, Size: 7}, {URL: "https://cdn.example/b"}, {URL: "file:///etc/passwd", Name: "p"}, {URL: "http://h/c", Checksum: "crc:1"}}, withoutQuery)
 	home, e := s.Request(&s.Items[0])
 	if e != nil || home.Destination.URL() != "file:///srv/w/a" || len(home.Server().Headers) != 2 || home.SHA256 != sum || home.Size != 7 || home.CompletionGroup != s.Run || home.Labels[Label] != "w" {
-		t.Errorf("%+v, %v", home, e)
+		t.Errorf("Request = %+v, %v; want file:///srv/w/a with both headers, the listed checksum and size, the run's group and the set's label, nil", home, e)
 	}
 	if again, _ := s.Request(&s.Items[0]); !reflect.DeepEqual(home, again) {
 		t.Errorf("made again it is %+v", again)
@@ -121,7 +122,7 @@ func TestRequest(t *testing.T) {
 	}
 	for _, bad := range s.Items[2:] {
 		if got, e := s.Request(&bad); e == nil {
-			t.Errorf("%s: %+v", bad.URL, got)
+			t.Errorf("Request for %s = %+v, nil; want an error", bad.URL, got)
 		}
 	}
 }
@@ -150,7 +151,7 @@ func TestVersions(t *testing.T) {
 	for range 3 {
 		request, e := s.Request(&s.Items[0])
 		if e != nil {
-			t.Fatal(e)
+			t.Fatalf("Request: %v, want no error", e)
 		}
 		s.addVersion(&s.Items[0], Version{Destination: request.Destination.URL()})
 		s.endRun(noon)
@@ -181,7 +182,7 @@ func TestAdmittedDownloadsCountFirst(t *testing.T) {
 	s.setList([]ListEntry{{URL: "http://h/late"}, {URL: "http://h/early"}}, withoutQuery)
 	s.applyMaxBytes(map[int]int64{0: 5}, map[int]int64{1: 6})
 	if s.Items[0].Outcome != Skipped || s.Items[1].Outcome != "" {
-		t.Errorf("%+v", s.Items)
+		t.Errorf("after applyMaxBytes the items are %+v, want late skipped and early without an outcome", s.Items)
 	}
 }
 
@@ -205,7 +206,7 @@ func TestReusedNameIsNotObsolete(t *testing.T) {
 	s.Obsolete = []string{"file:///srv/w/a", "file:///srv/w/20260101-000000-a"}
 	s.setList([]ListEntry{{URL: "http://h/a"}}, withoutQuery)
 	if !slices.Equal(s.Obsolete, []string{"file:///srv/w/20260101-000000-a"}) {
-		t.Errorf("%q", s.Obsolete)
+		t.Errorf("after the name is listed again Obsolete = %q, want only the dated version", s.Obsolete)
 	}
 }
 

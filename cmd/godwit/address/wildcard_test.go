@@ -34,7 +34,7 @@ func TestWildcards(t *testing.T) {
 	}
 	for _, url := range []string{"https://h/a?b=*", "sftp://u:p*@h/a", "sftp://[::1]/%2A", "https://h/a[1]", "*.csv"} {
 		if w := CutWildcard(url); w != nil {
-			t.Errorf("%s: %+v", url, w)
+			t.Errorf("CutWildcard(%q) = %+v, want nil", url, w)
 		}
 	}
 }
@@ -43,7 +43,7 @@ func FuzzCutWildcard(f *testing.F) {
 	f.Add("sftp://h/a/%2A[b]*/c")
 	f.Fuzz(func(t *testing.T, url string) {
 		if w := CutWildcard(url); w != nil && (w.Folder[len(w.Folder)-1] != '/' || CutWildcard(w.Folder) != nil) {
-			t.Errorf("%q: %+v", url, w)
+			t.Errorf("CutWildcard(%q) = %+v, want a folder that ends in a slash and has no wildcard", url, w)
 		}
 	})
 }

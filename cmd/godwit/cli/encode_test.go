@@ -38,7 +38,7 @@ func TestJSONIsWhatTheAPISays(t *testing.T) {
 	}
 	progress := got["progress"].(map[string]any)
 	if progress["bytesDone"] != "512" || progress["restarts"] != float64(0) || got["status"] != "RUNNING" || got["createTime"] != "1970-01-01T00:16:40Z" {
-		t.Errorf("%v", got)
+		t.Errorf(`the JSON is %v, want bytesDone "512", restarts 0, status RUNNING and createTime 1970-01-01T00:16:40Z`, got)
 	}
 	if _, there := got["error"]; there {
 		t.Error("an absent message is shown")

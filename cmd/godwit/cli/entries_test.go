@@ -32,7 +32,7 @@ func TestEntriesAreHarmlessOnATerminal(t *testing.T) {
 		}
 		text := out.String()
 		if strings.ContainsAny(text, "\x1b\u009b\u202e\x7f") || bytes.IndexByte(out.Bytes(), 0x9b) >= 0 || (format != YAML && strings.Count(text, "\n") != 3) {
-			t.Errorf("%s: %q", format, text)
+			t.Errorf("the listing as %s is %q, want no control characters and, except in YAML, 3 lines", format, text)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func TestEnvironmentNamesTheVariable(t *testing.T) {
 		fs.StringArray("header", nil, "")
 		err := FromEnvironment(fs, lookup(map[string]string{name: value}))
 		if own := (*Error)(nil); !errors.As(err, &own) || own.Code != CodeUsage || !strings.HasPrefix(own.Message, name) {
-			t.Errorf("%s=%s: %v", name, value, err)
+			t.Errorf("FromEnvironment with %s=%s: %v, want a usage error that begins with the variable", name, value, err)
 		}
 	}
 }

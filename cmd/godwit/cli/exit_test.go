@@ -46,7 +46,8 @@ func TestErrorsAsJSON(t *testing.T) {
 		a.ReportError(&client.Error{Code: "url.scheme", Field: "source", Message: "no"})
 		var got map[string]any
 		if err := json.Unmarshal(out.Bytes(), &got); err != nil || got["code"] != "url.scheme" || got["field"] != "source" || got["retryable"] != false {
-			t.Errorf("%q: %s, %v", args, out.String(), err)
+			t.Errorf("with the arguments %q the error is printed as %s, %v; want JSON with code url.scheme, field source and retryable false",
+				args, out.String(), err)
 		}
 	}
 	if asksForJSON([]string{"get", "--", "-ojson"}, environment(nil)) || asksForJSON([]string{"-o", "yaml"}, environment(nil)) ||

@@ -17,7 +17,7 @@ func TestReadSecretTakesTheFirstOfAFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := ReadSecret("--api-token-file", file); err != nil || got != want {
-			t.Errorf("%q: %q, %v", content, got, err)
+			t.Errorf("ReadSecret of a file with %q = %q, %v; want %q, nil", content, got, err, want)
 		}
 	}
 }

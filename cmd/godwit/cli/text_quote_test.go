@@ -32,7 +32,7 @@ func TestSameCommandKeepsSecrets(t *testing.T) {
 		{"put", "-Fpassword=sesame", "http://h/x"},
 	} {
 		if got := SameCommand(args); strings.Contains(got, "sesame") || got == "" {
-			t.Errorf("%q: %s", args, got)
+			t.Errorf("SameCommand(%q) = %q, want a command without the secret", args, got)
 		}
 	}
 	got := SameCommand([]string{"get", "http://h/it's", "--label", "a=b c"})

@@ -15,7 +15,7 @@ func TestParseDuration(t *testing.T) {
 	} {
 		got, err := ParseDuration(text)
 		if got != want || (err != nil) != (want == 0) {
-			t.Errorf("%q: %v, %v", text, got, err)
+			t.Errorf("ParseDuration(%q) = %v, %v; want %v and an error: %t", text, got, err, want, want == 0)
 		}
 	}
 }

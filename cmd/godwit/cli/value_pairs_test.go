@@ -21,7 +21,7 @@ func TestParseNotifications(t *testing.T) {
 				t.Errorf("%q is taken", line)
 			}
 		case err != nil || got[0].GetChannel() != want.GetChannel() || got[0].GetSuccess() != want.GetSuccess() || got[0].GetFailure() != want.GetFailure():
-			t.Errorf("%q: %v, %v", line, got, err)
+			t.Errorf("ParseNotifications(%q) = %v, %v; want %v, nil", line, got, err, want)
 		}
 	}
 }
@@ -30,6 +30,6 @@ func TestParseNotifications(t *testing.T) {
 func TestHeadersOfConnectionsAreLeftOut(t *testing.T) {
 	got, err := ParseHeaders([]string{"Accept-Encoding: gzip, br", "Connection: keep-alive", "TE: trailers", "expect:", "Host: h"})
 	if err != nil || len(got) != 2 || got[0].GetName() != "Accept-Encoding" || got[1].GetName() != "Host" {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("ParseHeaders = %v, %v; want only Accept-Encoding and Host, nil", got, err)
 	}
 }

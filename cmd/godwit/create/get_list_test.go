@@ -19,7 +19,7 @@ func TestEntryDestination(t *testing.T) {
 	} {
 		e := manifest.Entry{Dest: c.dest, Dir: c.dir}
 		if got := destinationOf(e, c.Folder); got != c.want {
-			t.Errorf("%+v: %q", c, got)
+			t.Errorf("destinationOf(%+v, %q) = %q, want %q", e, c.Folder, got, c.want)
 		}
 	}
 }

@@ -51,14 +51,14 @@ func TestParsePart(t *testing.T) {
 	} {
 		got, err := parsePart(arg, strings.NewReader("from stdin"), false)
 		if err != nil || !proto.Equal(got, want) {
-			t.Errorf("%s: %v (%v)", arg, got, err)
+			t.Errorf("parsePart(%q) = %v, %v; want %v, nil", arg, got, err, want)
 		}
 	}
 	for _, arg := range []string{
 		"sesame", "a=@", "a=@-", "a=sesame;type=", "a=sesame;type=x;type=y", `a=@"sesame`, `a=@"x"sesame`, "a=@ftp://sesame/",
 	} {
 		if got, err := parsePart(arg, strings.NewReader(""), false); err == nil || strings.Contains(err.Error(), "sesame") {
-			t.Errorf("%s: %v (%v)", arg, got, err)
+			t.Errorf("parsePart(%q) = %v, %v; want an error that does not repeat the value", arg, got, err)
 		}
 	}
 	if _, err := parsePart("a=<-", strings.NewReader("\xff"), false); err == nil {
@@ -112,7 +112,7 @@ func TestPutRequest(t *testing.T) {
 	}
 	// With --server, files are not looked up on this machine.
 	if got, _, err = parsePut(t, "missing.bin", "http://h/x", "--server", "http://s"); err != nil || got.GetSource().GetUrl() != "file://"+folder+"/missing.bin" {
-		t.Errorf("%v (%v)", got, err)
+		t.Errorf("put of a missing file with --server = %v, %v; want the source file://%s/missing.bin, nil", got, err, folder)
 	}
 	got, f, err := parsePut(t, "-", "http://h/x")
 	if err != nil || !f.from.isStream() || got.GetId() != "" || got.GetSource() != nil {
@@ -125,7 +125,7 @@ func TestPutIDs(t *testing.T) {
 	id := func(args ...string) string {
 		got, _, err := parsePut(t, append(args, server...)...)
 		if err != nil {
-			t.Fatalf("%q: %v", args, err)
+			t.Fatalf("parsing put %q: %v, want no error", args, err)
 		}
 		return got.GetId()
 	}
@@ -165,11 +165,11 @@ func TestContextReader(t *testing.T) {
 	defer w.Close()
 	go cancel(cli.ErrInterrupted)
 	if _, err := io.ReadAll(contextReader{ctx: ctx, r: r}); !errors.Is(err, cli.ErrInterrupted) {
-		t.Errorf("%v", err)
+		t.Errorf("reading with a canceled context: %v, want ErrInterrupted", err)
 	}
 	text, err := io.ReadAll(contextReader{ctx: t.Context(), r: strings.NewReader("text")})
 	if err != nil || string(text) != "text" {
-		t.Errorf("%q (%v)", text, err)
+		t.Errorf(`reading with a live context = %q, %v; want "text", nil`, text, err)
 	}
 }
 
@@ -201,7 +201,7 @@ func TestSpoolReader(t *testing.T) {
 		}
 		k.clearLine()
 		if got := out.String(); got != tc.want {
-			t.Errorf("%+v: %q", tc, got)
+			t.Errorf("with inPlace %t and a read every %v the reader printed %q, want %q", tc.inPlace, tc.step, got, tc.want)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestDemoFailsWhenTheContentIsWrong(t *testing.T) {
 	}
 	var report outcome
 	if err := json.Unmarshal(out.Bytes(), &report); err != nil {
-		t.Fatalf("%v\n%s", err, out.String())
+		t.Fatalf("decoding the report of the demo: %v\n%s", err, out.String())
 	}
 	if report.OK || len(report.Transfers) != 1 || report.Transfers[0].SHA256Match ||
 		report.Transfers[0].Status != "COMPLETED" || len(report.Problems) != 1 {

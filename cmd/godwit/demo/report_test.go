@@ -134,7 +134,7 @@ func TestShardDistribution(t *testing.T) {
 			nodes = append(nodes, &pb.Node{Name: []string{"n1", "n2"}[i], State: pb.Node_ALIVE, Shards: n})
 		}
 		if got := shardDistribution(nodes, 2); strings.TrimSpace(got) != strings.TrimSpace(shared) {
-			t.Errorf("%v: %q", shards, got)
+			t.Errorf("shardDistribution(%v) = %q, want %q", shards, got, strings.TrimSpace(shared))
 		}
 	}
 }

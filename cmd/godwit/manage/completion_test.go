@@ -18,7 +18,7 @@ func TestParseDeadline(t *testing.T) {
 		"24h": "2026-05-05T03:02:01Z", "7d": "2026-05-11T03:02:01Z", "2027-01-01T00:00:00+01:00": "2026-12-31T23:00:00Z",
 	} {
 		if got, err := parseDeadline(text, now); err != nil || cli.Stamp(got) != want {
-			t.Errorf("%q: %v, %v", text, got, err)
+			t.Errorf("parseDeadline(%q) = %v, %v; want %s, nil", text, got, err, want)
 		}
 	}
 	if got, err := parseDeadline("", now); got != nil || err != nil {
@@ -35,7 +35,7 @@ func TestParseTransferTemplate(t *testing.T) {
 	} {
 		_, err := parseTransfer([]byte(text))
 		if (err == nil) != good || (err != nil && strings.Contains(err.Error(), "CANARY")) {
-			t.Errorf("%.40q: %v", text, err)
+			t.Errorf("parseTransfer(%.40q): %v, want success: %t, and no value in an error", text, err, good)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestTransferTemplateAsPeopleWriteIt(t *testing.T) {
 		AttentionTtl: durationpb.New(time.Minute), Mirrors: []*pb.Endpoint{{Url: "http://m/"}},
 	}
 	if err != nil || !proto.Equal(got, want) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("parseTransfer = %v, %v; want %v, nil", got, err, want)
 	}
 	for text, message := range map[string]string{
 		"source:\n  uri: CANARY":        "line 2: there is no field source.uri",

@@ -19,7 +19,7 @@ func TestSecretFileOfABucket(t *testing.T) {
 	} {
 		_, secret, err := parseSecret(text, s3, "")
 		if err != nil || secret.GetAccessKeyId() != "ID" || secret.GetSecretAccessKey() != "se/c+ret" {
-			t.Errorf("%q: %v, %v", text, secret, err)
+			t.Errorf("parseSecret(%q) = %v, %v; want the key ID with the secret se/c+ret, nil", text, secret, err)
 		}
 	}
 	for _, text := range []string{
@@ -28,7 +28,7 @@ func TestSecretFileOfABucket(t *testing.T) {
 		"Access key ID,Secret access key\nID,one\nID2,two\n",
 	} {
 		if _, secret, err := parseSecret(text, s3, ""); err == nil {
-			t.Errorf("%q: %v", text, secret)
+			t.Errorf("parseSecret(%q) = %v, nil; want an error", text, secret)
 		}
 	}
 }

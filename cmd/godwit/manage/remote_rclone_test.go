@@ -122,7 +122,7 @@ func TestRcloneSections(t *testing.T) {
 func TestRcloneConfigurationsThatAreRefused(t *testing.T) {
 	for text, want := range map[string]string{"# Encrypted\n\nRCLONE_ENCRYPT_V0:\nCANARY": "rclone config show", "[a]\nCANARY": "line 2", "a = CANARY": "line 1"} {
 		if _, err := parseRclone(text, noFiles); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "CANARY") {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("parseRclone(%q): %v, want an error with %q and without CANARY", text, err, want)
 		}
 	}
 }
@@ -159,7 +159,8 @@ func TestParseSecret(t *testing.T) {
 	} {
 		user, got, err := parseSecret(tc.text, place.SchemeNamed(tc.scheme), tc.user)
 		if (tc.want == nil && (err == nil || strings.Contains(err.Error(), "CANARY"))) || (tc.want != nil && (user != tc.wantUser || !proto.Equal(got, tc.want))) {
-			t.Errorf("%q: %q, %v, %v", tc.text, user, got, err)
+			t.Errorf("parseSecret(%q) = %q, %v, %v; want %q, %v (for nil, an error without CANARY)",
+				tc.text, user, got, err, tc.wantUser, tc.want)
 		}
 	}
 }

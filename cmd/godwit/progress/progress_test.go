@@ -66,7 +66,7 @@ func TestTallyCountsEachTransferOnce(t *testing.T) {
 	take("b", pb.Transfer_COMPLETED, 20)
 	take("c", pb.Transfer_FAILED, 0)
 	if got := s.text(&meter{}); got != "2/3 files, 1 failed, 50 B/50 B, -" {
-		t.Error(got)
+		t.Errorf(`the tally reads %q, want "2/3 files, 1 failed, 50 B/50 B, -"`, got)
 	}
 }
 
@@ -245,17 +245,17 @@ func TestShortDuration(t *testing.T) {
 		0: "0s", 12 * time.Second: "12s", 110 * time.Second: "1m50s", 200 * time.Minute: "3h20m", 102 * time.Hour: "4d6h",
 	} {
 		if got := cli.ShortDuration(d); got != want {
-			t.Errorf("%v: %s", d, got)
+			t.Errorf("ShortDuration(%v) = %s, want %s", d, got, want)
 		}
 	}
 }
 
 func TestFit(t *testing.T) {
 	if got := fit("short", 8); got != "short   " {
-		t.Errorf("%q", got)
+		t.Errorf(`fit("short", 8) = %q, want "short   "`, got)
 	}
 	if got := fit("a-very-long-name.tar.gz", 12); got != "a-very-…r.gz" {
-		t.Errorf("%q", got)
+		t.Errorf(`fit("a-very-long-name.tar.gz", 12) = %q, want "a-very-…r.gz"`, got)
 	}
 }
 

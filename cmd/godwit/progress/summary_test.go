@@ -14,6 +14,7 @@ func TestSummaryOfAnUpload(t *testing.T) {
 		Response: &pb.Response{StatusCode: 201}, Upload: &pb.Upload{MaybeDuplicate: true},
 	}, time.Second)
 	if got != "http://h/files/  5 B  response 201  1.0s (5 B/s)  may have arrived twice  uploaded from /a" {
-		t.Error(got)
+		t.Errorf("Summary = %q, want %q",
+			got, "http://h/files/  5 B  response 201  1.0s (5 B/s)  may have arrived twice  uploaded from /a")
 	}
 }

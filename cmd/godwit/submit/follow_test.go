@@ -18,7 +18,7 @@ func TestRepairAdvice(t *testing.T) {
 	} {
 		got := repairAdvice(&pb.Transfer{Id: "a", PauseReasons: []pb.Transfer_PauseReason{reason}})
 		if !strings.Contains(got, want) || (want == "" && got != "") {
-			t.Errorf("%s: %q", reason, got)
+			t.Errorf("repairAdvice for %s = %q, want %q", reason, got, want)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestInterruptsUnrepeatable(t *testing.T) {
 		"a list":          {nil, false},
 	} {
 		if got := interruptsUnrepeatable(tc.t); got != tc.want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: interruptsUnrepeatable = %v, want %v", name, got, tc.want)
 		}
 	}
 }
@@ -47,7 +47,8 @@ func TestPrintAnswerHint(t *testing.T) {
 	r := &Runner{Target: session.Target{DataDir: "/my data"}}
 	r.printAnswerHint(&b, &pb.Transfer{Id: "x", Direction: pb.Transfer_UPLOAD, Response: &pb.Response{BodyBytes: 70 << 10}})
 	if b.String() != "The response has 70.0 KiB: godwit transfer cat x --data-dir '/my data'\n" {
-		t.Error(b.String())
+		t.Errorf("printAnswerHint printed %q, want %q",
+			b.String(), "The response has 70.0 KiB: godwit transfer cat x --data-dir '/my data'\n")
 	}
 }
 

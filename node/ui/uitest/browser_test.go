@@ -178,7 +178,7 @@ func run[T any](p *tab, what string, action chromedp.Action[T]) T {
 	defer cancel()
 	got, err := chromedp.Run(ctx, action)
 	if err != nil {
-		p.t.Fatalf("%s: %v\n%s", what, err, p.text("body"))
+		p.t.Fatalf("in the browser, %s: %v; the page reads:\n%s", what, err, p.text("body"))
 	}
 	return got
 }

@@ -209,7 +209,7 @@ func TestAnyShapeOfSource(t *testing.T) {
 			}
 		})
 		if problem != nil {
-			rt.Fatal(problem)
+			rt.Fatalf("fetching the drawn source: %v", problem)
 		}
 	})
 }

@@ -186,7 +186,7 @@ func TestReaderOfNothing(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if end, gen := r.cfg.Readers.Await(ctx, "a", ReadRequest{Reader: "r", Offset: 5}); end != 0 || gen == nil {
-			t.Errorf("%d, %v", end, gen)
+			t.Errorf("Await past its deadline = %d, %v; want 0 and the generation", end, gen)
 		}
 		r.run.Stop()
 		r.run.Wait()

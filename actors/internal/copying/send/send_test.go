@@ -225,7 +225,8 @@ func TestSourceChanges(t *testing.T) {
 			}
 			ev, ok := r.send(0).(transfer.BodyLost)
 			if !ok || ev.Err.Code != errcode.SourceChanged {
-				t.Errorf("%s, %s: %T %v", name, protocol, ev, ev.Err)
+				t.Errorf("source %s, protocol %s: send = %T with error %v, want BodyLost with %s",
+					name, protocol, ev, ev.Err, errcode.SourceChanged)
 			}
 			if len(r.far.Arrived(r.upload.URL)) > 0 || r.far.Read() > chunk {
 				t.Errorf("%s, %s: %d bytes were sent", name, protocol, r.far.Read())
@@ -242,10 +243,10 @@ func TestStoreAway(t *testing.T) {
 	r := newRig(t, outgoing.ProtocolPut)
 	r.calls.Hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpOpen)
 	if ev, ok := r.send(0).(transfer.SendFailed); !ok || ev.Err.Code != errcode.StoreUnavailable {
-		t.Errorf("%T %+v", ev, ev)
+		t.Errorf("send without the store = %T %+v, want SendFailed with %s", ev, ev, errcode.StoreUnavailable)
 	}
 	if ev, ok := r.do(digest).(transfer.StoreFailed); !ok || ev.Err.Code != errcode.StoreUnavailable {
-		t.Errorf("%T %+v", ev, ev)
+		t.Errorf("digest without the store = %T %+v, want StoreFailed with %s", ev, ev, errcode.StoreUnavailable)
 	}
 }
 
@@ -259,7 +260,7 @@ func TestFinishing(t *testing.T) {
 		return actorstest.ServerFault{}
 	}
 	if ev := r.send(0); ev != nil {
-		t.Errorf("%T %+v", ev, ev)
+		t.Errorf("send in a run that is told to finish = %T %+v, want no event", ev, ev)
 	}
 	if r.upload.Session.Offset != 2*chunk || r.far.Read() != 2*chunk {
 		t.Errorf("%d confirmed, %d came", r.upload.Session.Offset, r.far.Read())
@@ -268,7 +269,7 @@ func TestFinishing(t *testing.T) {
 	r.sent = 0
 	ev, ok := r.send(2 * chunk).(transfer.Answered)
 	if !ok || ev.CRC64 != crc64nvme.Checksum(r.want) {
-		t.Errorf("%T", ev)
+		t.Errorf("send of the rest: Answered is %t with CRC64 %x, want true with %x", ok, ev.CRC64, crc64nvme.Checksum(r.want))
 	}
 }
 
@@ -279,7 +280,7 @@ func TestStopped(t *testing.T) {
 		r.far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: 1 << 20} }
 		time.AfterFunc(time.Second, r.run.Stop)
 		if ev := r.send(0); ev != nil {
-			t.Errorf("%T %+v", ev, ev)
+			t.Errorf("send in a stopped run = %T %+v, want no event", ev, ev)
 		}
 	})
 }

@@ -30,7 +30,7 @@ func TestSpooledContentExpires(t *testing.T) {
 	} {
 		spec := &request.Spec{Direction: request.Upload, Source: place.EndAt(tc.source), Outgoing: request.Outgoing{Spooled: tc.spooled}}
 		if err := checkAge(spec, now); (err != nil) != tc.refused {
-			t.Errorf("%s: %v", tc.source, err)
+			t.Errorf("checkAge(%s) = %v, want an error: %t", tc.source, err, tc.refused)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func TestSpanOfATransferThatFails(t *testing.T) {
 	}
 	s := &spans[0]
 	if s.Status.Code != codes.Error || s.Status.Description != "no answer" || len(s.Events) != 1 || s.Parent.IsValid() {
-		t.Errorf("%+v", s)
+		t.Errorf(`span of the failed transfer = %+v, want the error status "no answer", one event and no parent`, s)
 	}
 	want := map[attribute.Key]string{
 		"godwit.transfer.id": "a", "godwit.node": "n1", "godwit.transfer.status": "FAILED", "godwit.transfer.bytes": "0",
@@ -82,7 +82,7 @@ func TestSpanOfATransferThatFails(t *testing.T) {
 		}
 	}
 	if len(got) != len(want) {
-		t.Errorf("%v", got)
+		t.Errorf("attributes of the span = %v, want only %v", got, want)
 	}
 }
 
@@ -127,7 +127,7 @@ func TestSpansAreLinked(t *testing.T) {
 			first := spans[0]
 			second := spans[1]
 			if first.SpanContext.TraceID() != second.SpanContext.TraceID() || first.Status.Code != tc.status || second.Status.Code != codes.Unset {
-				t.Errorf("%+v\n%+v", first, second)
+				t.Errorf("the spans are\n%+v\n%+v\nwant one trace, with the statuses %v and Unset", first, second, tc.status)
 			}
 			if len(second.Links) != 1 || second.Links[0].SpanContext.SpanID() != first.SpanContext.SpanID() {
 				t.Errorf("links: %v", second.Links)
@@ -148,7 +148,7 @@ func TestTraceOfTheCaller(t *testing.T) {
 		}
 		for _, s := range spans {
 			if s.Parent.SpanID().String() != "b7ad6b7169203331" || s.SpanContext.TraceID() != s.Parent.TraceID() {
-				t.Errorf("%+v", s)
+				t.Errorf("span = %+v, want a child of the caller's span b7ad6b7169203331 in the same trace", s)
 			}
 		}
 	}
@@ -161,7 +161,7 @@ func TestNothingWithoutTracer(t *testing.T) {
 	w.spans.TakeOver(w.rec, &w.state, false)
 	w.spans.Released(w.rec, &w.state)
 	if w.rec.Body.Span != nil {
-		t.Errorf("%v", w.rec.Body.Span)
+		t.Errorf("without a tracer the record has the span %v, want none", w.rec.Body.Span)
 	}
 }
 
@@ -176,12 +176,12 @@ func TestTraceparent(t *testing.T) {
 	}
 	own := []place.Header{{Name: "Traceparent", Value: "own"}}
 	if got := Carry(own, valid); len(got) != 1 {
-		t.Errorf("%v", got)
+		t.Errorf("Carry(a Traceparent header, valid) = %v, want no second header", got)
 	}
 	if got := Carry(nil, valid); len(got) != 1 || got[0].Value != valid {
-		t.Errorf("%v", got)
+		t.Errorf("Carry(nil, valid) = %v, want one header with %q", got, valid)
 	}
 	if got := Carry(nil, ""); got != nil {
-		t.Errorf("%v", got)
+		t.Errorf(`Carry(nil, "") = %v, want nil`, got)
 	}
 }

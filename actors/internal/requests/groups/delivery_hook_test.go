@@ -55,7 +55,7 @@ func TestWebhookForms(t *testing.T) {
 				f.fired("g", 2, func(s *completion.Spec) { s.Task.Hook = tc.hook })
 				f.wantCompletion("g", completion.PhaseDone)
 				if got := f.wantTask(f.taskOf("g"), task.PhaseSucceeded, time.Minute); got.Attempts != 1 || got.Err != nil {
-					f.Errorf("%+v", got)
+					f.Errorf("the delivered task is %+v, want one attempt and no error", got)
 				}
 				var types []string
 				for _, d := range f.deliveries {
@@ -67,7 +67,7 @@ func TestWebhookForms(t *testing.T) {
 				}
 				if tc.members < 0 {
 					if !strings.HasPrefix(string(last.Body), `{"Completion":"g"`) || last.Headers[0].Name != "ce-specversion" {
-						f.Errorf("%+v", last)
+						f.Errorf("the last delivery is %+v, want the bare data of group g and ce-specversion as its first header", last)
 					}
 				} else if got := f.last(); got.Total != 2 || len(got.Members) != tc.members {
 					f.Errorf("told %+v", got)
@@ -135,7 +135,8 @@ func TestLargeInput(t *testing.T) {
 				entitytest.Settle(2 * time.Second)
 				got := f.getTask(f.taskOf("g")).History
 				if len(got) != 1 || !strings.HasSuffix(got[0].Output, tt.want) || (got[0].Err != nil) != (tt.failAt > 0) {
-					f.Errorf("%+v", got)
+					f.Errorf("history of the task = %+v, want one attempt whose output ends in %q, failed: %t",
+						got, tt.want, tt.failAt > 0)
 				}
 			})
 		})
@@ -169,7 +170,7 @@ func TestTaskChanged(t *testing.T) {
 			f.Errorf("deleted while it continues: %v", err)
 		}
 		if got, err := f.requests.CancelTask(f.Context(), "task_g"); err != nil || got.State.Err.Code != errcode.TaskCanceled {
-			f.Errorf("%+v, %v", got, err)
+			f.Errorf("CancelTask = %+v, %v; want a task that ended with %s, nil", got, err, errcode.TaskCanceled)
 		}
 		f.wantCompletion("g", completion.PhaseFailed)
 		for _, by := range []task.Spec{
@@ -186,7 +187,7 @@ func TestTaskChanged(t *testing.T) {
 			f.Error(err)
 		}
 		if _, err := f.requests.Task(f.Context(), id); !errcode.Has(err, errcode.TaskNotFound) {
-			f.Errorf("%v", err)
+			f.Errorf("Task after DeleteTask: %v, want %s", err, errcode.TaskNotFound)
 		}
 		f.wantCompletion("g", completion.PhaseDone)
 	})

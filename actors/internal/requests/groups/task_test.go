@@ -124,7 +124,7 @@ func TestTaskRedelivered(t *testing.T) {
 			f.Errorf("delivered %v", ids)
 		}
 		if _, err := f.requests.RedeliverTask(f.Context(), "nothing"); !errcode.Has(err, errcode.TaskNotFound) {
-			f.Errorf("%v", err)
+			f.Errorf("RedeliverTask of an unknown task: %v, want %s", err, errcode.TaskNotFound)
 		}
 	})
 }

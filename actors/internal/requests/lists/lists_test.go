@@ -88,7 +88,7 @@ func TestMembersAreAllOrNone(t *testing.T) {
 	of := record.Address{Kind: record.KindGroup, ID: "q"}
 	members, err := c.lists(actorstest.Records()).Members(t.Context(), of)
 	if err != nil || len(members) != 3 {
-		t.Errorf("%v, %v", members, err)
+		t.Errorf("Members of group q = %v, %v; want 3 members, nil", members, err)
 	}
 	for _, shards := range []index.ShardSet{c.atFirst, c.there} {
 		shards[len(shards)-1] ^= 1
@@ -179,7 +179,7 @@ func TestListWithoutStore(t *testing.T) {
 				c.silent = true
 				_, err := c.lists(records).List(t.Context(), index.Query{Limit: 1})
 				if !errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable}) {
-					t.Errorf("%v", err)
+					t.Errorf("List while the store refuses %s: %v, want %s", op, err, errcode.StoreUnavailable)
 				}
 				if took := time.Since(began); took > 12*time.Second {
 					t.Errorf("it took %v", took)
