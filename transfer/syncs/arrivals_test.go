@@ -63,3 +63,12 @@ func TestEventTellsThatTheSourceHasChanged(t *testing.T) {
 		t.Errorf("got %+v, and after a change %+v", before, after)
 	}
 }
+
+func TestNoEventWithoutFilesFollowsAnOpenEvent(t *testing.T) {
+	state := inbox()
+	state.OpenEvents = []EventSeries{{First: "earlier", Part: 1, NamesFiles: true}}
+	_, _, arrivals := state.tasks(&Run{Number: 2, Status: StatusFailed})
+	for event := range arrivals.Events(pagesOf(nil)) {
+		t.Errorf("a run without files creates the event %s while another is open; want none", event.ID)
+	}
+}

@@ -114,7 +114,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 			// An earlier event names files and waits for a retry, and this run ends without files. An event
 			// that reports only its status could be delivered first. The recipient would then clear the
 			// destination, including the files that it has not been told about, so that event is omitted.
-			// TestEventOfAFailedRunDoesNotOvertakeAnOpenEvent in package systemtest shows this.
+			// TestNoEventWithoutFilesFollowsAnOpenEvent shows this.
 			arrivals.onlyWithFiles = run.Early.Through != "" || s.followsOpenEvent(run)
 		} else {
 			tasks = append(tasks, withData(event, data))
