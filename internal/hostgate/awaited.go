@@ -2,8 +2,9 @@ package hostgate
 
 import "slices"
 
-// HostIsAwaited reports whether any request to the host of p is waiting for the server at present. A request
-// that waits at the gate, or whose body nobody reads, does not count. The request of p may have ended.
+// HostIsAwaited reports whether any request to the host of p is currently waiting for the server. A request
+// that waits at the gate does not count, nor does one whose body is not being read. The request of p itself
+// may have ended.
 func (p *Pass) HostIsAwaited() bool {
 	if p == nil {
 		return false

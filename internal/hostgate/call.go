@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// Side says which end of a copy within one host a request is for.
+// Side says whether a request reads the source or writes the destination of a copy whose two ends are on the
+// same host.
 type Side int
 
 // The sides. Single is for all other requests.
@@ -22,7 +23,7 @@ const (
 
 // Call describes one call of a backend, which may send any number of requests.
 type Call struct {
-	// Host is for the requests that name none.
+	// Host is the host of the requests that leave [Request.Host] empty.
 	Host  hostlimit.Key
 	Login Login
 	Side  Side
@@ -30,24 +31,28 @@ type Call struct {
 	Writes bool
 	// Patience is how long a ban may last before the requests fail without being sent, or 0 for the default.
 	Patience time.Duration
-	// Recheck, if not nil, is called after a request has waited. Its error keeps the request from being sent.
+	// Recheck, if not nil, is called after a request has waited, because what the caller checked before the
+	// wait, such as the lease of the node, may have changed. If Recheck fails, the request is not sent.
 	Recheck func(context.Context) error
 }
 
+// call is a [Call] in progress. It is stored in the context of its requests.
 type call struct {
 	Call
 	gates *Gates
 	works []work
 	// latest is the request that was admitted last.
 	latest atomic.Pointer[Pass]
-	// outer is the call that has made this one, as an upload opens its source, or nil.
+	// outer is the call within which this call was made, or nil. For example, an upload opens its source
+	// while it already holds a connection to its destination.
 	outer *call
-	// innerWaiting counts the waiting requests of such inner calls. innerSince is when the last one came.
+	// innerWaiting counts the queued requests of the calls that were made within this call. innerSince is
+	// when the last of those requests was queued.
 	innerWaiting int
 	innerSince   time.Time
 }
 
-// work identifies the requests that share limits of their own.
+// work identifies a transfer, a sync or a remote that has limits of its own, which all its requests share.
 type work struct {
 	namespace, name string
 	limits          hostlimit.Limits
@@ -67,7 +72,7 @@ type callKey struct{}
 func (gs *Gates) Context(ctx context.Context, c Call) context.Context {
 	outer := callOf(ctx)
 	if outer != nil && (outer.gates != gs || outer.latest.Load() == nil) {
-		outer = nil // it holds no connection here
+		outer = nil // the outer call holds no connection at these gates, so it cannot block this call
 	}
 	return context.WithValue(ctx, callKey{}, &call{Call: c, gates: gs, outer: outer})
 }
@@ -99,7 +104,8 @@ func Latest(ctx context.Context) *Pass {
 	return nil
 }
 
-// Nested returns the context for a request that a call sends while it keeps a response open.
+// Nested returns the context for a request that a call sends while it keeps a response open. The gate then
+// knows that the open response waits for the new request, and does not let the two deadlock.
 func Nested(ctx context.Context) context.Context {
 	if Latest(ctx) == nil {
 		return ctx

@@ -10,9 +10,9 @@ import (
 
 var errEnded = errors.New("the request has ended without this connection")
 
-// Conn counts a connection against the limits of its last request, from the dial until it is closed. The
-// connection is idle when all its requests have left, and the gate may then close it. A Conn is safe for
-// concurrent use. A nil Conn is never counted or closed.
+// Conn counts a connection against the limits of the last request that used it, from the dial until it is
+// closed. The connection is idle when all its requests have left the gate, and the gate may then close it. A
+// Conn is safe for concurrent use. A nil Conn is never counted or closed.
 type Conn struct {
 	all *Gates
 	// pool is the argument of AwaitConn, or nil.
@@ -40,9 +40,9 @@ func (p *Pass) NewConn() *Conn {
 	return c
 }
 
-// AwaitConn is like [Pass.NewConn] for a pool of package net/http, which any comparable value identifies. Such a
-// pool gives a request the first connection that becomes free, and completes the request's dial nevertheless.
-// Those dials would exceed the limit, so AwaitConn waits for room. It fails when the request or ctx ends.
+// AwaitConn is like [Pass.NewConn] for a connection pool of package net/http, but waits until the limits have
+// room for the connection. pool is any comparable value that identifies the pool. AwaitConn fails when the
+// request or ctx ends.
 func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 	if p == nil {
 		return nil, nil
@@ -51,6 +51,12 @@ func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for p.state != left && ctx.Err() == nil {
+		// Package net/http starts a dial for a request, gives the request another connection that becomes
+		// free first, and completes the dial nevertheless. If each dial began at once, those unused
+		// connections would exceed the limit, and the server might refuse the user. A dial therefore waits
+		// while the limit is reached or its request has a connection. An idle connection of the same pool is
+		// not closed to make room, because the pool is about to hand it out.
+		// TestDialWaitsForItsOwnPoolAndReplacesAnother shows this.
 		if (p.conn == nil || p.conn.closed) && p.makeRoom(pool) {
 			c := &Conn{all: all, pool: pool}
 			c.countFor(p.limiters)
@@ -78,7 +84,9 @@ func (p *Pass) Use(c *Conn) bool {
 	case c.closed:
 		return false
 	case p == nil || p.gate.all != c.all:
-		c.countFor(nil) // the gate would not know when the connection is idle
+		// The request has not passed these gates, so they will not learn when it ends. Stop counting the
+		// connection, or a gate could take it for idle and close it in the middle of the request.
+		c.countFor(nil)
 	case p.state == admitted:
 		p.use(c)
 	}
@@ -100,7 +108,8 @@ func (p *Pass) releaseConn() {
 	}
 }
 
-// makeRoom closes idle connections of other pools until one more fits, and reports whether it does.
+// makeRoom closes idle connections that do not belong to pool until one more connection fits into the limits
+// of the host and of the work. It reports whether one more fits. Learned limits are not applied here.
 func (p *Pass) makeRoom(pool any) bool {
 	for _, l := range p.limiters {
 		if l != &p.login.limiter && l.counts(p) && !l.closeIdle(l.allowedConns()-1, pool) {
@@ -110,7 +119,8 @@ func (p *Pass) makeRoom(pool any) bool {
 	return true
 }
 
-// Opened ends the dial. The gate closes socket under its lock, so that call must neither wait nor use the gate.
+// Opened records that the dial has succeeded. The gate holds its lock when it closes socket, so socket.Close
+// must neither block nor call the gate.
 func (c *Conn) Opened(socket io.Closer) {
 	c.update(func() {
 		c.socket = socket
@@ -145,6 +155,7 @@ func (c *Conn) forget() {
 	c.countFor(nil)
 }
 
+// countFor makes the connection count against the given limiters instead of its current ones.
 func (c *Conn) countFor(limiters []*limiter) {
 	if slices.Equal(c.limiters, limiters) {
 		return
@@ -159,15 +170,19 @@ func (c *Conn) countFor(limiters []*limiter) {
 	}
 }
 
-// allowedConns returns how many connections may be open. Each admitted request gets one, also in an overdraft.
+// allowedConns returns how many connections may be open. Each admitted request may have one, even if the
+// request was admitted beyond the limit.
 func (l *limiter) allowedConns() int {
 	if l.Connections == 1 && l.copiesWithin {
-		return max(2, len(l.holders)) // otherwise each file would need another login
+		// A copy within one host needs two connections even at a limit of one. If the gate closed the second
+		// connection after each file, the next file would have to connect and log in again.
+		return max(2, len(l.holders))
 	}
 	return max(l.Connections, len(l.holders))
 }
 
-// closeSurplus closes the idle connections beyond a stated limit. The shares of a default limit change too often.
+// closeSurplus closes the idle connections beyond a stated limit. Under a default limit they stay open,
+// because the node's share of such a limit changes often, and each change would cost new connections.
 func (l *limiter) closeSurplus() {
 	if l.Stated {
 		l.closeIdle(l.allowedConns(), nil)
@@ -175,8 +190,9 @@ func (l *limiter) closeSurplus() {
 	l.wakeDials()
 }
 
-// closeIdle closes idle connections, except those of a pool, until at most keep connections are open. It reports
-// whether it has succeeded. The oldest go first, because a pool may just be handing out its newest.
+// closeIdle closes idle connections until at most keep connections are open, and reports whether it has
+// succeeded. It skips the connections of the pool except. The connection that has been idle longest is closed
+// first, because a pool may be handing out its most recently used one at this moment.
 func (l *limiter) closeIdle(keep int, except any) bool {
 	for len(l.conns) > keep {
 		idle := slices.DeleteFunc(slices.Clone(l.conns), func(c *Conn) bool {
@@ -186,13 +202,13 @@ func (l *limiter) closeIdle(keep int, except any) bool {
 			return false
 		}
 		oldest := slices.MinFunc(idle, func(a, b *Conn) int { return a.used.Compare(b.used) })
-		_ = oldest.socket.Close() // nothing is being sent
+		_ = oldest.socket.Close() // the connection is idle, so an error loses no data
 		oldest.forget()
 	}
 	return true
 }
 
-// connsChange returns a channel that is closed when a waiting dial should look again.
+// connsChange returns a channel that is closed when a waiting dial should check the limits again.
 func (l *limiter) connsChange() <-chan struct{} {
 	if l.dials == nil {
 		l.dials = make(chan struct{})

@@ -14,9 +14,10 @@ type extra struct{ ended, declined atomic.Bool }
 
 type extraKey struct{}
 
-// TryExtra calls open, whose requests only speed up work that has a connection already. They fail at once if a
-// pause or a stated or learned limit leaves no connection, because that work might be waiting for them. TryExtra
-// reports whether this has happened. After open has returned, its context is like ctx.
+// TryExtra calls open, whose requests only speed up work that already has a connection, such as a further
+// range of a download. These requests fail immediately instead of waiting if their login is paused, or if a
+// stated or learned limit has no free connection. TryExtra reports whether that has happened. After open has
+// returned, requests with its context wait as usual.
 func TryExtra(ctx context.Context, open func(context.Context)) (declined bool) {
 	x := &extra{}
 	defer x.ended.Store(true)
@@ -24,7 +25,7 @@ func TryExtra(ctx context.Context, open func(context.Context)) (declined bool) {
 	return x.declined.Load()
 }
 
-// declines reports whether a queued request must fail instead of waiting.
+// declines reports whether a queued request belongs to [TryExtra] and must fail instead of waiting.
 func (p *Pass) declines(ctx context.Context) bool {
 	x, _ := ctx.Value(extraKey{}).(*extra)
 	if x == nil || x.ended.Load() {
@@ -34,9 +35,14 @@ func (p *Pass) declines(ctx context.Context) bool {
 	defer p.gate.all.mu.Unlock()
 	paused := p.login.pause.Until().After(time.Now())
 	for _, l := range p.limiters {
-		firm := l.Stated || (l == &p.login.limiter && p.login.learner.Throttled())
+		strict := l.Stated || (l == &p.login.limiter && p.login.learner.Throttled())
 		full := !l.hasRoom(p) || len(l.holders)+l.waiting > l.Connections
-		if (paused || (firm && full)) && p.state == queued {
+		if (paused || (strict && full)) && p.state == queued {
+			// A download holds the last connection that the limit allows, and asks for one more to fetch
+			// another range. If that request stayed in the queue, it would wait for a connection that the
+			// download itself holds, while the download may be waiting for that range. The request fails
+			// instead, and the download continues with the connections that it has.
+			// TestExtraRequestDoesNotWaitForAConnection shows this.
 			x.declined.Store(true)
 			return true
 		}

@@ -10,29 +10,33 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// checkInterval is how often a gate looks at the requests that wait for a connection, if none is freed.
+// checkInterval is how often a gate checks the requests that wait for a connection while none is released.
+// Such a request may become eligible for an overdraft in the meantime.
 const checkInterval = 100 * time.Millisecond
 
-// handoverTimeout is how long a request waits for the connection of a spare one before it opens another.
+// handoverTimeout is how long a request waits for the connection of a request with [Request.Spare] before it
+// opens a connection of its own.
 const handoverTimeout = 2 * time.Second
 
 // gate is the gate of one host. Its methods need the lock of its Gates, unless they say otherwise.
 type gate struct {
 	all *Gates
-	// For the gate of some work, own has its limits and key differs from host. Such a gate only limits and
-	// counts: its requests wait in the queue of the host.
+	// key identifies the gate. It equals host, except in the gate of work with its own limits ([WithLimits]),
+	// where own has those limits. Such a gate only limits and counts. Its requests wait in the queue of the
+	// gate of the host.
 	key, host    hostlimit.Key
 	own          hostlimit.Limits
 	defaultShare Share
 
-	// shared applies to all requests.
+	// shared is the limiter for all requests of the gate. logins has a further limiter for each login.
 	shared limiter
 	logins map[Login]*login
 	// multiplexed counts the admitted requests that share a connection.
 	multiplexed int64
 
-	// queue is sorted by rank, as in weighted fair queuing. rank is the highest that was admitted, and lastRank
-	// has the highest of each namespace.
+	// queue has the waiting requests, sorted by rank as in weighted fair queuing, so that namespaces take
+	// turns. rank is the highest rank that was admitted. lastRank has the highest rank given to each
+	// namespace.
 	queue    []*Pass
 	rank     float64
 	lastRank map[string]float64
@@ -41,7 +45,7 @@ type gate struct {
 	refusals counter
 }
 
-// login is the limiter whose limits are learned.
+// login is the state of one [Login] at one host. Its limiter has the limits that were learned from refusals.
 type login struct {
 	limiter
 	learner     hostlimit.Learner
@@ -52,7 +56,7 @@ type login struct {
 	alarmed time.Time
 	// peak is the most connections that were in use at a time.
 	peak int
-	// spare has the holders with Request.Spare.
+	// spare has the admitted requests with [Request.Spare].
 	spare []*Pass
 }
 
@@ -63,12 +67,14 @@ func (l *login) set(learner hostlimit.Learner) {
 	l.RequestRate = limits.RequestRate
 }
 
-// mayForget reports whether nothing that is known of the login is still needed.
+// mayForget reports whether the state of the login can be dropped: the login is unused, no retry needs its
+// spacing, and its last pause is long over.
 func (l *login) mayForget(now time.Time) bool {
 	return l.isUnused(now) && !l.spacing.AwaitsRetry(now) && now.Sub(l.pause.Until()) > hostlimit.Memory
 }
 
-// awaitsHandover reports whether a request waits for the connection of a spare one.
+// awaitsHandover reports whether p should wait for the connection of a request with [Request.Spare] instead
+// of opening another connection.
 func (l *login) awaitsHandover(p *Pass, now time.Time) bool {
 	if len(l.spare) == 0 || len(l.holders) < l.spare[0].request.Spare {
 		return false
@@ -126,7 +132,9 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 	p.rank = max(g.rank, g.lastRank[namespace]) + 1/float64(weight)
 	g.lastRank[namespace] = p.rank
 	if outer := p.call.outer; outer != nil {
-		p.rank = g.rank // the outer request keeps its server waiting
+		// The outer request holds a connection and makes no progress until this request is served. This
+		// request therefore skips the queue, before the server of the outer request times out.
+		p.rank = g.rank
 		outer.innerSince = now
 	}
 	if p.urgent {
@@ -168,15 +176,23 @@ func (g *gate) dispatch(now time.Time) {
 	g.setTimer(next.Sub(now))
 }
 
-// due returns when a request may begin, or when to look at it again.
+// due returns when a request may begin, or when the gate should check it again.
 func (g *gate) due(p *Pass, now time.Time) time.Time {
 	due := p.pausedUntil()
 	if due.After(now) {
 		return due
 	}
 	if p.login.waiting == 1 && len(p.login.holders) == 0 {
+		// A single file needs several requests in a row, and the server allows no burst, so it refuses each
+		// attempt at the same request. The learner takes that for a broken file and lowers no rate, so the
+		// file would fail after its last retry. While the login has no other request, the gate therefore
+		// keeps a delay between its requests. TestOneFilePassesAServerWithoutABurst shows this.
 		due = later(due, p.login.spacing.Next())
 	}
+	// A listing reads folders ahead on as many connections as the server is assumed to accept, and then a
+	// download arrives. If the download opened one more connection, the server might refuse it because of
+	// requests that were optional. The download therefore waits briefly for one of them to end.
+	// TestRequestWaitsBrieflyForASpareConnection shows this.
 	if p.login.awaitsHandover(p, now) {
 		return nextCheck(now)
 	}
@@ -189,7 +205,8 @@ func (g *gate) due(p *Pass, now time.Time) time.Time {
 	return due
 }
 
-// nextCheck returns the next of fixed times, so that frequent events do not postpone the check.
+// nextCheck returns the next multiple of checkInterval. Each dispatch resets the timer, so a delay counted
+// from now would never expire while events are frequent.
 func nextCheck(now time.Time) time.Time {
 	return now.Add(checkInterval - time.Duration(now.Nanosecond())%checkInterval)
 }
@@ -206,9 +223,9 @@ func (g *gate) admit(p *Pass, now time.Time) {
 	if p.request.Spare > 0 {
 		p.login.spare = append(p.login.spare, p)
 	}
-	p.beside = len(p.login.holders)
-	p.login.peak = max(p.login.peak, p.beside)
-	p.probes = p.login.pause.IsBan()
+	p.connsAtStart = len(p.login.holders)
+	p.login.peak = max(p.login.peak, p.connsAtStart)
+	p.isProbe = p.login.pause.IsBan()
 	p.login.pause.Sent(now)
 	p.wake()
 }
@@ -230,13 +247,17 @@ func (g *gate) setTimer(d time.Duration) {
 	}
 }
 
-// onTimer takes the lock.
+// onTimer admits the requests that have become due. It takes the lock.
 func (g *gate) onTimer() {
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
 	now := time.Now()
 	for _, p := range g.queue {
 		if l := p.login; !l.hasRoom(p) && now.Sub(l.changed) >= checkInterval {
+			// A login starts with few connections, and gets more as its requests are served. If the first
+			// requests take minutes, the others would wait that long although the server has refused nothing.
+			// The learner is therefore told that requests are stuck, and may raise the limit. The case
+			// "healthy, with long requests" of TestLearning shows this.
 			l.changed = now
 			g.learn(l, hostlimit.Event{Outcome: hostlimit.Stuck, Now: now})
 		}
@@ -244,10 +265,13 @@ func (g *gate) onTimer() {
 	g.dispatch(now)
 }
 
+// learn updates the limits and the pause of a login after a response or another event.
 func (g *gate) learn(l *login, e hostlimit.Event) {
 	lowered := l.learner.Lowered
 	l.set(hostlimit.Learn(l.learner, e))
-	if !g.host.IsBucket() || e.Outcome != hostlimit.Unavailable || e.RetryAfter > 0 { // a bucket slows each prefix separately
+	// A bucket responds with 503 when one prefix gets too many requests. Unless that response has a
+	// Retry-After, it does not count toward a ban, which would also stop the work on all other prefixes.
+	if !g.host.IsBucket() || e.Outcome != hostlimit.Unavailable || e.RetryAfter > 0 {
 		l.pause.Observe(e)
 	}
 	if l.learner.IsRefusal(e.Outcome) {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// sweepInterval is the least time between two searches for unused gates.
+// sweepInterval is the minimum time between two searches for unused gates.
 const sweepInterval = 10 * time.Second
 
 // Share is the part of a host's limits that this node may use.
@@ -20,7 +20,8 @@ type Share struct {
 	Connections int
 	// RequestRate is per second, or 0 for no limit. Requests are evenly spaced.
 	RequestRate float64
-	// Stated means that Connections follows from a setting and not from a default.
+	// Stated means that Connections comes from a setting and not from a default. The gate enforces a stated
+	// limit more strictly.
 	Stated bool
 }
 
@@ -113,8 +114,8 @@ func (gs *Gates) SetWeights(weight func(namespace string) int) {
 	gs.weight = weight
 }
 
-// Warn tells the gate of a host that is in use which limits another node has learned for a login, and how long
-// the host has asked that node to pause.
+// Warn passes on what another node has found out about a login: the limits that it has learned, and how long
+// the host has asked it to pause. Warn does nothing if this node does not use the host.
 func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits, pause time.Duration) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -124,8 +125,8 @@ func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits, 
 	}
 }
 
-// Wanted returns a channel that receives when a host comes into use, a queue begins, or a response lowers limits or
-// asks for a pause.
+// Wanted returns a channel that receives when the node's shares may need an update: when a host comes into
+// use, when requests begin to queue, or when a response lowers limits or asks for a pause.
 func (gs *Gates) Wanted() <-chan struct{} { return gs.wanted }
 
 // InUse returns the number of connections that requests are using, to all hosts.
@@ -138,7 +139,7 @@ func (gs *Gates) notify() {
 	}
 }
 
-// weightOf takes the lock.
+// weightOf returns the weight of a namespace, which is at least 1. It takes the lock.
 func (gs *Gates) weightOf(namespace string) int {
 	gs.mu.Lock()
 	weight := gs.weight
@@ -146,14 +147,15 @@ func (gs *Gates) weightOf(namespace string) int {
 	return max(weight(namespace), 1)
 }
 
-// gateFor returns the gate of a host, or that of some work at the host unless w is zero. It takes the lock.
+// gateFor returns the gate of a host if w is zero, and otherwise the gate of that work at the host. It
+// creates the gate if necessary. It takes the lock.
 func (gs *Gates) gateFor(host hostlimit.Key, w work) *gate {
 	key := w.keyAt(host)
 	now := time.Now()
 	gs.mu.Lock()
 	gs.sweep(now)
 	if g := gs.gates[key]; g != nil {
-		g.shared.used = now // no sweep removes it before the request has joined
+		g.shared.used = now // keeps sweep from removing the gate before the request is queued
 		gs.mu.Unlock()
 		return g
 	}

@@ -8,25 +8,31 @@ import (
 )
 
 const (
-	// rateMargin widens the distance between requests, because the network does not preserve it exactly.
+	// rateMargin lengthens the interval between requests by 3 %. Network delays vary, so requests that are
+	// sent at exactly the allowed rate can arrive faster than that.
 	rateMargin = 1.03
-	// timerSlack is how late a request may begin without delaying the next. Timers are too coarse for high rates.
+	// timerSlack is how late a request may begin without delaying the next one. Timers fire slightly late,
+	// and without this allowance the gate would not reach high rates.
 	timerSlack = time.Millisecond
 )
 
-// limiter applies one pair of limits to the requests that have it in common.
+// limiter applies a limit on connections and a request rate to a set of requests: those of a host, of a
+// login, or of one piece of work.
 type limiter struct {
 	Share
-	// holders have a connection. bySide counts them.
+	// holders are the admitted requests that count as a connection, oldest first. bySide counts them for each
+	// Side, and waiting counts the queued requests.
 	holders []*Pass
 	bySide  [sides]int
 	waiting int
-	// conns are open or being opened. dials is nil unless a dial waits for a change of them.
+	// conns are the connections that are open or being opened, including idle ones. dials wakes the callers
+	// of AwaitConn, and is nil if none waits.
 	conns []*Conn
 	dials chan struct{}
 	// copiesWithin is set if the last request belonged to a copy within the host.
 	copiesWithin bool
-	// lastTurn is when the last request was due, and used when one last came or left.
+	// lastTurn is the time from which the rate counts the interval to the next request. used is when a
+	// request was last admitted or released.
 	lastTurn, used time.Time
 	// changed is when holders last changed.
 	changed time.Time
@@ -43,16 +49,20 @@ func (l *limiter) nextTurn() time.Time {
 	return l.lastTurn.Add(time.Duration(rateMargin * float64(time.Second) / l.RequestRate))
 }
 
-// counts reports whether a request needs one of the connections.
+// counts reports whether a request counts as a connection. A request that shares its connection with others
+// counts only against a stated limit.
 func (l *limiter) counts(p *Pass) bool { return l.Stated || !p.request.Multiplexed }
 
-// hasRoom reports whether a connection is free for a request. Each side of the copies within a host gets half
-// of the connections, so that the other side can always proceed.
+// hasRoom reports whether a connection is free for a request.
 func (l *limiter) hasRoom(p *Pass) bool {
 	if !l.counts(p) {
 		return l.Connections > 0
 	}
 	if side := p.call.Side; side != Single && l.bySide[side] >= max(l.Connections/2, 1) {
+		// Many files are copied within one host, and each copy opens its source before its destination. If
+		// the sources could take all connections, no destination would get one, and the copies would stall or
+		// have to exceed the limit. Each side therefore gets at most half of the connections.
+		// TestSourcesLeaveRoomForTheirDestinations shows this.
 		return false
 	}
 	return len(l.holders) < l.Connections

@@ -14,16 +14,20 @@ import (
 
 // Request describes a request to its gate.
 type Request struct {
-	// Host is "" for that of the [Call].
+	// Host is the host of the request, or "" for the host of the [Call].
 	Host hostlimit.Key
-	// Subject is what is requested. It tells the repeated refusals of one file from those of many.
+	// Subject names what is requested, such as a path. The gate uses it to distinguish one broken file, which
+	// is refused again and again, from a host that refuses many files.
 	Subject string
 	// Multiplexed means that the request shares a connection. Only stated limits count it as one.
 	Multiplexed bool
-	// Spare, if not 0, marks a request that can wait, at a server that may accept only so many connections. While
-	// such requests run, the login keeps to that number, and other requests take their connections over.
+	// Spare, if not 0, marks an optional request, such as reading a folder ahead of a listing. The value is
+	// the number of connections that the server is assumed to accept. While such a request runs and the login
+	// has that many connections, further optional requests wait. Other requests wait briefly, to take over a
+	// connection instead of opening another.
 	Spare int
-	// Continues is nil, or a parked request whose connection this one takes over.
+	// Continues is nil, or a request that was ended with [Pass.Park] and whose connection this one takes
+	// over.
 	Continues *Pass
 }
 
@@ -33,16 +37,18 @@ type Pass struct {
 	call    *call
 	gate    *gate
 	login   *login
-	// limiters includes that of the login.
+	// limiters are all limiters that apply to the request: those of its work, of the host and of the login.
 	limiters []*limiter
 	// conn is the connection in use, or nil.
 	conn *Conn
 
-	state              state
+	state state
+	// urgent and afterCheck are set for the requests of [Urgent] and [AfterCheck].
 	urgent, afterCheck bool
-	rank               float64
-	// probes is set if the request was sent during a ban.
-	probes bool
+	// rank is the position in the queue. Lower ranks are admitted first.
+	rank float64
+	// isProbe is set if the request was sent during a ban, to find out whether the ban has ended.
+	isProbe bool
 	// served and retryAfter describe the response.
 	served     bool
 	retryAfter time.Duration
@@ -51,12 +57,15 @@ type Pass struct {
 	// ready is nil unless the request has had to wait.
 	ready          chan struct{}
 	arrived, began time.Time
-	// beside is how many connections the login had when the request began, and besideAtEnd at its response.
-	beside, besideAtEnd int
-	// unreadSince is the time from began to the end of the last read of the body, or awaitsServer.
+	// connsAtStart is how many connections the login had in use when the request was admitted, including that
+	// of the request. connsAtResponse is the same number at the time of the response.
+	connsAtStart, connsAtResponse int
+	// unreadSince is when the last read of the body ended, as a duration after began. It is awaitsServer
+	// before the response and during a read.
 	unreadSince atomic.Int64
 }
 
+// awaitsServer is the value of Pass.unreadSince while the request waits for its server.
 const awaitsServer = -1
 
 type state int
@@ -67,9 +76,11 @@ const (
 	left
 )
 
-// Enter waits until a request may be sent. The caller must call [Pass.Leave] when the request has ended. The pass
-// is nil if ctx has no gate. The error is the cause of the end of ctx, or that of [Call.Recheck] or [TryExtra].
-// It is a transient *errcode.Error if the request cannot wait for the end of a pause.
+// Enter waits until a request may be sent. The caller must call [Pass.Leave] when the request has ended. The
+// pass is nil if ctx has no gate.
+//
+// Enter fails if ctx ends, if [Call.Recheck] fails, or if the request belongs to [TryExtra] and gets no
+// connection. It returns a transient *errcode.Error if the request cannot wait for the end of a pause.
 func Enter(ctx context.Context, r Request) (*Pass, error) {
 	c := callOf(ctx)
 	if c == nil {
@@ -77,13 +88,15 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	}
 	g := c.gates.gateFor(cmp.Or(r.Host, c.Host), work{})
 	parked := r.Continues
-	r.Continues = nil // the passes must not form an endless list
+	r.Continues = nil // otherwise each pass would keep all earlier ones in memory
 	p := &Pass{request: r, call: c, gate: g, urgent: isUrgent(ctx) || parked != nil, afterCheck: followsCheck(ctx)}
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)
 	}
 	ready := g.join(p, c.gates.weightOf(c.Login.Namespace))
+	// The parked request leaves only after this request is at the front of the queue, so that no other
+	// request gets its connection.
 	parked.Leave()
 	if ready == nil {
 		if p.err != nil {
@@ -106,7 +119,11 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	return p, nil
 }
 
+// await waits until the request is admitted or refused, or until ctx ends.
 func (p *Pass) await(ctx context.Context) error {
+	// A request with a timeout of seconds can wait for minutes behind a low rate or a Retry-After. If its
+	// timers kept running, it would fail with a timeout and use up a retry without ever being sent. The
+	// timers of all enclosing contexts therefore stop during the wait. TestWaitingIsNoTimeout shows this.
 	for t := timerOf(ctx); t != nil; t = t.outer {
 		t.suspend()
 		defer t.resume()
@@ -148,7 +165,8 @@ func (p *Pass) Waited() time.Duration {
 func (p *Pass) Report(outcome hostlimit.Outcome) { p.report(hostlimit.Event{Outcome: outcome}) }
 
 // HalveConnections tells the gate that a request, which began at the given time, has probably failed because
-// of the number of connections. Requests that have failed together count once.
+// the login had too many connections. A request that began before the limits were last lowered is ignored, so
+// that requests that fail together halve the limit only once.
 func (p *Pass) HalveConnections(began time.Time) {
 	if p == nil || p.request.Multiplexed {
 		return
@@ -176,19 +194,23 @@ func (p *Pass) report(e hostlimit.Event) {
 	e.Began = p.began
 	e.Now = time.Now()
 	e.InUse = len(p.login.holders)
-	p.besideAtEnd = e.InUse
-	if e.Outcome != hostlimit.TooManyConnections { // there, the others that were refused must not count
-		e.InUse = max(e.InUse, p.beside)
+	p.connsAtResponse = e.InUse
+	// The load that the server saw is the larger of the two counts. After a refusal for too many connections,
+	// however, the count becomes the new limit. The count at the start may include other requests that have
+	// been refused since, and would make that limit too high.
+	if e.Outcome != hostlimit.TooManyConnections {
+		e.InUse = max(e.InUse, p.connsAtStart)
 	}
-	if !g.host.IsBucket() { // buckets allow bursts
+	// A bucket allows bursts, so the requests for a single file need no spacing there.
+	if !g.host.IsBucket() {
 		p.login.spacing = p.login.spacing.After(e)
 	}
 	g.learn(p.login, e)
 	g.dispatch(e.Now)
 }
 
-// Park ends a request whose connection stays reserved for a later one. Under a stated limit the request keeps its
-// place, because the next in the queue would open one connection too many. The caller must still call [Pass.Leave].
+// Park ends a request whose connection stays reserved for a later request; see [Request.Continues]. The
+// caller must still call [Pass.Leave].
 func (p *Pass) Park() {
 	if p == nil {
 		return
@@ -197,6 +219,10 @@ func (p *Pass) Park() {
 	p.gate.all.mu.Lock()
 	stated := slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.Stated })
 	p.gate.all.mu.Unlock()
+	// An SFTP file stays open between two of its ranges, so its connection stays in use. If the request left
+	// the gate in between, the next request in the queue would open one connection more than the user has
+	// allowed. Under a stated limit the parked request therefore keeps its place.
+	// TestParkedRequestPassesItsPlaceOn shows this.
 	if !stated {
 		p.Leave()
 	}

@@ -11,25 +11,28 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxPauseAfterCheck is how long a pause may hold a request of [AfterCheck].
+// maxPauseAfterCheck is how long a pause may delay a request of [AfterCheck].
 const maxPauseAfterCheck = 10 * time.Second
 
-// longBan is longer than the gaps that a low rate limit causes.
+// longBan is how long a ban must have lasted before the gate chooses its probes. A low rate limit also causes
+// runs of refusals, but shorter ones.
 const longBan = 5 * time.Second
 
-// pausedUntil returns when the pause of its login lets a request begin. In a long ban, a request that was refused
-// before lets the others probe first, because a few broken files could otherwise keep up a ban.
+// pausedUntil returns when the pause of its login lets a request begin.
 func (p *Pass) pausedUntil() time.Time {
 	l := p.login
 	if l.pause.Lasted >= longBan && l.learner.WasRefused(p.subject()) {
+		// A few broken files that always get 503 can begin a ban at a healthy host. If their retries were the
+		// probes, every probe would fail and the good files would keep waiting. A request whose file was
+		// refused before is therefore due slightly later, so that another request becomes the probe.
 		return l.pause.Until().Add(time.Millisecond)
 	}
 	return l.pause.Until()
 }
 
-// isPatient reports whether the work of a request still waits for the end of a ban. Without that bound, each attempt
-// of each file would wait for its own probe at a host that never recovers.
-func (p *Pass) isPatient() bool {
+// waitsForBan reports whether the ban of the login is still short enough for the request to wait for its end;
+// see [Call.Patience].
+func (p *Pass) waitsForBan() bool {
 	return p.login.pause.Lasted < cmp.Or(p.call.Patience, hostlimit.Patience(request.DefaultRetries))
 }
 
@@ -39,10 +42,17 @@ func (p *Pass) pauseError(now time.Time) error {
 	if !pause.Until().After(now) {
 		return nil
 	}
-	// The file may be replaced during the pause, and the request would then destroy the new one.
+	// A move has checked that its source is unchanged and is about to remove it, but the host has asked for a
+	// long pause. Somebody may replace the file during the pause, and the delayed request would then remove a
+	// file that was never copied. The request fails instead, and the next attempt checks again.
+	// TestFirstNamedTimeHoldsItsLogin shows this.
 	staleCheck := p.afterCheck && pause.Until().Sub(p.arrived) > maxPauseAfterCheck
 	named := max(pause.Named().Sub(now), 0)
-	if !staleCheck && (named > 0 || p.isPatient()) {
+	// Other requests always wait for a time that the host has named, but for a ban only up to a bound. A host
+	// that never recovers gets one probe in up to 90 s. Without the bound, each attempt of each file would
+	// wait for its own probe, and work with hundreds of files would take days to fail.
+	// TestEndlessBanEndsWorkAfterItsPatience shows this.
+	if !staleCheck && (named > 0 || p.waitsForBan()) {
 		return nil
 	}
 	status := http.StatusTooManyRequests
@@ -57,13 +67,14 @@ func (p *Pass) pauseError(now time.Time) error {
 	}
 }
 
-// isRefusedProbe reports whether a read should wait for a later probe. It takes the lock.
+// isRefusedProbe reports whether the request is a read that was refused as a probe, and may keep waiting for
+// the end of the ban. It takes the lock.
 func (p *Pass) isRefusedProbe(access Access, status int) bool {
-	if p == nil || !p.probes || access != Reading {
+	if p == nil || !p.isProbe || access != Reading {
 		return false
 	}
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
 	outcome := outcomeOf(p.gate.host, status, p.retryAfter)
-	return (outcome == hostlimit.TooManyRequests || outcome == hostlimit.Unavailable) && p.isPatient()
+	return (outcome == hostlimit.TooManyRequests || outcome == hostlimit.Unavailable) && p.waitsForBan()
 }

@@ -10,8 +10,9 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// Respond reports an HTTP response, and replaces its body with one at whose end the request leaves the gate.
-// The request also leaves when ctx ends. No request of its login begins for the time retryAfter.
+// Respond reports an HTTP response to the gate. It wraps the body, so that the request leaves the gate when
+// the body ends or is closed, or when ctx ends. If retryAfter is not 0, no request of the same login begins
+// for that time.
 func (p *Pass) Respond(ctx context.Context, resp *http.Response, retryAfter time.Duration) {
 	if p == nil {
 		return
@@ -31,13 +32,16 @@ func outcomeOf(host hostlimit.Key, status int, retryAfter time.Duration) hostlim
 		return hostlimit.TooManyRequests
 	case status == http.StatusServiceUnavailable:
 		return hostlimit.Unavailable
-	case status == http.StatusForbidden && !host.IsBucket(): // a bucket may say so of each missing object
+	case status == http.StatusForbidden && !host.IsBucket():
+		// A bucket responds with 403 for each missing object if the login may not list it, so a 403 from a
+		// bucket is no sign of throttling.
 		return hostlimit.Forbidden
 	}
 	return hostlimit.Served
 }
 
-// Watch returns a body that shows the gate when nobody reads it. Its reader may be waiting at a gate then.
+// Watch wraps a body, so that the gate knows since when the body has not been read. The body's reader may be
+// waiting at a gate itself, and the gate needs that time to detect the deadlock.
 func (p *Pass) Watch(body io.ReadCloser) io.ReadCloser {
 	if p == nil {
 		return body

@@ -15,7 +15,9 @@ type Timer struct {
 
 	mu    sync.Mutex
 	timer *time.Timer
-	// While no request is waiting, the timer fires at due. Otherwise it fires after rest, if it is armed.
+	// waiting counts the requests that wait at a gate. While it is 0, the timer fires at due. Otherwise the
+	// timer is suspended, and rest is the time that remains. armed means that the timer runs again after the
+	// wait.
 	waiting int
 	due     time.Time
 	rest    time.Duration

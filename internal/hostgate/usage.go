@@ -11,8 +11,9 @@ import (
 
 // Usage is the state of one gate.
 type Usage struct {
-	// Own is zero for the gate of a host. Otherwise it has the limits of [WithLimits], and Host is followed by a
-	// space and a name that is the same on all nodes. Such a gate has no logins and no refusals.
+	// For the gate of a host, Own is zero. For the gate of some work, Own has the limits of [WithLimits], and
+	// Host is the host followed by a space and a name that is the same on all nodes. Such a gate has no
+	// logins and no refusals.
 	Host  hostlimit.Key
 	Own   hostlimit.Limits
 	Share Share
@@ -20,11 +21,12 @@ type Usage struct {
 	InUse, Waiting int
 	// Open counts each [Conn], idle or not.
 	Open int
-	// Stalled means that all connections in use have long been waiting for other requests of this node.
+	// Stalled means that all requests with a connection have been waiting for this node, and not for the
+	// server, for a minute.
 	Stalled bool
-	// RequestRate is how many requests have lately begun per second.
+	// RequestRate is how many requests per second have recently begun.
 	RequestRate float64
-	// Refusals counts those of the last minute.
+	// Refusals counts the refused requests of the last minute.
 	Refusals int
 	// The totals count from when the host came into use.
 	TotalRequests, TotalRefusals int64
@@ -44,7 +46,8 @@ type LoginUsage struct {
 	Learned hostlimit.Limits
 	// Alarmed is when a response to this node last lowered the limits or asked for a pause.
 	Alarmed time.Time
-	// PausedUntil is zero unless a pause holds the requests. Asked is the last time that the host has named to this node.
+	// PausedUntil is zero unless a pause delays the requests. Asked is the latest time until which the host
+	// has asked this node to wait, as with Retry-After.
 	PausedUntil, Asked time.Time
 }
 
@@ -102,7 +105,7 @@ func (g *gate) usage(now time.Time) Usage {
 	return u
 }
 
-// counter counts events in all, and in the last minute.
+// counter counts events, both in total and for the last minute.
 type counter struct {
 	total   int64
 	seconds []second
