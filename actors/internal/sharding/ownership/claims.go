@@ -35,6 +35,10 @@ func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
 	if writer == Nobody || (!c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer))) {
 		return true
 	}
+	// A command on a data folder shares the state store with a server, and runs a transfer whose shard the
+	// table assigns to the server. If the server took that record, both processes would run the transfer. The
+	// record therefore stays with its writer until the writer has ended. checkEnded reads the lease, which
+	// may also reveal that the writer does use the table. TestClaims shows this.
 	return c.Nodes.checkEnded(ctx, writer) || (!c.Alone && c.Nodes.usesOwners(writer))
 }
 
@@ -46,11 +50,12 @@ func (c *Claims) OtherOwner(ctx context.Context, written *recordpb.Envelope) Own
 	return Nobody
 }
 
-// WriterDied reports whether a record has come to this node because its last writer, another node, has
-// died. active means that the record shows work in progress. gained is when this node acquired the shard.
+// WriterDied reports whether a record has come to this node because its last writer, another node, has died.
+// active means that the record shows work in progress. gained is when this node acquired the shard.
 //
-// A node that hands over a shard releases only the records of active work. Without this check, each
-// queued transfer of a drained node would count as a death.
+// An unreleased record alone does not prove a death, because a node that hands over a shard releases only the
+// records of active work. Each queued transfer of a drained node would otherwise be reported as taken over
+// after a death.
 func (c *Claims) WriterDied(ctx context.Context, written *recordpb.Envelope, active bool, gained time.Time) bool {
 	writer := c.Writer(written)
 	if writer == Nobody {

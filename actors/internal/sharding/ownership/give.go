@@ -6,8 +6,8 @@ import (
 	"godwit/cluster/placement"
 )
 
-// gift is a request to give shards to other nodes.
-type gift struct {
+// handover is a request to give shards to other nodes, to balance the load.
+type handover struct {
 	recipients map[int]Owner
 	deadline   time.Time
 }
@@ -16,22 +16,23 @@ type gift struct {
 // table. A shard whose recipient is not the owner that the hash proposes is marked as lent. If the
 // Keeper cannot begin before the deadline, it does nothing.
 func (k *Keeper) give(recipients map[int]Owner, deadline time.Time) {
-	k.update(func(n *updates) { n.gifts = append(n.gifts, gift{recipients, deadline}) })
+	k.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
 }
 
-// addGifts adds the shards that this node gives away to a view, and reports whether there are any.
+// addHandovers adds the shards that this node gives away to a view, and reports whether there are any.
 //
-// A gift is never withdrawn, because a write that has timed out may still take effect. If the
+// A handover that has begun is never withdrawn. A write of the table that has timed out may still take
+// effect, and a node that had resumed its work would then run the shard together with the recipient. If the
 // recipient has left meanwhile, the shard becomes free.
-func (k *Keeper) addGifts(v *view, t *placement.Topology) bool {
+func (k *Keeper) addHandovers(v *view, t *placement.Topology) bool {
 	k.updates.mu.Lock()
-	gifts := k.updates.gifts
-	k.updates.gifts = nil
+	handovers := k.updates.handovers
+	k.updates.handovers = nil
 	k.updates.mu.Unlock()
 	if k.giving == nil {
 		k.giving = map[int]Owner{}
 	}
-	for _, g := range gifts {
+	for _, g := range handovers {
 		for n, to := range g.recipients {
 			if to.Node != k.cfg.Self.Node && time.Now().Before(g.deadline) {
 				k.giving[n] = to
@@ -55,7 +56,8 @@ func (k *Keeper) addGifts(v *view, t *placement.Topology) bool {
 	return len(k.giving) > 0
 }
 
-// Give is [Keeper.Give] for the current keeper, if there is one.
+// Give makes the current keeper, if there is one, finish the work on the given shards and hand them to their
+// recipients. The keeper does nothing if it cannot begin before the deadline.
 func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
 	if keeper := d.keeper.Load(); keeper != nil {
 		keeper.give(recipients, deadline)
@@ -69,7 +71,7 @@ func (d *Directory) Lags(by time.Duration) bool {
 	if keeper == nil {
 		return true
 	}
-	since := keeper.unread.Load()
+	since := keeper.unreadSince.Load()
 	return since != nil && time.Since(*since) >= by
 }
 

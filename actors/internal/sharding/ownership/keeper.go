@@ -21,14 +21,15 @@ const (
 	readInterval     = 3 * time.Second
 	alertTime        = 10 * time.Second
 	idleReadInterval = time.Minute
-	// maxStartWait is how long a new node waits for shards from others.
+	// maxStartWait is how long a starting node waits for the shards that it has requested before it sends
+	// Orders.Complete.
 	maxStartWait = 2 * time.Second
 	// leaseCheckInterval is the interval for reading the leases of owners that may have ended.
 	leaseCheckInterval = 250 * time.Millisecond
 	// errorBackoff is the delay after an error of the store.
 	errorBackoff = 500 * time.Millisecond
-	// conflictBackoff is the delay after maxConflicts consecutive write conflicts. Earlier
-	// conflicts cause no delay, because in each conflict one node's write succeeds.
+	// conflictBackoff is the delay after every maxConflicts write conflicts. The other conflicts cause no
+	// delay, because each conflict means that another node's write has succeeded.
 	conflictBackoff = 20 * time.Millisecond
 	maxConflicts    = 5
 	// requestTimeout is the timeout of one request to the store.
@@ -48,7 +49,8 @@ type Config struct {
 	// Hint tells another member to read the table, because shards are requested from that member or
 	// were given to it.
 	Hint func(ctx context.Context, member placement.Member) error
-	// CutOff is told when this node is cut off from most others, and when that ends. It must not block.
+	// CutOff is called with true when this node is cut off from most others, and with false when that ends.
+	// It must not block.
 	CutOff func(bool)
 	Logger *slog.Logger
 }
@@ -58,8 +60,8 @@ type Keeper struct {
 	cfg     Config
 	updates updates
 	wake    chan struct{}
-	// unread is the time since which a change of the table has been waiting to be read, or nil.
-	unread atomic.Pointer[time.Time]
+	// unreadSince is the time since which a change of the table has been waiting to be read, or nil.
+	unreadSince atomic.Pointer[time.Time]
 
 	// The following fields are used by Run only.
 	shards *heldShards
@@ -83,7 +85,7 @@ type Keeper struct {
 	idle bool
 	// giving are the shards that this node gives away, with their recipients.
 	giving map[int]Owner
-	// contacts are the owners to which this node has no connection, and which have not ended.
+	// contacts has the owners that have not ended but are unreachable according to gossip; see probe.
 	contacts map[Owner]*contact
 	// cutOff is the last value for Config.CutOff.
 	cutOff bool
@@ -98,10 +100,11 @@ type updates struct {
 	finished        []finished
 	// tableChanged means that the table in the store may have changed.
 	tableChanged bool
-	// gifts are the calls of Give.
-	gifts []gift
+	// handovers has the requests from calls of give.
+	handovers []handover
 }
 
+// finished reports that the work on a shard has ended, as the Orders with this number requested.
 type finished struct {
 	shard  int
 	number uint64
@@ -122,7 +125,7 @@ func (k *Keeper) SetTopology(t placement.Topology) {
 
 // tableChanged makes the Keeper read the table again.
 func (k *Keeper) tableChanged() {
-	k.unread.CompareAndSwap(nil, new(time.Now()))
+	k.unreadSince.CompareAndSwap(nil, new(time.Now()))
 	k.update(func(n *updates) { n.tableChanged = true })
 }
 
@@ -152,7 +155,9 @@ func (k *Keeper) Run(ctx context.Context) {
 	k.began = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	defer k.setCutOff(false) // the Keeper of the next incarnation reports only changes
+	// The Keeper of the next incarnation assumes that the node is not cut off, and reports only changes.
+	// Without this call, the node would stay marked as cut off after the network has recovered.
+	defer k.setCutOff(false)
 	for {
 		select {
 		case <-ctx.Done():
@@ -189,7 +194,7 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 	k.idle = false
 	k.lastBusy = time.Now()
 	view, recheck := k.view(ctx, topology)
-	recheck = k.addGifts(view, topology) || recheck
+	recheck = k.addHandovers(view, topology) || recheck
 	k.applyTable(view)
 	plan, wanted := k.shards.plan(k.table, view)
 	if wanted {
@@ -199,7 +204,8 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 		}
 		k.applyTable(view)
 		k.hint(ctx, topology, before, view)
-		// A shard that was released on request may be one that this node must request in turn.
+		// This node may have just released a shard that the hash proposes for this node. It must then request
+		// the shard again, so the Keeper is not idle yet.
 		_, wanted = k.shards.plan(k.table, view)
 	}
 	if !k.complete && (!k.expectsShards() || time.Since(k.began) >= maxStartWait) {
@@ -226,7 +232,7 @@ func (k *Keeper) takeUpdates() (topology *placement.Topology, changed bool) {
 	}
 	topology = k.updates.topology
 	changed = k.updates.tableChanged
-	k.idle = k.idle && !k.updates.topologyChanged && len(k.updates.finished)+len(k.updates.gifts) == 0
+	k.idle = k.idle && !k.updates.topologyChanged && len(k.updates.finished)+len(k.updates.handovers) == 0
 	k.updates.finished = nil
 	k.updates.tableChanged = false
 	k.updates.topologyChanged = false
@@ -276,7 +282,7 @@ func (k *Keeper) readTable(ctx context.Context) error {
 		k.cfg.Changed(t)
 	}
 	k.read = time.Now()
-	k.unread.Store(nil)
+	k.unreadSince.Store(nil)
 	return nil
 }
 

@@ -27,10 +27,11 @@ type Guard struct {
 	Limit time.Duration
 
 	mu sync.Mutex
-	// incarnation is empty while the node is fenced.
+	// incarnation is the incarnation whose actions are permitted. It is empty while the node is fenced.
 	incarnation string
-	// If renewed is set, due is when the last successful renewal started. Otherwise due is when a
-	// renewal became necessary, unless the lease is idle.
+	// renewed means that the last renewal permits actions for Limit after due, which is when that renewal
+	// started. idle means that the lease is not being renewed for lack of work. If neither is set, actions
+	// wait for a renewal, and due is when that renewal became necessary.
 	renewed, idle bool
 	due           instant
 	// wasLate is when the last period of lateness ended.
@@ -38,10 +39,10 @@ type Guard struct {
 	// used is the time of the last action; busy counts the actions that are waiting or in progress.
 	used instant
 	busy int
-	// roused is when an action last ended a long rest. If brief is set, the work since then may be no
-	// more than a scheduled look at a folder.
-	roused instant
-	brief  bool
+	// wokenAt is when an action last ended an idle period of at least longRest. brief means that the work
+	// since then may be short, such as a scheduled sync that finds nothing to copy.
+	wokenAt instant
+	brief   bool
 	// changed is closed when waiting actions must check again; nil if none waits.
 	changed chan struct{}
 	// onWake asks the holder for a renewal. It does not block.
@@ -83,8 +84,10 @@ func (g *Guard) fence() {
 	g.notify()
 }
 
-// For briefWork after a rest of longRest, a pause of briefPause makes the guard idle again. A sync that
-// finds nothing then costs two writes of the lease instead of six.
+// A node that has been idle for longRest is often woken only by a scheduled sync that finds nothing to copy.
+// During the first briefWork after such a wake, the guard therefore becomes idle again after only briefPause
+// without an action. That sync then costs two writes of the lease instead of six, which matters in a store
+// that bills each request. TestLeaseRestsAfterBriefWork shows this.
 const (
 	longRest   = 30 * time.Second
 	briefWork  = 10 * time.Second
@@ -96,7 +99,7 @@ const (
 func (g *Guard) rest(after time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.brief && elapsed(instantNow(), g.roused) < briefWork {
+	if g.brief && elapsed(instantNow(), g.wokenAt) < briefWork {
 		after = min(after, briefPause)
 	}
 	if g.renewed && g.busy == 0 && !g.isLate() && elapsed(instantNow(), g.used) >= after {
@@ -140,10 +143,11 @@ func (g *Guard) Wake() {
 	g.brief = false
 }
 
+// use records an action. If the lease is idle, use asks the holder to renew it.
 func (g *Guard) use() {
 	now := instantNow()
 	if g.idle && elapsed(now, g.used) >= longRest {
-		g.roused = now
+		g.wokenAt = now
 		g.brief = true
 	}
 	g.used = now
@@ -188,12 +192,20 @@ func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.incarnation == "" || (bound && began != g.incarnation) {
+		// A goroutine is delayed, the node loses its lease, and the node then gets a lease for a new
+		// incarnation. The lease is valid again, but another node may have taken the goroutine's transfer in
+		// between. If the goroutine continued, it could publish a file or deliver a webhook for work that it
+		// does not own. Its context therefore names its incarnation. TestGuardKnowsIncarnations shows this.
 		return nil, errFenced
 	}
 	g.use()
 	if g.renewed && elapsed(g.used, g.due) < g.Limit {
 		return nil, nil
 	}
+	// The lease is late or was idle, for example after an outage of the store or a suspension of the machine.
+	// Another node may have revoked it, so acting could write to the same destination as the new owner.
+	// Failing would abort transfers at each short outage. The action therefore waits for the next renewal,
+	// which settles the question. TestLateLeaseSuspends shows this.
 	if g.changed == nil {
 		g.changed = make(chan struct{})
 	}

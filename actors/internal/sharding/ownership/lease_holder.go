@@ -34,7 +34,8 @@ type holder struct {
 	timer   *time.Timer
 	// renewal is the write in progress, or nil.
 	renewal *renewal
-	fenced  bool
+	// fenced means that all work is stopped until the lease of a new incarnation is written.
+	fenced bool
 	// leaseWaiters get a response when the lease is held, and releaseWaiters when it is released.
 	leaseWaiters, releaseWaiters []*actor.PID
 	// roleWaiters get a response when a lease with the current role has been written.
@@ -172,7 +173,8 @@ func (h *holder) Receive(ctx actor.Context) {
 		h.onSetRole(ctx, msg)
 	case *Running:
 		h.running = *msg
-		if msg.Busy && h.next.GetIdle() { // the job has started since the last report
+		if msg.Busy && h.next.GetIdle() {
+			// A job has started since the lease was marked as idle. An idle lease is not renewed.
 			h.cfg.Guard.Wake()
 		}
 	case *woken:
@@ -267,8 +269,8 @@ func (h *holder) poll(ctx actor.Context) {
 	})
 }
 
-// onPolled ends the idle state if the lease has changed or cannot be read. The renewal finds out who
-// has written the lease, or when the store is back.
+// onPolled ends the idle state if the lease has changed or cannot be read. The renewal that follows shows
+// whether the lease was revoked, and is retried until the store is available again.
 func (h *holder) onPolled(msg *polled) {
 	if msg.expected != h.version || msg.found == h.version {
 		return
@@ -279,8 +281,9 @@ func (h *holder) onPolled(msg *polled) {
 	h.cfg.Guard.Wake()
 }
 
-// askRevoked finds out through other nodes whether they have taken over. Until this node drops its
-// state, it answers requests and lists with outdated transfers.
+// askRevoked asks other nodes whether they have revoked the lease, for a node that cannot reach the store
+// itself. Such a node would otherwise keep its state, and respond to requests with outdated transfers that
+// other nodes have taken over.
 func (h *holder) askRevoked(ctx actor.Context) {
 	self := Owner{h.next.GetNode(), h.next.GetIncarnation()}
 	h.scope.Go(ctx, func(c context.Context) any {
@@ -313,7 +316,8 @@ func (h *holder) onWoken(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
-// maxFenced is how many fenced incarnations a lease names.
+// maxFenced is how many earlier incarnations of this process a lease names. [Died] uses them to tell an
+// incarnation that was fenced from one that crashed.
 const maxFenced = 8
 
 // fence stops all work until the lease is written for a new incarnation.
@@ -369,8 +373,14 @@ func (h *holder) renew(ctx actor.Context) {
 			began:   now,
 		}
 	case r.version == "" || elapsed(now, r.tried) < retryRenewal:
-		return // the first lease replaces that of the last incarnation: one attempt at a time
+		// The last attempt is recent, or this is the first lease of the process. Each attempt to write a first
+		// lease replaces whatever version it finds, so parallel attempts could overwrite each other.
+		return
 	}
+	// This may be a second attempt beside one that has got no response for retryRenewal. If the node waited
+	// for that request to time out, the lease would become late because of one lost request. All transfers
+	// would be suspended, and other nodes might take them over. TestLeaseWriteLost in package systemtest
+	// covers this.
 	r := h.renewal
 	r.tried = now
 	r.open++
@@ -394,6 +404,7 @@ func (h *holder) endRenewal() {
 // onWritten handles the result of one attempt to write the lease.
 func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	if msg.renewal != h.renewal {
+		// Another attempt has already completed this renewal, or the renewal was canceled.
 		return
 	}
 	msg.renewal.open--
@@ -405,7 +416,8 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	switch {
 	case msg.err == nil:
 		h.full = false
-		// Other nodes may have read the lease as early as the start of the renewal.
+		// The validity counts from the start of the renewal, not from its response. Other nodes may have read
+		// the new lease right after the start, and they count its expiry from their read.
 		h.version = msg.version
 		h.renewed = msg.renewal.began
 		h.onRenewed(ctx, msg)
@@ -476,6 +488,8 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 		h.renew(ctx)
 		return
 	}
+	// A lease that is marked as idle permits no action, because it is not renewed afterwards. Nor does the
+	// lease of an incarnation that has been fenced since the write began.
 	if !lease.GetIdle() && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.cfg.Guard.allow(h.renewed, lease.GetIncarnation())
 	}
@@ -485,7 +499,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	}
 	if h.fenced && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.fenced = false
-		h.uncleanStart = !h.rolledBack // a rollback is not the fault of this node
+		h.uncleanStart = !h.rolledBack // a rollback of the store says nothing about the health of this node
 		h.rolledBack = false
 		ctx.Send(h.worker, &LeaseRegained{Incarnation: lease.GetIncarnation()})
 		h.reportSelf()
@@ -497,6 +511,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	h.verify(ctx)
 	h.answerWaiting(ctx)
 	if !roleStored {
+		// The role was changed while this write was in progress, and the caller of SetRole is still waiting.
 		h.renew(ctx)
 	}
 }
@@ -539,8 +554,11 @@ func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
 	h.next.Cordoned = msg.Role.Cordoned
 	h.uncleanStart = false
 	h.reportSelf()
-	h.cfg.Guard.Wake() // renewals repeat the write if it fails
+	h.cfg.Guard.Wake() // an idle lease is not renewed, so a failed write would not be retried
 	h.renew(ctx)
+	// The response waits until a lease with the new role is stored. Otherwise an operator could cordon a
+	// node, get a confirmation, and find after a crash of the node that it has its old role and takes work
+	// again. TestClusterRoleOutlivesCrash in package systemtest shows this.
 	h.roleWaiters = append(h.roleWaiters, ctx.Sender())
 }
 

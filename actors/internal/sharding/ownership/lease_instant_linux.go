@@ -28,11 +28,12 @@ func suspended(now time.Time) time.Duration {
 	return last.suspended
 }
 
-// lastReading saves most of the system calls of a busy node.
+// lastReading caches the last result of suspended, which saves a busy node most of its system calls.
 var lastReading atomic.Pointer[instant]
 
-// isSameMoment reports whether the machine cannot have been suspended between two times. A suspension
-// advances the wall clock, and setting that back takes time on the monotonic clock.
+// isSameMoment reports whether two times are within a millisecond on both the monotonic clock and the wall
+// clock. The machine cannot have been suspended between such times. A suspension advances the wall clock, and
+// setting that clock back would take time on the monotonic clock.
 func isSameMoment(a, b time.Time) bool {
 	return a.Sub(b).Abs() < time.Millisecond && a.Round(0).Sub(b.Round(0)).Abs() < time.Millisecond
 }

@@ -45,6 +45,7 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 	if !storage.IsLost(err) {
 		return next, crashed, err
 	}
+	// The stored lease does not have the expected version. Read it to find out who has changed it.
 	rec, readErr := cfg.Records.Get(ctx, key)
 	if storage.KindOf(readErr) == storage.ErrNotFound && last != nil {
 		return "", false, cfg.explainMissing(ctx, readErr)
@@ -59,19 +60,29 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 	same := there.GetIncarnation() == lease.GetIncarnation()
 	switch {
 	case there.GetEpoch() > 0 && PositionOf(there).Before(PositionOf(last)):
+		// The stored lease is older than one that this node has written, so the store has gone back in time.
+		// Other records may be lost too; see lease_rollback.go.
 		return "", false, &outdatedError{rec.Version}
 	case same && there.GetRevokedBy() != "":
+		// The node was unreachable for a while, and another node has revoked the lease and may have taken the
+		// shards. Writing over the revocation would let this node resume transfers that the other node is
+		// running. The holder must drop all state and begin a new incarnation instead. TestLeaseRegainedOnce
+		// in package systemtest shows this.
 		return "", false, &revokedError{there, rec.Version}
 	case !same && (last == nil || there.GetIncarnation() != last.GetIncarnation()):
-		return "", false, err // another process has written it
+		// A second process was started with the same node name, and has replaced the lease. If this process
+		// wrote its own lease back, both would take the lease from each other in turn and run the same
+		// transfers. The error makes this process stop. TestLeaseTaken in package systemtest shows this.
+		return "", false, err
 	case there.GetRenewals() > lease.GetRenewals():
 		// A later renewal is already stored. Do not overwrite it: this attempt might mark the lease
 		// as idle while the node is working.
 		return "", false, &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict}
 	}
-	// The response to an earlier write was lost, or another node has woken the idle lease, so retry
-	// with the stored version. Either may happen again, so a second mismatch does not prove that
-	// another process has taken the lease.
+	// The stored lease is still that of this process. Either an earlier write has succeeded but its response
+	// was lost, or another node has woken the idle lease. Taking that for a lost lease would stop a healthy
+	// node, so write again over the stored version. Either cause may recur, so a second mismatch is only a
+	// temporary error. TestLeaseReplyLost in package systemtest shows this.
 	if next, err = cfg.Write(ctx, key, rec.Version, body); storage.KindOf(err) == storage.ErrMismatch {
 		err = &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict, Err: err}
 	}

@@ -14,9 +14,9 @@ import (
 	"godwit/storage"
 )
 
-// A failover or a restore can give a node older records than it has written. All that the node has in
-// memory is then in doubt, so it stops its work, restores what must not be lost, and loads its shards as
-// a new incarnation.
+// After a failover or a restore from a backup, the state store can have older records than a node has
+// written. That is called a rollback. The state in the node's memory may then depend on writes that are lost.
+// The node therefore stops its work, restores what must not be lost, and loads its shards as a new incarnation.
 
 // restoreTimeout is how long [Recovery.Restore] may delay the new incarnation.
 const restoreTimeout = 10 * time.Second
@@ -25,7 +25,8 @@ const restoreTimeout = 10 * time.Second
 type Recovery interface {
 	// Verify is called after each renewal. It may send [RolledBack] to the holder.
 	Verify(context.Context)
-	// Restore is called once for each rollback, while the node is fenced. key names the evidence.
+	// Restore is called once for each rollback, while the node is fenced. key is that of the record which has
+	// revealed the rollback.
 	Restore(ctx context.Context, key string) error
 }
 
@@ -55,8 +56,10 @@ type outdatedError struct{ version storage.Version }
 
 func (e *outdatedError) Error() string { return "the state store has an older lease" }
 
-// explainMissing returns an outdatedError if a lease is missing because the store has gone back to a time before
-// the first start of the node. It returns missing if the store was emptied, or a backup is being imported.
+// explainMissing finds out why the lease of a running node is missing. If the store still belongs to this
+// cluster, it has gone back to a time before the first start of the node, and the result is an outdatedError.
+// If the store was emptied or a backup is being imported, the result is another error, and the node writes no
+// new lease into that store.
 func (cfg *LeaseConfig) explainMissing(ctx context.Context, missing error) error {
 	rec, err := cfg.Records.Get(ctx, record.ClusterKey)
 	if err != nil {
@@ -107,7 +110,7 @@ func (h *holder) onRestored(ctx actor.Context, msg *restored) {
 	h.schedule(ctx)
 }
 
-// verify looks for a rollback that has left the lease as it was.
+// verify looks for a rollback that has lost other records but not the last renewal of the lease.
 func (h *holder) verify(ctx actor.Context) {
 	h.scope.Go(ctx, func(c context.Context) any {
 		h.cfg.Recovery.Verify(c)

@@ -13,9 +13,9 @@ import (
 const (
 	// defaultLeaseTimeout is the timeout of leases that have none.
 	defaultLeaseTimeout = 10 * time.Second
-	// neverExpires is the timeout in the lease field that older versions read. Those versions take
-	// the shards of an expired lease without revoking it, so the lease's node could renew the lease
-	// and resume work on shards that it has lost.
+	// neverExpires is the value of Timeout, the field of a lease that older versions read. Those versions
+	// take the shards of an expired lease without revoking it. If they saw the real timeout, this node could
+	// renew its lease afterwards and resume work on shards that it has lost.
 	neverExpires = 365 * 24 * time.Hour
 )
 
@@ -52,8 +52,9 @@ type observedLease struct {
 	unchangedSince, readAt, readEnd time.Time
 }
 
-// observe adds a lease that was read between began and ended. The time without a renewal restarts
-// at zero after a gap in the observation, and when an idle lease is woken.
+// observe adds a lease that was read between began and ended. The time without a renewal restarts at zero
+// after a gap in the observation, because the store may have been unavailable to the owner during the gap. It
+// also restarts when an idle lease is woken, because an idle owner has had no reason to renew.
 func (l leases) observe(node string, now observedLease, began, ended time.Time) {
 	now.unchangedSince = ended
 	now.readAt = began
@@ -110,17 +111,34 @@ func (l leases) judge(o Owner, e evidence) verdict {
 	case seen == nil:
 		return wait
 	case seen.Lease != nil && seen.Lease.GetIncarnation() != o.Incarnation:
-		if seen.readAt.Before(e.Known) { // it may be the lease of an earlier incarnation
+		if seen.readAt.Before(e.Known) {
+			// This node read the lease, then the other node restarted and acquired shards, and then this node
+			// read the table. The lease names a different incarnation than the table, but the older one.
+			// Taking that for the end of the owner would take shards from a running node, so the lease must
+			// be read again.
 			return wait
 		}
 		return Ended
 	case seen.Lease.GetReleased():
 		return Ended
 	case e.Refused && !seen.Lease.GetPortRefused():
+		// A port that starts to refuse connections usually means that the process has died, so the takeover
+		// need not wait for the expiry. A firewall can cause the same refusal at a live node, which would
+		// then lose its lease and its running work again and again. The first revocation therefore leaves a
+		// mark, which a live node copies into its later leases. TestMisleadingRefusal in package systemtest
+		// shows this.
 		return revoke
 	case seen.Lease.GetIdle():
+		// An idle owner does not renew its lease, so its lease looks the same whether it is alive or dead.
+		// Revoking the lease at once would take shards from a live node, and waiting would leave the shards
+		// of a dead node unserved forever. Clearing the idle mark makes a live owner renew, and lets the
+		// lease of a dead one expire. TestIdleNodes in package systemtest shows this.
 		return wake
 	case min(seen.readAt.Sub(seen.unchangedSince), seen.readAt.Sub(e.Late)) >= expiry(seen.Lease):
+		// The lease has expired. Only the time since e.Late counts. When the store refuses the writes of all
+		// nodes for a while, no lease is renewed. The first node to recover would otherwise revoke the leases
+		// of healthy nodes and interrupt their transfers. The case "outage counts" of TestBrokenRulesAreFound
+		// shows this.
 		return revoke
 	}
 	return wait

@@ -59,7 +59,9 @@ func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 		return true
 	}
 	if n.Own != nil {
-		n.Own.Wake() // only its own renewals show a node whether the store accepts writes
+		// An idle node writes nothing, so it would not notice that the store refuses all writes, and would
+		// blame the owner for the missing renewals; see evidence.Late.
+		n.Own.Wake()
 	}
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
 	n.read(ctx, o.Node)
@@ -85,8 +87,8 @@ func (n *Nodes) judge(o Owner, e evidence) (verdict, *observedLease) {
 	return n.leases.judge(o, e), n.leases[o.Node]
 }
 
-// read observes the lease of a node. An error ends the observation, so that no lease expires while
-// the store is unavailable.
+// read reads and observes the lease of a node. After an error it forgets the earlier reads, so that the time
+// in which the store is unavailable does not count toward the expiry of the lease.
 func (n *Nodes) read(ctx context.Context, node string) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

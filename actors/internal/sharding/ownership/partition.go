@@ -11,12 +11,14 @@ import (
 	"godwit/internal/panics"
 )
 
-// An owner that has the store but cannot be reached keeps its lease, and nobody can use its shards.
-// The larger side of such a partition therefore requests the shards of the smaller side through the
-// table, and grants it none. Between equal sides nothing moves.
+// In a network partition, an owner may reach the state store while other nodes cannot reach the owner. It
+// keeps renewing its lease, so no node can revoke it, but requests for its shards fail. The larger side of the
+// partition therefore requests the shards of the smaller side through the table, and ignores the requests of
+// that side. If both sides have the same size, no shard moves.
 
 const (
-	// probeInterval is how often an owner without a connection is called, through other members too.
+	// probeInterval is how often this node calls an owner to which it has no connection. The call may be
+	// relayed by other members.
 	probeInterval = 2 * time.Second
 	// cutOffTime is how long an owner must be silent to count as cut off. It is longer than the
 	// expiry of a lease, so that an owner that has died never counts.
@@ -34,7 +36,7 @@ type contact struct {
 
 // smallerSide has the owners on the other side of a partition, if that side is the smaller one.
 type smallerSide struct {
-	// silent are the owners that do not respond. cutOff are those that have not for cutOffTime.
+	// silent are the owners that do not respond. cutOff are those that have been silent for cutOffTime.
 	silent, cutOff map[Owner]bool
 }
 
@@ -70,7 +72,9 @@ func (k *Keeper) probe(ctx context.Context, t *placement.Topology, unconnected [
 		}
 	}
 	k.contacts = contacts
-	// The other owners may be cut off from each other too. Then nobody requests the shards of this node.
+	// If three nodes are all cut off from each other, each sees a larger other side. If each then gave up its
+	// shards, no node would work. A node therefore counts as cut off only once others have requested all its
+	// shards. TestNodesThatAreAllCutOffStayReady in package node covers this.
 	keeps := slices.ContainsFunc(k.table, func(row Row) bool { return row.Owner == k.cfg.Self && row.Next == Nobody })
 	k.setCutOff(reached < len(others.cutOff) && !keeps)
 	if reached <= len(others.silent) {

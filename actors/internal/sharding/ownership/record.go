@@ -12,8 +12,8 @@ import (
 // Key is the key of the table.
 const Key = "owners"
 
-// encode returns the record of a table, with a unique id. Unknown fields of the last record,
-// written by a later version, are kept.
+// encode returns the record of a table. A random id makes the content of each write unique. Unknown fields of
+// the last record, written by a later version, are kept.
 func encode(t Table, last *recordpb.Owners) ([]byte, *recordpb.Owners, error) {
 	rec := &recordpb.Owners{WriteId: make([]byte, 16)}
 	_, _ = rand.Read(rec.WriteId) // never fails, see crypto/rand

@@ -372,7 +372,7 @@ func (p *simNode) view() *view {
 	}
 	return &view{
 		Proposed: proposed, Yields: p.yields, Ended: p.ended,
-		Heirs: heirs(p.table, func(o Owner) bool { return members[o.Node] == o && !p.ended(o) }),
+		Successors: successors(p.table, func(o Owner) bool { return members[o.Node] == o && !p.ended(o) }),
 		Releases: func(o Owner) bool {
 			other := p.node(o)
 			return p.bars(o) || (p.reaches(other.number) && (!other.lacksStore() || p.broken == requestWithoutStore))

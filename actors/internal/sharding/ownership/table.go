@@ -34,26 +34,26 @@ type view struct {
 	Proposed []string
 	// Ended reports whether an incarnation has certainly ended.
 	Ended func(Owner) bool
-	// Heirs has the live owners by name. The first node that finds that an owner has ended assigns
-	// that owner's shards to the heirs, so that the survivors need not write the table one after
-	// another.
-	Heirs map[string]Owner
+	// Successors has the live owners by name. The first node that finds that an owner has ended assigns all
+	// shards of that owner to these nodes, so that the survivors need not write the table one after another.
+	Successors map[string]Owner
 	// Releases reports whether an owner may be asked to release a shard.
 	Releases func(Owner) bool
-	// Barred reports whether an incarnation must not have shards. It may disagree, so its requests
-	// for active shards stay in the table; removing them would only make it write them again.
+	// Barred reports whether an incarnation must not get shards, because it is impaired or cut off. That node
+	// may not know this, and keep requesting shards. Its requests for active shards are ignored but stay in
+	// the table, because it would only write them again.
 	Barred func(Owner) bool
-	// Yields reports whether this node must release a shard without a request, and not acquire it
-	// again.
+	// Yields reports whether this node must release a shard although no node has requested it, as in a drain,
+	// and must not acquire it again.
 	Yields func(shard int) bool
-	// Recipients are the nodes that get the shards which this node gives away; see [Keeper.Give].
+	// Recipients are the nodes that get the shards which this node gives away; see [Directory.Give].
 	Recipients map[int]Owner
 }
 
-// heirs returns the owners in a table that are alive. Members that are not in the table are
+// successors returns the owners in a table that are alive. Members that are not in the table are
 // omitted, because they may not have written their lease yet, and would then be mistaken for ended
 // nodes.
-func heirs(t Table, alive func(Owner) bool) map[string]Owner {
+func successors(t Table, alive func(Owner) bool) map[string]Owner {
 	found := map[string]Owner{}
 	for _, row := range t {
 		if o := row.Owner; o != Nobody && found[o.Node] != o && alive(o) {
@@ -67,11 +67,11 @@ func heirs(t Table, alive func(Owner) bool) map[string]Owner {
 type shardState int8
 
 const (
-	// idle: nothing runs, and nothing may start.
+	// idle means that nothing runs, and nothing may start.
 	idle shardState = iota
-	// active: the shard belongs to this node.
+	// active means that this node owns the shard and works on it.
 	active
-	// finishing: running work ends, and nothing else starts.
+	// finishing means that running work is coming to an end, and nothing else starts.
 	finishing
 )
 
@@ -120,7 +120,11 @@ func (h *heldShards) apply(t Table, v *view) Orders {
 			*w = finishing
 			out.Finish = append(out.Finish, n)
 		case *w == idle && !v.Yields(n) && !requested:
-			// Any request counts here, because a write that grants it may still be under way.
+			// No work begins while any node requests the shard, even a barred one. This node may have granted
+			// the request earlier, with a write that has timed out but still takes effect. Both nodes would
+			// then work on the shard. planOwn first removes the request of a barred node with a write of its
+			// own, after which the earlier write can only fail. TestIdleShardIsNotGivenToABarredNode shows
+			// this.
 			*w = active
 			out.Begin = append(out.Begin, n)
 		}
@@ -131,8 +135,8 @@ func (h *heldShards) apply(t Table, v *view) Orders {
 	return out
 }
 
-// finished marks a shard as idle when all its work has ended, as requested by the Orders with this
-// number.
+// finished marks a shard as idle when all its work has ended, as requested by the Orders with this number. A
+// report for earlier Orders is ignored, because work on the shard may have begun again since.
 func (h *heldShards) finished(shard int, number uint64) {
 	if h.states[shard] == finishing && h.ordered[shard] == number {
 		h.states[shard] = idle
@@ -149,6 +153,7 @@ func (h *heldShards) plan(t Table, v *view) (plan Table, changed bool) {
 	return plan, !slices.Equal(plan, t)
 }
 
+// planRow makes the changes that this node wants in the row of shard n.
 func (h *heldShards) planRow(row *Row, n int, v *view) {
 	yields := v.Yields(n)
 	wanted := !yields && v.Proposed[n] == h.self.Node
@@ -158,8 +163,8 @@ func (h *heldShards) planRow(row *Row, n int, v *view) {
 	case row.Owner == Nobody || v.Ended(row.Owner):
 		if wanted || (row.Next == h.self && !yields) {
 			*row = Row{Owner: h.self}
-		} else if heir, ok := v.Heirs[v.Proposed[n]]; ok && heir != h.self && row.Owner != Nobody && row.Next == Nobody {
-			*row = Row{Owner: heir}
+		} else if successor, ok := v.Successors[v.Proposed[n]]; ok && successor != h.self && row.Owner != Nobody && row.Next == Nobody {
+			*row = Row{Owner: successor}
 		}
 	case row.Next == h.self:
 		if !wanted {
@@ -179,13 +184,18 @@ func (v *view) mayRequest(row Row) bool {
 	return unclaimed && v.Releases(row.Owner)
 }
 
-// planOwn releases a shard when this node does not work on it any more.
+// planOwn is planRow for a shard of this node. It releases a shard that is requested or given away, once the
+// work on the shard has ended.
 func (h *heldShards) planOwn(row *Row, n int, v *view) {
 	if row.Next != Nobody && v.Ended(row.Next) {
 		row.Next = Nobody
 	}
 	if row.Next != Nobody && h.states[n] == idle && v.Barred(row.Next) {
-		row.Next = Nobody // no work begins while there is a request
+		// A node that cannot work has requested a shard on which nothing runs. Granting the request would
+		// leave the transfers of the shard with that node. Ignoring the request would block them too, because
+		// apply begins no work on a requested shard. The request is therefore removed.
+		// TestIdleShardIsNotGivenToABarredNode shows this.
+		row.Next = Nobody
 	}
 	if h.states[n] == idle && (v.Yields(n) || row.Next != Nobody) {
 		to, given := v.Recipients[n]

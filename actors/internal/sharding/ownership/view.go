@@ -9,9 +9,9 @@ import (
 	"godwit/internal/retry"
 )
 
-// view returns the current input for Plan. It examines the leases of owners that are not alive
-// according to gossip. If there are such owners, recheck is true, and the view must be refreshed
-// soon even if nothing changes.
+// view returns the current input for heldShards.plan. It examines the leases of owners that are not alive
+// according to gossip. If there are such owners, recheck is true, and the view must be refreshed soon even if
+// nothing changes.
 func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, recheck bool) {
 	ended := map[Owner]bool{Nobody: false, k.cfg.Self: false}
 	var suspects []Owner
@@ -45,11 +45,12 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, rech
 		sidelined[m.Name] = t.Sidelined(&m)
 	}
 	return &view{
-		Proposed: k.proposal(t),
-		Ended:    func(o Owner) bool { return ended[o] },
-		Heirs:    heirs(k.table, func(o Owner) bool { return isAlive(t, o) }),
-		// A cordoned node acquires free shards, but requests none from others. An owner without the
-		// store is not asked: after an outage, the first node to recover would get all shards.
+		Proposed:   k.proposal(t),
+		Ended:      func(o Owner) bool { return ended[o] },
+		Successors: successors(k.table, func(o Owner) bool { return isAlive(t, o) }),
+		// A cordoned node that keeps working because no other node can acquires free shards, but requests
+		// none. An owner that has lost the state store is not asked for its shards. Otherwise, after an
+		// outage for all nodes, the first node to recover would request all shards of the others.
 		Releases: func(o Owner) bool {
 			return !retains && (others.cutOff[o] || (serves(t, o) && member(t, o).Impairment != placement.NoStore))
 		},
@@ -58,7 +59,7 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, rech
 	}, len(suspects) > 0
 }
 
-// member returns the member that is an incarnation, or nil.
+// member returns the member of the topology that has the name and the incarnation of o, or nil.
 func member(t *placement.Topology, o Owner) *placement.Member {
 	if m := t.Member(o.Node); m != nil && m.Incarnation == o.Incarnation {
 		return m
@@ -72,7 +73,8 @@ func serves(t *placement.Topology, o Owner) bool {
 	return m != nil && m.Serves()
 }
 
-// isAlive reports whether gossip gives no reason to doubt the lease of an incarnation.
+// isAlive reports whether gossip shows an incarnation as reachable and as having the state store. The lease
+// of such an owner is not examined.
 func isAlive(t *placement.Topology, o Owner) bool {
 	m := member(t, o)
 	return m != nil && m.Reachable() && m.Impairment != placement.NoStore
