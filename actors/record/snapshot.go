@@ -10,8 +10,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// Snapshot is a copy of a transfer at one time. Its actor persists the State in a [Transfer] record, and
-// sends newer snapshots to watchers between two writes.
+// Snapshot is a copy of a transfer at one time, as callers and watchers see it. A Snapshot is not stored. The
+// stored form is the [Transfer] record, into which the actor encodes its transfer.State. A Snapshot from a
+// running actor may be newer than that record.
 type Snapshot struct {
 	State transfer.State
 	// Node and Epoch identify the transfer's owner.

@@ -53,73 +53,107 @@ type Created struct {
 }
 
 // transferActor owns one transfer.State. It turns messages into events, applies them, and executes the
-// effects in order; all I/O runs in goroutines that report back.
+// effects in order; all I/O runs in goroutines that report back. The first group of fields has what the
+// record stores. After a crash or a migration, a new actor starts from that record and builds the other
+// fields anew.
 type transferActor struct {
 	*owner.Actor
 	Start
 	cfg *Config
 
-	// run is the running work; it ends with every Halt.
-	run *fetch.Run
-	// overdue is the last run that has exceeded the maximum time, or nil.
-	overdue atomic.Pointer[fetch.Run]
-	// path is the network path, nil before the first request.
-	path *admission.Path
-	// source is the source of the last Open and of the requests that follow.
-	source backend.Opener
-	// copying means that the bytes are copied from another transfer.
-	copying bool
-	// held has small content that is not published yet; it may be nil.
-	held *heldFile
-	// probe has told the ends of a move apart, or is nil. Only the work of the move uses it.
-	probe *filemove.Probe
-	// leaving means that the transfer is being released to its next owner.
-	leaving bool
-	// leavingReason is why, or "" on a node without a cluster.
-	leavingReason transfer.EndReason
-	// syncing means that the slot was released early, and the transfer is counted in
-	// Config.Syncing.
-	syncing bool
-	// response marks the run's first response. The speed reported to admission is measured from
-	// that point.
-	response firstResponse
+	// The state and its record (snapshot.go).
 
-	rec   *record.Transfer
-	epoch uint64
+	// state is the current state. It may be ahead of the record until the next write.
 	state transfer.State
-	// preferredPut is the size in bytes up to which the destination prefers to get content in one step.
-	preferredPut int64
-	// connections is how many connections the transfer may open.
-	connections int
-	// verdict is nil unless the host was dead when the transfer got its slot.
-	verdict *errcode.Error
+	// rec is the record as it was last read or written.
+	rec *record.Transfer
+	// recordedPhase is the phase in that record.
+	recordedPhase transfer.Phase
+	// epoch is the number of this owner among the owners that the transfer has had.
+	epoch uint64
+
+	// The work in progress (effects.go).
+
+	// run has the goroutines that move the bytes. Each Halt effect ends it and begins a new one.
+	run *fetch.Run
+	// overdueRun is the last run that has exceeded the transfer's maximum time, or nil. A timer sets it.
+	overdueRun atomic.Pointer[fetch.Run]
+	// source is the source of the last Open effect and of the requests that follow.
+	source backend.Opener
+	// copiesFromLeader means that another transfer downloads the same URL, and this one copies its bytes.
+	copiesFromLeader bool
 	// partsKnown means that this actor has created the destination's multipart upload or listed its
 	// parts. Until then, recorded parts may be missing because of a power loss, so the parts must
 	// not be synced.
 	partsKnown bool
+	// moveProbe has checked that the source and the destination of a move are different files, or is nil.
+	// Only the goroutines of the move use it.
+	moveProbe *filemove.Probe
+
+	// Small files, which are kept in memory and published in one step (memory.go).
+
+	// inMemory has the content from its download until it is published, or is nil.
+	inMemory *heldFile
+	// preferredPut is the size in bytes up to which the destination prefers to get content in one step.
+	preferredPut int64
+	// flushing means that the transfer has released its slot early and only waits for the disk. It is
+	// counted in Config.Syncing meanwhile.
+	flushing bool
+
+	// The transfer's share of the node, which package admission grants (requests.go, links.go).
+
+	// connections is how many connections the transfer may open.
+	connections int
+	// path counts and limits the bytes on the node's network links. It is nil before the first request.
+	path *admission.Path
+	// deadHostErr is nil unless the host was known to be dead when the transfer got its slot. The transfer
+	// may then fail with this error instead of sending a request.
+	deadHostErr *errcode.Error
+	// firstResponse is when the run got its first response. The speed that is reported to admission is
+	// measured from then on.
+	firstResponse firstResponse
+
+	// What watchers, the shard, the log and traces are told (show.go, log.go).
+
+	// lastReported has the values that the shard was last told.
+	lastReported outline
+	// nextTick is the timer for the next publication of progress, or nil. ticks counts those times.
+	nextTick *time.Timer
+	ticks    int
+	// suspended means that the lease of a service was late at the last tick, so the transfer is shown as
+	// waiting for the state store.
+	suspended bool
+	// beforeEnd is the last state before the transfer ended. Watchers see it until the end is recorded,
+	// because a crash would undo an end that is not.
+	beforeEnd *transfer.State
+	// unrecordedEnd describes that end. It goes to the log and the metrics once it is recorded.
+	unrecordedEnd *Outcome
+	spans         tracing.Spans
+
+	// Taking the transfer over from an earlier owner (takeover.go, trial.go).
+
 	// takeoverReason is why the transfer was claimed from another incarnation. It is "" if there
 	// was no takeover, or once the transfer runs.
 	takeoverReason takeover
-	// reported is the last reported outline.
-	reported outline
-	// nextTick is set while progress will be published soon, and ticks counts those times.
-	nextTick *time.Timer
-	ticks    int
-	// recorded is the phase in the stored record. It is needed because the end of a transfer is not
-	// published before it is recorded.
-	recorded transfer.Phase
-	// suspended means that the lease of a service was late at the last tick.
-	suspended bool
-	// beforeEnd is the state before the transfer ended, until the end is recorded.
-	beforeEnd *transfer.State
-	// ending describes the end that is not yet recorded, for the log and the meter.
-	ending   *Outcome
+	// crashTrial is nil unless several nodes in a row have died while they had this transfer. A node runs
+	// such transfers one at a time, to find the one that causes the crashes. crashTrial is set while the
+	// transfer waits for that trial and during the trial.
+	crashTrial *trial
+
+	// Handing the transfer to its next owner (leave.go).
+
+	// leaving means that the transfer is being released to its next owner.
+	leaving bool
+	// leavingReason is why, or "" on a node without a cluster.
+	leavingReason transfer.EndReason
+	// runWithUnsentRequest is the last run that did not start a request of an upload because the run was
+	// already finishing. The state counts that request as sent, so the handover must correct it.
+	runWithUnsentRequest *fetch.Run
+
+	// Cleaning up and deleting the record (remove.go, purge.go).
+
+	// removals counts the unfinished uploads that are being removed. The actor stops only after them.
 	removals removals
-	spans    tracing.Spans
-	// unsentRun is the run whose last request was not started because the run was finishing.
-	unsentRun *fetch.Run
-	// trial is nil unless the transfer waits for a trial or is on trial.
-	trial *trial
 	// purgers are the senders of Purge requests, which get their response once the record is
 	// deleted.
 	purgers []*actor.PID
@@ -227,7 +261,7 @@ func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 func (t *transferActor) OnIdle(ctx actor.Context, lastSeen int) {
 	if t.state.Dormant() && !t.awaitsTrial() {
 		idle := &Idle{ID: t.ID, LastSeen: lastSeen}
-		if t.state.Phase.Terminal() && t.recorded == t.state.Phase {
+		if t.state.Phase.Terminal() && t.recordedPhase == t.state.Phase {
 			idle.EndedVersion = t.rec.Version
 		}
 		ctx.Request(t.Reports, idle)
@@ -240,8 +274,8 @@ func (t *transferActor) OnStop(ctx actor.Context) {
 	if t.nextTick != nil {
 		t.nextTick.Stop()
 	}
-	t.held.drop()
-	t.endSyncing()
+	t.inMemory.drop()
+	t.endFlushing()
 	unknown := record.OutcomeUnknown(t.ID)
 	t.Refuse(ctx, unknown)
 	t.refusePurgers(ctx, unknown)

@@ -30,7 +30,7 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 	case transfer.Persist:
 		t.persist(ctx, false)
 	case transfer.Open:
-		if !t.failWithHost(ctx, t.verdict) && !t.describeSource(ctx, e) {
+		if !t.failWithHost(ctx, t.deadHostErr) && !t.describeSource(ctx, e) {
 			t.open(ctx, e)
 		}
 	case transfer.CheckSource:
@@ -65,7 +65,7 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 		t.queue(ctx, e)
 	case transfer.Release:
 		t.stopAwaitingTrial()
-		if !t.endSyncing() {
+		if !t.endFlushing() {
 			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		}
 	case transfer.After:
@@ -339,7 +339,7 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 		to.CRC64 = backend.CombineCRC64(to.CRC64, p.CRC64, p.Size)
 	}
 	mismatch := t.state.CompareCRC64(to.CRC64)
-	held := t.held
+	held := t.inMemory
 	large := t.isLargePut()
 	inherit := t.inheritance()
 	t.runWork(ctx, func(c context.Context) transfer.Event {

@@ -35,7 +35,7 @@ func (t *transferActor) logChange(before *transfer.State) {
 		message = "transfer paused"
 	case transfer.PhaseCompleted, transfer.PhaseCanceled, transfer.PhaseFailed:
 		end := OutcomeOf(s, before.Done())
-		t.ending = &end
+		t.unrecordedEnd = &end
 		return
 	default:
 		return

@@ -42,7 +42,7 @@ func (t *transferActor) isLargePut() bool { return t.state.Gen.Plan.Size > t.pre
 func (t *transferActor) withdrawFor(ctx actor.Context, command transfer.Event) {
 	switch command.(type) {
 	case transfer.Pause, transfer.Cancel:
-		if t.putting() && t.held.withdraw() {
+		if t.putting() && t.inMemory.withdraw() {
 			_ = t.apply(ctx, transfer.Revoked{Withdrawn: true})
 		}
 	}
@@ -55,11 +55,11 @@ func (t *transferActor) putting() bool {
 
 // receive fetches small content into memory.
 func (t *transferActor) receive(ctx actor.Context) {
-	t.held.drop()
+	t.inMemory.drop()
 	size := t.state.Gen.Plan.Size
-	t.held = &heldFile{revocable: t.isLargePut()}
+	t.inMemory = &heldFile{revocable: t.isLargePut()}
 	run := t.run
-	held := t.held
+	held := t.inMemory
 	memory := t.cfg.Memory.Share(t.ID)
 	digests := t.state.Digests()
 	count := t.counter(t.cfg.Meter.Received)
@@ -92,23 +92,23 @@ func (t *transferActor) receive(ctx actor.Context) {
 // releaseSlotEarly lets the next transfer start while a fully received small file waits for the
 // disk. The more files wait together, the fewer syncs they need.
 func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
-	if t.syncing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
+	if t.flushing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
 		return
 	}
 	select {
 	case t.cfg.Syncing <- struct{}{}:
-		t.syncing = true
+		t.flushing = true
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 	default:
 	}
 }
 
-// endSyncing reports whether the slot was released early, and stops counting the transfer.
-func (t *transferActor) endSyncing() bool {
-	if !t.syncing {
+// endFlushing reports whether the slot was released early, and stops counting the transfer.
+func (t *transferActor) endFlushing() bool {
+	if !t.flushing {
 		return false
 	}
-	t.syncing = false
+	t.flushing = false
 	<-t.cfg.Syncing
 	return true
 }

@@ -29,7 +29,7 @@ func (t *transferActor) prepareMove(ctx actor.Context) {
 	sums := spec.Checksums()
 	renames := t.state.TriesRename()
 	probe := new(filemove.Probe)
-	t.probe = probe
+	t.moveProbe = probe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil {
 			err = probe.CheckDistinct(c, src, target)
@@ -79,7 +79,7 @@ func (t *transferActor) removeSource(ctx actor.Context, e transfer.RemoveSource)
 	}
 	mayBeMixed := copied.Fresh && t.state.MayMixVersions()
 	checkAttributes := t.attributeCheck()
-	probe := t.probe
+	probe := t.moveProbe
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if err == nil && copied.Fresh {
 			err = filemove.Prove(c, copied)

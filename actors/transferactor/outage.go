@@ -38,7 +38,7 @@ func (t *transferActor) hostResponded(err *errcode.Error) bool {
 
 // onHostDead ends the wait for a first response.
 func (t *transferActor) onHostDead(ctx actor.Context, msg *admission.HostDead) {
-	if t.response.run != t.run {
+	if t.firstResponse.run != t.run {
 		t.failWithHost(ctx, msg.Err)
 	}
 }

@@ -36,7 +36,7 @@ type firstResponse struct {
 func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 	s := &t.state
 	now := time.Now()
-	if s.Phase.Status() != string(transfer.PhaseRunning) || t.syncing {
+	if s.Phase.Status() != string(transfer.PhaseRunning) || t.flushing {
 		return
 	}
 	p := &admission.Progress{
@@ -45,14 +45,14 @@ func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 		Size:      s.Size(),
 		Remaining: max(0, s.Size()-s.Done()-t.run.InFlight()),
 	}
-	if t.response.run != t.run {
+	if t.firstResponse.run != t.run {
 		if !responded && s.Phase == transfer.PhaseRunning && t.run.OnWire() == 0 {
 			return
 		}
-		t.response = firstResponse{t.run, now, p.Remaining}
+		t.firstResponse = firstResponse{t.run, now, p.Remaining}
 	}
-	if elapsed := now.Sub(t.response.at); elapsed >= minSample && t.resumable() {
-		perByte := elapsed.Seconds() / float64(max(1, t.response.remaining-p.Remaining))
+	if elapsed := now.Sub(t.firstResponse.at); elapsed >= minSample && t.resumable() {
+		perByte := elapsed.Seconds() / float64(max(1, t.firstResponse.remaining-p.Remaining))
 		timeFor := func(bytes int64) time.Duration {
 			return time.Duration(min(float64(bytes)*perByte, math.MaxInt32) * float64(time.Second))
 		}
@@ -84,7 +84,7 @@ func (t *transferActor) resumable() bool {
 	s := &t.state
 	return s.Phase == transfer.PhaseRunning && !t.uploads() && s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) &&
 		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.Server().URL()) &&
-		!s.Spec.RandomAccess && !t.copying && t.trial == nil
+		!s.Spec.RandomAccess && !t.copiesFromLeader && t.crashTrial == nil
 }
 
 // mayExpire reports whether a URL looks signed, and may therefore expire. A server may refuse a new

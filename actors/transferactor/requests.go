@@ -50,12 +50,12 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 }
 
 func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
-	if t.syncing { // the shard does not know that it needs no slot any more
+	if t.flushing { // the shard does not know that it needs no slot any more
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		return
 	}
 	t.connections = msg.Connections
-	t.verdict = msg.Verdict
+	t.deadHostErr = msg.Verdict
 	t.run.Share(msg.Connections, nil)
 	if !t.awaitTrial(ctx) {
 		t.useSlot(ctx)

@@ -65,7 +65,7 @@ func (t *transferActor) unsent() bool {
 		_, ok := e.(transfer.Send)
 		return ok
 	}
-	return t.unsentRun == t.run || slices.ContainsFunc(t.Pending, isSend)
+	return t.runWithUnsentRequest == t.run || slices.ContainsFunc(t.Pending, isSend)
 }
 
 // sending runs requests to the destination.
@@ -83,7 +83,7 @@ func (t *transferActor) sending(ctx actor.Context, work func(*send.Sender, conte
 // reported before the run counts the work as ended.
 func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
-		t.unsentRun = t.run
+		t.runWithUnsentRequest = t.run
 		return
 	}
 	run := t.run

@@ -20,8 +20,8 @@ func (t *transferActor) share(ctx actor.Context) backend.Opener {
 	if t.cfg.Share == nil {
 		return t.source
 	}
-	if t.copying { // later reports of the previous source are ignored
-		t.copying = false
+	if t.copiesFromLeader { // later reports of the previous source are ignored
+		t.copiesFromLeader = false
 		ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: true})
 	}
 	run := t.run
@@ -37,7 +37,7 @@ func (t *transferActor) onCopying(ctx actor.Context, msg *copyingChanged) {
 	if msg.run != t.run {
 		return
 	}
-	t.copying = msg.copies
+	t.copiesFromLeader = msg.copies
 	ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: !msg.copies})
 	if msg.copies {
 		_ = t.apply(ctx, transfer.Copied{})

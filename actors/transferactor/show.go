@@ -29,7 +29,7 @@ func outlineOf(s *transfer.State) outline {
 // visibleState returns the state to show. The end of a transfer is not shown before it is
 // recorded, because it would be lost if the node crashed.
 func (t *transferActor) visibleState() *transfer.State {
-	if t.beforeEnd != nil && t.state.Phase.Terminal() && t.recorded != t.state.Phase {
+	if t.beforeEnd != nil && t.state.Phase.Terminal() && t.recordedPhase != t.state.Phase {
 		return t.beforeEnd
 	}
 	return &t.state
@@ -38,8 +38,8 @@ func (t *transferActor) visibleState() *transfer.State {
 // keepVisible preserves the state from before the transfer ended, until the end is recorded.
 func (t *transferActor) keepVisible(before *transfer.State) {
 	t.beforeEnd = before
-	if t.reported == (outline{}) {
-		t.reported = outlineOf(t.beforeEnd) // as the record says
+	if t.lastReported == (outline{}) {
+		t.lastReported = outlineOf(t.beforeEnd) // as the record says
 	}
 }
 
@@ -47,16 +47,16 @@ func (t *transferActor) keepVisible(before *transfer.State) {
 func (t *transferActor) changed() bool {
 	now := outlineOf(t.visibleState())
 	if t.nextTick != nil {
-		now.size = t.reported.size
+		now.size = t.lastReported.size
 	}
-	return now != t.reported
+	return now != t.lastReported
 }
 
 // publish reports and publishes the current state.
 func (t *transferActor) publish(ctx actor.Context) {
 	snap := t.snapshot()
 	if t.changed() && !t.keepsTurn() {
-		t.reported = outlineOf(&snap.State)
+		t.lastReported = outlineOf(&snap.State)
 		ctx.Send(t.Reports, &Changed{State: &snap.State})
 	}
 	t.cfg.Publish(t.ID, snap)
@@ -70,13 +70,13 @@ func (t *transferActor) publish(ctx actor.Context) {
 // start another member yet.
 func (t *transferActor) keepsTurn() bool {
 	running := string(transfer.PhaseRunning)
-	return t.state.Spec.Group != "" && t.recorded.Status() == running && t.state.Phase.Status() != running
+	return t.state.Spec.Group != "" && t.recordedPhase.Status() == running && t.state.Phase.Status() != running
 }
 
 // publishRecorded publishes changes that had to be recorded first.
 func (t *transferActor) publishRecorded(ctx actor.Context) {
 	t.spans.Recorded()
-	ended := t.state.Phase.Terminal() && t.recorded == t.state.Phase
+	ended := t.state.Phase.Terminal() && t.recordedPhase == t.state.Phase
 	if ended && t.beforeEnd != nil {
 		spareStates.Put(t.beforeEnd) //nolint:forbidigo // spare memory is no state
 		t.beforeEnd = nil
@@ -106,7 +106,7 @@ func (t *transferActor) onTick(ctx actor.Context) {
 func (t *transferActor) publishProgress(ctx actor.Context) {
 	const quietTicks = 5
 	t.ticks++
-	waits := t.state.Phase == transfer.PhaseRunning && t.response.run != t.run
+	waits := t.state.Phase == transfer.PhaseRunning && t.firstResponse.run != t.run
 	if !waits || t.ticks%quietTicks == 0 || t.changed() {
 		t.publish(ctx)
 	} else if t.nextTick == nil {
@@ -119,6 +119,8 @@ func (t *transferActor) hasProgress() bool {
 	return !t.state.Dormant() && !t.state.Phase.Terminal()
 }
 
+// snapshot returns the transfer as watchers and callers see it, including progress that is not recorded yet.
+// The result is not stored; persist writes the record.
 func (t *transferActor) snapshot() *record.Snapshot {
 	known := t.visibleState()
 	s := &record.Snapshot{

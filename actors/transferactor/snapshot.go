@@ -21,6 +21,9 @@ import (
 
 // The actor persists a snapshot of its whole state in the transfer's record, with a conditional write.
 // After a panic, a restart or a migration, the next actor loads that snapshot and resumes from it.
+//
+// The persisted snapshot is the transfer.State, which persist encodes into a [record.Transfer]. The type
+// [record.Snapshot] is not written to the store. It is the copy of the state that watchers get (show.go).
 
 // usualEffects is how many effects a small download has.
 const usualEffects = 8
@@ -87,7 +90,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	t.rec = msg.rec
 	t.state = *msg.state
 	record.UseMonotonicClock(&t.state, time.Now())
-	t.recorded = t.state.Phase
+	t.recordedPhase = t.state.Phase
 	if store := t.store(); store != nil {
 		t.state.Traits = ends.Traits(store)
 	}
@@ -117,7 +120,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	t.Own(ctx)
 }
 
-// persist writes the record. Pending effects wait for it.
+// persist writes the current state to the record. Pending effects wait for the write.
 func (t *transferActor) persist(ctx actor.Context, releasing bool) {
 	for len(t.Pending) > 0 && t.Pending[0] == any(transfer.Persist{}) {
 		t.Pending = t.Pending[1:]
@@ -161,7 +164,7 @@ func (t *transferActor) writePriority(releasing bool) storage.Priority {
 // onlyProgressed reports whether the next write records only progress, with nothing waiting for the
 // write.
 func (t *transferActor) onlyProgressed() bool {
-	running := t.state.Phase == transfer.PhaseRunning && t.recorded == transfer.PhaseRunning
+	running := t.state.Phase == transfer.PhaseRunning && t.recordedPhase == transfer.PhaseRunning
 	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
 }
 
@@ -190,14 +193,14 @@ func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 		t.released(ctx)
 	default:
 		t.rec.Wrote(msg.env, msg.ver)
-		if msg.phase.Terminal() && t.ending != nil {
-			t.cfg.ReportEnd(*t.ending)
-			t.ending = nil
+		if msg.phase.Terminal() && t.unrecordedEnd != nil {
+			t.cfg.ReportEnd(*t.unrecordedEnd)
+			t.unrecordedEnd = nil
 		}
-		if t.cfg.MayRollBack && t.recorded == transfer.PhaseRunning && msg.phase != t.recorded {
+		if t.cfg.MayRollBack && t.recordedPhase == transfer.PhaseRunning && msg.phase != t.recordedPhase {
 			ctx.Send(t.Reports, &RunEnded{ID: t.ID})
 		}
-		t.recorded = msg.phase
+		t.recordedPhase = msg.phase
 		t.publishRecorded(ctx)
 	}
 }

@@ -32,7 +32,7 @@ func (t *transferActor) spoolRemover() func(context.Context) error {
 // removed with the transfer.
 func (t *transferActor) dropSource() func(context.Context) {
 	phase := t.state.Phase
-	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.recorded {
+	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.recordedPhase {
 		return func(context.Context) {}
 	}
 	remove := t.spoolRemover()

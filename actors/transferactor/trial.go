@@ -51,7 +51,7 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 // nodes. It returns false for other transfers.
 func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 	delay, needed := t.state.NextTrial()
-	if !needed || t.trial != nil {
+	if !needed || t.crashTrial != nil {
 		return needed
 	}
 	if t.cfg.OnDemand {
@@ -60,7 +60,7 @@ func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 	c, end := context.WithCancel(t.Scope)
 	next := &trial{end: end}
 	report := t.Reporter(ctx)
-	t.trial = next
+	t.crashTrial = next
 	t.Go(ctx, func(context.Context) any {
 		if retry.Sleep(c, delay) != nil {
 			return nil
@@ -82,40 +82,40 @@ func (t *transferActor) awaitTrial(ctx actor.Context) bool {
 }
 
 func (t *transferActor) onTrialDue(ctx actor.Context, msg *trialDue) {
-	if msg.trial == t.trial {
-		t.trial.begun = true
+	if msg.trial == t.crashTrial {
+		t.crashTrial.begun = true
 		t.useSlot(ctx)
 	}
 }
 
 func (t *transferActor) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
-	if msg.trial == t.trial {
+	if msg.trial == t.crashTrial {
 		_ = t.apply(ctx, transfer.Survived{})
 	}
 }
 
 // reviewTrial ends a trial, or the wait for a trial, if the state no longer needs it.
 func (t *transferActor) reviewTrial() {
-	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || (needed && !t.trial.begun) {
+	if _, needed := t.state.NextTrial(); t.crashTrial == nil || t.state.Suspicion.OnTrial || (needed && !t.crashTrial.begun) {
 		return
 	}
 	// End the trial only after the pending writes. If the next suspect crashes the node, this
 	// transfer's record must no longer show it as on trial.
-	t.Queue(endTrial{t.trial})
-	if !t.trial.begun {
+	t.Queue(endTrial{t.crashTrial})
+	if !t.crashTrial.begun {
 		t.Queue(transfer.Release{}) // the state does not know of the slot
 	}
-	t.trial = nil
+	t.crashTrial = nil
 }
 
 // awaitsTrial reports whether the transfer has a slot and waits for its trial.
-func (t *transferActor) awaitsTrial() bool { return t.trial != nil && !t.trial.begun }
+func (t *transferActor) awaitsTrial() bool { return t.crashTrial != nil && !t.crashTrial.begun }
 
 // stopAwaitingTrial ends the wait for a trial, for a transfer that loses its slot.
 func (t *transferActor) stopAwaitingTrial() {
 	if t.awaitsTrial() {
-		t.trial.end()
-		t.trial = nil
+		t.crashTrial.end()
+		t.crashTrial = nil
 	}
 }
 
