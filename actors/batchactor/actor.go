@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// logic is the actor of a batch. Besides the state, it has only the handles of running effects.
-type logic struct {
+// batchActor is the actor of a batch. Besides the state, it has only the handles of running effects.
+type batchActor struct {
 	*entity.Shell
 	cfg   *Config
 	state batch.State
@@ -45,130 +45,130 @@ type tickDue struct{}
 
 // New returns the actor of a batch.
 func New(cfg *Config, start entity.Start) actor.Actor {
-	l := &logic{cfg: cfg, stopLarge: map[int]context.CancelFunc{}}
-	l.Shell = entity.New(cfg.Config, start, l)
-	return l
+	a := &batchActor{cfg: cfg, stopLarge: map[int]context.CancelFunc{}}
+	a.Shell = entity.New(cfg.Config, start, a)
+	return a
 }
 
 // apply passes an event to the state machine, and queues the effects.
-func (l *logic) apply(ev batch.Event) *errcode.Error {
-	c := batch.Context{Now: time.Now(), Random: l.cfg.Random(), Read: l.slot.bytesRead()}
-	state, effects, err := batch.Apply(l.state, ev, c)
-	l.state = state
+func (a *batchActor) apply(ev batch.Event) *errcode.Error {
+	c := batch.Context{Now: time.Now(), Random: a.cfg.Random(), Read: a.slot.bytesRead()}
+	state, effects, err := batch.Apply(a.state, ev, c)
+	a.state = state
 	for _, effect := range effects {
 		switch effect.(type) {
 		case batch.Persist:
-			l.Queue(entity.Save{})
+			a.Queue(entity.Save{})
 		case batch.Remove:
-			l.Queue(entity.Forget{}, recordRemoved{})
+			a.Queue(entity.Forget{}, recordRemoved{})
 		default:
-			l.Queue(effect)
+			a.Queue(effect)
 		}
 	}
 	return err
 }
 
 // Receive implements actor.Actor.
-func (l *logic) Receive(ctx actor.Context) {
+func (a *batchActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *admission.Granted, *admission.ConnectionsChanged, *admission.Preempt:
-		if l.Owns() {
-			l.onAdmission(ctx, msg)
-			l.Step(ctx)
+		if a.Owns() {
+			a.onAdmission(ctx, msg)
+			a.Step(ctx)
 		}
 	case *admission.Explanation:
-		if len(l.explainers) > 0 && l.Owns() {
-			l.onExplanation(msg)
-			l.Step(ctx)
+		if len(a.explainers) > 0 && a.Owns() {
+			a.onExplanation(msg)
+			a.Step(ctx)
 		}
 	case *message.StopAll:
-		l.leave(ctx)
+		a.leave(ctx)
 	default:
-		l.Shell.Receive(ctx)
+		a.Shell.Receive(ctx)
 	}
 }
 
 // leave prepares the move to another node.
-func (l *logic) leave(ctx actor.Context) {
-	if !l.Owns() || !l.state.Exists() {
-		l.release(ctx)
+func (a *batchActor) leave(ctx actor.Context) {
+	if !a.Owns() || !a.state.Exists() {
+		a.release(ctx)
 		return
 	}
-	l.report(batch.Leaving{})
-	l.Step(ctx)
+	a.report(batch.Leaving{})
+	a.Step(ctx)
 }
 
 // Restore implements entity.Logic.
-func (l *logic) Restore(ctx actor.Context, body []byte) error {
-	l.Stopped(ctx)
-	l.state = batch.State{}
+func (a *batchActor) Restore(ctx actor.Context, body []byte) error {
+	a.Stopped(ctx)
+	a.state = batch.State{}
 	if body == nil {
 		return nil
 	}
-	l.body = &recordpb.Batch{}
-	if proto.Unmarshal(body, l.body) != nil {
+	a.body = &recordpb.Batch{}
+	if proto.Unmarshal(body, a.body) != nil {
 		return errors.New("its record is not readable")
 	}
-	rec, err := decodeRecord(l.At, l.body, l.cfg.Records.Sealer)
+	rec, err := decodeRecord(a.At, a.body, a.cfg.Records.Sealer)
 	if err != nil {
 		return err
 	}
-	inherited := l.Record.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
-	byCommand := record.LeftByCommand(l.Record.Envelope, l.cfg.Self.Node, true) // a sync that runs resumes its batches
+	inherited := a.Record.Envelope.GetOwner().GetIncarnation() != a.cfg.Self.Incarnation
+	byCommand := record.LeftByCommand(a.Record.Envelope, a.cfg.Self.Node, true) // a sync that runs resumes its batches
 	// After a rollback, the sync may have recorded a result that the batch has forgotten.
-	held := l.cfg.RolledBack() || (inherited && (l.cfg.OnDemand || byCommand))
-	l.report(batch.Recovered{Record: rec, Held: held})
+	held := a.cfg.RolledBack() || (inherited && (a.cfg.OnDemand || byCommand))
+	a.report(batch.Recovered{Record: rec, Held: held})
 	return nil
 }
 
 // Encode implements entity.Logic.
-func (l *logic) Encode() (proto.Message, error) {
-	updateRecord(l.body, &l.state.Record)
-	return l.body, nil
+func (a *batchActor) Encode() (proto.Message, error) {
+	updateRecord(a.body, &a.state.Record)
+	return a.body, nil
 }
 
 // Idle implements entity.Logic.
-func (l *logic) Idle() (bool, time.Time) { return l.state.Idle(time.Now()) }
+func (a *batchActor) Idle() (bool, time.Time) { return a.state.Idle(time.Now()) }
 
 // Stopped implements entity.Logic.
-func (l *logic) Stopped(ctx actor.Context) {
-	entity.StopTimers(l.timer)
-	l.releaseSlot(ctx)
-	for _, to := range append(l.deleters, l.explainers...) {
-		owner.Refuse(ctx, to, record.OutcomeUnknown(l.At.ID))
+func (a *batchActor) Stopped(ctx actor.Context) {
+	entity.StopTimers(a.timer)
+	a.releaseSlot(ctx)
+	for _, to := range append(a.deleters, a.explainers...) {
+		owner.Refuse(ctx, to, record.OutcomeUnknown(a.At.ID))
 	}
-	l.deleters = nil
-	l.explainers = nil
+	a.deleters = nil
+	a.explainers = nil
 }
 
 // HandleRequest implements entity.Logic.
-func (l *logic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	ev, err := l.eventOf(r)
+func (a *batchActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	ev, err := a.eventOf(r)
 	if err != nil {
 		return err
 	}
-	if err := l.apply(ev); err != nil {
-		err.Subject = l.At.ID
+	if err := a.apply(ev); err != nil {
+		err.Subject = a.At.ID
 		return err
 	}
 	switch {
-	case !l.state.Exists():
-		l.Answer(to, nil)
+	case !a.state.Exists():
+		a.Answer(to, nil)
 	case r.Op == message.OpDelete:
-		l.deleters = append(l.deleters, to)
-	case r.Op == message.OpExplain && l.slot != nil:
-		l.explain(ctx, to)
+		a.deleters = append(a.deleters, to)
+	case r.Op == message.OpExplain && a.slot != nil:
+		a.explain(ctx, to)
 	default:
 		// Capture the status now, so that it does not show an end whose write is queued behind the
 		// response.
-		status := encodeStatus(l.state.Status(l.slot.bytesRead()))
-		l.Answer(to, func() proto.Message { return status })
+		status := encodeStatus(a.state.Status(a.slot.bytesRead()))
+		a.Answer(to, func() proto.Message { return status })
 	}
 	return nil
 }
 
 // eventOf decodes a request. It keeps the body of the request that creates the batch.
-func (l *logic) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Error) {
+func (a *batchActor) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Error) {
 	switch r.Op {
 	case message.OpGet, message.OpExplain:
 		return batch.Poll{}, nil
@@ -183,12 +183,12 @@ func (l *logic) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Error) 
 		if err := entity.Decode(r, body); err != nil {
 			return nil, err
 		}
-		rec, err := decodeRecord(l.At, body, l.cfg.Records.Sealer)
-		if !l.state.Exists() {
+		rec, err := decodeRecord(a.At, body, a.cfg.Records.Sealer)
+		if !a.state.Exists() {
 			if err != nil {
-				return nil, record.Quarantined(l.At, err)
+				return nil, record.Quarantined(a.At, err)
 			}
-			l.body = body
+			a.body = body
 		}
 		return batch.Create{Record: rec}, nil
 	}
@@ -196,26 +196,26 @@ func (l *logic) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Error) 
 }
 
 // HandleResult implements entity.Logic.
-func (l *logic) HandleResult(ctx actor.Context, msg any) {
+func (a *batchActor) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case tickDue:
-		if l.state.Exists() {
-			l.report(batch.Tick{Restriction: l.restriction()})
+		if a.state.Exists() {
+			a.report(batch.Tick{Restriction: a.restriction()})
 		}
 	case *connectionsTaken:
-		l.onAdmission(ctx, msg)
+		a.onAdmission(ctx, msg)
 	case batch.SmallDone:
-		l.onSmallDone(ctx)
-		l.report(msg)
+		a.onSmallDone(ctx)
+		a.report(msg)
 	case batch.PlanRead:
-		msg.Restriction = l.restriction()
-		l.report(msg)
+		msg.Restriction = a.restriction()
+		a.report(msg)
 	case batch.Event:
-		l.report(msg)
+		a.report(msg)
 	}
 }
 
 // report applies an event that is never refused.
-func (l *logic) report(ev batch.Event) { _ = l.apply(ev) }
+func (a *batchActor) report(ev batch.Event) { _ = a.apply(ev) }
 
-func (l *logic) restriction() string { return l.cfg.Restriction(&l.state.Spec.Template) }
+func (a *batchActor) restriction() string { return a.cfg.Restriction(&a.state.Spec.Template) }

@@ -11,37 +11,37 @@ import (
 )
 
 // explain asks admission why the batch waits. The sender gets its response in onExplanation.
-func (l *logic) explain(ctx actor.Context, to *actor.PID) {
-	l.explainers = append(l.explainers, to)
-	ctx.Request(l.cfg.Admission, &admission.Explain{ID: l.At.ID})
+func (a *batchActor) explain(ctx actor.Context, to *actor.PID) {
+	a.explainers = append(a.explainers, to)
+	ctx.Request(a.cfg.Admission, &admission.Explain{ID: a.At.ID})
 }
 
-func (l *logic) onExplanation(why *admission.Explanation) {
-	status := encodeStatus(l.state.Status(l.slot.bytesRead()))
-	status.Limits = l.limits(why.Text)
-	for _, to := range l.explainers {
-		l.Answer(to, func() proto.Message { return status })
+func (a *batchActor) onExplanation(why *admission.Explanation) {
+	status := encodeStatus(a.state.Status(a.slot.bytesRead()))
+	status.Limits = a.limits(why.Text)
+	for _, to := range a.explainers {
+		a.Answer(to, func() proto.Message { return status })
 	}
-	l.explainers = nil
+	a.explainers = nil
 }
 
 // limits returns what holds back the small files, given why the batch would wait for a slot. The
 // settings of the sync itself, and whatever is in the status of the batch, are left out.
-func (l *logic) limits(whyNoSlot string) (limits []string) {
-	s := l.slot
+func (a *batchActor) limits(whyNoSlot string) (limits []string) {
+	s := a.slot
 	switch {
-	case s == nil, !l.state.Exists():
+	case s == nil, !a.state.Exists():
 		return nil
 	case s.path == nil:
 		return []string{whyNoSlot}
 	}
-	if l.cfg.Memory.Share(l.state.Spec.Name).Waits() {
+	if a.cfg.Memory.Share(a.state.Spec.Name).Waits() {
 		limits = append(limits, "small files wait for their share of the node's memory (--memory-budget)")
 	}
-	t := &l.state.Spec.Template
+	t := &a.state.Spec.Template
 	gate := ""
-	if l.cfg.GateLimit != nil {
-		gate = l.cfg.GateLimit(t)
+	if a.cfg.GateLimit != nil {
+		gate = a.cfg.GateLimit(t)
 	}
 	switch {
 	case s.path.Held():

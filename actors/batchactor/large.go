@@ -21,14 +21,14 @@ import (
 )
 
 // copyLarge copies an entry with a transfer.
-func (l *logic) copyLarge(ctx actor.Context, e batch.CopyLarge) {
-	large := &largeCopy{CopyLarge: e, cfg: l.cfg, spec: l.state.Spec, report: l.Reporter(ctx)}
+func (a *batchActor) copyLarge(ctx actor.Context, e batch.CopyLarge) {
+	large := &largeCopy{CopyLarge: e, cfg: a.cfg, spec: a.state.Spec, report: a.Reporter(ctx)}
 	if e.Begun {
-		large.since = l.state.Created
+		large.since = a.state.Created
 	}
-	open := l.boundOpener(e.Entry)
-	scope := l.Scope
-	l.stopLarge[e.Index] = l.start(ctx, func(c context.Context) batch.Event {
+	open := a.boundOpener(e.Entry)
+	scope := a.Scope
+	a.stopLarge[e.Index] = a.start(ctx, func(c context.Context) batch.Event {
 		syncer, err := open(c)
 		if err == nil {
 			err = large.run(scope, c, syncer)

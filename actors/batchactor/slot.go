@@ -89,53 +89,53 @@ func (s *slot) reduce() bool {
 }
 
 // host returns the host whose links the batch uses, and for which its traffic is counted.
-func (l *logic) host() string { return l.state.Spec.Template.Server().Host() }
+func (a *batchActor) host() string { return a.state.Spec.Template.Server().Host() }
 
-func (l *logic) requestSlot(ctx actor.Context, e batch.RequestSlot) {
-	l.slot = &slot{connections: make(chan struct{}, maxConnections), reduced: make(chan struct{}, 1)}
-	l.slot.usable = min(l.state.MaxConnections(), maxConnections)
-	t := &l.state.Spec.Template
-	ctx.Send(l.cfg.Admission, &admission.Request{
-		ID:        l.At.ID,
+func (a *batchActor) requestSlot(ctx actor.Context, e batch.RequestSlot) {
+	a.slot = &slot{connections: make(chan struct{}, maxConnections), reduced: make(chan struct{}, 1)}
+	a.slot.usable = min(a.state.MaxConnections(), maxConnections)
+	t := &a.state.Spec.Template
+	ctx.Send(a.cfg.Admission, &admission.Request{
+		ID:        a.At.ID,
 		ReplyTo:   ctx.Self(),
 		Host:      string(t.HostKey()),
 		Login:     t.Login(),
 		Group:     t.ID,
 		Priority:  t.Priority,
-		Rank:      request.Rank(t.Priority, l.state.Created),
+		Rank:      request.Rank(t.Priority, a.state.Created),
 		Started:   e.Started,
 		NotBefore: e.NotBefore,
 		Size:      e.Size,
 
-		MaxConnections: l.slot.usable,
+		MaxConnections: a.slot.usable,
 	})
 }
 
 // onSmallDone leaves to other jobs the connections that the last files cannot use. It reports them in steps of an eighth.
-func (l *logic) onSmallDone(ctx actor.Context) {
-	s := l.slot
+func (a *batchActor) onSmallDone(ctx actor.Context) {
+	s := a.slot
 	if s == nil {
 		return
 	}
 	s.unfinished--
 	if s.unfinished > 0 && s.unfinished <= s.usable*7/8 {
 		s.usable = s.unfinished
-		ctx.Send(l.cfg.Admission, &admission.NeedsFewer{ID: l.At.ID, MaxConnections: s.usable})
+		ctx.Send(a.cfg.Admission, &admission.NeedsFewer{ID: a.At.ID, MaxConnections: s.usable})
 	}
 }
 
 // releaseSlot frees the slot, or withdraws the request for one.
-func (l *logic) releaseSlot(ctx actor.Context) {
-	if l.slot != nil {
-		l.slot = nil
-		ctx.Send(l.cfg.Admission, &admission.ReleaseAll{ReplyTo: ctx.Self(), IDs: []string{l.At.ID}})
+func (a *batchActor) releaseSlot(ctx actor.Context) {
+	if a.slot != nil {
+		a.slot = nil
+		ctx.Send(a.cfg.Admission, &admission.ReleaseAll{ReplyTo: ctx.Self(), IDs: []string{a.At.ID}})
 	}
 }
 
-func (l *logic) reportProgress(ctx actor.Context, e batch.ReportProgress) {
-	ctx.Send(l.cfg.Admission, &admission.Progress{
-		ID:          l.At.ID,
-		Priority:    l.state.Spec.Template.Priority,
+func (a *batchActor) reportProgress(ctx actor.Context, e batch.ReportProgress) {
+	ctx.Send(a.cfg.Admission, &admission.Progress{
+		ID:          a.At.ID,
+		Priority:    a.state.Spec.Template.Priority,
 		Size:        e.Size,
 		Remaining:   e.Remaining,
 		Connections: int(min(e.Files, maxConnections)),
@@ -146,16 +146,16 @@ func (l *logic) reportProgress(ctx actor.Context, e batch.ReportProgress) {
 	})
 }
 
-func (l *logic) reportFailure(ctx actor.Context, e batch.HostFailed) {
-	l.cfg.Traffic.HostFailed(l.host(), e.Wait)
+func (a *batchActor) reportFailure(ctx actor.Context, e batch.HostFailed) {
+	a.cfg.Traffic.HostFailed(a.host(), e.Wait)
 	if e.Wait > 0 {
-		t := &l.state.Spec.Template
-		ctx.Send(l.cfg.Admission, &admission.HostBusy{Host: string(t.HostKey()), Login: t.Login(), Status: e.Status, Until: time.Now().Add(e.Wait)})
+		t := &a.state.Spec.Template
+		ctx.Send(a.cfg.Admission, &admission.HostBusy{Host: string(t.HostKey()), Login: t.Login(), Status: e.Status, Until: time.Now().Add(e.Wait)})
 	}
 }
 
-func (l *logic) onAdmission(ctx actor.Context, msg any) {
-	s := l.slot
+func (a *batchActor) onAdmission(ctx actor.Context, msg any) {
+	s := a.slot
 	if s == nil {
 		return // the slot was released after the message was sent
 	}
@@ -163,25 +163,25 @@ func (l *logic) onAdmission(ctx actor.Context, msg any) {
 	case *admission.Granted:
 		s.granted = true
 		s.change = &admission.ConnectionsChanged{ID: msg.ID, Connections: msg.Connections}
-		l.report(batch.SlotGranted{})
+		a.report(batch.SlotGranted{})
 	case *admission.ConnectionsChanged:
 		s.change = msg
 	case *admission.Preempt:
-		l.report(batch.Preempted{})
+		a.report(batch.Preempted{})
 		return
 	case *connectionsTaken:
 		if msg.of == s {
 			s.reducing = false
-			ctx.Send(l.cfg.Admission, &admission.ConnectionsClosed{Change: msg.change})
+			ctx.Send(a.cfg.Admission, &admission.ConnectionsClosed{Change: msg.change})
 		}
 	}
 	if s.granted && s.change != nil && !s.reducing {
-		l.changeConnections(ctx, s)
+		a.changeConnections(ctx, s)
 	}
 }
 
 // changeConnections applies a new limit. Files that are being copied keep their connections.
-func (l *logic) changeConnections(ctx actor.Context, s *slot) {
+func (a *batchActor) changeConnections(ctx actor.Context, s *slot) {
 	change := s.change
 	limit := min(change.Connections, maxConnections)
 	for ; s.allowed < limit; s.allowed++ {
@@ -192,7 +192,7 @@ func (l *logic) changeConnections(ctx actor.Context, s *slot) {
 	s.change = nil
 	s.reducing = true
 	s.excess.Store(int64(excess))
-	l.Go(ctx, func(c context.Context) any {
+	a.Go(ctx, func(c context.Context) any {
 		for waiting := excess > 0; waiting; {
 			select {
 			case <-s.reduced:

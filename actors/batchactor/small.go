@@ -17,15 +17,15 @@ import (
 )
 
 // copySmall executes the entries that need no transfer.
-func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
-	report := l.Reporter(ctx)
+func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
+	report := a.Reporter(ctx)
 	hooks := syncio.Hooks{
 		Resumed:     e.Interrupted,
-		Guard:       l.cfg.Guard,
-		Connection:  l.slot.connect,
-		Memory:      l.cfg.Memory.Share(l.state.Spec.Name),
-		Transferred: l.pacer(l.slot),
-		Unshared:    l.slot.noteUnshared,
+		Guard:       a.cfg.Guard,
+		Connection:  a.slot.connect,
+		Memory:      a.cfg.Memory.Share(a.state.Spec.Name),
+		Transferred: a.pacer(a.slot),
+		Unshared:    a.slot.noteUnshared,
 		Done: func(i int, entry syncs.Entry) {
 			report(batch.SmallDone{Index: e.Indexes[i], Entry: entry})
 		},
@@ -36,11 +36,11 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 			report(batch.SmallRetrying{Reason: fmt.Sprintf("retrying %q: %v", path, err)})
 		},
 	}
-	open := l.boundOpener(e.Entries...)
-	deletes := l.state.Deletes
-	l.slot.unfinished = len(e.Entries)
-	most := l.state.MaxConnections()
-	l.slot.stop = l.start(ctx, func(c context.Context) batch.Event {
+	open := a.boundOpener(e.Entries...)
+	deletes := a.state.Deletes
+	a.slot.unfinished = len(e.Entries)
+	most := a.state.MaxConnections()
+	a.slot.stop = a.start(ctx, func(c context.Context) batch.Event {
 		syncer, err := open(c)
 		switch {
 		case err != nil:
@@ -59,21 +59,21 @@ func (l *logic) copySmall(ctx actor.Context, e batch.CopySmall) {
 }
 
 // pacer returns the function that counts the bytes of a slot and applies all rate limits.
-func (l *logic) pacer(s *slot) func(context.Context, int) error {
-	t := &l.state.Spec.Template
-	ns := namespace.Of(l.At.ID)
-	host := l.host()
+func (a *batchActor) pacer(s *slot) func(context.Context, int) error {
+	t := &a.state.Spec.Template
+	ns := namespace.Of(a.At.ID)
+	host := a.host()
 	kind := t.Kind()
-	count := l.cfg.Traffic.Received
+	count := a.cfg.Traffic.Received
 	if t.Direction == request.Upload {
-		count = l.cfg.Traffic.Sent
+		count = a.cfg.Traffic.Sent
 	}
-	s.path = l.cfg.Links.Path(host, t)
-	limit := NewRunLimit(t, l.cfg.Links.Now)
+	s.path = a.cfg.Links.Path(host, t)
+	limit := NewRunLimit(t, a.cfg.Links.Now)
 	return func(c context.Context, n int) error {
 		count(ns, host, int64(n))
-		if l.cfg.Transferred != nil {
-			l.cfg.Transferred(ns, kind, int64(n))
+		if a.cfg.Transferred != nil {
+			a.cfg.Transferred(ns, kind, int64(n))
 		}
 		if err := limit.Wait(c, n); err != nil {
 			return err

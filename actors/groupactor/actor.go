@@ -25,10 +25,10 @@ const (
 	recountRetryDelay = 500 * time.Millisecond
 )
 
-// logic grants turns to the members of one transfer group; see package group. Turns are not
+// groupActor grants turns to the members of one transfer group; see package group. Turns are not
 // recorded, because each member knows its own turn. A new owner therefore asks all nodes before it
 // grants any turn.
-type logic struct {
+type groupActor struct {
 	*entity.Shell
 	cfg    *Config
 	body   *recordpb.Group
@@ -57,9 +57,9 @@ type logic struct {
 
 // New returns the actor of a transfer group.
 func New(cfg *Config, start entity.Start) actor.Actor {
-	l := &logic{cfg: cfg}
-	l.Shell = entity.New(cfg.Config, start, l)
-	return l
+	g := &groupActor{cfg: cfg}
+	g.Shell = entity.New(cfg.Config, start, g)
+	return g
 }
 
 // memberReport describes the last report of a member. Reports may arrive out of order. A member is
@@ -88,7 +88,7 @@ type countedReply struct {
 type (
 	counted struct {
 		members []message.Member
-		// step is the value of logic.step when the count began.
+		// step is the value of groupActor.step when the count began.
 		step uint64
 		err  *errcode.Error
 	}
@@ -100,78 +100,78 @@ type (
 	revokeSent struct{ id string }
 )
 
-func (l *logic) Restore(ctx actor.Context, body []byte) error {
-	l.body = &recordpb.Group{}
-	l.exists = body != nil
-	l.members = group.NewMembers()
-	l.reports = map[string]memberReport{}
-	l.revoking = map[string]bool{}
-	l.complete = false
-	l.counting = false
-	l.planScheduled = false
-	entity.StopTimers(l.timer)
-	l.timer = nil
-	if !l.exists {
+func (g *groupActor) Restore(ctx actor.Context, body []byte) error {
+	g.body = &recordpb.Group{}
+	g.exists = body != nil
+	g.members = group.NewMembers()
+	g.reports = map[string]memberReport{}
+	g.revoking = map[string]bool{}
+	g.complete = false
+	g.counting = false
+	g.planScheduled = false
+	entity.StopTimers(g.timer)
+	g.timer = nil
+	if !g.exists {
 		return nil
 	}
-	if err := proto.Unmarshal(body, l.body); err != nil {
+	if err := proto.Unmarshal(body, g.body); err != nil {
 		return errors.New("its record is not readable")
 	}
-	l.state = record.DecodeGroup(l.body)
-	l.count(ctx)
+	g.state = record.DecodeGroup(g.body)
+	g.count(ctx)
 	return nil
 }
 
-func (l *logic) Encode() (proto.Message, error) {
-	record.EncodeGroup(l.body, &l.state)
-	return l.body, nil
+func (g *groupActor) Encode() (proto.Message, error) {
+	record.EncodeGroup(g.body, &g.state)
+	return g.body, nil
 }
 
 // Idle reports whether the actor may stop. The actor of a group with members keeps running to grant
 // turns.
-func (l *logic) Idle() (bool, time.Time) {
-	return !l.exists || (l.complete && l.members.Len() == 0 && len(l.waitingReplies) == 0 && !l.counting), time.Time{}
+func (g *groupActor) Idle() (bool, time.Time) {
+	return !g.exists || (g.complete && g.members.Len() == 0 && len(g.waitingReplies) == 0 && !g.counting), time.Time{}
 }
 
-func (l *logic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if !l.exists && r.Op != message.OpCreate && r.Op != message.OpMember {
-		return groupNotFound(l.At.ID)
+func (g *groupActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	if !g.exists && r.Op != message.OpCreate && r.Op != message.OpMember {
+		return groupNotFound(g.At.ID)
 	}
 	switch r.Op {
 	case message.OpCreate:
-		return l.create(ctx, r, to)
+		return g.create(ctx, r, to)
 	case message.OpMember:
-		return l.onMemberReport(ctx, r, to)
+		return g.onMemberReport(ctx, r, to)
 	case message.OpExists:
-		l.Answer(to, nil)
+		g.Answer(to, nil)
 	case message.OpGet:
-		l.answerCountedLater(ctx, countedReply{to: to})
+		g.answerCountedLater(ctx, countedReply{to: to})
 	case message.OpDelete:
-		l.answerCountedLater(ctx, countedReply{to: to, remove: true})
+		g.answerCountedLater(ctx, countedReply{to: to, remove: true})
 	case message.OpChange:
-		return l.change(ctx, r, to, false)
+		return g.change(ctx, r, to, false)
 	default:
 		return entity.Unreadable(r.Op)
 	}
 	return nil
 }
 
-func (l *logic) create(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (g *groupActor) create(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	asked := &recordpb.Group{}
 	if err := entity.Decode(r, asked); err != nil {
 		return err
 	}
 	spec := record.DecodeGroup(asked).Spec
 	switch {
-	case l.exists && !record.SameGroup(&spec, &l.state.Spec):
-		return entity.Conflict("group", l.At.ID)
-	case l.exists:
-		l.answerCountedLater(ctx, countedReply{to: to})
+	case g.exists && !record.SameGroup(&spec, &g.state.Spec):
+		return entity.Conflict("group", g.At.ID)
+	case g.exists:
+		g.answerCountedLater(ctx, countedReply{to: to})
 		return nil
 	}
-	l.begin(ctx, spec)
-	l.Answer(to, func() proto.Message {
-		out := l.shown()
+	g.begin(ctx, spec)
+	g.Answer(to, func() proto.Message {
+		out := g.shown()
 		out.Created = true
 		return out
 	})
@@ -179,66 +179,66 @@ func (l *logic) create(ctx actor.Context, r *message.EntityRequest, to *actor.PI
 }
 
 // begin creates the group.
-func (l *logic) begin(ctx actor.Context, spec group.Spec) {
-	l.state = group.New(spec, time.Now().UTC())
-	l.exists = true
-	l.body = &recordpb.Group{}
-	l.Queue(entity.Save{})
-	l.count(ctx)
+func (g *groupActor) begin(ctx actor.Context, spec group.Spec) {
+	g.state = group.New(spec, time.Now().UTC())
+	g.exists = true
+	g.body = &recordpb.Group{}
+	g.Queue(entity.Save{})
+	g.count(ctx)
 }
 
 // onMemberReport handles a report of a member. A transfer may be in a group that does not exist
 // yet.
-func (l *logic) onMemberReport(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	m := &clusterpb.Member{}
 	if err := entity.Decode(r, m); err != nil {
 		return err
 	}
-	if now := message.DecodeMember(m); !l.exists && !l.isMember(&now) {
-		l.Answer(to, nil) // it was the last one of a group that was removed since
+	if now := message.DecodeMember(m); !g.exists && !g.isMember(&now) {
+		g.Answer(to, nil) // it was the last one of a group that was removed since
 		return nil
 	}
-	if !l.exists {
-		l.begin(ctx, group.Spec{Name: l.At.ID, Behavior: group.Parallel})
+	if !g.exists {
+		g.begin(ctx, group.Spec{Name: g.At.ID, Behavior: group.Parallel})
 	}
-	l.Answer(to, nil)
-	last := l.reports[m.GetId()]
+	g.Answer(to, nil)
+	last := g.reports[m.GetId()]
 	if last.source == m.GetSource() && last.sequence >= m.GetSequence() {
 		return nil
 	}
-	now := l.newReport(m.GetId())
+	now := g.newReport(m.GetId())
 	now.source = m.GetSource()
 	now.sequence = m.GetSequence()
 	now.granted = last.granted && !m.GetTurn()
-	l.put(message.DecodeMember(m), now)
-	if _, member := l.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
+	g.put(message.DecodeMember(m), now)
+	if _, member := g.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
 		// The member has a new owner, and the turn may have been granted to the previous owner.
-		l.sendTurns(ctx, []string{m.GetId()}, true)
+		g.sendTurns(ctx, []string{m.GetId()}, true)
 	}
-	l.updateTurnsSoon(ctx)
-	l.countLater(ctx, l.recountDelay())
+	g.updateTurnsSoon(ctx)
+	g.countLater(ctx, g.recountDelay())
 	return nil
 }
 
 // newReport returns the last report of a member with a new step.
-func (l *logic) newReport(id string) memberReport {
-	l.step++
-	h := l.reports[id]
-	h.step = l.step
+func (g *groupActor) newReport(id string) memberReport {
+	g.step++
+	h := g.reports[id]
+	h.step = g.step
 	return h
 }
 
 // isMember reports whether a transfer has neither ended nor left the group.
-func (l *logic) isMember(m *message.Member) bool {
-	return !m.Phase.Terminal() && m.Group == l.At.ID
+func (g *groupActor) isMember(m *message.Member) bool {
+	return !m.Phase.Terminal() && m.Group == g.At.ID
 }
 
 // put sets the state of a member. The report of a member that has ended or left is kept until the
 // next count, since older reports may still arrive.
-func (l *logic) put(m message.Member, h memberReport) {
-	if !l.isMember(&m) {
-		l.members.Remove(m.ID)
-		l.reports[m.ID] = h
+func (g *groupActor) put(m message.Member, h memberReport) {
+	if !g.isMember(&m) {
+		g.members.Remove(m.ID)
+		g.reports[m.ID] = h
 		return
 	}
 	known := groupMember(&m)
@@ -246,13 +246,13 @@ func (l *logic) put(m message.Member, h memberReport) {
 		// The turn was granted, and is not reported yet.
 		known.Turn = true
 	}
-	l.members.Put(known)
-	l.reports[m.ID] = h
+	g.members.Put(known)
+	g.reports[m.ID] = h
 }
 
-func (l *logic) forgetMember(id string) {
-	l.members.Remove(id)
-	delete(l.reports, id)
+func (g *groupActor) forgetMember(id string) {
+	g.members.Remove(id)
+	delete(g.reports, id)
 }
 
 // groupMember converts a member for package group.
@@ -282,56 +282,56 @@ func groupMember(m *message.Member) group.Member {
 	return out
 }
 
-func (l *logic) change(ctx actor.Context, r *message.EntityRequest, to *actor.PID, counted bool) *errcode.Error {
+func (g *groupActor) change(ctx actor.Context, r *message.EntityRequest, to *actor.PID, counted bool) *errcode.Error {
 	c := &clusterpb.GroupChange{}
 	if err := entity.Decode(r, c); err != nil {
 		return err
 	}
-	if c.GetEtag() != "" && c.GetEtag() != l.ETag() {
-		return staleGroup(l.At.ID)
+	if c.GetEtag() != "" && c.GetEtag() != g.ETag() {
+		return staleGroup(g.At.ID)
 	}
 	if c.GetMove() != nil && !counted {
 		// A transfer is accepted before it is reported to its group, so the group may not know all
 		// its members yet. Count them before moving one.
-		l.answerCountedLater(ctx, countedReply{to: to, move: r})
+		g.answerCountedLater(ctx, countedReply{to: to, move: r})
 		return nil
 	}
-	state, err := group.ApplyChange(l.state, l.members, groups.DecodeChange(c), time.Now().UTC())
+	state, err := group.ApplyChange(g.state, g.members, groups.DecodeChange(c), time.Now().UTC())
 	if err != nil {
 		return err
 	}
-	l.state = state
-	l.Queue(entity.Save{}, updateTurns{})
-	l.Answer(to, func() proto.Message { return l.shown() })
+	g.state = state
+	g.Queue(entity.Save{}, updateTurns{})
+	g.Answer(to, func() proto.Message { return g.shown() })
 	return nil
 }
 
-func (l *logic) HandleResult(ctx actor.Context, msg any) {
+func (g *groupActor) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recount:
-		l.timer = nil
-		l.updateTurns(ctx)
-		l.count(ctx)
+		g.timer = nil
+		g.updateTurns(ctx)
+		g.count(ctx)
 	case *planDue:
-		l.planScheduled = false
-		l.updateTurns(ctx)
+		g.planScheduled = false
+		g.updateTurns(ctx)
 	case *counted:
-		l.onCounted(ctx, msg)
+		g.onCounted(ctx, msg)
 	case *turnConfirmed:
-		if l.reports[msg.id].granted {
-			h := l.newReport(msg.id)
+		if g.reports[msg.id].granted {
+			h := g.newReport(msg.id)
 			h.confirmed = true
-			l.reports[msg.id] = h
+			g.reports[msg.id] = h
 		}
 	case *revokeSent:
-		delete(l.revoking, msg.id)
+		delete(g.revoking, msg.id)
 	case *turnRefused:
-		delete(l.revoking, msg.id)
+		delete(g.revoking, msg.id)
 		// The next count shows whether the member has its turn.
-		if h, ok := l.reports[msg.id]; ok {
+		if h, ok := g.reports[msg.id]; ok {
 			h.granted = false
-			l.reports[msg.id] = h
+			g.reports[msg.id] = h
 		}
-		l.countLater(ctx, recountRetryDelay)
+		g.countLater(ctx, recountRetryDelay)
 	}
 }

@@ -17,14 +17,14 @@ import (
 // Counting the members of a transfer group.
 
 // count requests the members from all nodes.
-func (l *logic) count(ctx actor.Context) {
-	if l.counting {
+func (g *groupActor) count(ctx actor.Context) {
+	if g.counting {
 		return
 	}
-	l.counting = true
-	step := l.step
-	l.Go(ctx, func(c context.Context) any {
-		found, err := l.cfg.Cluster.Members(c, l.At)
+	g.counting = true
+	step := g.step
+	g.Go(ctx, func(c context.Context) any {
+		found, err := g.cfg.Cluster.Members(c, g.At)
 		return &counted{members: found, step: step, err: err}
 	})
 }
@@ -33,94 +33,94 @@ func (l *logic) count(ctx actor.Context) {
 const recountRate = 4000
 
 // recountDelay returns the time between two regular counts.
-func (l *logic) recountDelay() time.Duration {
-	return max(recountInterval, time.Duration(l.members.Len())*time.Second/recountRate)
+func (g *groupActor) recountDelay() time.Duration {
+	return max(recountInterval, time.Duration(g.members.Len())*time.Second/recountRate)
 }
 
 // countLater schedules the next count, unless an earlier one is scheduled.
-func (l *logic) countLater(ctx actor.Context, after time.Duration) {
+func (g *groupActor) countLater(ctx actor.Context, after time.Duration) {
 	due := time.Now().Add(after)
-	if l.timer != nil && !due.Before(l.due) {
+	if g.timer != nil && !due.Before(g.due) {
 		return
 	}
-	l.timer = l.Reschedule(ctx, l.timer, after, &recount{})
-	l.due = due
+	g.timer = g.Reschedule(ctx, g.timer, after, &recount{})
+	g.due = due
 }
 
-func (l *logic) Stopped(ctx actor.Context) {
-	entity.StopTimers(l.timer)
-	for _, a := range l.waitingReplies {
-		owner.Refuse(ctx, a.to, record.NotHere(l.At.ID))
+func (g *groupActor) Stopped(ctx actor.Context) {
+	entity.StopTimers(g.timer)
+	for _, a := range g.waitingReplies {
+		owner.Refuse(ctx, a.to, record.NotHere(g.At.ID))
 	}
-	l.waitingReplies = nil
+	g.waitingReplies = nil
 }
 
 // onCounted applies the result of a count, except for members with newer reports.
-func (l *logic) onCounted(ctx actor.Context, msg *counted) {
-	l.counting = false
+func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
+	g.counting = false
 	if msg.err != nil {
-		l.countLater(ctx, recountRetryDelay)
-		if l.complete {
-			l.answerCounted(ctx)
+		g.countLater(ctx, recountRetryDelay)
+		if g.complete {
+			g.answerCounted(ctx)
 		}
 		return
 	}
-	l.complete = true
-	gone := maps.Clone(l.reports)
+	g.complete = true
+	gone := maps.Clone(g.reports)
 	for i := range msg.members {
 		m := &msg.members[i]
 		delete(gone, m.ID)
-		h := l.reports[m.ID]
+		h := g.reports[m.ID]
 		if h.step > msg.step {
 			continue
 		}
 		// If a member has confirmed its turn but no longer has it, the turn was lost with the
 		// member's previous owner.
 		h.granted = h.granted && !h.confirmed && !m.Turn
-		l.put(*m, h)
+		g.put(*m, h)
 	}
 	for id, h := range gone {
 		if h.step <= msg.step {
-			l.forgetMember(id)
+			g.forgetMember(id)
 		}
 	}
-	l.updateTurns(ctx)
-	l.answerCounted(ctx)
-	if l.members.Len() > 0 {
-		l.countLater(ctx, l.recountDelay())
+	g.updateTurns(ctx)
+	g.answerCounted(ctx)
+	if g.members.Len() > 0 {
+		g.countLater(ctx, g.recountDelay())
 	}
 }
 
-func (l *logic) answerCountedLater(ctx actor.Context, r countedReply) {
-	r.early = l.counting
-	l.waitingReplies = append(l.waitingReplies, r)
-	l.count(ctx)
+func (g *groupActor) answerCountedLater(ctx actor.Context, r countedReply) {
+	r.early = g.counting
+	g.waitingReplies = append(g.waitingReplies, r)
+	g.count(ctx)
 }
 
-func (l *logic) answerCounted(ctx actor.Context) {
-	asking := l.waitingReplies
-	l.waitingReplies = nil
+func (g *groupActor) answerCounted(ctx actor.Context) {
+	asking := g.waitingReplies
+	g.waitingReplies = nil
 	for _, a := range asking {
 		switch {
 		case a.early && a.move != nil:
-			l.answerCountedLater(ctx, a)
+			g.answerCountedLater(ctx, a)
 		case a.move != nil:
-			if err := l.change(ctx, a.move, a.to, true); err != nil {
+			if err := g.change(ctx, a.move, a.to, true); err != nil {
 				owner.Refuse(ctx, a.to, err)
 			}
 		case !a.remove:
-			l.Answer(a.to, func() proto.Message { return l.shown() })
-		case l.members.Len() > 0:
+			g.Answer(a.to, func() proto.Message { return g.shown() })
+		case g.members.Len() > 0:
 			owner.Refuse(ctx, a.to, &errcode.Error{
 				Code:    errcode.State,
 				Op:      "delete group",
-				Subject: l.At.ID,
+				Subject: g.At.ID,
 				Message: "it has members that have not ended; cancel them, move them to another group, or wait",
 			})
 		default:
-			l.exists = false
-			l.Queue(entity.Forget{})
-			l.Answer(a.to, nil)
+			g.exists = false
+			g.Queue(entity.Forget{})
+			g.Answer(a.to, nil)
 		}
 	}
 }

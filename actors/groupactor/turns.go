@@ -27,70 +27,70 @@ const (
 type planDue struct{}
 
 // updateTurnsSoon updates the turns as soon as the pause after the last plan is over.
-func (l *logic) updateTurnsSoon(ctx actor.Context) {
-	switch wait := time.Until(l.nextPlan); {
-	case l.planScheduled:
+func (g *groupActor) updateTurnsSoon(ctx actor.Context) {
+	switch wait := time.Until(g.nextPlan); {
+	case g.planScheduled:
 	case wait < time.Millisecond:
-		l.updateTurns(ctx)
+		g.updateTurns(ctx)
 	default:
-		l.planScheduled = true
-		l.Later(ctx, wait, &planDue{})
+		g.planScheduled = true
+		g.Later(ctx, wait, &planDue{})
 	}
 }
 
 // updateTurns is queued after a write.
 type updateTurns struct{}
 
-func (l *logic) Perform(ctx actor.Context, effect any) {
+func (g *groupActor) Perform(ctx actor.Context, effect any) {
 	if _, ok := effect.(updateTurns); ok {
-		l.updateTurns(ctx)
+		g.updateTurns(ctx)
 	}
 }
 
 // updateTurns grants and revokes turns.
-func (l *logic) updateTurns(ctx actor.Context) {
-	if !l.complete {
+func (g *groupActor) updateTurns(ctx actor.Context) {
+	if !g.complete {
 		return
 	}
 	now := time.Now()
-	grant, revoke := group.Plan(l.state, l.members, now)
+	grant, revoke := group.Plan(g.state, g.members, now)
 	for _, id := range grant {
-		m, _ := l.members.Get(id)
+		m, _ := g.members.Get(id)
 		m.Turn = true
-		l.members.Put(m)
-		h := l.newReport(id)
+		g.members.Put(m)
+		h := g.newReport(id)
 		h.granted = true
 		h.confirmed = false
-		l.reports[id] = h
+		g.reports[id] = h
 	}
 	// Skip members that were already asked. Otherwise each member's response would repeat the
 	// request to all the others.
-	revoke = slices.DeleteFunc(revoke, func(id string) bool { return l.revoking[id] })
+	revoke = slices.DeleteFunc(revoke, func(id string) bool { return g.revoking[id] })
 	for _, id := range revoke {
-		l.revoking[id] = true
+		g.revoking[id] = true
 	}
 	// Revoke in reverse order. Otherwise members that wait for a slot would start in place of the
 	// members that stop.
 	slices.Reverse(revoke)
-	l.sendTurns(ctx, grant, true)
-	l.sendTurns(ctx, revoke, false)
-	if next := group.NextPlan(l.state, l.members, now); !next.IsZero() {
-		l.countLater(ctx, min(next.Sub(now), l.recountDelay()))
+	g.sendTurns(ctx, grant, true)
+	g.sendTurns(ctx, revoke, false)
+	if next := group.NextPlan(g.state, g.members, now); !next.IsZero() {
+		g.countLater(ctx, min(next.Sub(now), g.recountDelay()))
 	}
-	l.nextPlan = time.Now().Add(min(planPauseFactor*time.Since(now), maxPlanPause))
+	g.nextPlan = time.Now().Add(min(planPauseFactor*time.Since(now), maxPlanPause))
 }
 
-func (l *logic) sendTurns(ctx actor.Context, ids []string, granted bool) {
+func (g *groupActor) sendTurns(ctx actor.Context, ids []string, granted bool) {
 	if len(ids) == 0 {
 		return
 	}
-	name := l.At.ID
-	report := l.Reporter(ctx)
-	l.Go(ctx, func(c context.Context) any {
+	name := g.At.ID
+	report := g.Reporter(ctx)
+	g.Go(ctx, func(c context.Context) any {
 		panics.ForEach(c, entity.ParallelRequests, ids, func(_ int, id string) {
 			c, cancel := context.WithTimeout(c, entity.AskTimeout)
 			defer cancel()
-			_, err := l.cfg.Cluster.Request(c, &message.TurnRequest{ID: id, Group: name, Granted: granted})
+			_, err := g.cfg.Cluster.Request(c, &message.TurnRequest{ID: id, Group: name, Granted: granted})
 			switch {
 			case err != nil:
 				report(&turnRefused{id: id})

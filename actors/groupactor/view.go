@@ -13,16 +13,16 @@ import (
 const maxOrderShown = 1000
 
 // shown returns the group for users.
-func (l *logic) shown() *clusterpb.GroupState {
+func (g *groupActor) shown() *clusterpb.GroupState {
 	body := &recordpb.Group{}
-	record.EncodeGroup(body, &l.state)
+	record.EncodeGroup(body, &g.state)
 	body.Places = nil
-	out := &clusterpb.GroupState{Group: body, Etag: l.ETag(), Total: int32(l.members.Len())}
-	counts := l.members.Count()
+	out := &clusterpb.GroupState{Group: body, Etag: g.ETag(), Total: int32(g.members.Len())}
+	counts := g.members.Count()
 	out.Running = int32(counts[group.Running])
 	out.Paused = int32(counts[group.Paused])
 	out.Queued = int32(counts[group.Waiting] + counts[group.Delayed])
-	out.Order = l.members.Order(l.state, maxOrderShown)
+	out.Order = g.members.Order(g.state, maxOrderShown)
 	return out
 }
 

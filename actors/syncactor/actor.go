@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// logic turns requests and results into events of [syncs.Apply], and executes its effects.
-type logic struct {
+// syncActor turns requests and results into events of [syncs.Apply], and executes its effects.
+type syncActor struct {
 	*entity.Shell
 	cfg  *Config
 	sync syncs.Sync
@@ -33,18 +33,18 @@ type logic struct {
 
 // New returns the actor of a sync.
 func New(cfg *Config, start entity.Start) actor.Actor {
-	l := &logic{cfg: cfg}
-	l.Shell = entity.New(cfg.Config.Config, start, l)
+	a := &syncActor{cfg: cfg}
+	a.Shell = entity.New(cfg.Config.Config, start, a)
 	if cfg.Checkpoints != nil {
-		l.Read = cfg.readRestored
+		a.Read = cfg.readRestored
 	}
-	return l
+	return a
 }
 
 // Restore implements entity.Logic.
-func (l *logic) Restore(ctx actor.Context, body []byte) error {
-	l.Stopped(ctx)
-	l.sync = syncs.Sync{Name: l.At.ID, OnDemand: l.cfg.OnDemand}
+func (a *syncActor) Restore(ctx actor.Context, body []byte) error {
+	a.Stopped(ctx)
+	a.sync = syncs.Sync{Name: a.At.ID, OnDemand: a.cfg.OnDemand}
 	if body == nil {
 		return nil
 	}
@@ -52,63 +52,63 @@ func (l *logic) Restore(ctx actor.Context, body []byte) error {
 	if proto.Unmarshal(body, b) != nil {
 		return errors.New("its record is not readable")
 	}
-	state, err := record.DecodeSync(b, l.cfg.Records.Sealer)
+	state, err := record.DecodeSync(b, a.cfg.Records.Sealer)
 	if err != nil {
 		return err
 	}
-	l.sync.State = *state
-	l.sync.Work = record.DecodeSyncWork(b.GetWork())
-	l.sync.Sealed = syncs.Sealed{Sync: b.GetSealed(), Preview: b.GetPreview().GetSealed()}
-	writer := l.Record.Envelope.GetOwner().GetIncarnation()
-	l.report(syncs.Recovered{
-		OtherProcess: writer != l.cfg.Self.Incarnation,
-		ByCommand:    record.LeftByCommand(l.Record.Envelope, l.cfg.Self.Node, state.Spec.Destroys() && state.Spec.OneOff()),
+	a.sync.State = *state
+	a.sync.Work = record.DecodeSyncWork(b.GetWork())
+	a.sync.Sealed = syncs.Sealed{Sync: b.GetSealed(), Preview: b.GetPreview().GetSealed()}
+	writer := a.Record.Envelope.GetOwner().GetIncarnation()
+	a.report(syncs.Recovered{
+		OtherProcess: writer != a.cfg.Self.Incarnation,
+		ByCommand:    record.LeftByCommand(a.Record.Envelope, a.cfg.Self.Node, state.Spec.Destroys() && state.Spec.OneOff()),
 	})
 	return nil
 }
 
 // Encode implements entity.Logic.
-func (l *logic) Encode() (proto.Message, error) { return l.encode(), nil }
+func (a *syncActor) Encode() (proto.Message, error) { return a.encode(), nil }
 
-func (l *logic) encode() *recordpb.Sync {
-	b := record.EncodeSync(&l.sync.State, l.sync.Sealed)
-	b.Work = record.EncodeSyncWork(&l.sync.Work)
+func (a *syncActor) encode() *recordpb.Sync {
+	b := record.EncodeSync(&a.sync.State, a.sync.Sealed)
+	b.Work = record.EncodeSyncWork(&a.sync.Work)
 	return b
 }
 
 // Idle implements entity.Logic.
-func (l *logic) Idle() (bool, time.Time) { return l.sync.Idle() }
+func (a *syncActor) Idle() (bool, time.Time) { return a.sync.Idle() }
 
 // Stopped implements entity.Logic.
-func (l *logic) Stopped(ctx actor.Context) {
-	entity.StopTimers(l.timer)
-	l.endActivity()
-	for _, to := range l.removers {
-		owner.Refuse(ctx, to, record.OutcomeUnknown(l.At.ID))
+func (a *syncActor) Stopped(ctx actor.Context) {
+	entity.StopTimers(a.timer)
+	a.endActivity()
+	for _, to := range a.removers {
+		owner.Refuse(ctx, to, record.OutcomeUnknown(a.At.ID))
 	}
-	l.removers = nil
+	a.removers = nil
 }
 
 // apply applies an event and queues its effects.
-func (l *logic) apply(ev syncs.Event) *errcode.Error {
-	c := syncs.Context{Now: time.Now(), Random: l.cfg.Random(), Place: l.cfg.Place, Seal: l.seal}
-	next, effects, err := syncs.Apply(l.sync, ev, c)
-	l.sync = next
+func (a *syncActor) apply(ev syncs.Event) *errcode.Error {
+	c := syncs.Context{Now: time.Now(), Random: a.cfg.Random(), Place: a.cfg.Place, Seal: a.seal}
+	next, effects, err := syncs.Apply(a.sync, ev, c)
+	a.sync = next
 	for _, effect := range effects {
 		switch effect.(type) {
 		case syncs.Persist:
-			l.Queue(entity.Save{})
+			a.Queue(entity.Save{})
 		case syncs.Forget:
-			l.Queue(entity.Forget{}, syncs.Forgotten{})
+			a.Queue(entity.Forget{}, syncs.Forgotten{})
 		default:
-			l.Queue(effect)
+			a.Queue(effect)
 		}
 	}
 	return err
 }
 
-func (l *logic) seal(spec *syncs.Spec) ([]byte, *errcode.Error) {
-	sealed, err := record.SealSync(spec, l.At.Key(), l.cfg.Records.Sealer)
+func (a *syncActor) seal(spec *syncs.Spec) ([]byte, *errcode.Error) {
+	sealed, err := record.SealSync(spec, a.At.Key(), a.cfg.Records.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
@@ -116,52 +116,52 @@ func (l *logic) seal(spec *syncs.Spec) ([]byte, *errcode.Error) {
 }
 
 // report applies an event that is not a request.
-func (l *logic) report(ev syncs.Event) {
-	_ = l.apply(ev) // only requests are refused
+func (a *syncActor) report(ev syncs.Event) {
+	_ = a.apply(ev) // only requests are refused
 }
 
 // HandleRequest implements entity.Logic.
-func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (a *syncActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if r.Op == message.OpGet {
-		return l.show(to)
+		return a.show(to)
 	}
-	ev, err := l.decode(r)
+	ev, err := a.decode(r)
 	if err != nil {
 		return err
 	}
-	switch err := l.apply(ev); {
+	switch err := a.apply(ev); {
 	case err == nil:
 	case err.Code == errcode.ShuttingDown:
-		return record.NotHere(l.At.ID) // the router repeats the request
+		return record.NotHere(a.At.ID) // the router repeats the request
 	default:
 		return err
 	}
 	switch ev.(type) {
 	case syncs.Remove:
-		l.removers = append(l.removers, to)
+		a.removers = append(a.removers, to)
 	case syncs.BatchCalled:
-		l.Answer(to, nil)
+		a.Answer(to, nil)
 	default:
-		return l.show(to)
+		return a.show(to)
 	}
 	return nil
 }
 
 // show responds with the state. It is captured now, so that it does not show an end whose write is
 // queued behind the response.
-func (l *logic) show(to *actor.PID) *errcode.Error {
-	if !l.sync.Exists() {
-		return syncs.NotFound(l.At.ID)
+func (a *syncActor) show(to *actor.PID) *errcode.Error {
+	if !a.sync.Exists() {
+		return syncs.NotFound(a.At.ID)
 	}
-	shown := record.EncodeSync(l.sync.Shown(), l.sync.Sealed)
-	shown.Node = l.cfg.Self.Node
-	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: l.sync.Work.Open, Done: l.sync.Work.Done}) // for the Explainer and Changes
-	l.Answer(to, func() proto.Message { return shown })
+	shown := record.EncodeSync(a.sync.Shown(), a.sync.Sealed)
+	shown.Node = a.cfg.Self.Node
+	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: a.sync.Work.Open, Done: a.sync.Work.Done}) // for the Explainer and Changes
+	a.Answer(to, func() proto.Message { return shown })
 	return nil
 }
 
 // decode returns the event of a request.
-func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
+func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 	if r.Op == message.OpExists || r.Op == message.OpBatchEnded {
 		call := &clusterpb.GetCall{}
 		err := entity.Decode(r, call)
@@ -173,9 +173,9 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 	}
 	switch r.Op {
 	case message.OpCreate:
-		spec, err := record.OpenSync(call.GetSealed(), l.At.Key(), l.cfg.Records.Sealer)
+		spec, err := record.OpenSync(call.GetSealed(), a.At.Key(), a.cfg.Records.Sealer)
 		if err != nil {
-			return nil, record.Quarantined(l.At, err)
+			return nil, record.Quarantined(a.At, err)
 		}
 		return syncs.Create{
 			Spec:     spec,
@@ -206,82 +206,82 @@ func (l *logic) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 }
 
 // HandleResult implements entity.Logic.
-func (l *logic) HandleResult(_ actor.Context, msg any) {
+func (a *syncActor) HandleResult(_ actor.Context, msg any) {
 	if ev, ok := msg.(syncs.Event); ok {
-		l.report(ev)
+		a.report(ev)
 	}
 }
 
 // Perform implements entity.Logic.
-func (l *logic) Perform(ctx actor.Context, effect any) {
+func (a *syncActor) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case syncs.Call:
-		w := l.currentWorker(ctx)
-		report := l.Reporter(ctx)
-		before := l.checkpointFor(e)
-		l.Go(ctx, func(context.Context) any {
+		w := a.currentWorker(ctx)
+		report := a.Reporter(ctx)
+		before := a.checkpointFor(e)
+		a.Go(ctx, func(context.Context) any {
 			w.keep(w.ctx, before)
 			return w.execute(w.ctx, e, report)
 		})
 	case syncs.StartPlan:
-		w := l.currentWorker(ctx)
-		report := l.Reporter(ctx)
-		l.Go(ctx, func(context.Context) any {
+		w := a.currentWorker(ctx)
+		report := a.Reporter(ctx)
+		a.Go(ctx, func(context.Context) any {
 			return syncs.PlanEnded{Plan: e.Plan, Err: w.plan(w.ctx, &e, report)}
 		})
 	case syncs.EndActivity:
-		l.endActivity()
+		a.endActivity()
 	case syncs.DeleteBatches:
-		l.Go(ctx, func(c context.Context) any {
-			l.cfg.tellBatches(c, e.IDs, message.OpDelete)
+		a.Go(ctx, func(c context.Context) any {
+			a.cfg.tellBatches(c, e.IDs, message.OpDelete)
 			return syncs.BatchesDeleted(e)
 		})
 	case syncs.ReportSilence:
-		w := l.startWorker(ctx) // that of the activity is interrupted when the activity ends
-		l.Go(ctx, func(context.Context) any {
+		w := a.startWorker(ctx) // that of the activity is interrupted when the activity ends
+		a.Go(ctx, func(context.Context) any {
 			defer w.cancel()
 			return w.reportSilence(w.ctx, &e)
 		})
 	case syncs.Wake:
-		entity.StopTimers(l.timer)
+		entity.StopTimers(a.timer)
 		if !e.At.IsZero() {
-			l.timer = l.Later(ctx, time.Until(e.At), syncs.Tick{})
+			a.timer = a.Later(ctx, time.Until(e.At), syncs.Tick{})
 		}
 	case syncs.Forgotten:
-		l.report(e)
-		for _, to := range l.removers {
-			l.Answer(to, nil)
+		a.report(e)
+		for _, to := range a.removers {
+			a.Answer(to, nil)
 		}
-		l.removers = nil
+		a.removers = nil
 	case syncs.ReportHealth:
-		l.cfg.Meter.SyncHealth(l.At.ID, e.Health)
+		a.cfg.Meter.SyncHealth(a.At.ID, e.Health)
 	case syncs.ReportEnd:
-		l.cfg.Endings.announce()
+		a.cfg.Endings.announce()
 		if !e.DryRun {
-			l.cfg.Meter.SyncEnded(e.Status)
-			l.cfg.Meter.SyncRemoved(e.Removed)
+			a.cfg.Meter.SyncEnded(e.Status)
+			a.cfg.Meter.SyncRemoved(e.Removed)
 		}
 	case syncs.Warn:
-		l.cfg.warn(l.Scope, l.At.ID, e.Problem, e.Err)
+		a.cfg.warn(a.Scope, a.At.ID, e.Problem, e.Err)
 	}
 }
 
-func (l *logic) currentWorker(ctx actor.Context) *worker {
-	if l.worker == nil {
-		l.worker = l.startWorker(ctx)
+func (a *syncActor) currentWorker(ctx actor.Context) *worker {
+	if a.worker == nil {
+		a.worker = a.startWorker(ctx)
 	}
-	return l.worker
+	return a.worker
 }
 
-func (l *logic) startWorker(ctx actor.Context) *worker {
-	w := newWorker(l.Scope, l.cfg, l.At.ID, l.sync.Created)
-	w.flush = l.Flusher(ctx, func() { l.Queue(entity.Save{}) })
+func (a *syncActor) startWorker(ctx actor.Context) *worker {
+	w := newWorker(a.Scope, a.cfg, a.At.ID, a.sync.Created)
+	w.flush = a.Flusher(ctx, func() { a.Queue(entity.Save{}) })
 	return w
 }
 
-func (l *logic) endActivity() {
-	if l.worker != nil {
-		l.worker.cancel()
-		l.worker = nil
+func (a *syncActor) endActivity() {
+	if a.worker != nil {
+		a.worker.cancel()
+		a.worker = nil
 	}
 }

@@ -64,20 +64,20 @@ func (w *worker) needsCheckpoint(call syncs.Call) bool {
 }
 
 // checkpointFor returns the checkpoint that must precede a call, or nil.
-func (l *logic) checkpointFor(call syncs.Call) *checkpoint {
-	if l.cfg.Checkpoints == nil || !l.worker.needsCheckpoint(call) {
+func (a *syncActor) checkpointFor(call syncs.Call) *checkpoint {
+	if a.cfg.Checkpoints == nil || !a.worker.needsCheckpoint(call) {
 		return nil
 	}
-	run := l.sync.Last()
-	l.worker.checkpointed = lastCheckpoint{step: run.Step, planned: run.Table.Len(), pages: l.worker.checkpointed.pages}
-	refs := slices.Concat(l.sync.Index, run.Table, run.Earlier.Table, l.sync.Work.Done)
-	for _, b := range l.sync.Work.Open {
+	run := a.sync.Last()
+	a.worker.checkpointed = lastCheckpoint{step: run.Step, planned: run.Table.Len(), pages: a.worker.checkpointed.pages}
+	refs := slices.Concat(a.sync.Index, run.Table, run.Earlier.Table, a.sync.Work.Done)
+	for _, b := range a.sync.Work.Open {
 		if b.Result != nil {
 			refs = append(refs, *b.Result)
 		}
 	}
-	state := proto.CloneOf(l.encode()) // the encoding shares slices with the sync
-	return &checkpoint{rollback.Checkpoint{Sync: state, Sequence: l.Record.Envelope.GetSequence()}, refs}
+	state := proto.CloneOf(a.encode()) // the encoding shares slices with the sync
+	return &checkpoint{rollback.Checkpoint{Sync: state, Sequence: a.Record.Envelope.GetSequence()}, refs}
 }
 
 // keep completes a checkpoint, which may be nil, and gives it to the node.

@@ -20,9 +20,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// logic runs one background task: see package task. Attempts run in goroutines, which end with
+// taskActor runs one background task: see package task. Attempts run in goroutines, which end with
 // the actor.
-type logic struct {
+type taskActor struct {
 	*entity.Shell
 	cfg    *Config
 	body   *recordpb.Task
@@ -35,93 +35,93 @@ type logic struct {
 
 // New returns the actor of a task.
 func New(cfg *Config, start entity.Start) actor.Actor {
-	l := &logic{cfg: cfg}
-	l.Shell = entity.New(cfg.Config, start, l)
-	return l
+	t := &taskActor{cfg: cfg}
+	t.Shell = entity.New(cfg.Config, start, t)
+	return t
 }
 
 type (
 	taskDue struct{}
 )
 
-func (l *logic) Restore(ctx actor.Context, body []byte) error {
-	entity.StopTimers(l.timer)
-	l.body = &recordpb.Task{}
-	l.exists = body != nil
-	if !l.exists {
+func (t *taskActor) Restore(ctx actor.Context, body []byte) error {
+	entity.StopTimers(t.timer)
+	t.body = &recordpb.Task{}
+	t.exists = body != nil
+	if !t.exists {
 		return nil
 	}
-	if err := proto.Unmarshal(body, l.body); err != nil {
+	if err := proto.Unmarshal(body, t.body); err != nil {
 		return errors.New("its record is not readable")
 	}
-	state, err := record.DecodeTask(l.body, l.cfg.Records.Sealer)
+	state, err := record.DecodeTask(t.body, t.cfg.Records.Sealer)
 	if err != nil {
 		return err
 	}
-	l.state = state
-	l.state.NotBefore = record.MonotonicWait(l.state.NotBefore, l.state.Updated, time.Now())
-	if l.state.Phase.Ended() && time.Now().After(l.ExpiresAt(l.state.Finished)) {
-		l.exists = false
-		l.Queue(entity.Forget{})
+	t.state = state
+	t.state.NotBefore = record.MonotonicWait(t.state.NotBefore, t.state.Updated, time.Now())
+	if t.state.Phase.Ended() && time.Now().After(t.ExpiresAt(t.state.Finished)) {
+		t.exists = false
+		t.Queue(entity.Forget{})
 		return nil
 	}
-	l.report(task.Recovered{})
+	t.report(task.Recovered{})
 	return nil
 }
 
-func (l *logic) Encode() (proto.Message, error) {
-	return l.body, record.EncodeTask(l.body, &l.state, l.cfg.Records.Sealer)
+func (t *taskActor) Encode() (proto.Message, error) {
+	return t.body, record.EncodeTask(t.body, &t.state, t.cfg.Records.Sealer)
 }
 
-func (l *logic) Idle() (bool, time.Time) {
-	if !l.exists || !l.state.Phase.Ended() {
-		return !l.exists, time.Time{}
+func (t *taskActor) Idle() (bool, time.Time) {
+	if !t.exists || !t.state.Phase.Ended() {
+		return !t.exists, time.Time{}
 	}
-	return true, l.ExpiresAt(l.state.Finished)
+	return true, t.ExpiresAt(t.state.Finished)
 }
 
 // apply applies an event. It is the only place where the state changes.
-func (l *logic) apply(ev task.Event) *errcode.Error {
-	c := task.Context{Now: time.Now().UTC(), Node: l.cfg.Self.Node, Random: l.cfg.Random()}
-	state, effects, refused := task.Apply(l.state, ev, c)
-	l.state = state
+func (t *taskActor) apply(ev task.Event) *errcode.Error {
+	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random()}
+	state, effects, refused := task.Apply(t.state, ev, c)
+	t.state = state
 	for _, e := range effects {
 		if _, ok := e.(task.Persist); ok {
-			l.Queue(entity.Save{})
+			t.Queue(entity.Save{})
 			continue
 		}
-		l.Queue(e)
+		t.Queue(e)
 	}
 	return refused
 }
 
 // report applies an event that cannot be refused.
-func (l *logic) report(ev task.Event) { _ = l.apply(ev) }
+func (t *taskActor) report(ev task.Event) { _ = t.apply(ev) }
 
-func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if !l.exists && r.Op != message.OpCreate {
-		return taskNotFound(l.At.ID)
+func (t *taskActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	if !t.exists && r.Op != message.OpCreate {
+		return taskNotFound(t.At.ID)
 	}
 	switch r.Op {
 	case message.OpCreate:
-		return l.create(r, to)
+		return t.create(r, to)
 	case message.OpGet:
-		l.Answer(to, l.show)
+		t.Answer(to, t.show)
 	case message.OpRedeliver:
-		return l.answerAfter(to, task.Redeliver{})
+		return t.answerAfter(to, task.Redeliver{})
 	case message.OpTryAgain:
-		return l.answerAfter(to, task.TryAgain{})
+		return t.answerAfter(to, task.TryAgain{})
 	case message.OpCancel:
-		return l.answerAfter(to, task.Cancel{})
+		return t.answerAfter(to, task.Cancel{})
 	case message.OpChange:
-		return l.change(r, to)
+		return t.change(r, to)
 	case message.OpDelete:
-		if !l.state.Phase.Ended() {
-			return taskNotEnded(l.At.ID)
+		if !t.state.Phase.Ended() {
+			return taskNotEnded(t.At.ID)
 		}
-		l.exists = false
-		l.Queue(entity.Forget{})
-		l.Answer(to, nil)
+		t.exists = false
+		t.Queue(entity.Forget{})
+		t.Answer(to, nil)
 	default:
 		return entity.Unreadable(r.Op)
 	}
@@ -129,124 +129,124 @@ func (l *logic) HandleRequest(_ actor.Context, r *message.EntityRequest, to *act
 }
 
 // answerAfter applies an event, and responds when the result is recorded.
-func (l *logic) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
-	if err := l.apply(ev); err != nil {
+func (t *taskActor) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
+	if err := t.apply(ev); err != nil {
 		return err
 	}
-	l.Answer(to, l.show)
+	t.Answer(to, t.show)
 	return nil
 }
 
 // change changes how the task's webhook is called.
-func (l *logic) change(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (t *taskActor) change(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	asked := &recordpb.Task{}
 	if err := entity.Decode(r, asked); err != nil {
 		return err
 	}
-	spec, err := record.OpenTask(asked.GetSealed(), l.At.Key(), l.cfg.Records.Sealer)
+	spec, err := record.OpenTask(asked.GetSealed(), t.At.Key(), t.cfg.Records.Sealer)
 	if err != nil {
-		return record.Quarantined(l.At, err)
+		return record.Quarantined(t.At, err)
 	}
-	l.body.Sealed = nil // it is encrypted again
-	return l.answerAfter(to, task.Update{Spec: *spec})
+	t.body.Sealed = nil // it is encrypted again
+	return t.answerAfter(to, task.Update{Spec: *spec})
 }
 
 // create creates the task, unless it exists.
-func (l *logic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if l.exists {
-		l.Answer(to, nil)
+func (t *taskActor) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	if t.exists {
+		t.Answer(to, nil)
 		return nil
 	}
 	asked := &recordpb.Task{}
 	if err := entity.Decode(r, asked); err != nil {
 		return err
 	}
-	state, err := record.DecodeTask(asked, l.cfg.Records.Sealer)
+	state, err := record.DecodeTask(asked, t.cfg.Records.Sealer)
 	if err != nil {
-		return record.Quarantined(l.At, err)
+		return record.Quarantined(t.At, err)
 	}
-	l.state = task.New(l.At.ID, state.Spec, time.Now().UTC())
-	l.state.CompletionGroup = state.CompletionGroup
-	l.state.Transfer = state.Transfer
-	l.exists = true
-	l.body = &recordpb.Task{}
-	l.Queue(entity.Save{})
-	l.Answer(to, nil)
-	l.Queue(taskDue{})
+	t.state = task.New(t.At.ID, state.Spec, time.Now().UTC())
+	t.state.CompletionGroup = state.CompletionGroup
+	t.state.Transfer = state.Transfer
+	t.exists = true
+	t.body = &recordpb.Task{}
+	t.Queue(entity.Save{})
+	t.Answer(to, nil)
+	t.Queue(taskDue{})
 	return nil
 }
 
-func (l *logic) HandleResult(ctx actor.Context, msg any) {
+func (t *taskActor) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *taskDue:
-		l.report(task.Due{})
+		t.report(task.Due{})
 	case *deliveryOutcome:
-		l.cfg.Reached(groups.PointAttemptMade)
-		l.count(&msg.Attempt)
-		l.report(task.Delivered{Number: msg.Number, Attempt: msg.Attempt, Submitted: msg.Submitted})
+		t.cfg.Reached(groups.PointAttemptMade)
+		t.count(&msg.Attempt)
+		t.report(task.Delivered{Number: msg.Number, Attempt: msg.Attempt, Submitted: msg.Submitted})
 	}
 }
 
-func (l *logic) count(a *task.Attempt) {
+func (t *taskActor) count(a *task.Attempt) {
 	outcome := "ok"
 	if a.Err != nil {
 		outcome = "failed"
 	}
-	l.cfg.Meter.TaskDelivery(outcome)
+	t.cfg.Meter.TaskDelivery(outcome)
 }
 
-func (l *logic) Perform(ctx actor.Context, effect any) {
+func (t *taskActor) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case taskDue:
-		l.report(task.Due{})
+		t.report(task.Due{})
 	case task.Deliver:
-		l.cfg.Reached(groups.PointAttemptBegun)
-		l.deliver(ctx, e.Number)
+		t.cfg.Reached(groups.PointAttemptBegun)
+		t.deliver(ctx, e.Number)
 	case task.Stop:
-		l.stop()
+		t.stop()
 	case task.Wait:
-		l.wait(ctx, e.Until)
+		t.wait(ctx, e.Until)
 	case task.Report:
-		l.cfg.Reached(groups.PointAttemptRecorded)
-		l.reportEnd()
+		t.cfg.Reached(groups.PointAttemptRecorded)
+		t.reportEnd()
 	}
 }
 
 // deliver starts an attempt, which ends with the actor.
-func (l *logic) deliver(ctx actor.Context, number int) {
-	state := l.state
-	c, stop := context.WithCancel(l.Scope)
-	l.stop = stop
-	l.Go(ctx, func(context.Context) any {
+func (t *taskActor) deliver(ctx actor.Context, number int) {
+	state := t.state
+	c, stop := context.WithCancel(t.Scope)
+	t.stop = stop
+	t.Go(ctx, func(context.Context) any {
 		defer stop()
-		return l.cfg.Delivery.attempt(c, &state, number)
+		return t.cfg.Delivery.attempt(c, &state, number)
 	})
 }
 
 // reportEnd reports the end of the task to its group, even if this actor stops meanwhile. If the
 // message is lost, the group queries the task.
-func (l *logic) reportEnd() {
-	if to, ended := groups.EndOfTask(&l.state); ended != nil {
-		c, cancel := context.WithTimeout(context.WithoutCancel(l.Scope), entity.AskTimeout)
+func (t *taskActor) reportEnd() {
+	if to, ended := groups.EndOfTask(&t.state); ended != nil {
+		c, cancel := context.WithTimeout(context.WithoutCancel(t.Scope), entity.AskTimeout)
 		panics.Go(c, func() {
 			defer cancel()
-			_ = entity.Ask(c, l.cfg.Cluster, to, message.OpTaskEnded, ended, nil)
+			_ = entity.Ask(c, t.cfg.Cluster, to, message.OpTaskEnded, ended, nil)
 		})
 	}
 }
 
-func (l *logic) wait(ctx actor.Context, until time.Time) {
-	l.timer = l.Reschedule(ctx, l.timer, time.Until(until), &taskDue{})
+func (t *taskActor) wait(ctx actor.Context, until time.Time) {
+	t.timer = t.Reschedule(ctx, t.timer, time.Until(until), &taskDue{})
 }
 
-func (l *logic) Stopped(actor.Context) { entity.StopTimers(l.timer) }
+func (t *taskActor) Stopped(actor.Context) { entity.StopTimers(t.timer) }
 
-func (l *logic) show() proto.Message {
+func (t *taskActor) show() proto.Message {
 	body := &recordpb.Task{}
-	record.EncodePublicTask(body, &l.state)
-	shown := &clusterpb.TaskState{Task: body, Etag: l.ETag()}
-	if l.state.OfSync() {
-		shown.Sync = l.state.Spec.Tag
+	record.EncodePublicTask(body, &t.state)
+	shown := &clusterpb.TaskState{Task: body, Etag: t.ETag()}
+	if t.state.OfSync() {
+		shown.Sync = t.state.Spec.Tag
 	}
 	return shown
 }

@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/warm"
 )
 
-// logic is the actor of a warm set. Besides the state, it has only the handles of running effects.
-type logic struct {
+// warmActor is the actor of a warm set. Besides the state, it has only the handles of running effects.
+type warmActor struct {
 	*entity.Shell
 	cfg *Config
 	log *slog.Logger
@@ -45,84 +45,84 @@ type stopFailed struct{ err error }
 
 // New returns the actor of a warm set.
 func New(cfg *Config, start entity.Start) actor.Actor {
-	l := &logic{cfg: cfg, log: cfg.Logger.With(slog.String("set", start.At.ID))}
-	l.Shell = entity.New(cfg.Config, start, l)
-	return l
+	a := &warmActor{cfg: cfg, log: cfg.Logger.With(slog.String("set", start.At.ID))}
+	a.Shell = entity.New(cfg.Config, start, a)
+	return a
 }
 
 // apply passes an event to the state machine, and starts or queues the effects. The argument request
 // is the source of the event, if that is a request.
-func (l *logic) apply(ctx actor.Context, ev warm.Event, request message.Held) *errcode.Error {
-	c := warm.Context{Now: time.Now(), Identify: backend.Identify, Fits: l.fits}
-	before := l.set.Spec
-	set, effects, err := warm.Apply(l.set, ev, c)
-	l.set = set
-	w := &work{Config: l.cfg, spec: set.Spec, log: l.log}
+func (a *warmActor) apply(ctx actor.Context, ev warm.Event, request message.Held) *errcode.Error {
+	c := warm.Context{Now: time.Now(), Identify: backend.Identify, Fits: a.fits}
+	before := a.set.Spec
+	set, effects, err := warm.Apply(a.set, ev, c)
+	a.set = set
+	w := &work{Config: a.cfg, spec: set.Spec, log: a.log}
 	if !set.Exists() { // old versions are removed with the settings of the deleted set
 		w.spec = before
 	}
 	for _, effect := range effects {
-		l.dispatch(ctx, effect, w, request)
+		a.dispatch(ctx, effect, w, request)
 	}
 	return err
 }
 
 // report applies an event that is never refused.
-func (l *logic) report(ctx actor.Context, ev warm.Event) { _ = l.apply(ctx, ev, message.Held{}) }
+func (a *warmActor) report(ctx actor.Context, ev warm.Event) { _ = a.apply(ctx, ev, message.Held{}) }
 
-func (l *logic) seal(s *warm.State) *recordpb.WarmSet {
-	body, err := record.SealWarmSet(s, l.message, l.cfg.Records.Sealer)
+func (a *warmActor) seal(s *warm.State) *recordpb.WarmSet {
+	body, err := record.SealWarmSet(s, a.message, a.cfg.Records.Sealer)
 	if err != nil {
 		panic(err)
 	}
 	return body
 }
 
-func (l *logic) fits(s *warm.State, room int) bool {
-	return proto.Size(l.seal(s))+room <= storage.MaxRecordSize
+func (a *warmActor) fits(s *warm.State, room int) bool {
+	return proto.Size(a.seal(s))+room <= storage.MaxRecordSize
 }
 
 // Restore implements entity.Logic.
-func (l *logic) Restore(ctx actor.Context, body []byte) error {
-	l.Stopped(ctx)
-	l.set = warm.Set{Name: l.At.ID}
-	l.message = &recordpb.WarmState{}
-	l.body = nil
-	l.lastWrite = nil
+func (a *warmActor) Restore(ctx actor.Context, body []byte) error {
+	a.Stopped(ctx)
+	a.set = warm.Set{Name: a.At.ID}
+	a.message = &recordpb.WarmState{}
+	a.body = nil
+	a.lastWrite = nil
 	if body == nil {
 		return nil
 	}
-	l.body = &recordpb.WarmSet{}
-	if proto.Unmarshal(body, l.body) != nil {
+	a.body = &recordpb.WarmSet{}
+	if proto.Unmarshal(body, a.body) != nil {
 		return errors.New("its record is not readable")
 	}
-	state, err := record.OpenWarmSet(l.body, l.At.ID, l.message, l.cfg.Records.Sealer)
+	state, err := record.OpenWarmSet(a.body, a.At.ID, a.message, a.cfg.Records.Sealer)
 	if err != nil {
 		return err
 	}
-	l.report(ctx, warm.Recovered{State: state})
+	a.report(ctx, warm.Recovered{State: state})
 	return nil
 }
 
 // Encode implements entity.Logic.
-func (l *logic) Encode() (proto.Message, error) { return l.writing, nil }
+func (a *warmActor) Encode() (proto.Message, error) { return a.writing, nil }
 
 // Idle implements entity.Logic.
-func (l *logic) Idle() (bool, time.Time) { return l.set.Idle() }
+func (a *warmActor) Idle() (bool, time.Time) { return a.set.Idle() }
 
 // Stopped implements entity.Logic.
-func (l *logic) Stopped(actor.Context) { entity.StopTimers(l.timer, l.checkpoint) }
+func (a *warmActor) Stopped(actor.Context) { entity.StopTimers(a.timer, a.checkpoint) }
 
 // HandleRequest implements entity.Logic.
-func (l *logic) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	ev, err := l.eventOf(r)
+func (a *warmActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	ev, err := a.eventOf(r)
 	if err != nil {
 		return err
 	}
-	return l.apply(ctx, ev, message.Held{Message: r, Sender: to})
+	return a.apply(ctx, ev, message.Held{Message: r, Sender: to})
 }
 
-func (l *logic) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
+func (a *warmActor) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
 	switch r.Op {
 	case message.OpRun:
 		return warm.RunNow{}, nil
@@ -133,7 +133,7 @@ func (l *logic) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
 		if e := entity.Decode(r, &call); e != nil {
 			return nil, e
 		}
-		spec, secret, err := record.OpenWarmSetChange(&call, l.At.ID, l.cfg.Records.Sealer)
+		spec, secret, err := record.OpenWarmSetChange(&call, a.At.ID, a.cfg.Records.Sealer)
 		if err != nil {
 			return nil, backend.AsError(err)
 		}
@@ -141,19 +141,19 @@ func (l *logic) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Error) {
 			Spec:    spec,
 			Secret:  secret,
 			Replace: r.Op == message.OpChange,
-			Same:    l.set.Exists() && record.SameWarmSet(&spec, &l.set.Spec),
+			Same:    a.set.Exists() && record.SameWarmSet(&spec, &a.set.Spec),
 		}, nil
 	}
 	return nil, entity.Unreadable(r.Op)
 }
 
 // HandleResult implements entity.Logic.
-func (l *logic) HandleResult(ctx actor.Context, msg any) {
+func (a *warmActor) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case stopFailed:
-		l.Refuse(ctx, backend.AsError(msg.err))
-		l.Reload(ctx)
+		a.Refuse(ctx, backend.AsError(msg.err))
+		a.Reload(ctx)
 	case warm.Event:
-		l.report(ctx, msg)
+		a.report(ctx, msg)
 	}
 }

@@ -28,48 +28,48 @@ type (
 type write struct{ body *recordpb.WarmSet }
 
 // queueWrite queues a write of the body. It shares the last queued write, unless a step is between.
-func (l *logic) queueWrite() {
-	if l.lastWrite == nil {
-		l.lastWrite = &write{}
-		l.Queue(l.lastWrite)
+func (a *warmActor) queueWrite() {
+	if a.lastWrite == nil {
+		a.lastWrite = &write{}
+		a.Queue(a.lastWrite)
 	}
-	l.lastWrite.body = l.body
+	a.lastWrite.body = a.body
 }
 
-func (l *logic) queueStep(do func(context.Context) any) {
-	l.lastWrite = nil
-	l.Queue(&step{do})
+func (a *warmActor) queueStep(do func(context.Context) any) {
+	a.lastWrite = nil
+	a.Queue(&step{do})
 }
 
 // dispatch executes an immediate effect, or queues an ordered one.
-func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request message.Held) {
-	check := l.check
+func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, request message.Held) {
+	check := a.check
 	switch e := effect.(type) {
 	case warm.Persist:
-		l.body = l.seal(e.State)
-		l.queueWrite()
+		a.body = a.seal(e.State)
+		a.queueWrite()
 	case warm.Remove:
-		l.Stopped(ctx)
-		l.body = nil
-		l.lastWrite = nil
-		l.Queue(entity.Forget{})
+		a.Stopped(ctx)
+		a.body = nil
+		a.lastWrite = nil
+		a.Queue(entity.Forget{})
 	case warm.Respond:
-		body := l.body
-		l.Answer(request.Sender, func() proto.Message { return body })
+		body := a.body
+		a.Answer(request.Sender, func() proto.Message { return body })
 	case warm.Then:
-		l.Queue(e)
+		a.Queue(e)
 	case warm.FindDownloads:
-		l.queueStep(func(c context.Context) any { return w.find(c, e) })
+		a.queueStep(func(c context.Context) any { return w.find(c, e) })
 	case warm.ReadList:
-		l.Queue(&background{func(context.Context) any {
+		a.Queue(&background{func(context.Context) any {
 			read := warm.ListRead{Check: e.Check}
 			read.List, read.Warnings, read.Err = w.list(check)
 			return read
 		}})
 	case warm.CreateDownloads:
-		l.queueStep(func(c context.Context) any { return w.create(c, check, e) })
+		a.queueStep(func(c context.Context) any { return w.create(c, check, e) })
 	case warm.CloseGroup:
-		l.queueStep(func(c context.Context) any {
+		a.queueStep(func(c context.Context) any {
 			err := w.Transfers.Repeat(c, func() error { return w.closeGroup(c, e.Group) })
 			if err != nil && c.Err() == nil {
 				w.log.WarnContext(c, "the completion group of a warm set was not enabled", slog.Any("error", err))
@@ -77,11 +77,11 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 			return warm.Tick{}
 		})
 	case warm.RemoveVersions:
-		l.queueStep(func(c context.Context) any {
+		a.queueStep(func(c context.Context) any {
 			return warm.VersionsRemoved{Destinations: w.remove(c, e.Destinations)}
 		})
 	case warm.Stop:
-		l.queueStep(func(c context.Context) any {
+		a.queueStep(func(c context.Context) any {
 			ends, err := w.stop(c, e)
 			if err != nil {
 				return stopFailed{err}
@@ -90,15 +90,15 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 		})
 
 	case warm.Hold:
-		l.Hold(request)
+		a.Hold(request)
 	case warm.Release:
-		l.Own(ctx)
+		a.Own(ctx)
 	case warm.BeginCheck:
-		l.check, l.endCheck = context.WithCancel(l.Scope)
+		a.check, a.endCheck = context.WithCancel(a.Scope)
 	case warm.EndCheck:
-		l.endCheck()
+		a.endCheck()
 	case warm.CancelUnlisted:
-		l.Go(ctx, func(context.Context) any {
+		a.Go(ctx, func(context.Context) any {
 			canceled := warm.UnlistedCanceled{Check: e.Check}
 			if _, err := w.cancel(check, e.Transfers, "the list has changed"); err != nil {
 				canceled.Err = backend.AsError(err)
@@ -106,14 +106,14 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 			return canceled
 		})
 	case warm.CheckItems:
-		report := l.Reporter(ctx)
-		l.Go(ctx, func(context.Context) any {
+		report := a.Reporter(ctx)
+		a.Go(ctx, func(context.Context) any {
 			w.checkAll(check, e, report)
 			return nil
 		})
 	case warm.Follow:
-		report := l.Reporter(ctx)
-		l.Go(ctx, func(c context.Context) any {
+		report := a.Reporter(ctx)
+		a.Go(ctx, func(c context.Context) any {
 			w.Transfers.Follow(c, e.Transfers, func(id string, end *transfer.State) {
 				w.dropPartial(c, end)
 				report(warm.Ended{Transfer: id, End: end})
@@ -121,41 +121,41 @@ func (l *logic) dispatch(ctx actor.Context, effect warm.Effect, w *work, request
 			return nil
 		})
 	case warm.WakeAt:
-		l.timer = l.Reschedule(ctx, l.timer, time.Until(e.Time), warm.Tick{})
+		a.timer = a.Reschedule(ctx, a.timer, time.Until(e.Time), warm.Tick{})
 	case warm.CheckpointAt:
-		l.checkpoint = l.Reschedule(ctx, l.checkpoint, time.Until(e.Time), warm.CheckpointDue{})
+		a.checkpoint = a.Reschedule(ctx, a.checkpoint, time.Until(e.Time), warm.CheckpointDue{})
 	case warm.LogRun:
-		l.logRun(e)
+		a.logRun(e)
 	case warm.LogWarning:
-		l.log.Warn("a download of a warm set has a warning",
+		a.log.Warn("a download of a warm set has a warning",
 			slog.String("transfer", e.Transfer), slog.Any("warning", e.Warning))
 	}
 }
 
 // Perform implements entity.Logic.
-func (l *logic) Perform(ctx actor.Context, effect any) {
+func (a *warmActor) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case *write:
-		if e == l.lastWrite {
-			l.lastWrite = nil
+		if e == a.lastWrite {
+			a.lastWrite = nil
 		}
-		l.writing = e.body
-		l.Pending = slices.Insert(l.Pending, 0, any(entity.Save{}))
+		a.writing = e.body
+		a.Pending = slices.Insert(a.Pending, 0, any(entity.Save{}))
 	case *step:
-		l.Await(ctx, e.do)
+		a.Await(ctx, e.do)
 	case *background:
-		l.Go(ctx, e.do)
+		a.Go(ctx, e.do)
 	case warm.Then:
-		l.report(ctx, e.Event)
+		a.report(ctx, e.Event)
 	}
 }
 
-func (l *logic) logRun(e warm.LogRun) {
+func (a *warmActor) logRun(e warm.LogRun) {
 	if e.Err != nil {
-		l.log.Warn("warm set not brought up to date", slog.Any("error", e.Err))
+		a.log.Warn("warm set not brought up to date", slog.Any("error", e.Err))
 		return
 	}
-	l.log.Info("warm set looked at",
+	a.log.Info("warm set looked at",
 		slog.Int("new", e.Counts[warm.New]),
 		slog.Int("unchanged", e.Counts[warm.Unchanged]),
 		slog.Int("failed", e.Counts[warm.Failed]),

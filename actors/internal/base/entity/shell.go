@@ -39,13 +39,13 @@ type Logic interface {
 	Stopped(ctx actor.Context)
 }
 
-// Shell is the actor of an entity. It is embedded by the logic.
+// Shell is the actor of an entity. The type that implements [Logic] embeds it.
 type Shell struct {
 	*owner.Actor
 	Start
 	// Record is the record as it was last read or written.
 	Record *record.Entity
-	// Read reads the record for each load. A logic may replace it before the actor starts.
+	// Read reads the record for each load. A Logic may replace it before the actor starts.
 	Read func(context.Context, record.Address) (*record.Entity, *errcode.Error)
 
 	cfg   *Config

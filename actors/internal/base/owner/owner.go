@@ -29,7 +29,7 @@ type Logic interface {
 	OnStop(ctx actor.Context)
 }
 
-// Actor owns one record. It is embedded by the logic.
+// Actor owns one record. The type that implements [Logic] embeds it.
 type Actor struct {
 	logic    Logic
 	newScope func() *Scope
