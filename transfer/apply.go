@@ -39,7 +39,7 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	m.OnWire += c.OnWire
-	err := m.handleWithSuspicion(ev)
+	err := m.handleAndTrackCrashes(ev)
 	if err == nil {
 		m.deleteWhenClean()
 	}

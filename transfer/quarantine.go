@@ -62,8 +62,9 @@ func (s *State) NextTrial() (delay time.Duration, needed bool) {
 
 func (s *State) acceptsSlot() bool { return s.Phase == PhaseQueued || s.Phase == PhaseCompleting }
 
-// handleWithSuspicion handles an event and keeps the suspicion up to date.
-func (m *machine) handleWithSuspicion(ev Event) *errcode.Error {
+// handleAndTrackCrashes handles an event, and updates the evidence that this transfer crashes its nodes; see
+// [Suspicion].
+func (m *machine) handleAndTrackCrashes(ev Event) *errcode.Error {
 	switch e := ev.(type) {
 	case Quarantine:
 		m.quarantine(e.Err)

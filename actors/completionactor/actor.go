@@ -76,7 +76,9 @@ type (
 
 func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(a.timer, a.checkTimer)
-	a.checking = false // what an earlier instance counts is not reported any more
+	// A check of the members may have been running when the actor restarted or reloaded its record. The
+	// result of that check is discarded, so it would never reset the flag, and no further check would begin.
+	a.checking = false
 	a.body = &recordpb.CompletionGroup{}
 	a.exists = body != nil
 	if !a.exists {

@@ -217,14 +217,14 @@ func (r *stored) open(rec storage.Record) ([]byte, error) {
 // scratch has room for the encoding of a typical message that is only compared or copied.
 type scratch [4 << 10]byte
 
-var scratches = sync.Pool{New: func() any { return new(scratch) }} //nolint:forbidigo // spare memory is no state
+var scratches = sync.Pool{New: func() any { return new(scratch) }} //nolint:forbidigo // the pool only recycles memory
 
 // enclose wraps m in an envelope and returns the bytes for the next write. The envelope has a new
 // write id and sequence number, and the given format, owner and epoch. The caller must call Wrote
 // after the write.
 func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, epoch uint64) ([]byte, *recordpb.Envelope, error) {
-	buf := scratches.Get().(*scratch) //nolint:forbidigo // spare memory is no state
-	defer scratches.Put(buf)          //nolint:forbidigo // spare memory is no state
+	buf := scratches.Get().(*scratch) //nolint:forbidigo // the pool only recycles memory
+	defer scratches.Put(buf)          //nolint:forbidigo // the pool only recycles memory
 	body, err := proto.MarshalOptions{}.MarshalAppend(buf[:0], m)
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode record %s: %w", r.Key, err)
@@ -322,8 +322,8 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 // seal puts a secret into the body, unless the body has it already.
 func (r *Transfer) seal(secret *recordpb.Secret, sealer Sealer) error {
 	keepUnknown(secret, r.Secret)
-	buf := scratches.Get().(*scratch) //nolint:forbidigo // spare memory is no state
-	defer scratches.Put(buf)          //nolint:forbidigo // spare memory is no state
+	buf := scratches.Get().(*scratch) //nolint:forbidigo // the pool only recycles memory
+	defer scratches.Put(buf)          //nolint:forbidigo // the pool only recycles memory
 	plain, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(buf[:0], secret)
 	if err != nil {
 		return fmt.Errorf("encode record %s: %w", r.Key, err)

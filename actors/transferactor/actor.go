@@ -316,8 +316,9 @@ func endsWithRun(e any) bool {
 	return false
 }
 
-// spareStates has room for the copies of a state that no other goroutine sees. A state takes 3 KiB.
-var spareStates = sync.Pool{New: func() any { return new(transfer.State) }} //nolint:forbidigo // spare memory is no state
+// spareStates recycles the copy of the state that apply makes for each event, because a state takes 3 KiB. No
+// other goroutine sees these copies. The linter forbids package sync in actors, since they must share no state.
+var spareStates = sync.Pool{New: func() any { return new(transfer.State) }} //nolint:forbidigo // the pool only recycles memory
 
 // apply applies an event. Every change of phase passes through it.
 func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
@@ -325,13 +326,13 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	stored := t.state.Gen.Ledger.Bytes()
 	restarts := t.state.Restarts
 	state := &t.state
-	before := spareStates.Get().(*transfer.State) //nolint:forbidigo // spare memory is no state
+	before := spareStates.Get().(*transfer.State) //nolint:forbidigo // the pool only recycles memory
 	*before = *state
 	effects, err := state.Apply(ev, c)
 	if state.Phase.Terminal() && !before.Phase.Terminal() {
 		t.keepVisible(before)
 	} else {
-		defer spareStates.Put(before) //nolint:forbidigo // spare memory is no state
+		defer spareStates.Put(before) //nolint:forbidigo // the pool only recycles memory
 	}
 	if state.Restarts > restarts {
 		t.cfg.Meter.Refetched("restart", stored)

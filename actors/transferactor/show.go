@@ -78,7 +78,7 @@ func (t *transferActor) publishRecorded(ctx actor.Context) {
 	t.spans.Recorded()
 	ended := t.state.Phase.Terminal() && t.recordedPhase == t.state.Phase
 	if ended && t.beforeEnd != nil {
-		spareStates.Put(t.beforeEnd) //nolint:forbidigo // spare memory is no state
+		spareStates.Put(t.beforeEnd) //nolint:forbidigo // the pool only recycles memory
 		t.beforeEnd = nil
 	}
 	if ended || (!t.state.Phase.Terminal() && t.state.Dormant()) || t.changed() {
