@@ -7,6 +7,8 @@
 //  3. A completion group is an aggregator actor: completionactor/actor.go.
 //  4. It triggers a task actor: taskactor/actor.go.
 //
+// docs/adr/actors.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 //
 // # The tree of actors

@@ -2,6 +2,8 @@
 // goroutine, clock or randomness. [Apply] takes a state and an event and returns the new state and
 // effects, which the transfer's actor executes.
 //
+// docs/adr/pure-decisions.md and docs/adr/publishing.md have the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 //
 // # Life of a transfer

@@ -2,5 +2,7 @@
 // ends of its members from all nodes, decides once, and then triggers a task (package taskactor).
 // Package completion makes the decisions.
 //
+// docs/adr/groups.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package completionactor

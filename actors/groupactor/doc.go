@@ -1,5 +1,7 @@
 // Package groupactor has the actor of a transfer group, which limits how many of its members run at a
 // time, and in which order. Package group makes the decisions.
 //
+// docs/adr/groups.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package groupactor

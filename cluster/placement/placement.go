@@ -5,6 +5,8 @@
 // actual ownership (a conditional write to the store does), has no clock and imports no other
 // godwit package.
 //
+// docs/adr/placement.md and docs/adr/impairments.md have the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package placement
 

@@ -3,5 +3,7 @@
 // namespace the call works, and whether the caller's role allows it; the table is in rights.go.
 // A refused request gets an error with a stable code.
 //
+// docs/adr/tokens.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package apigate

@@ -1,4 +1,4 @@
-// Package auth knows who the users of a node are and what their work may use. Package gate applies
+// Package auth knows who the users of a node are and what their work may use. Package apigate applies
 // that knowledge to the requests of the API.
 //
 // A caller is identified by a token of the node's token file ([FileTokens]), by a token of a
@@ -10,6 +10,8 @@
 // and the [Registry] of each node keeps a copy of that record. The node that changes the record
 // notifies the other nodes. Because that message can be lost, a node also rereads the record while
 // its copy is in use. A node that gets no calls reads nothing.
+//
+// docs/adr/tokens.md has the reasons for this design.
 //
 // This package is not a supported API, and may change in any release.
 package auth

@@ -11,6 +11,8 @@
 // that sat in a buffer while a node or its network was stalled is never executed: its caller has
 // given up and sends no body.
 //
+// docs/adr/actors.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package peers
 

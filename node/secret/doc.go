@@ -5,5 +5,7 @@
 // nodes share and the API token, and [IssueNode] and [IssueClient] add certificates. They never
 // overwrite a file, never renew or revoke anything, and never read certificates from elsewhere.
 //
+// docs/adr/secrets.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package secret

@@ -9,5 +9,7 @@
 // a type assertion finds every capability. The backend is bound to a [Guard], which checks the lease
 // of the node and the permissions of a remote, and supplies the remote's current login.
 //
+// docs/adr/backends.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package backend

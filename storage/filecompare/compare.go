@@ -1,6 +1,8 @@
 // Package filecompare finds out whether two files have the same content. It gathers the evidence that
 // package evidence asks for, and decides nothing.
 //
+// docs/adr/copying.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package filecompare
 

@@ -4,5 +4,7 @@
 // and written by [Publish]. [OnServer] lets a server copy a file, and [Duplicate] copies a file
 // within one place. Nothing here retries or keeps a record; that is up to the caller.
 //
+// docs/adr/copying.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package filecopy

@@ -12,5 +12,7 @@
 //
 // Network file systems are not supported, because their locks and renames are not reliable.
 //
+// docs/adr/state-log.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package recordlog

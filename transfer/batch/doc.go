@@ -14,5 +14,7 @@
 // The record of a batch of small files is written three times: at its creation, end and deletion.
 // Progress is added at most every 10 s.
 //
+// docs/adr/batches.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package batch

@@ -17,5 +17,7 @@
 // The group creates its task before it records the phase TRIGGERED. The task's id is derived from
 // the group's id, so that two owners create only one task.
 //
+// docs/adr/groups.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package completion

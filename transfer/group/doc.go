@@ -1,6 +1,8 @@
 // Package group decides in which order the members of a transfer group run, and how many at a time.
 // Like package transfer, it is pure.
 //
+// docs/adr/groups.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 //
 // # Order

@@ -3,6 +3,8 @@
 // A [Key] names the host. [Rules] have the [Limits] that an operator has stated, which hold for all nodes
 // together. Where nothing is stated, [ServerConnections] or [BucketConnections] applies.
 //
+// docs/adr/gate.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package hostlimit
 

@@ -1,6 +1,8 @@
 // Package keeper has the command "godwit background": the process that follows background work, and the one that
 // starts such processes at a login. Package godwit/node/background explains keepers and tickets.
 //
+// docs/adr/background.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package keeper
 

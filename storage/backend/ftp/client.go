@@ -7,6 +7,8 @@
 // Servers never open connections: transfers are passive, and data connections go to the address of
 // the control connection, whatever address the server names.
 //
+// docs/adr/protocol-clients.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package ftp
 

@@ -12,6 +12,8 @@
 // A server's host key must be pinned by the request or be in a known_hosts file. There is no option
 // to accept arbitrary keys.
 //
+// docs/adr/protocol-clients.md has the reasons for this design.
+//
 // This package is not a supported API, and may change in any release.
 package sftp
 

@@ -4,4 +4,6 @@
 // It reports progress and failures as events, and does not decide what a failure means for the
 // transfer. It writes no records. It sends only the content as it was when the transfer was
 // created, and never changes or removes a source.
+//
+// docs/adr/uploads.md has the reasons for this design.
 package send

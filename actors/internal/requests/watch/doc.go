@@ -7,4 +7,6 @@
 // fetches as if it were alone. The other transfers copy the parts that the leader's record names,
 // and check each part. If the leader fails, they keep their parts, and one of them becomes the
 // leader. Leaders are known in memory only, and losing that knowledge costs a second download.
+//
+// docs/adr/sharing.md has the reasons for this design.
 package watch

@@ -10,4 +10,6 @@
 //
 // [Links] counts and delays the bytes on the node's network links; package transfer/link decides
 // whether a transfer may use a link.
+//
+// docs/adr/host-leases.md and docs/adr/placement.md have the reasons for this design.
 package admission

@@ -3,4 +3,6 @@
 // number of transfers. Entries of ended transfers are also stored, as summaries.
 //
 // An index decides nothing about transfers and belongs to one goroutine.
+//
+// docs/adr/ended-records.md has the reasons for this design.
 package index

@@ -1,5 +1,7 @@
 // Package rollback has what a node remembers in case its state store goes back in time, as after a
 // failover to a standby that lags. The holder of the lease, in package ownership, directs the recovery.
+//
+// docs/adr/leases.md has the reasons for this design.
 package rollback
 
 import (
