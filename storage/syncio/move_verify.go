@@ -43,8 +43,7 @@ func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
 	// The plan has listed a file at the destination, and the recipient has taken it since. The new copy could
 	// get the same size and time as that file. If the run were interrupted after the write, the next run
 	// would take the copy for the listed file, and no event would announce it. So the source waits for the
-	// next run, whose plan records that the name is free. TestMoveModelWithLookalikeCopy in actors/systemtest
-	// shows this.
+	// next run, whose plan records that the name is free.
 	case e.Destination == nil && m.copyMayLookListed(e):
 		e.Action = syncs.NoAction
 		e.Outcome = syncs.Unstable
