@@ -88,8 +88,16 @@ func TestHelpOfEveryCommand(t *testing.T) {
 			}
 		})
 		for _, sub := range cmd.Commands() {
-			if !sub.Hidden && !strings.Contains(short, "\n  "+sub.Name()+" ") {
+			if sub.Hidden {
+				continue
+			}
+			row := "\n  " + sub.Name() + " "
+			inList := regexp.MustCompile(`[:,] +` + sub.Name() + `[,\n]`)
+			if !strings.Contains(short, row) && (cmd.HasParent() || !inList.MatchString(short)) {
 				t.Errorf("%s --help lacks the command %s", cmd.CommandPath(), sub.Name())
+			}
+			if !strings.Contains(all, row) {
+				t.Errorf("%s --help-all does not describe the command %s", cmd.CommandPath(), sub.Name())
 			}
 		}
 	})

@@ -20,9 +20,10 @@ func newRoot(a *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "godwit",
 		Short: "Download, upload and sync files, and resume after any crash",
-		Long:  `godwit copies files over HTTP(S), S3, Azure, GCS, SFTP, FTP and WebDAV. To resume, run it again.`,
+		Long: `godwit copies files over HTTP(S), S3, Azure, GCS, SFTP, FTP and WebDAV. If a command is interrupted,
+run it again to resume. With --detach, the work continues in the background.`,
 		Example: `  godwit get https://example.com/big.iso
-  godwit put big.iso s3://bucket/images/
+  godwit cp big.iso s3://bucket/images/ --detach
   godwit sync s3://bucket/2026/ /srv/data/
   godwit serve --file-root /srv/files
   godwit transfer ls --server http://127.0.0.1:7480`,

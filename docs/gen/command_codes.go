@@ -4,8 +4,8 @@ package main
 var commandCodes = codeList{
 	{Code: "client.interrupted", Exit: 130, Advice: "The command was interrupted."},
 	{Code: "client.invalid", Exit: 2, Advice: "The server's URL or the token is unusable."},
-	{Code: "demo.failed", Exit: 1, Advice: "A check failed."},
-	{Code: "doctor.unsafe", Exit: 1, Advice: "A check failed."},
+	{Code: "demo.failed", Exit: 1, Advice: "A check of the demo failed. Its output names the check."},
+	{Code: "doctor.unsafe", Exit: 1, Advice: "A check of the node's configuration or stores failed. The output names the check."},
 	{Code: "file.exists", Exit: 5, Advice: "An output file already exists."},
 	{Code: "file.unreadable", Exit: 2, Advice: "An input file cannot be read."},
 	{Code: "file.unwritable", Exit: 1, Advice: "An output file cannot be written."},

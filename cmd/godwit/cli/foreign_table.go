@@ -77,6 +77,7 @@ var flagHints = []flagHint{
 	{"d", "get", "for a request body, use 'godwit get --body FILE'; for a folder, use --directory-prefix FOLDER"},
 	{"data data-binary post-file post-data", "", "use --body FILE"},
 	{"T", "get", "to upload a file, use 'godwit put FILE URL'; for a slow server, use --first-byte-timeout 1h"},
+	{"F form", "get", "to send a form, use 'godwit put --form NAME=VALUE URL'"},
 	{"T upload-file", likeCurl, "to upload a file, use 'godwit put FILE URL'"},
 	{"A U", likeCurl, "use --header 'User-Agent: NAME'"},
 	{"user-agent", "", "use --header 'User-Agent: NAME'"},

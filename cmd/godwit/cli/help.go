@@ -80,6 +80,9 @@ func pageOf(cmd *cobra.Command, l HelpLayout, all bool) helpPage {
 	short := p
 	short.examples = p.examples[:min(len(p.examples), shortExamples)]
 	short.flags = l.sections(cmd, l.isCommon)
+	if !cmd.HasParent() {
+		short.commands = withServiceCommandsNamed(p.commands)
+	}
 	if len(l.Common) > 0 || short.lines() > maxLines-2 { // the footer may need two more lines
 		short.paragraphs = p.paragraphs[:1]
 	}
@@ -110,13 +113,25 @@ func examplesOf(cmd *cobra.Command) (examples []string) {
 func commandSections(cmd *cobra.Command) []helpSection {
 	groups := helpGroups{{Title: "Commands"}}
 	if !cmd.HasParent() {
-		groups = commandGroups
+		groups = slices.Concat(everydayCommands, serviceCommands)
 	}
 	rows := map[string]helpRow{}
 	for _, sub := range availableCommands(cmd) {
 		rows[sub.Name()] = helpRow{sub.Name(), sub.Short}
 	}
 	return groups.sort(rows)
+}
+
+// withServiceCommandsNamed replaces the section of each group in serviceCommands with one row that
+// names its commands.
+func withServiceCommandsNamed(sections []helpSection) []helpSection {
+	shortened := slices.Clone(sections)
+	named := helpSection{title: "Commands for services and teams"}
+	for _, group := range serviceCommands {
+		shortened = slices.DeleteFunc(shortened, func(s helpSection) bool { return s.title == group.Title })
+		named.rows = append(named.rows, helpRow{group.Title + ":", strings.ReplaceAll(group.Names, " ", ", ")})
+	}
+	return append(shortened, named)
 }
 
 // availableCommands returns the subcommands that the help lists.

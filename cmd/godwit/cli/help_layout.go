@@ -8,12 +8,18 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// commandGroups are the groups of the top-level commands.
-var commandGroups = helpGroups{
+// everydayCommands are the groups of the top-level commands that one person needs.
+var everydayCommands = helpGroups{
 	{"Move files", "get put cp mv sync check ls rm"},
-	{"Manage transfers", "status transfer background remote group completion task warm"},
-	{"Run a service", "serve health node link doctor state certs demo namespace token binding whoami"},
+	{"Manage transfers and logins", "status transfer background remote"},
 	{"Other commands", ""},
+}
+
+// serviceCommands are the groups of the remaining top-level commands. The short page only names them.
+var serviceCommands = helpGroups{
+	{"Run a service", "serve health doctor node link state certs"},
+	{"Organize its work", "group completion task warm"},
+	{"Control access", "namespace token binding whoami"},
 }
 
 // HelpLayout is how the flags of a command are shown.

@@ -258,7 +258,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.backupDir,
 				in:    copyCmds | syncCmds,
 				on:    folders,
-				usage: "move replaced and deleted files to this `folder` outside DST",
+				usage: "move replaced and deleted files to this `folder`, which must be outside SRC",
 			},
 			{
 				name:  "backup-suffix",
@@ -287,7 +287,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value: &inv.ifExists,
 				words: existsWords,
 				in:    syncCmds,
-				usage: "what to do with a different file at DST (default overwrite; fail if sources are removed)",
+				usage: "what to do with a different file at DST (default overwrite; fail with --remove-source or --outbox)",
 			},
 			{
 				name:  "links",
@@ -730,7 +730,8 @@ func (inv *invocation) flagTable() []flagGroup {
 				bare:  digestLogin,
 				in:    syncCmds | lsCmd | checkCmd | rmCmd,
 				needs: []condition{digestApplies},
-				usage: "log in with Digest only, as in curl",
+				// The empty back quotes keep the help from showing [=sha256], which only files take.
+				usage: "log in with Digest only, as in curl``",
 			},
 			{
 				name:  "load-cookies",

@@ -18,7 +18,7 @@ import (
 
 // NewTask makes the commands for tasks.
 func NewTask(a *cli.App) *cobra.Command {
-	return cli.Group("task", "List and redeliver the webhooks and commands of completion groups",
+	return cli.Group("task", "List and redeliver the webhooks and commands that follow transfers and syncs",
 		`  godwit task ls --status dead-letter
   godwit task redeliver ID
   godwit task set ID --webhook https://ci.example.com/hooks/new`,

@@ -16,7 +16,7 @@ type Verbosity struct {
 
 // Add adds the flags.
 func (q *Verbosity) Add(fs *pflag.FlagSet) {
-	fs.BoolVarP(&q.Quiet, "quiet", "q", false, "print only errors")
+	fs.BoolVarP(&q.Quiet, "quiet", "q", false, "print only errors and warnings")
 	fs.BoolVar(&q.NoProgress, "no-progress", false, "do not show progress")
 }
 
