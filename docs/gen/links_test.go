@@ -19,7 +19,7 @@ var (
 // TestLinksLead checks that each relative link in the manual points to an existing file and
 // heading.
 func TestLinksLead(t *testing.T) {
-	pages := filesMatching(t, "*.md", "docs/*.md", "docs/adr/*.md", "docs/dev/*.md", "deploy/*.md", "deploy/helm/godwit/*.md")
+	pages := filesMatching(t, "*.md", "docs/*.md", "docs/guide/*.md", "docs/adr/*.md", "docs/dev/*.md", "deploy/*.md", "deploy/helm/godwit/*.md")
 	links := 0
 	for _, page := range pages {
 		for _, m := range pageLink.FindAllStringSubmatch(read(t, page), -1) {
@@ -91,16 +91,27 @@ func filesMatching(t *testing.T, patterns ...string) (files []string) {
 	return files
 }
 
-// TestReadmeLinksEveryPage checks that the README is a complete index of the manual.
-func TestReadmeLinksEveryPage(t *testing.T) {
-	pages, err := filepath.Glob(filepath.Join(root, "docs/*.md"))
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no pages: %v", err)
+// TestIndexLinksEveryPage checks that docs/README.md is a complete index of the reference.
+func TestIndexLinksEveryPage(t *testing.T) {
+	_, index, _ := strings.Cut(read(t, filepath.Join(root, "docs/README.md")), "\n## All pages\n")
+	for _, page := range filesMatching(t, "docs/*.md") {
+		if name := filepath.Base(page); name != "README.md" && !strings.Contains(index, "]("+name+")") {
+			t.Errorf("docs/README.md does not list %s", name)
+		}
 	}
-	_, index, _ := strings.Cut(read(t, filepath.Join(root, "README.md")), "\n## Manual\n")
-	for _, page := range pages {
-		if name := filepath.Base(page); !strings.Contains(index, "](docs/"+name+")") {
-			t.Errorf("the README's index lacks docs/%s", name)
+}
+
+// TestManualLinksNoDesignNote checks that users are not sent to the notes for maintainers.
+func TestManualLinksNoDesignNote(t *testing.T) {
+	// These two are tables that users may want to read too.
+	allowed := []string{"dev/quirks.md", "dev/web-error-status.md"}
+	for _, page := range filesMatching(t, "docs/*.md", "docs/guide/*.md") {
+		for _, m := range pageLink.FindAllStringSubmatch(read(t, page), -1) {
+			file, _, _ := strings.Cut(strings.TrimPrefix(m[1], "../"), "#")
+			isNote := strings.HasPrefix(file, "adr/") || strings.HasPrefix(file, "dev/")
+			if isNote && !slices.Contains(allowed, file) {
+				t.Errorf("%s links to the design note %s; state the fact on the page instead", page, m[1])
+			}
 		}
 	}
 }
