@@ -70,6 +70,9 @@ func TestReleasedState(t *testing.T) {
 		if r.has("format10") {
 			r.finishFormat10()
 		}
+		if r.has("format11") {
+			r.finishFormat11()
+		}
 		r.server.mu.Lock()
 		defer r.server.mu.Unlock()
 		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -195,6 +198,7 @@ func TestWriteReleasedState(t *testing.T) {
 	r.stopMove(syscall.SIGINT)
 	r.writeStores()
 	r.writeFormat10()
+	r.writeFormat11()
 	address, stop := r.startNode("--data-dir", "inbox")
 	r.createInbox(address)
 	r.fillInbox(address)

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"godwit/internal/speedtest"
 )
@@ -34,6 +36,52 @@ func TestRestoreKeepsAccountsApart(t *testing.T) {
 	want := Variables{"AWS_PROFILE": "work", "HF_TOKEN": "same", "SSH_AUTH_SOCK": "/agent"}
 	if !maps.Equal(got, want) {
 		t.Errorf("a revived keeper gets %v, want %v", got, want)
+	}
+}
+
+// TestReleasedTicket reads a ticket with every field, as version 0.6.0 writes it. Work that is interrupted by the
+// reboot after an upgrade depends on such a file.
+func TestReleasedTicket(t *testing.T) {
+	const text = `{"transfers":["t1"],"syncs":[{"name":"s1","run":2,"partial":true,"strict":true}],"incomplete":true,
+		"then":"make","dir":"/home/you","notify":true,
+		"environment":{"machine":"m1","umask":18,"variables":{"AWS_PROFILE":"work"},"secrets":{"HF_TOKEN":"68247bfcb8"},
+			"slots":3,"memoryBudget":4},
+		"needs":{"variables":["HF_TOKEN"],"agentKeys":["SHA256:key"],"awsProfiles":["work"]},
+		"denied":true,"problem":"the login has expired","since":"2026-12-31T12:00:00Z"}`
+	f := Folder{t.TempDir()}
+	if err := f.create(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(f.path("tickets", "request-random.waiting"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	want := &Ticket{
+		Name:       Name{ID: "request-random", Owner: Waiting},
+		Transfers:  []string{"t1"},
+		Syncs:      []SyncRun{{Name: "s1", Run: 2, RunKind: RunKind{Partial: true, Strict: true}}},
+		Incomplete: true,
+		Then:       "make",
+		Dir:        "/home/you",
+		Notify:     true,
+		Environment: Environment{
+			Machine:      "m1",
+			Umask:        0o022,
+			Variables:    map[string]string{"AWS_PROFILE": "work"},
+			Secrets:      map[string]string{"HF_TOKEN": secretHash("HF_TOKEN", "token")},
+			Slots:        3,
+			MemoryBudget: 4,
+		},
+		Needs:   Needs{Variables: []string{"HF_TOKEN"}, AgentKeys: []string{"SHA256:key"}, AWSProfiles: []string{"work"}},
+		Denied:  true,
+		Problem: "the login has expired",
+		Since:   time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC),
+	}
+	got, err := f.Idle()
+	if err != nil || len(got) != 1 {
+		t.Fatalf("Idle() = %v, %v; want one ticket", got, err)
+	}
+	if !reflect.DeepEqual(got[0], want) {
+		t.Errorf("the ticket is read as %+v, want %+v", got[0], want)
 	}
 }
 
