@@ -60,8 +60,8 @@ func CheckKeys(ctx context.Context, records storage.RecordStore, sealer *secret.
 	case opened || unknown == 0:
 		return nil
 	}
-	return config.Errorf("secrets-key-file", "its keys (id %s) open nothing in the state store, whose secrets are sealed with the key with id %s: "+
-		"add that key to the file as another line. If it is lost for good, run 'godwit state rekey --key-lost' with the same file and store",
+	return config.Errorf("secrets-key-file", "its keys (id %s) decrypt nothing in the state store, whose secrets are encrypted with the key with id %s: "+
+		"add that key to the file as another line. If that key is lost, run 'godwit state rekey --key-lost' with the same file and store",
 		strings.Join(sealer.KeyIDs(), ", "), needed)
 }
 

@@ -67,7 +67,7 @@ func NewMeter(version string) *Meter {
 	m := &Meter{registry: prometheus.NewRegistry()}
 	m.transfers = m.gauge("godwit_transfers", "Transfers by state and direction.", "state", "direction")
 	m.ended = m.counter("godwit_transfers_ended_total", "Transfers that ended, by state and direction.", "state", "direction")
-	m.failures = m.counter("godwit_transfer_failures_total", "Transfers that failed for good, by code.", "code")
+	m.failures = m.counter("godwit_transfer_failures_total", "Transfers that failed permanently, by code.", "code")
 	m.queued = m.histogram("godwit_queue_seconds", "Time that a transfer waited for a slot, by priority.", longTimes, "priority")
 	m.took = m.histogram("godwit_transfer_seconds", "Time from the first slot of a transfer until it was completed, by direction.", longTimes, "direction")
 	m.bytes = m.counter("godwit_transfer_bytes_total", "Bytes moved between server and storage.", "direction")
@@ -122,10 +122,10 @@ func (m *Meter) histogram(name, help string, buckets []float64, labels ...string
 func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
 	m.registry.MustRegister(newDiskSpace(folders))
 	m.gauge("godwit_slots", "Transfers that may run at a time.").WithLabelValues().Set(float64(slots))
-	m.gauge("godwit_memory_budget_bytes", "Memory for parts on their way.").WithLabelValues().Set(float64(buffers.Budget()))
+	m.gauge("godwit_memory_budget_bytes", "Memory that the buffers of running transfers may use.").WithLabelValues().Set(float64(buffers.Budget()))
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "godwit_memory_in_use_bytes",
-		Help: "Memory of parts on their way.",
+		Help: "Memory that the buffers of running transfers use.",
 	}, func() float64 { return float64(buffers.InUse()) }))
 }
 

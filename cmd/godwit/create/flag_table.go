@@ -839,7 +839,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value:  &inv.limitRate,
 				in:     getCmd | copyCmds,
 				common: getCmd | copyCmds,
-				usage:  "maximum bytes per second for each file or whole folder, such as 10M",
+				usage:  "maximum bytes per second for each file or whole folder, such as 10M, or a schedule",
 			},
 			{
 				name:   "limit-rate",

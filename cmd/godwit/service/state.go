@@ -98,7 +98,7 @@ the backup. With --replace, those that the replaced store has revoked stay revok
 				return stateError(err)
 			}
 			if summary.WrongKeys {
-				a.Warn("the secrets keys open nothing in this backup; add its key to the secrets key file before a node starts")
+				a.Warn("the secrets keys decrypt nothing in this backup; add its key to the secrets key file before a node starts")
 			}
 			return printSummary(a, summary, args[0], "restored")
 		},
