@@ -41,14 +41,14 @@ func TestObjectsAreWhatKubernetesKnows(t *testing.T) {
 	}
 	files, err := filepath.Glob("../godwit/ci/*-values.yaml")
 	if err != nil || len(files) < 3 {
-		t.Fatalf("%v, %v", files, err)
+		t.Fatalf("the value files are %v, %v; want at least 3, nil", files, err)
 	}
 	seen := map[string]int{}
 	for _, file := range files {
 		for _, document := range render(t, file) {
 			var head struct{ APIVersion, Kind string }
 			if err := yaml.Unmarshal(document, &head); err != nil {
-				t.Fatalf("%s: %v\n%s", file, err, document)
+				t.Fatalf("decoding a document rendered from %s: %v\n%s", file, err, document)
 			}
 			if head.Kind == "" {
 				continue
@@ -63,7 +63,7 @@ func TestObjectsAreWhatKubernetesKnows(t *testing.T) {
 				continue
 			}
 			if err := yaml.UnmarshalStrict(document, empty()); err != nil {
-				t.Errorf("%s: %s: %v", file, kind, err)
+				t.Errorf("%s: strict decoding of %s: %v", file, kind, err)
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func TestMisspelledFieldIsFound(t *testing.T) {
 		`{"spec": {"replicsa": 3}}`, `{"spec": {"replicas": "three"}}`, `{"spec": {"template": {"spec": {"containers": [{"readinesProbe": {}}]}}}}`,
 	} {
 		if !json.Valid([]byte(document)) {
-			t.Fatal(document)
+			t.Fatalf("the test's document %s is not valid JSON", document)
 		}
 		if yaml.UnmarshalStrict([]byte(document), &apps.StatefulSet{}) == nil {
 			t.Errorf("%s was taken", document)
@@ -98,7 +98,7 @@ func render(t *testing.T, values string) [][]byte {
 	cmd.Stderr = &trouble
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", values, err, trouble.String())
+		t.Fatalf("helm template with %s: %v\n%s", values, err, trouble.String())
 	}
 	return bytes.Split(out, []byte("\n---\n"))
 }
