@@ -93,8 +93,9 @@ func (p *Pass) mayRepeat(access Access, status, repeats int) bool {
 	known := &p.login.permissions[access]
 	switch {
 	case status < http.StatusBadRequest, status == http.StatusNotFound:
-		// A 404 also shows that the login is accepted. An upload looks for files that do not exist yet, so it
-		// may get no other response to its reads.
+		// A 404 also shows that the login is accepted. An upload looks for files that do not exist yet, so all
+		// its reads can get 404. If those did not count, a later 403 that means "slow down" would look like a
+		// missing permission, and the file would fail.
 		known.granted = true
 		if repeats > 0 {
 			known.Denials = hostlimit.Denials{Lifted: true}

@@ -183,10 +183,11 @@ func (g *gate) due(p *Pass, now time.Time) time.Time {
 		return due
 	}
 	if p.login.waiting == 1 && len(p.login.holders) == 0 {
-		// A single file needs several requests in a row, and the server allows no burst, so it refuses each
-		// attempt at the same request. The learner takes that for a broken file and lowers no rate, so the
-		// file would fail after its last retry. While the login has no other request, the gate therefore
-		// keeps a delay between its requests. TestOneFilePassesAServerWithoutABurst shows this.
+		// A single file needs several requests in a row, and the server refuses a request that closely follows
+		// another. Every retry of the file then fails at the same step. The learner takes that for a broken
+		// file and lowers no rate, so the file would fail after its last retry. After such refusals, the gate
+		// therefore delays each request while the login has no other. Until then the delay is zero.
+		// TestOneFilePassesAServerWithoutABurst shows this.
 		due = later(due, p.login.spacing.Next())
 	}
 	// A listing reads folders ahead on as many connections as the server is assumed to accept, and then a

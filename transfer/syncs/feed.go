@@ -51,8 +51,8 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 		e.Synced = clone(e.Synced)
 		e.Synced.MissingSince = 0
 	}
-	// The checksum that the file was checked against has been changed or removed in the settings, so the file
-	// must not be counted as verified.
+	// The user has changed or removed the expected checksum that the file was verified against. The run's
+	// count of verified files would include this file, although nothing has compared it with the new value.
 	if e.Synced.Verified != 0 && e.Synced.Verified != r.fingerprint(e.Path) {
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
