@@ -312,7 +312,8 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 	case !source.Scheme().Lists:
 		return errcode.Invalid(errcode.URLScheme, "source", "%s:// has no folders that can be listed", source.Scheme().Name)
 	case !writable(destination.Scheme()):
-		return errcode.Invalid(errcode.DestInvalid, "destination", "the destination of a sync is a path or begins with %s", place.Prefixes(writable))
+		return errcode.Invalid(errcode.DestInvalid, "destination", "the destination of a sync is a path or begins with %s; "+
+			"for a WebDAV share, write webdavs:// instead of https:// in the URL or in its remote", place.Prefixes(writable))
 	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || !t.ContinueFrom.IsZero() || t.RandomAccess || t.WhileAttached ||
 		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || !t.BodySource.IsZero() || t.Method != "" ||
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 || t.RemoveSource ||

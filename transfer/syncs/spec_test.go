@@ -1,6 +1,7 @@
 package syncs_test
 
 import (
+	"strings"
 	"testing"
 
 	"godwit/transfer/content"
@@ -141,5 +142,12 @@ func TestSyncIntoAFolderAbove(t *testing.T) {
 		if _, e := syncs.Normalize(s); e == nil || e.Code != errcode.DestInvalid {
 			t.Errorf("%s: got %v", name, e)
 		}
+	}
+}
+
+func TestWebDestinationGetsAdviceOnWebDAV(t *testing.T) {
+	_, e := syncs.Normalize(between("s3://data/a/", "https://example.com/share/"))
+	if e == nil || !strings.Contains(e.Error(), "write webdavs:// instead of https://") {
+		t.Errorf("a sync to an https:// URL is refused with %v, want advice to write webdavs://", e)
 	}
 }

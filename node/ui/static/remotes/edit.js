@@ -9,7 +9,7 @@ const masked = { type: 'password', autocomplete: 'new-password' };
 
 // schemes matches the URLs to which a field applies.
 const allFields = [
-  { name: 'url', label: 'URL of the folder', required: true, hint: 'Such as s3://bucket/folder/ or sftp://user@host/folder/' },
+  { name: 'url', label: 'URL of the folder', required: true, hint: 'Such as s3://bucket/folder/, sftp://user@host/folder/ or webdavs://host/folder/' },
   { name: 's3.endpoint', label: 'Endpoint', schemes: /^(s3|az|gs):/i, hint: 'The URL of the server, unless it is the default' },
   { name: 's3.region', label: 'Region', schemes: /^s3:/i },
   { name: 'user', label: 'User or account', schemes: /^(?!s3:|file:)\w+:/i },
