@@ -129,8 +129,9 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 	if isTemporary(err) || errcode.Has(err, errcode.Login) || (err == nil && to == nil) {
 		return err
 	}
-	// The server refuses to describe the destination. The move then neither accepts that file as a copy nor
-	// replaces it, so it does not matter whether the file is the source.
+	// The server refuses to describe the destination, so the move cannot accept that file as a copy. Without
+	// Replace it does not overwrite the file either. The source is therefore safe even if both are one file,
+	// and the marker, which such a server may refuse too, is not needed.
 	if err != nil && !dst.Replace {
 		return nil
 	}
