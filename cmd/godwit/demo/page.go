@@ -30,7 +30,7 @@ func (p *demoRun) openPage(ctx context.Context) {
 	}
 	address := p.page.url + "/ui/"
 	p.notef("Watch the demo at %s", address)
-	openBrowser(p.a, ctx, address)
+	openBrowser(ctx, p.a, address)
 }
 
 // keepPage keeps the web page until the user interrupts the command.
@@ -43,7 +43,7 @@ func (p *demoRun) keepPage(ctx context.Context) {
 
 // openBrowser opens an address in the browser. Without a graphical session it does nothing: the
 // address was printed.
-func openBrowser(a *cli.App, ctx context.Context, address string) {
+func openBrowser(ctx context.Context, a *cli.App, address string) {
 	program := "xdg-open"
 	if runtime.GOOS == "darwin" {
 		program = "open"

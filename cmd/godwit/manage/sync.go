@@ -71,12 +71,12 @@ func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
 }
 
 // requestedSync returns a sync with the run that was requested last.
-func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // the order of a method expression
+func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
 	return submit.CurrentRun(ctx, s, name, 0)
 }
 
 // cancelSync returns when the run has ended, so that an embedded node can remove its partial files.
-func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // the order of a method expression
+func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
 	last, err := s.CancelSync(ctx, name)
 	if err != nil || !client.SyncActive(last) {
 		return last, err

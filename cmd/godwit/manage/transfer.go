@@ -120,7 +120,7 @@ func newTransferCommand(a *cli.App, v transferVerb) *cobra.Command {
 				case bulkRequest != nil && !(here && !selection.dryRun):
 					return changeInBulk(cmd.Context(), a, s, bulkRequest)
 				case bulkRequest != nil:
-					if ids, err = selectedTransfers(s, cmd.Context(), bulkRequest.GetFilter(), v.runs); err != nil || len(ids) == 0 {
+					if ids, err = selectedTransfers(cmd.Context(), s, bulkRequest.GetFilter(), v.runs); err != nil || len(ids) == 0 {
 						return err
 					}
 					return w.finish(cmd.Context(), s, ids, v.do)
@@ -145,7 +145,7 @@ Without --server this process does the work, and stays until they have ended, un
 }
 
 // selectedTransfers are the ids of the transfers that a filter selects and that have a status.
-func selectedTransfers(s *session.Session, ctx context.Context, filter *pb.ListTransfersRequest, status string) (ids []string, err error) {
+func selectedTransfers(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest, status string) (ids []string, err error) {
 	for t, err := range s.List(ctx, filter) {
 		if err != nil {
 			return nil, err

@@ -243,7 +243,7 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 // listUploads returns the number of the newest upload of each series, which saves a call for each
 // file. It returns nil if there are more uploads than the argument most allows, because separate
 // calls are then cheaper.
-func listUploads(s *session.Session, ctx context.Context, most int) (map[string]int, error) {
+func listUploads(ctx context.Context, s *session.Session, most int) (map[string]int, error) {
 	newest := map[string]int{}
 	n := 0
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_UPLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
@@ -310,7 +310,7 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acqu
 	case stepRetry:
 		t, err = q.session.Retry(ctx, t.GetId())
 	case stepCheckResult:
-		inPlace, err := resultInPlace(q.session, ctx, t)
+		inPlace, err := resultInPlace(ctx, q.session, t)
 		return doneIf(inPlace, t), err
 	case stepCreateNext:
 		return acquired{}, nil
@@ -338,7 +338,7 @@ func conflictAdvice(id string) string {
 // resultInPlace reports whether the result of a download exists and has the right size, which is all that
 // get requires of its own download from a server. With an embedded node, a file is checked directly. Any
 // other result is checked by reading its last byte.
-func resultInPlace(s *session.Session, ctx context.Context, t *pb.Transfer) (bool, error) {
+func resultInPlace(ctx context.Context, s *session.Session, t *pb.Transfer) (bool, error) {
 	size := t.GetProgress().GetBytesDone()
 	if path, isFile := place.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {
 		info, err := os.Stat(path)

@@ -160,7 +160,7 @@ func TestAcquireMany(t *testing.T) {
 		t.Fatal(err)
 	}
 	q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
-	if q.last, err = listDownloads(q.session, t.Context(), 1); err != nil {
+	if q.last, err = listDownloads(t.Context(), q.session, 1); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"a", "b", "c"} {
@@ -176,7 +176,7 @@ func TestAcquireMany(t *testing.T) {
 	if found, err := q.acquire(t.Context(), to("d")); err != nil || found.transfer.GetId() != "d-new" {
 		t.Errorf("begun since: transfer %q, %v", found.transfer.GetId(), err)
 	}
-	if last, err := listDownloads(q.session, t.Context(), 1); last != nil || err != nil {
+	if last, err := listDownloads(t.Context(), q.session, 1); last != nil || err != nil {
 		t.Errorf("too many: %v, %v", last, err)
 	}
 }

@@ -68,7 +68,7 @@ func (q *acquirer) holdsSavedPage(ctx context.Context, last, want *pb.Transfer) 
 	if !isSavedPage(last) {
 		return false
 	}
-	inPlace, _ := resultInPlace(q.session, ctx, last) // after an error the file is kept
+	inPlace, _ := resultInPlace(ctx, q.session, last) // after an error the file is kept
 	return inPlace
 }
 
@@ -106,7 +106,7 @@ func (d lastDownloads) add(t *pb.Transfer) {
 
 // listDownloads lists all downloads, which saves a call for each destination. It returns nil if the
 // number of downloads exceeds the limit most, because separate calls are then cheaper.
-func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownloads, error) {
+func listDownloads(ctx context.Context, s *session.Session, most int) (lastDownloads, error) {
 	found := lastDownloads{}
 	n := 0
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_DOWNLOAD, PageSize: int32(min(most+1, session.PageSize))}) {

@@ -277,9 +277,9 @@ func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Trans
 		return q
 	case l.listed:
 	case want.Options.GetDirection() == pb.Transfer_UPLOAD:
-		l.acquirer.lastUploads, _ = listUploads(l.session, ctx, l.maxListed)
+		l.acquirer.lastUploads, _ = listUploads(ctx, l.session, l.maxListed)
 	default:
-		l.acquirer.last, _ = listDownloads(l.session, ctx, min(l.maxListed, maxListedDownloads))
+		l.acquirer.last, _ = listDownloads(ctx, l.session, min(l.maxListed, maxListedDownloads))
 	}
 	l.listed = true
 	return l.acquirer

@@ -78,7 +78,7 @@ func TestAcquireUploads(t *testing.T) {
 			t.Fatal(err)
 		}
 		q := acquirer{session: &session.Session{Client: cl, Servers: []string{server.URL}}, start: true, derivedID: true}
-		newest, err := listUploads(q.session, t.Context(), 2)
+		newest, err := listUploads(t.Context(), q.session, 2)
 		if last, _ := q.lastInSeries(t.Context(), "t"); err != nil || newest["t"] != last {
 			t.Errorf("%s: the newest are %v, %v", name, newest, err)
 		}
