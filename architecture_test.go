@@ -439,3 +439,88 @@ func TestFilesAreFinished(t *testing.T) {
 		}
 	}
 }
+
+// goFiles returns the content of all Go files by their paths, including tests and files for other systems.
+var goFiles = sync.OnceValues(func() (map[string][]byte, error) {
+	files := map[string][]byte{}
+	err := filepath.WalkDir(".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || name == ".":
+		case entry.IsDir() && (entry.Name() == "testdata" || strings.HasPrefix(entry.Name(), ".")):
+			return fs.SkipDir
+		case !entry.IsDir() && strings.HasSuffix(name, ".go"):
+			files[name], err = os.ReadFile(name)
+		}
+		return err
+	})
+	return files, err
+})
+
+// inComments returns the matches of a pattern in the comments of each Go file. Only the files that contain
+// the text hint are parsed, and tests only if withTests is set.
+func inComments(t *testing.T, hint string, pattern *regexp.Regexp, withTests bool) map[string][]string {
+	t.Helper()
+	files, err := goFiles()
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := map[string][]string{}
+	for name, body := range files {
+		if !bytes.Contains(body, []byte(hint)) || (!withTests && strings.HasSuffix(name, "_test.go")) {
+			continue
+		}
+		for _, comment := range syntaxOf(t, name, nil).Comments {
+			found[name] = append(found[name], pattern.FindAllString(comment.Text(), -1)...)
+		}
+	}
+	return found
+}
+
+func TestEveryDesignNoteIsNamedByAPackage(t *testing.T) {
+	var comments strings.Builder
+	for _, p := range packages(t) {
+		for _, file := range parse(t, p) {
+			comments.WriteString(file.Doc.Text())
+		}
+	}
+	notes, err := fs.Glob(os.DirFS("."), "docs/adr/*.md")
+	if err != nil || len(notes) == 0 {
+		t.Fatalf("listing docs/adr: got %d notes and the error %v, want some notes", len(notes), err)
+	}
+	for _, note := range notes {
+		if path.Base(note) != "README.md" && !strings.Contains(comments.String(), note) {
+			t.Errorf("no package comment names %s; name it in the package whose design it explains", note)
+		}
+	}
+}
+
+func TestPagesThatCommentsNameExist(t *testing.T) {
+	for name, pages := range inComments(t, "docs/", regexp.MustCompile(`\bdocs/[\w./-]+\.md\b`), true) {
+		for _, page := range pages {
+			if _, err := os.Stat(page); err != nil {
+				t.Errorf("%s: a comment names the page %s, which cannot be found: %v", name, page, err)
+			}
+		}
+	}
+}
+
+func TestTestsThatCommentsNameExist(t *testing.T) {
+	files, err := goFiles()
+	if err != nil {
+		t.Fatal(err)
+	}
+	declaration := regexp.MustCompile(`\nfunc (Test\w+)\(`)
+	exists := map[string]bool{}
+	for _, body := range files {
+		for _, match := range declaration.FindAllSubmatch(body, -1) {
+			exists[string(match[1])] = true
+		}
+	}
+	for name, tests := range inComments(t, "Test", regexp.MustCompile(`\bTest[A-Z]\w*`), false) {
+		for _, test := range tests {
+			if !exists[test] {
+				t.Errorf("%s: a comment names the test %s, which does not exist", name, test)
+			}
+		}
+	}
+}
