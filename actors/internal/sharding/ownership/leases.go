@@ -115,7 +115,7 @@ func (l leases) judge(o Owner, e evidence) verdict {
 			// This node read the lease, then the other node restarted and acquired shards, and then this node
 			// read the table. The lease names a different incarnation than the table, but the older one.
 			// Taking that for the end of the owner would take shards from a running node, so the lease must
-			// be read again.
+			// be read again. TestLeaseReadBeforeTheTableEndsNoOwner shows this.
 			return wait
 		}
 		return Ended
