@@ -140,6 +140,9 @@ func TestLeaseWriteLost(t *testing.T) {
 				if snap := b.completed(sys, "a"); snap.Epoch != 1 {
 					b.Errorf("it went on in epoch %d: the node had stopped it", snap.Epoch)
 				}
+				if log := strings.Join(b.log.all(), "\n"); strings.Contains(log, "lease is late") {
+					b.Errorf("one write of the lease got no response: want no late lease, got the log:\n%s", log)
+				}
 			})
 		})
 	}

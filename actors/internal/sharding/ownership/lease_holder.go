@@ -380,7 +380,7 @@ func (h *holder) renew(ctx actor.Context) {
 	// This may be a second attempt beside one that has got no response for retryRenewal. If the node waited
 	// for that request to time out, the lease would become late because of one lost request. All transfers
 	// would be suspended, and other nodes might take them over. TestLeaseWriteLost in package systemtest
-	// covers this.
+	// shows this.
 	r := h.renewal
 	r.tried = now
 	r.open++

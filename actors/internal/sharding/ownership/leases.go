@@ -132,7 +132,7 @@ func (l leases) judge(o Owner, e evidence) verdict {
 		// An idle owner does not renew its lease, so its lease looks the same whether it is alive or dead.
 		// Revoking the lease at once would take shards from a live node, and waiting would leave the shards
 		// of a dead node unserved forever. Clearing the idle mark makes a live owner renew, and lets the
-		// lease of a dead one expire. TestIdleNodes in package systemtest shows this.
+		// lease of a dead one expire. TestIdleLeaseIsWokenAndThenExpires shows this.
 		return wake
 	case min(seen.readAt.Sub(seen.unchangedSince), seen.readAt.Sub(e.Late)) >= expiry(seen.Lease):
 		// The lease has expired. Only the time since e.Late counts. When the store refuses the writes of all

@@ -18,3 +18,23 @@ func TestLeaseReadBeforeTheTableEndsNoOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestIdleLeaseIsWokenAndThenExpires(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	owner := Owner{"n", "a"}
+	lease := &recordpb.Lease{Node: owner.Node, Incarnation: owner.Incarnation, Idle: true}
+	seen := leases{}
+	watchForAMinute := func(lease *recordpb.Lease) verdict {
+		for range 60 {
+			now = now.Add(time.Second)
+			seen.observe(owner.Node, observedLease{Lease: lease}, now, now)
+		}
+		return seen.judge(owner, evidence{})
+	}
+	if got := watchForAMinute(lease); got != wake {
+		t.Errorf("idle lease without a renewal for a minute: got verdict %d, want %d (wake)", got, wake)
+	}
+	if got := watchForAMinute(Woken(lease)); got != revoke {
+		t.Errorf("woken lease without a renewal for a minute: got verdict %d, want %d (revoke)", got, revoke)
+	}
+}
