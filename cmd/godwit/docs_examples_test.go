@@ -100,7 +100,8 @@ func (e example) interrupted() bool { return strings.HasPrefix(e.output, ctrlC) 
 
 // continues reports whether the next line belongs to the command, after a backslash or in a here-document.
 func (e example) continues() bool {
-	return strings.HasSuffix(e.command, `\`) || hereDocument.MatchString(e.command) && !strings.HasSuffix(e.command, "\nEOF")
+	inDocument := hereDocument.MatchString(e.command) && !strings.HasSuffix(e.command, "\nEOF")
+	return inDocument || strings.HasSuffix(e.command, `\`)
 }
 
 // examplesIn returns the commands of all console blocks in text.

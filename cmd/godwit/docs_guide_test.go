@@ -121,9 +121,13 @@ func (r guideReader) follow(e example) string {
 func (r guideReader) start(command string) (*exec.Cmd, *bytes.Buffer) {
 	output := &bytes.Buffer{}
 	cmd := r.shell("exec " + r.toLocal(command))
-	cmd.Stdout, cmd.Stderr = output, output
+	cmd.Stdout = output
+	cmd.Stderr = output
 	r.must(cmd.Start())
-	r.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() }) // it may have ended already
+	r.Cleanup(func() {
+		_ = cmd.Process.Kill() // it may have ended already
+		_ = cmd.Wait()
+	})
 	return cmd, output
 }
 
