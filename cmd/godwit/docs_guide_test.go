@@ -77,6 +77,7 @@ func newGuideReader(t *testing.T) guideReader {
 	w.startWeb("www.rfc-editor.org")
 	w.replace(goSourceSHA256, fmt.Sprintf("%x", sha256.Sum256(w.filesIn("go.dev")["dl/go1.26.0.src.tar.gz"])))
 	w.replace("--expect-every 10s", "--expect-every 1s")
+	w.replace("--cron '0 3 * * *'", "--cron '0 0 29 2 *'") // or else a test at 3:00 would meet a scheduled run
 	// The three nodes add their numbers to the ports 7500, 7510 and 7520.
 	for _, shown := range []int{7500, 7510, 7520} {
 		local := webtest.FreePorts(4)

@@ -51,7 +51,10 @@ func (r *released) writeSilentSync(server string) {
 		"--webhook", "http://"+releasedAddr+"/events", "--webhook-secret-file", "hook.secret", "--server", server)
 	r.checkEvent(webhook.EventSyncSilent)
 	var tasks pb.ListTasksResponse
-	for len(tasks.GetTasks()) == 0 {
+	for deadline := time.Now().Add(time.Minute); len(tasks.GetTasks()) == 0; {
+		if time.Now().After(deadline) {
+			r.Fatal("the task of the silence has not succeeded within a minute")
+		}
 		r.decode(&tasks, "task", "ls", "--status", "succeeded", "--server", server)
 	}
 }
