@@ -121,8 +121,8 @@ func Restore(ctx context.Context, aside File) (name string, err error) {
 	return name, err
 }
 
-// restore renames a file that is set aside to the first free name among the first names results of candidate.
-// It fails with dest.exists if all are taken, and returns "" if the file is gone.
+// restore renames a file that is set aside to the first free name that candidate returns. It tries as many
+// names as the argument says. It fails with dest.exists if all are taken, and returns "" if the file is gone.
 func restore(ctx context.Context, aside File, names int) (name string, err error) {
 	original, tag, ok := place.ParseAside(aside.name())
 	renamer, renames := aside.Backend.(backend.Renamer)

@@ -61,7 +61,7 @@ func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
 	unrecorded := e.Synced == nil && (v.attempt.maybeWritten || v.rules.MayHide(e.Path))
 	// The two files have the same size and time, and the index has no record of the copy. An interrupted
 	// attempt or a canceled run may have written it, and the source may have been rewritten within the same
-	// second. Accepting the copy by its time would leave the old content there for good, so the content is
+	// second. Accepting the copy by its time would leave the old content there forever, so the content is
 	// compared. TestResumedRunDoesNotAdoptAFileByItsTime shows this.
 	if inSync && unrecorded && e.Source.Kind == content.Regular {
 		e.Action = syncs.Verify

@@ -98,7 +98,7 @@ func (d *dispatcher) finished() int {
 func (m *machine) startDispatch() {
 	m.activity.dispatcher = &dispatcher{}
 	if !m.run().DryRun {
-		// A dry run leaves Work alone, because during a preview Work belongs to another run.
+		// Only a real run uses Work. During a dry run, Work belongs to another run.
 		m.activity.dispatcher.endedBatches = slices.Clone(m.Work.EndedBatches)
 	}
 	m.activity.due = m.Now

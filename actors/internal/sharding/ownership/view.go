@@ -48,7 +48,7 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, rech
 		Proposed:   k.proposal(t),
 		Ended:      func(o Owner) bool { return ended[o] },
 		Successors: successors(k.table, func(o Owner) bool { return isAlive(t, o) }),
-		// A cordoned node that keeps working because no other node can acquires free shards, but requests
+		// A cordoned node keeps working if no other node can work. It then acquires free shards, but requests
 		// none. An owner that has lost the state store is not asked for its shards. Otherwise, after an
 		// outage for all nodes, the first node to recover would request all shards of the others.
 		Releases: func(o Owner) bool {
