@@ -143,6 +143,8 @@ func TestPromises(t *testing.T) {
 		{"S22", "one after another", Held, events{answered(1, "a"), answered(3, "b"), answered(5, "c")}},
 		{"S22", "two at a time", Violated, events{answered(1, "a"), answered(2.5, "b")}},
 		{"S22", "three in a second", Violated, events{at(1, served(1)), at(1.4, served(1)), at(1.9, served(1))}},
+		{"S22", "one is held by a route", Held, events{fault(0.9, "broken.route"), at(1, served(1)), at(1.4, served(1)), at(1.9, served(1))}},
+		{"S22", "after the repair of a route", Violated, events{fault(0.8, "broken.route"), at(1, served(1)), at(1.4, served(1)), at(1.9, served(1))}},
 		{"S22", "around a restart of all nodes", Held, events{at(1, served(1)), process(1.2, history.StepStart, false), at(1.4, served(1)), at(1.9, served(1))}},
 		{"L3", "delivered", Held, events{delivery(1, "w", "COMPLETED"), group("SUCCEEDED", true)}},
 		{"L3", "nothing came", Violated, events{group("SUCCEEDED", true)}},

@@ -14,11 +14,14 @@ func withinStatedLimits(v *view) Result {
 	if rate == 0 {
 		return r
 	}
-	var open []*history.Event
-	for i, e := range v.Serves {
-		if i >= rate && e.At-v.Serves[i-rate].At < time.Second && !v.startedAnew(v.Serves[i-rate].At, e.At) {
+	prompt := slices.DeleteFunc(slices.Clone(v.Serves), v.heldByRoute)
+	for i, e := range prompt {
+		if i >= rate && e.At-prompt[i-rate].At < time.Second && !v.startedAnew(prompt[i-rate].At, e.At) {
 			r.violate(e.At, "the origin", "more than the stated %d requests have begun within a second", rate)
 		}
+	}
+	var open []*history.Event
+	for _, e := range v.Serves {
 		open = slices.DeleteFunc(open, func(earlier *history.Event) bool { return earlier.End <= e.At })
 		open = append(open, e)
 		if len(open) > v.Run.OriginConnections {
@@ -26,6 +29,14 @@ func withinStatedLimits(v *view) Result {
 		}
 	}
 	return r.of(len(v.Serves), "requests")
+}
+
+// heldByRoute reports whether a request reaches the origin at the very instant at which a broken route is repaired.
+// Its node has sent it earlier, and the simulated network delivers all such requests together.
+func (v *view) heldByRoute(request *history.Event) bool {
+	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool {
+		return e.Fault.Is("broken.route") && e.End == request.At
+	})
 }
 
 // startedAnew reports whether a node started between two times while no other was ready. Leases are not stored, so
