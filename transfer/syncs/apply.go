@@ -101,6 +101,21 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.OnDemand && ev.OtherProcess {
 		m.CancelPreview(m.Updated)
 	}
+	m.adjustScheduleToClock()
+}
+
+// adjustScheduleToClock plans the next run again if the record was written by a clock that is ahead of this
+// one. If that clock is an hour ahead, a sync that runs every minute would otherwise stand still for an hour.
+// TestSlowerClockDoesNotDelayTheSchedule shows this. In return, a time of a cron expression may come twice.
+func (m *machine) adjustScheduleToClock() {
+	if !m.Updated.After(m.Now.Add(clockMargin)) {
+		return
+	}
+	next := schedule.Next(m.Spec.Every, m.Spec.Cron, m.Now, m.Now)
+	if next.Before(m.NextRun) {
+		m.NextRun = next
+		m.persist()
+	}
 }
 
 // checkInterruption clears Interrupted if no command has work left to resume, so that a service continues with

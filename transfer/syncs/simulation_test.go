@@ -46,8 +46,8 @@ type simulation struct {
 
 // page is what the listings of a run yield for one page.
 type page struct {
-	copies, deletions int64
-	folderErr         bool
+	copies, deletions, unstable int64
+	folderErr                   bool
 }
 
 // runFacts is what has really happened to a run.
@@ -298,6 +298,7 @@ func (w *simulation) plan() {
 		ref.Counts.Done[syncs.Unchanged].Files = 1
 		ref.Counts.Pending.Files = next.copies
 		ref.Counts.Deletable.Files = next.deletions
+		ref.Counts.Done[syncs.Unstable].Files = next.unstable
 		p.Run.Table = append(slices.Clip(p.Run.Table), ref)
 		planned := syncs.PagePlanned{Plan: p.Plan, Table: p.Run.Table}
 		planned.Cursor = syncs.Cursor{After: ref.Last, Listed: syncs.Listed{Source: 1, Destination: 1}}

@@ -64,9 +64,9 @@ func (r *Rules) Postpone(e *Entry, now content.Version) {
 // awaitStable delays the step StepStable. Its time is recorded, so that the next owner does not wait again.
 func (m *machine) awaitStable() {
 	run := m.run()
-	if run.StableAt.IsZero() {
-		run.StableAt = m.Now.UTC().Add(m.activity.spec.StableFor)
-	}
+	// If the clock of the previous owner was an hour ahead of this one, the recorded time would make the run
+	// wait an hour longer. TestSlowerClockDoesNotLengthenTheWaitForStableFiles shows this.
+	run.StableAt = earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.StableFor))
 	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",
 		run.StableAt.Format(time.RFC3339), files(run.Counts.changing()))
 	m.activity.due = run.StableAt
