@@ -115,6 +115,7 @@ func (s *System) startRates() {
 	ctx, cancel := context.WithCancel(panics.WithLogger(context.Background(), s.cfg.Logger))
 	s.stopRates = cancel
 	panics.Go(ctx, func() { s.lists.ReportRates(ctx) })
+	panics.Go(ctx, func() { s.lists.ForwardRates(ctx) })
 }
 
 // AwaitLoaded returns when this node has loaded all its transfers.

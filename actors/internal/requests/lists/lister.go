@@ -16,6 +16,7 @@ import (
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
+	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -51,10 +52,18 @@ type Cluster interface {
 type Lister struct {
 	cfg  Config
 	past pastRates
+	// collected has the reports of rates that this node has yet to forward.
+	collected chan *clusterpb.RateReport
 }
 
 // New returns a Lister.
-func New(cfg Config) *Lister { return &Lister{cfg: cfg, past: pastRates{began: time.Now()}} }
+func New(cfg Config) *Lister {
+	return &Lister{
+		cfg:       cfg,
+		past:      pastRates{began: time.Now()},
+		collected: make(chan *clusterpb.RateReport, maxCollected),
+	}
+}
 
 // awaitRecords waits, without a timeout, until this node has read all records that a query covers.
 // Timeouts apply only to nodes that do not respond.

@@ -1,22 +1,15 @@
 package lists
 
 import (
-	"context"
 	"slices"
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/types/known/timestamppb"
-
-	"godwit/actors/internal/sharding/router"
-	"godwit/cluster/placement"
-	"godwit/internal/panics"
-	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Each node tells all others what it has moved in each interval, so that the past of a node that dies
-// stays known. Nothing is written to the state store, and an idle node sends nothing.
+// Each node keeps the past rates of all nodes, so that the past of a node that dies stays known. Nothing
+// is written to the state store.
 
 const (
 	// rateInterval is the time that one value of a history covers.
@@ -25,8 +18,6 @@ const (
 	keptIntervals = 180
 	// reportDelay is how long a history waits for the reports of other nodes about an interval.
 	reportDelay = time.Second
-	// parallelReports is how many nodes get a report at a time.
-	parallelReports = 16
 )
 
 // RateHistory has the bytes per second in consecutive intervals, oldest first. The last interval ends at
@@ -61,8 +52,8 @@ func (p *pastRates) slot(number int64) *intervalRates {
 	return &p.intervals[number%int64(len(p.intervals))]
 }
 
-// add records the report of a node.
-func (p *pastRates) add(report *clusterpb.RatesCall) {
+// add records the report of a node, unless it is known already.
+func (p *pastRates) add(report *clusterpb.RateReport) {
 	number := intervalAt(report.GetEndTime().AsTime())
 	if now := intervalAt(time.Now()); number > now+1 || number <= now-keptIntervals {
 		return // the sender's clock is wrong, and its report would replace another interval
@@ -72,6 +63,9 @@ func (p *pastRates) add(report *clusterpb.RatesCall) {
 	slot := p.slot(number)
 	if slot.number != number {
 		*slot = intervalRates{number: number, byNode: map[string]int64{}, byNamespace: map[string]int64{}}
+	}
+	if _, known := slot.byNode[report.GetNode()]; known {
+		return
 	}
 	for ns, rate := range report.GetRates() {
 		slot.byNode[report.GetNode()] += rate
@@ -107,40 +101,4 @@ func (l *Lister) NodeRates(node string) RateHistory {
 // ratesIn returns what all nodes have moved for a namespace.
 func (l *Lister) ratesIn(ns string) RateHistory {
 	return l.past.history(func(r *intervalRates) int64 { return r.byNamespace[ns] })
-}
-
-// ReportRates reports this node's rates at the end of each interval, until ctx ends.
-func (l *Lister) ReportRates(ctx context.Context) {
-	for {
-		end := time.Unix((intervalAt(time.Now())+1)*window, 0)
-		if retry.Sleep(ctx, time.Until(end)) != nil {
-			return
-		}
-		rates := l.cfg.Throughput.byNamespace()
-		if len(rates) == 0 || time.Now().Before(end) { // the clock was set back, and the interval ends later
-			continue
-		}
-		report := &clusterpb.RatesCall{Node: l.cfg.Node, EndTime: timestamppb.New(end), Rates: rates}
-		l.past.add(report)
-		l.sendRates(ctx, report)
-	}
-}
-
-// sendRates sends a report to the other nodes. A report that is lost only leaves a dip in a chart.
-func (l *Lister) sendRates(ctx context.Context, report *clusterpb.RatesCall) {
-	topology := l.cfg.Cluster.Topology()
-	if topology == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, rateInterval/2)
-	defer cancel()
-	panics.ForEach(ctx, parallelReports, topology.Others(l.cfg.Node), func(_ int, m placement.Member) {
-		_ = l.cfg.Cluster.Call(ctx, m, router.KindRates, report, &clusterpb.Empty{})
-	})
-}
-
-// ServeRates records the report of another node.
-func (l *Lister) ServeRates(_ context.Context, c *clusterpb.RatesCall) (*clusterpb.Empty, error) {
-	l.past.add(c)
-	return &clusterpb.Empty{}, nil
 }

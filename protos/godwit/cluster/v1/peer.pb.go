@@ -1925,13 +1925,12 @@ func (x *StatusResult) GetUnverified() bool {
 	return false
 }
 
-// RatesCall reports what a node has moved in one interval. A node that has moved nothing sends none.
+// RatesCall reports what nodes have moved.
 type RatesCall struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
-	Node    string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	EndTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// Bytes per second, by namespace.
-	Rates         map[string]int64 `protobuf:"bytes,3,rep,name=rates,proto3" json:"rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Reports []*RateReport          `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
+	// The receiver must forward the reports to all other nodes.
+	Forward       bool `protobuf:"varint,2,opt,name=forward,proto3" json:"forward,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1966,21 +1965,76 @@ func (*RatesCall) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
-func (x *RatesCall) GetNode() string {
+func (x *RatesCall) GetReports() []*RateReport {
+	if x != nil {
+		return x.Reports
+	}
+	return nil
+}
+
+func (x *RatesCall) GetForward() bool {
+	if x != nil {
+		return x.Forward
+	}
+	return false
+}
+
+// RateReport has what a node has moved in one interval. A node that has moved nothing has no report.
+type RateReport struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Node    string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Bytes per second, by namespace.
+	Rates         map[string]int64 `protobuf:"bytes,3,rep,name=rates,proto3" json:"rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RateReport) Reset() {
+	*x = RateReport{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RateReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RateReport) ProtoMessage() {}
+
+func (x *RateReport) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RateReport.ProtoReflect.Descriptor instead.
+func (*RateReport) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *RateReport) GetNode() string {
 	if x != nil {
 		return x.Node
 	}
 	return ""
 }
 
-func (x *RatesCall) GetEndTime() *timestamppb.Timestamp {
+func (x *RateReport) GetEndTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.EndTime
 	}
 	return nil
 }
 
-func (x *RatesCall) GetRates() map[string]int64 {
+func (x *RateReport) GetRates() map[string]int64 {
 	if x != nil {
 		return x.Rates
 	}
@@ -1998,7 +2052,7 @@ type RoleCall struct {
 
 func (x *RoleCall) Reset() {
 	*x = RoleCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2010,7 +2064,7 @@ func (x *RoleCall) String() string {
 func (*RoleCall) ProtoMessage() {}
 
 func (x *RoleCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[27]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2023,7 +2077,7 @@ func (x *RoleCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleCall.ProtoReflect.Descriptor instead.
 func (*RoleCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RoleCall) GetDraining() bool {
@@ -2048,7 +2102,7 @@ type RoleResult struct {
 
 func (x *RoleResult) Reset() {
 	*x = RoleResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2060,7 +2114,7 @@ func (x *RoleResult) String() string {
 func (*RoleResult) ProtoMessage() {}
 
 func (x *RoleResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[28]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2073,7 +2127,7 @@ func (x *RoleResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleResult.ProtoReflect.Descriptor instead.
 func (*RoleResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 // HostLimitCall reports how many connections the caller needs to each origin host. It is sent to
@@ -2087,7 +2141,7 @@ type HostLimitCall struct {
 
 func (x *HostLimitCall) Reset() {
 	*x = HostLimitCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2153,7 @@ func (x *HostLimitCall) String() string {
 func (*HostLimitCall) ProtoMessage() {}
 
 func (x *HostLimitCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[29]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2166,7 @@ func (x *HostLimitCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimitCall.ProtoReflect.Descriptor instead.
 func (*HostLimitCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HostLimitCall) GetDemands() []*HostDemand {
@@ -2151,7 +2205,7 @@ type HostDemand struct {
 
 func (x *HostDemand) Reset() {
 	*x = HostDemand{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2163,7 +2217,7 @@ func (x *HostDemand) String() string {
 func (*HostDemand) ProtoMessage() {}
 
 func (x *HostDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[30]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2176,7 +2230,7 @@ func (x *HostDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostDemand.ProtoReflect.Descriptor instead.
 func (*HostDemand) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HostDemand) GetHost() string {
@@ -2267,7 +2321,7 @@ type HostLimits struct {
 
 func (x *HostLimits) Reset() {
 	*x = HostLimits{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2279,7 +2333,7 @@ func (x *HostLimits) String() string {
 func (*HostLimits) ProtoMessage() {}
 
 func (x *HostLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[31]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2292,7 +2346,7 @@ func (x *HostLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimits.ProtoReflect.Descriptor instead.
 func (*HostLimits) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HostLimits) GetConnections() int64 {
@@ -2323,7 +2377,7 @@ type HostWarning struct {
 
 func (x *HostWarning) Reset() {
 	*x = HostWarning{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2389,7 @@ func (x *HostWarning) String() string {
 func (*HostWarning) ProtoMessage() {}
 
 func (x *HostWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[32]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2402,7 @@ func (x *HostWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostWarning.ProtoReflect.Descriptor instead.
 func (*HostWarning) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HostWarning) GetNamespace() string {
@@ -2388,7 +2442,7 @@ type HostLimitResult struct {
 
 func (x *HostLimitResult) Reset() {
 	*x = HostLimitResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2400,7 +2454,7 @@ func (x *HostLimitResult) String() string {
 func (*HostLimitResult) ProtoMessage() {}
 
 func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[33]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2413,7 +2467,7 @@ func (x *HostLimitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLimitResult.ProtoReflect.Descriptor instead.
 func (*HostLimitResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HostLimitResult) GetLeases() []*HostLease {
@@ -2444,7 +2498,7 @@ type HostLease struct {
 
 func (x *HostLease) Reset() {
 	*x = HostLease{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2456,7 +2510,7 @@ func (x *HostLease) String() string {
 func (*HostLease) ProtoMessage() {}
 
 func (x *HostLease) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[34]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2469,7 +2523,7 @@ func (x *HostLease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostLease.ProtoReflect.Descriptor instead.
 func (*HostLease) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HostLease) GetHost() string {
@@ -2537,7 +2591,7 @@ type HostsCall struct {
 
 func (x *HostsCall) Reset() {
 	*x = HostsCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2603,7 @@ func (x *HostsCall) String() string {
 func (*HostsCall) ProtoMessage() {}
 
 func (x *HostsCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[35]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2616,7 @@ func (x *HostsCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsCall.ProtoReflect.Descriptor instead.
 func (*HostsCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 type HostsResult struct {
@@ -2574,7 +2628,7 @@ type HostsResult struct {
 
 func (x *HostsResult) Reset() {
 	*x = HostsResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +2640,7 @@ func (x *HostsResult) String() string {
 func (*HostsResult) ProtoMessage() {}
 
 func (x *HostsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[36]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2599,7 +2653,7 @@ func (x *HostsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult.ProtoReflect.Descriptor instead.
 func (*HostsResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *HostsResult) GetHosts() []*HostsResult_Host {
@@ -2626,7 +2680,7 @@ type EntityCall struct {
 
 func (x *EntityCall) Reset() {
 	*x = EntityCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2638,7 +2692,7 @@ func (x *EntityCall) String() string {
 func (*EntityCall) ProtoMessage() {}
 
 func (x *EntityCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[37]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2651,7 +2705,7 @@ func (x *EntityCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityCall.ProtoReflect.Descriptor instead.
 func (*EntityCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EntityCall) GetKind() string {
@@ -2702,7 +2756,7 @@ type EntityResult struct {
 
 func (x *EntityResult) Reset() {
 	*x = EntityResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2714,7 +2768,7 @@ func (x *EntityResult) String() string {
 func (*EntityResult) ProtoMessage() {}
 
 func (x *EntityResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[38]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2781,7 @@ func (x *EntityResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityResult.ProtoReflect.Descriptor instead.
 func (*EntityResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EntityResult) GetBody() []byte {
@@ -2772,7 +2826,7 @@ type EntityListCall struct {
 
 func (x *EntityListCall) Reset() {
 	*x = EntityListCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2838,7 @@ func (x *EntityListCall) String() string {
 func (*EntityListCall) ProtoMessage() {}
 
 func (x *EntityListCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[39]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2851,7 @@ func (x *EntityListCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListCall.ProtoReflect.Descriptor instead.
 func (*EntityListCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EntityListCall) GetKind() string {
@@ -2843,7 +2897,7 @@ type EntityListResult struct {
 
 func (x *EntityListResult) Reset() {
 	*x = EntityListResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2855,7 +2909,7 @@ func (x *EntityListResult) String() string {
 func (*EntityListResult) ProtoMessage() {}
 
 func (x *EntityListResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[40]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2868,7 +2922,7 @@ func (x *EntityListResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityListResult.ProtoReflect.Descriptor instead.
 func (*EntityListResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *EntityListResult) GetIds() []string {
@@ -2914,7 +2968,7 @@ type CensusCall struct {
 
 func (x *CensusCall) Reset() {
 	*x = CensusCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2926,7 +2980,7 @@ func (x *CensusCall) String() string {
 func (*CensusCall) ProtoMessage() {}
 
 func (x *CensusCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[41]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2939,7 +2993,7 @@ func (x *CensusCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusCall.ProtoReflect.Descriptor instead.
 func (*CensusCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CensusCall) GetGroup() string {
@@ -2983,7 +3037,7 @@ type CensusResult struct {
 
 func (x *CensusResult) Reset() {
 	*x = CensusResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2995,7 +3049,7 @@ func (x *CensusResult) String() string {
 func (*CensusResult) ProtoMessage() {}
 
 func (x *CensusResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[42]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3008,7 +3062,7 @@ func (x *CensusResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusResult.ProtoReflect.Descriptor instead.
 func (*CensusResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CensusResult) GetMembers() []*Member {
@@ -3056,7 +3110,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3122,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[43]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3135,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Member) GetId() string {
@@ -3174,7 +3228,7 @@ type TurnCall struct {
 
 func (x *TurnCall) Reset() {
 	*x = TurnCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3186,7 +3240,7 @@ func (x *TurnCall) String() string {
 func (*TurnCall) ProtoMessage() {}
 
 func (x *TurnCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[44]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3199,7 +3253,7 @@ func (x *TurnCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnCall.ProtoReflect.Descriptor instead.
 func (*TurnCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TurnCall) GetId() string {
@@ -3242,7 +3296,7 @@ type CompletionState struct {
 
 func (x *CompletionState) Reset() {
 	*x = CompletionState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3254,7 +3308,7 @@ func (x *CompletionState) String() string {
 func (*CompletionState) ProtoMessage() {}
 
 func (x *CompletionState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[45]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3267,7 +3321,7 @@ func (x *CompletionState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionState.ProtoReflect.Descriptor instead.
 func (*CompletionState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CompletionState) GetGroup() *v1.CompletionGroup {
@@ -3339,7 +3393,7 @@ type TaskState struct {
 
 func (x *TaskState) Reset() {
 	*x = TaskState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3351,7 +3405,7 @@ func (x *TaskState) String() string {
 func (*TaskState) ProtoMessage() {}
 
 func (x *TaskState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[46]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3364,7 +3418,7 @@ func (x *TaskState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
 func (*TaskState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TaskState) GetTask() *v1.Task {
@@ -3406,7 +3460,7 @@ type GroupState struct {
 
 func (x *GroupState) Reset() {
 	*x = GroupState{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3472,7 @@ func (x *GroupState) String() string {
 func (*GroupState) ProtoMessage() {}
 
 func (x *GroupState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[47]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3485,7 @@ func (x *GroupState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupState.ProtoReflect.Descriptor instead.
 func (*GroupState) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GroupState) GetGroup() *v1.Group {
@@ -3502,7 +3556,7 @@ type MemberCall struct {
 
 func (x *MemberCall) Reset() {
 	*x = MemberCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3514,7 +3568,7 @@ func (x *MemberCall) String() string {
 func (*MemberCall) ProtoMessage() {}
 
 func (x *MemberCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[48]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3527,7 +3581,7 @@ func (x *MemberCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberCall.ProtoReflect.Descriptor instead.
 func (*MemberCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MemberCall) GetId() string {
@@ -3560,7 +3614,7 @@ type GroupChange struct {
 
 func (x *GroupChange) Reset() {
 	*x = GroupChange{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3572,7 +3626,7 @@ func (x *GroupChange) String() string {
 func (*GroupChange) ProtoMessage() {}
 
 func (x *GroupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[49]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3585,7 +3639,7 @@ func (x *GroupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChange.ProtoReflect.Descriptor instead.
 func (*GroupChange) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GroupChange) GetEtag() string {
@@ -3648,7 +3702,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +3714,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[50]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +3727,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Move) GetId() string {
@@ -3706,7 +3760,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3718,7 +3772,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[51]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +3785,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 // ShareCall requests bandwidth from the node that distributes the rate of a network link. The node
@@ -3748,7 +3802,7 @@ type ShareCall struct {
 
 func (x *ShareCall) Reset() {
 	*x = ShareCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +3814,7 @@ func (x *ShareCall) String() string {
 func (*ShareCall) ProtoMessage() {}
 
 func (x *ShareCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[52]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +3827,7 @@ func (x *ShareCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareCall.ProtoReflect.Descriptor instead.
 func (*ShareCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ShareCall) GetLink() string {
@@ -3805,7 +3859,7 @@ type ShareResult struct {
 
 func (x *ShareResult) Reset() {
 	*x = ShareResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3817,7 +3871,7 @@ func (x *ShareResult) String() string {
 func (*ShareResult) ProtoMessage() {}
 
 func (x *ShareResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3830,7 +3884,7 @@ func (x *ShareResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareResult.ProtoReflect.Descriptor instead.
 func (*ShareResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 // LeadCall asks which transfer is the leader for the content that key identifies, that is, which
@@ -3847,7 +3901,7 @@ type LeadCall struct {
 
 func (x *LeadCall) Reset() {
 	*x = LeadCall{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +3913,7 @@ func (x *LeadCall) String() string {
 func (*LeadCall) ProtoMessage() {}
 
 func (x *LeadCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[54]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +3926,7 @@ func (x *LeadCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadCall.ProtoReflect.Descriptor instead.
 func (*LeadCall) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LeadCall) GetKey() []byte {
@@ -3905,7 +3959,7 @@ type LeadResult struct {
 
 func (x *LeadResult) Reset() {
 	*x = LeadResult{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3917,7 +3971,7 @@ func (x *LeadResult) String() string {
 func (*LeadResult) ProtoMessage() {}
 
 func (x *LeadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[55]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3930,7 +3984,7 @@ func (x *LeadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeadResult.ProtoReflect.Descriptor instead.
 func (*LeadResult) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LeadResult) GetId() string {
@@ -3953,7 +4007,7 @@ type HostDemand_Claim struct {
 
 func (x *HostDemand_Claim) Reset() {
 	*x = HostDemand_Claim{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3965,7 +4019,7 @@ func (x *HostDemand_Claim) String() string {
 func (*HostDemand_Claim) ProtoMessage() {}
 
 func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[61]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3978,7 +4032,7 @@ func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostDemand_Claim.ProtoReflect.Descriptor instead.
 func (*HostDemand_Claim) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{30, 0}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{31, 0}
 }
 
 func (x *HostDemand_Claim) GetNamespace() string {
@@ -4020,7 +4074,7 @@ type HostsResult_Waiting struct {
 
 func (x *HostsResult_Waiting) Reset() {
 	*x = HostsResult_Waiting{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[64]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4032,7 +4086,7 @@ func (x *HostsResult_Waiting) String() string {
 func (*HostsResult_Waiting) ProtoMessage() {}
 
 func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[64]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4045,7 +4099,7 @@ func (x *HostsResult_Waiting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult_Waiting.ProtoReflect.Descriptor instead.
 func (*HostsResult_Waiting) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36, 0}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *HostsResult_Waiting) GetNamespace() string {
@@ -4085,7 +4139,7 @@ type HostsResult_Host struct {
 
 func (x *HostsResult_Host) Reset() {
 	*x = HostsResult_Host{}
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4097,7 +4151,7 @@ func (x *HostsResult_Host) String() string {
 func (*HostsResult_Host) ProtoMessage() {}
 
 func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[65]
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4110,7 +4164,7 @@ func (x *HostsResult_Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostsResult_Host.ProtoReflect.Descriptor instead.
 func (*HostsResult_Host) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{36, 1}
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{37, 1}
 }
 
 func (x *HostsResult_Host) GetHost() string {
@@ -4345,11 +4399,15 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"RatesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xcf\x01\n" +
-	"\tRatesCall\x12\x12\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"^\n" +
+	"\tRatesCall\x127\n" +
+	"\areports\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.RateReportR\areports\x12\x18\n" +
+	"\aforward\x18\x02 \x01(\bR\aforward\"\xd1\x01\n" +
+	"\n" +
+	"RateReport\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x125\n" +
-	"\bend_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12=\n" +
-	"\x05rates\x18\x03 \x03(\v2'.godwit.cluster.v1.RatesCall.RatesEntryR\x05rates\x1a8\n" +
+	"\bend_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12>\n" +
+	"\x05rates\x18\x03 \x03(\v2(.godwit.cluster.v1.RateReport.RatesEntryR\x05rates\x1a8\n" +
 	"\n" +
 	"RatesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -4548,7 +4606,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -4577,55 +4635,56 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*StatusCall)(nil),            // 24: godwit.cluster.v1.StatusCall
 	(*StatusResult)(nil),          // 25: godwit.cluster.v1.StatusResult
 	(*RatesCall)(nil),             // 26: godwit.cluster.v1.RatesCall
-	(*RoleCall)(nil),              // 27: godwit.cluster.v1.RoleCall
-	(*RoleResult)(nil),            // 28: godwit.cluster.v1.RoleResult
-	(*HostLimitCall)(nil),         // 29: godwit.cluster.v1.HostLimitCall
-	(*HostDemand)(nil),            // 30: godwit.cluster.v1.HostDemand
-	(*HostLimits)(nil),            // 31: godwit.cluster.v1.HostLimits
-	(*HostWarning)(nil),           // 32: godwit.cluster.v1.HostWarning
-	(*HostLimitResult)(nil),       // 33: godwit.cluster.v1.HostLimitResult
-	(*HostLease)(nil),             // 34: godwit.cluster.v1.HostLease
-	(*HostsCall)(nil),             // 35: godwit.cluster.v1.HostsCall
-	(*HostsResult)(nil),           // 36: godwit.cluster.v1.HostsResult
-	(*EntityCall)(nil),            // 37: godwit.cluster.v1.EntityCall
-	(*EntityResult)(nil),          // 38: godwit.cluster.v1.EntityResult
-	(*EntityListCall)(nil),        // 39: godwit.cluster.v1.EntityListCall
-	(*EntityListResult)(nil),      // 40: godwit.cluster.v1.EntityListResult
-	(*CensusCall)(nil),            // 41: godwit.cluster.v1.CensusCall
-	(*CensusResult)(nil),          // 42: godwit.cluster.v1.CensusResult
-	(*Member)(nil),                // 43: godwit.cluster.v1.Member
-	(*TurnCall)(nil),              // 44: godwit.cluster.v1.TurnCall
-	(*CompletionState)(nil),       // 45: godwit.cluster.v1.CompletionState
-	(*TaskState)(nil),             // 46: godwit.cluster.v1.TaskState
-	(*GroupState)(nil),            // 47: godwit.cluster.v1.GroupState
-	(*MemberCall)(nil),            // 48: godwit.cluster.v1.MemberCall
-	(*GroupChange)(nil),           // 49: godwit.cluster.v1.GroupChange
-	(*Move)(nil),                  // 50: godwit.cluster.v1.Move
-	(*Empty)(nil),                 // 51: godwit.cluster.v1.Empty
-	(*ShareCall)(nil),             // 52: godwit.cluster.v1.ShareCall
-	(*ShareResult)(nil),           // 53: godwit.cluster.v1.ShareResult
-	(*LeadCall)(nil),              // 54: godwit.cluster.v1.LeadCall
-	(*LeadResult)(nil),            // 55: godwit.cluster.v1.LeadResult
-	nil,                           // 56: godwit.cluster.v1.ListCall.LabelsEntry
-	nil,                           // 57: godwit.cluster.v1.StatusResult.TransfersEntry
-	nil,                           // 58: godwit.cluster.v1.StatusResult.AttentionEntry
-	nil,                           // 59: godwit.cluster.v1.StatusResult.RatesEntry
-	nil,                           // 60: godwit.cluster.v1.RatesCall.RatesEntry
-	(*HostDemand_Claim)(nil),      // 61: godwit.cluster.v1.HostDemand.Claim
-	nil,                           // 62: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	nil,                           // 63: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	(*HostsResult_Waiting)(nil),   // 64: godwit.cluster.v1.HostsResult.Waiting
-	(*HostsResult_Host)(nil),      // 65: godwit.cluster.v1.HostsResult.Host
-	(*v1.Transfer)(nil),           // 66: godwit.record.v1.Transfer
-	(*v1.Pin)(nil),                // 67: godwit.record.v1.Pin
-	(*timestamppb.Timestamp)(nil), // 68: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 69: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 70: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 71: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 72: godwit.record.v1.Group
+	(*RateReport)(nil),            // 27: godwit.cluster.v1.RateReport
+	(*RoleCall)(nil),              // 28: godwit.cluster.v1.RoleCall
+	(*RoleResult)(nil),            // 29: godwit.cluster.v1.RoleResult
+	(*HostLimitCall)(nil),         // 30: godwit.cluster.v1.HostLimitCall
+	(*HostDemand)(nil),            // 31: godwit.cluster.v1.HostDemand
+	(*HostLimits)(nil),            // 32: godwit.cluster.v1.HostLimits
+	(*HostWarning)(nil),           // 33: godwit.cluster.v1.HostWarning
+	(*HostLimitResult)(nil),       // 34: godwit.cluster.v1.HostLimitResult
+	(*HostLease)(nil),             // 35: godwit.cluster.v1.HostLease
+	(*HostsCall)(nil),             // 36: godwit.cluster.v1.HostsCall
+	(*HostsResult)(nil),           // 37: godwit.cluster.v1.HostsResult
+	(*EntityCall)(nil),            // 38: godwit.cluster.v1.EntityCall
+	(*EntityResult)(nil),          // 39: godwit.cluster.v1.EntityResult
+	(*EntityListCall)(nil),        // 40: godwit.cluster.v1.EntityListCall
+	(*EntityListResult)(nil),      // 41: godwit.cluster.v1.EntityListResult
+	(*CensusCall)(nil),            // 42: godwit.cluster.v1.CensusCall
+	(*CensusResult)(nil),          // 43: godwit.cluster.v1.CensusResult
+	(*Member)(nil),                // 44: godwit.cluster.v1.Member
+	(*TurnCall)(nil),              // 45: godwit.cluster.v1.TurnCall
+	(*CompletionState)(nil),       // 46: godwit.cluster.v1.CompletionState
+	(*TaskState)(nil),             // 47: godwit.cluster.v1.TaskState
+	(*GroupState)(nil),            // 48: godwit.cluster.v1.GroupState
+	(*MemberCall)(nil),            // 49: godwit.cluster.v1.MemberCall
+	(*GroupChange)(nil),           // 50: godwit.cluster.v1.GroupChange
+	(*Move)(nil),                  // 51: godwit.cluster.v1.Move
+	(*Empty)(nil),                 // 52: godwit.cluster.v1.Empty
+	(*ShareCall)(nil),             // 53: godwit.cluster.v1.ShareCall
+	(*ShareResult)(nil),           // 54: godwit.cluster.v1.ShareResult
+	(*LeadCall)(nil),              // 55: godwit.cluster.v1.LeadCall
+	(*LeadResult)(nil),            // 56: godwit.cluster.v1.LeadResult
+	nil,                           // 57: godwit.cluster.v1.ListCall.LabelsEntry
+	nil,                           // 58: godwit.cluster.v1.StatusResult.TransfersEntry
+	nil,                           // 59: godwit.cluster.v1.StatusResult.AttentionEntry
+	nil,                           // 60: godwit.cluster.v1.StatusResult.RatesEntry
+	nil,                           // 61: godwit.cluster.v1.RateReport.RatesEntry
+	(*HostDemand_Claim)(nil),      // 62: godwit.cluster.v1.HostDemand.Claim
+	nil,                           // 63: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	nil,                           // 64: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	(*HostsResult_Waiting)(nil),   // 65: godwit.cluster.v1.HostsResult.Waiting
+	(*HostsResult_Host)(nil),      // 66: godwit.cluster.v1.HostsResult.Host
+	(*v1.Transfer)(nil),           // 67: godwit.record.v1.Transfer
+	(*v1.Pin)(nil),                // 68: godwit.record.v1.Pin
+	(*timestamppb.Timestamp)(nil), // 69: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 70: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 71: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 72: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 73: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	66, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	67, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
@@ -4635,52 +4694,53 @@ var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
 	8,  // 9: godwit.cluster.v1.CommandCall.supply:type_name -> godwit.cluster.v1.Supply
-	67, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
-	68, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	68, // 10: godwit.cluster.v1.Supply.pin:type_name -> godwit.record.v1.Pin
+	69, // 11: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
 	16, // 12: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	69, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	66, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	70, // 13: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	67, // 14: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
 	17, // 15: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
-	56, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
+	57, // 16: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
 	16, // 17: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	69, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	70, // 18: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
 	16, // 19: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	57, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
-	58, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
-	59, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
-	68, // 23: godwit.cluster.v1.RatesCall.end_time:type_name -> google.protobuf.Timestamp
-	60, // 24: godwit.cluster.v1.RatesCall.rates:type_name -> godwit.cluster.v1.RatesCall.RatesEntry
-	30, // 25: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	68, // 26: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
-	61, // 27: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
-	62, // 28: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
-	31, // 29: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
-	32, // 30: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
-	31, // 31: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
-	34, // 32: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	68, // 33: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	63, // 34: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
-	31, // 35: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
-	32, // 36: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
-	65, // 37: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
-	69, // 38: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
-	43, // 39: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	68, // 40: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	68, // 41: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	70, // 42: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	71, // 43: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	72, // 44: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	50, // 45: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	68, // 46: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	68, // 47: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
-	31, // 48: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
-	31, // 49: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
-	64, // 50: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
-	51, // [51:51] is the sub-list for method output_type
-	51, // [51:51] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	58, // 20: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
+	59, // 21: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
+	60, // 22: godwit.cluster.v1.StatusResult.rates:type_name -> godwit.cluster.v1.StatusResult.RatesEntry
+	27, // 23: godwit.cluster.v1.RatesCall.reports:type_name -> godwit.cluster.v1.RateReport
+	69, // 24: godwit.cluster.v1.RateReport.end_time:type_name -> google.protobuf.Timestamp
+	61, // 25: godwit.cluster.v1.RateReport.rates:type_name -> godwit.cluster.v1.RateReport.RatesEntry
+	31, // 26: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
+	69, // 27: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	62, // 28: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
+	63, // 29: godwit.cluster.v1.HostDemand.logins_busy_until:type_name -> godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry
+	32, // 30: godwit.cluster.v1.HostDemand.stated:type_name -> godwit.cluster.v1.HostLimits
+	33, // 31: godwit.cluster.v1.HostDemand.warnings:type_name -> godwit.cluster.v1.HostWarning
+	32, // 32: godwit.cluster.v1.HostWarning.learned:type_name -> godwit.cluster.v1.HostLimits
+	35, // 33: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
+	69, // 34: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	64, // 35: godwit.cluster.v1.HostLease.logins_busy_until:type_name -> godwit.cluster.v1.HostLease.LoginsBusyUntilEntry
+	32, // 36: godwit.cluster.v1.HostLease.stated:type_name -> godwit.cluster.v1.HostLimits
+	33, // 37: godwit.cluster.v1.HostLease.warnings:type_name -> godwit.cluster.v1.HostWarning
+	66, // 38: godwit.cluster.v1.HostsResult.hosts:type_name -> godwit.cluster.v1.HostsResult.Host
+	70, // 39: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	44, // 40: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
+	69, // 41: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	69, // 42: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	71, // 43: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	72, // 44: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	73, // 45: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	51, // 46: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	69, // 47: godwit.cluster.v1.HostDemand.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	69, // 48: godwit.cluster.v1.HostLease.LoginsBusyUntilEntry.value:type_name -> google.protobuf.Timestamp
+	32, // 49: godwit.cluster.v1.HostsResult.Host.stated:type_name -> godwit.cluster.v1.HostLimits
+	32, // 50: godwit.cluster.v1.HostsResult.Host.allowed:type_name -> godwit.cluster.v1.HostLimits
+	65, // 51: godwit.cluster.v1.HostsResult.Host.waiting:type_name -> godwit.cluster.v1.HostsResult.Waiting
+	52, // [52:52] is the sub-list for method output_type
+	52, // [52:52] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_peer_proto_init() }
@@ -4700,14 +4760,14 @@ func file_godwit_cluster_v1_peer_proto_init() {
 		(*CommandCall_Supply)(nil),
 	}
 	file_godwit_cluster_v1_peer_proto_msgTypes[10].OneofWrappers = []any{}
-	file_godwit_cluster_v1_peer_proto_msgTypes[49].OneofWrappers = []any{}
+	file_godwit_cluster_v1_peer_proto_msgTypes[50].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   66,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
