@@ -2624,12 +2624,12 @@ paths:
           name: search
           schema:
             type: string
-        - description: Only transfers that need attention; see Summary.
+        - description: Only the transfers that Summary.needs_attention counts.
           in: query
           name: needsAttention
           schema:
             type: boolean
-        - description: Only transfers that need attention because of an error with this code.
+        - description: Only those of them whose attention has this code.
           in: query
           name: attentionCode
           schema:
@@ -5202,7 +5202,7 @@ components:
           description: Lists the transfers of all namespaces, which needs the role operator or root. Such a list cannot be watched, select a group, or be the filter of BulkTransfers.
           type: boolean
         attentionCode:
-          description: Only transfers that need attention because of an error with this code.
+          description: Only those of them whose attention has this code.
           type: string
         completionGroup:
           type: string
@@ -5230,7 +5230,7 @@ components:
             type: string
           type: object
         needsAttention:
-          description: Only transfers that need attention; see Summary.
+          description: Only the transfers that Summary.needs_attention counts.
           type: boolean
         newestFirst:
           description: Lists the newest transfer first instead of the oldest.
@@ -6220,7 +6220,7 @@ components:
           additionalProperties:
             format: int32
             type: integer
-          description: The transfers that need attention, counted by error code.
+          description: The same transfers, counted by code.
           type: object
         downloadRate:
           description: The total rates of downloads and of uploads in bytes per second, over the last five seconds.
@@ -6230,7 +6230,7 @@ components:
           description: Some transfers are not counted, because they are being handed over or their node does not respond.
           type: boolean
         needsAttention:
-          description: 'The number of transfers that do not resume automatically: failed transfers that are not acknowledged, and transfers paused by a recoverable error.'
+          description: The number of transfers with Transfer.attention, except those that a user holds back, whose codes begin with "work.".
           format: int32
           type: integer
         rateHistory:
@@ -6270,6 +6270,10 @@ components:
           format: date-time
           readOnly: true
           type: string
+        attention:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only: why a person should look at the sync. Its run has failed, does not continue until somebody acts, or has completed with a doubt; or the sync is overdue or silent.'
+          readOnly: true
         backupDir:
           description: The URL of a folder on the destination's server that receives replaced and deleted files.
           type: string
@@ -7046,6 +7050,10 @@ components:
           format: int32
           readOnly: true
           type: integer
+        attention:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only: why a person should look at the transfer. It has failed, does not continue until somebody acts, or has completed with a doubt. AcknowledgeTransfer clears the field of an ended transfer.'
+          readOnly: true
         attentionDeadline:
           description: 'Output only: when the transfer fails unless a user intervenes.'
           format: date-time

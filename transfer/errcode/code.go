@@ -204,6 +204,14 @@ const (
 	UploadIncomplete Code = "upload.incomplete"
 	UploadRename     Code = "upload.rename_refused"
 
+	WorkPaused      Code = "work.paused"
+	WorkInterrupted Code = "work.interrupted"
+	WorkNotStarted  Code = "work.not_started"
+	SyncIncomplete  Code = "sync.incomplete"
+	NeedsApproval   Code = "sync.needs_approval"
+	SyncOverdue     Code = "sync.overdue"
+	SyncSilent      Code = "sync.silent"
+
 	Attention       Code = "attention.expired"
 	Unsatisfied     Code = "completion.unsatisfied"
 	ExecFailed      Code = "exec.failed"

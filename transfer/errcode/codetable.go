@@ -196,6 +196,14 @@ var codeTable = [...]Info{
 	{UploadIncomplete, Permanent, "UNKNOWN", exitFailed, 502, "Check the file on the server, which may be incomplete, and upload it again."},
 	{UploadRename, Permanent, "UNKNOWN", exitFailed, 502, "Pass --inplace to write directly to the final name, or ask the server's operator to allow renames."},
 
+	{WorkPaused, Permanent, "UNKNOWN", exitFailed, 409, "Resume the transfer or the sync, or cancel it."},
+	{WorkInterrupted, Permanent, "UNKNOWN", exitFailed, 409, "Repeat the command, or resume the transfer or the sync."},
+	{WorkNotStarted, Permanent, "UNKNOWN", exitFailed, 409, "Start the transfer, or run the sync."},
+	{SyncIncomplete, Permanent, "UNKNOWN", exitFailed, 502, "See what is missing with 'godwit sync report NAME', and run the sync again."},
+	{NeedsApproval, Permanent, "CONFLICT", exitConflict, 409, "List the deletions with 'godwit sync report NAME --only deleted', and approve them if they are right."},
+	{SyncOverdue, Permanent, "TIMEOUT", exitFailed, 409, "See why no run succeeds with 'godwit sync explain NAME'."},
+	{SyncSilent, Permanent, "TIMEOUT", exitFailed, 409, "Check that the source still receives files."},
+
 	{Attention, Permanent, "TIMEOUT", exitFailed, 502, "Retry the transfer with a working URL or working credentials."},
 	{Unsatisfied, Permanent, "UNKNOWN", exitFailed, 500, "Fix the members that did not complete, then run 'godwit completion retry ID'."},
 	{ExecFailed, Transient, "UNKNOWN", exitFailed, 500, "Check the output with 'godwit task show ID', then redeliver the task."},

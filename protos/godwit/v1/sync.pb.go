@@ -494,7 +494,10 @@ type Sync struct {
 	// Output only: when a file last arrived at the destination. Absent if none is known to have arrived.
 	ArrivalTime *timestamppb.Timestamp `protobuf:"bytes,92,opt,name=arrival_time,json=arrivalTime,proto3" json:"arrival_time,omitempty"`
 	// Output only: true if no file has arrived for expect_every; absent otherwise.
-	Silent        *bool `protobuf:"varint,93,opt,name=silent,proto3,oneof" json:"silent,omitempty"`
+	Silent *bool `protobuf:"varint,93,opt,name=silent,proto3,oneof" json:"silent,omitempty"`
+	// Output only: why a person should look at the sync. Its run has failed, does not continue until
+	// somebody acts, or has completed with a doubt; or the sync is overdue or silent.
+	Attention     *Error `protobuf:"bytes,94,opt,name=attention,proto3" json:"attention,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -989,6 +992,13 @@ func (x *Sync) GetSilent() bool {
 		return *x.Silent
 	}
 	return false
+}
+
+func (x *Sync) GetAttention() *Error {
+	if x != nil {
+		return x.Attention
+	}
+	return nil
 }
 
 // SyncRun summarizes one run. Its fields have the meaning of those in Sync.
@@ -2902,7 +2912,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xe2\x17\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x92\x18\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2982,7 +2992,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\aone_off\x18A \x01(\bH\x03R\x06oneOff\x88\x01\x01\x12'\n" +
 	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x12=\n" +
 	"\farrival_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\varrivalTime\x12\x1b\n" +
-	"\x06silent\x18] \x01(\bH\x04R\x06silent\x88\x01\x01\x1a<\n" +
+	"\x06silent\x18] \x01(\bH\x04R\x06silent\x88\x01\x01\x12.\n" +
+	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -3295,63 +3306,64 @@ var file_godwit_v1_sync_proto_depIdxs = []int32{
 	40, // 21: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
 	6,  // 22: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
 	40, // 23: godwit.v1.Sync.arrival_time:type_name -> google.protobuf.Timestamp
-	0,  // 24: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
-	40, // 25: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
-	40, // 26: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
-	8,  // 27: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
-	39, // 28: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
-	36, // 29: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	36, // 30: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	39, // 31: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
-	4,  // 32: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	40, // 33: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	39, // 34: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
-	5,  // 35: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	20, // 36: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 37: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
-	5,  // 38: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
-	41, // 39: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
-	0,  // 40: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
-	5,  // 41: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	20, // 42: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 43: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 44: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 45: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 46: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 47: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
-	15, // 48: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
-	16, // 49: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	17, // 50: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	19, // 51: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	21, // 52: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	22, // 53: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	23, // 54: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	24, // 55: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	25, // 56: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	27, // 57: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	29, // 58: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	30, // 59: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	32, // 60: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 61: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	14, // 62: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
-	5,  // 63: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
-	5,  // 64: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	18, // 65: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 66: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 67: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 68: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 69: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 70: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	26, // 71: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	28, // 72: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 73: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	31, // 74: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	31, // 75: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	61, // [61:76] is the sub-list for method output_type
-	46, // [46:61] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	39, // 24: godwit.v1.Sync.attention:type_name -> godwit.v1.Error
+	0,  // 25: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
+	40, // 26: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	40, // 27: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	8,  // 28: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
+	39, // 29: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	36, // 30: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	36, // 31: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	39, // 32: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	4,  // 33: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
+	40, // 34: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	39, // 35: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	5,  // 36: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
+	20, // 37: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 38: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
+	5,  // 39: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
+	41, // 40: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
+	0,  // 41: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 42: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	20, // 43: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 44: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 45: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 46: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 47: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 48: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
+	15, // 49: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
+	16, // 50: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	17, // 51: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	19, // 52: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	21, // 53: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	22, // 54: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	23, // 55: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	24, // 56: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	25, // 57: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	27, // 58: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	29, // 59: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	30, // 60: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	32, // 61: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 62: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	14, // 63: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
+	5,  // 64: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
+	5,  // 65: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	18, // 66: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 67: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 68: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 69: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 70: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 71: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	26, // 72: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	28, // 73: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 74: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	31, // 75: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	31, // 76: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	62, // [62:77] is the sub-list for method output_type
+	47, // [47:62] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }

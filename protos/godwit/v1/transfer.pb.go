@@ -650,7 +650,10 @@ type Transfer struct {
 	// Servers up to 0.5.0 ignore this field.
 	RefusePage *bool `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3,oneof" json:"refuse_page,omitempty"`
 	// Only in the output of godwit get -i: the line of the list, counted from 1.
-	Line          *int32 `protobuf:"varint,163,opt,name=line,proto3,oneof" json:"line,omitempty"`
+	Line *int32 `protobuf:"varint,163,opt,name=line,proto3,oneof" json:"line,omitempty"`
+	// Output only: why a person should look at the transfer. It has failed, does not continue until
+	// somebody acts, or has completed with a doubt. AcknowledgeTransfer clears the field of an ended transfer.
+	Attention     *Error `protobuf:"bytes,164,opt,name=attention,proto3" json:"attention,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1187,6 +1190,13 @@ func (x *Transfer) GetLine() int32 {
 		return *x.Line
 	}
 	return 0
+}
+
+func (x *Transfer) GetAttention() *Error {
+	if x != nil {
+		return x.Attention
+	}
+	return nil
 }
 
 // Network specifies how the server is reached.
@@ -3311,9 +3321,9 @@ type ListTransfersRequest struct {
 	// Only transfers whose id, source URL or destination URL contains this text. Case and URL queries
 	// are ignored.
 	Search string `protobuf:"bytes,12,opt,name=search,proto3" json:"search,omitempty"`
-	// Only transfers that need attention; see Summary.
+	// Only the transfers that Summary.needs_attention counts.
 	NeedsAttention bool `protobuf:"varint,13,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
-	// Only transfers that need attention because of an error with this code.
+	// Only those of them whose attention has this code.
 	AttentionCode string `protobuf:"bytes,14,opt,name=attention_code,json=attentionCode,proto3" json:"attention_code,omitempty"`
 	// The endpoint or profile of the S3 server of destination, if that is not the node's S3 server.
 	DestinationS3 *S3Settings `protobuf:"bytes,30,opt,name=destination_s3,json=destinationS3,proto3" json:"destination_s3,omitempty"`
@@ -3603,10 +3613,10 @@ type Summary struct {
 	// The rates for "download", "upload" and "copy", as in Transfer.kind; a move counts by its ends.
 	// The two fields above follow Transfer.direction instead.
 	Rates map[string]int64 `protobuf:"bytes,7,rep,name=rates,proto3" json:"rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// The number of transfers that do not resume automatically: failed transfers that are not
-	// acknowledged, and transfers paused by a recoverable error.
+	// The number of transfers with Transfer.attention, except those that a user holds back, whose
+	// codes begin with "work.".
 	NeedsAttention int32 `protobuf:"varint,4,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
-	// The transfers that need attention, counted by error code.
+	// The same transfers, counted by code.
 	AttentionCodes map[string]int32 `protobuf:"bytes,5,rep,name=attention_codes,json=attentionCodes,proto3" json:"attention_codes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Some transfers are not counted, because they are being handed over or their node does not
 	// respond.
@@ -5290,7 +5300,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xea\x1c\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\x1d\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5380,7 +5390,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\bmax_time\x18\xa1\x01 \x01(\v2\x19.google.protobuf.DurationR\amaxTime\x12%\n" +
 	"\vrefuse_page\x18\xa2\x01 \x01(\bH\bR\n" +
 	"refusePage\x88\x01\x01\x12\x18\n" +
-	"\x04line\x18\xa3\x01 \x01(\x05H\tR\x04line\x88\x01\x01\x1a9\n" +
+	"\x04line\x18\xa3\x01 \x01(\x05H\tR\x04line\x88\x01\x01\x12/\n" +
+	"\tattention\x18\xa4\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5974,111 +5985,112 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	28,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
 	15,  // 33: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
 	72,  // 34: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
-	72,  // 35: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	11,  // 36: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	13,  // 37: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	71,  // 38: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	71,  // 39: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	12,  // 40: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	23,  // 41: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	20,  // 42: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	71,  // 43: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	71,  // 44: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	28,  // 45: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	71,  // 46: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
-	23,  // 47: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,   // 48: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	72,  // 49: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	72,  // 50: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23,  // 51: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
-	9,   // 52: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	22,  // 53: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	21,  // 54: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
-	25,  // 55: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	23,  // 56: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	72,  // 57: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	8,   // 58: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 59: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	33,  // 60: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 61: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	28,  // 62: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 63: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	66,  // 64: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 65: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	22,  // 66: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 67: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	67,  // 68: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	68,  // 69: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	69,  // 70: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	39,  // 71: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
-	71,  // 72: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
-	72,  // 73: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
-	23,  // 74: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 75: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 76: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	23,  // 77: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 78: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	71,  // 79: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 80: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	35,  // 81: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	70,  // 82: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 83: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	25,  // 84: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	72,  // 85: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	71,  // 86: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 87: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	27,  // 88: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 89: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 90: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 91: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	28,  // 92: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	30,  // 93: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	31,  // 94: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	34,  // 95: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	35,  // 96: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	37,  // 97: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	40,  // 98: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	41,  // 99: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	42,  // 100: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	43,  // 101: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	44,  // 102: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	45,  // 103: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	46,  // 104: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	49,  // 105: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	47,  // 106: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	51,  // 107: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	53,  // 108: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	55,  // 109: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	57,  // 110: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	59,  // 111: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	61,  // 112: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	63,  // 113: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 114: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	32,  // 115: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 116: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	36,  // 117: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	38,  // 118: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 119: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 120: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 121: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 122: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 123: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 124: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 125: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	50,  // 126: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	48,  // 127: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	52,  // 128: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	54,  // 129: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	56,  // 130: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	58,  // 131: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	60,  // 132: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	62,  // 133: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	64,  // 134: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	114, // [114:135] is the sub-list for method output_type
-	93,  // [93:114] is the sub-list for method input_type
-	93,  // [93:93] is the sub-list for extension type_name
-	93,  // [93:93] is the sub-list for extension extendee
-	0,   // [0:93] is the sub-list for field type_name
+	28,  // 35: godwit.v1.Transfer.attention:type_name -> godwit.v1.Error
+	72,  // 36: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	11,  // 37: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	13,  // 38: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	71,  // 39: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	71,  // 40: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	12,  // 41: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	23,  // 42: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	20,  // 43: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	71,  // 44: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	71,  // 45: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	28,  // 46: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	71,  // 47: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	23,  // 48: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,   // 49: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	72,  // 50: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	72,  // 51: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23,  // 52: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	9,   // 53: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	22,  // 54: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	21,  // 55: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	25,  // 56: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	23,  // 57: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	72,  // 58: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	8,   // 59: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 60: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	33,  // 61: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 62: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	28,  // 63: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 64: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	66,  // 65: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 66: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	22,  // 67: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 68: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	67,  // 69: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	68,  // 70: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	69,  // 71: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	39,  // 72: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
+	71,  // 73: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
+	72,  // 74: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
+	23,  // 75: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 76: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 77: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	23,  // 78: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 79: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	71,  // 80: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 81: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	35,  // 82: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	70,  // 83: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 84: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	25,  // 85: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	72,  // 86: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	71,  // 87: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 88: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	27,  // 89: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 90: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 91: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 92: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	28,  // 93: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	30,  // 94: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	31,  // 95: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	34,  // 96: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	35,  // 97: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	37,  // 98: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	40,  // 99: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	41,  // 100: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	42,  // 101: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	43,  // 102: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	44,  // 103: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	45,  // 104: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	46,  // 105: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	49,  // 106: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	47,  // 107: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	51,  // 108: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	53,  // 109: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	55,  // 110: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	57,  // 111: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	59,  // 112: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	61,  // 113: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	63,  // 114: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 115: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	32,  // 116: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 117: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	36,  // 118: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	38,  // 119: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 120: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 121: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 122: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 123: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 124: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 125: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 126: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	50,  // 127: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	48,  // 128: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	52,  // 129: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	54,  // 130: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	56,  // 131: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	58,  // 132: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	60,  // 133: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	62,  // 134: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	64,  // 135: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	115, // [115:136] is the sub-list for method output_type
+	94,  // [94:115] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	94,  // [94:94] is the sub-list for extension extendee
+	0,   // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
