@@ -102,6 +102,12 @@ func (c *Client) ApproveSync(ctx context.Context, name string) (*pb.Sync, error)
 	return call[*pb.Sync](ctx, c, operation{name: "approve sync", id: name, nonIdempotent: true}, &pb.ApproveSyncRequest{Name: name})
 }
 
+// AcknowledgeSync records that the caller has seen why a sync needs attention. Unless run is 0, it covers only
+// the result of that run. It is idempotent.
+func (c *Client) AcknowledgeSync(ctx context.Context, name string, run int32) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "acknowledge sync", id: name}, &pb.AcknowledgeSyncRequest{Name: name, Run: run})
+}
+
 // DeleteSync removes a sync with its index and report. The files at the destination stay.
 func (c *Client) DeleteSync(ctx context.Context, name string) error {
 	_, err := call[*pb.DeleteSyncResponse](ctx, c, operation{name: "delete sync", id: name}, &pb.DeleteSyncRequest{Name: name})

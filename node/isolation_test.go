@@ -214,6 +214,7 @@ var isolationSteps = []isolationStep{
 	{"CreateSync", creates, `{"sync":{"name":"s","template":{"source":{"url":"r:"},"destination":{"url":"ROOT/mirror/"}},"delete":"ALL","webhook":{"url":"HOOK/MARK"}}}`, "ROOT/tree/"},
 	{"NameSync", creates, `{"command":"cp","sync":{"name":"s","template":{"source":{"url":"r:"},"destination":{"url":"ROOT/mirror/"}}}}`, `"name":"s"`},
 	{"UpdateSync", names, `{"sync":{"name":"s","keepRuns":5},"updateMask":"keepRuns"}`, "MARK"},
+	{"AcknowledgeSync", names, `{"name":"s"}`, "MARK"},
 	{"PauseSync", names, `{"name":"s"}`, "MARK"},
 	{"ResumeSync", names, `{"name":"s"}`, "MARK"},
 	{"RunSync", names, `{"name":"s"}`, "MARK"},

@@ -72,7 +72,7 @@ var routesOfRows = map[string]string{
 	"pause, resume": `PauseTransfer ResumeTransfer CancelTransfer PauseSync ResumeSync CancelSync PauseGroup ResumeGroup CancelTask
 		BulkTransfers PAUSE RESUME CANCEL`,
 	"create, change": `CreateTransfer CreateTransfers UpdateTransfer StartTransfer RetryTransfer AcknowledgeTransfer DeleteTransfer SpoolSource FindResult
-		START RETRY ACKNOWLEDGE DELETE CreateSync UpdateSync RunSync ApproveSync DeleteSync CreateGroup UpdateGroup DeleteGroup MoveTransfer
+		START RETRY ACKNOWLEDGE DELETE CreateSync UpdateSync RunSync ApproveSync AcknowledgeSync DeleteSync CreateGroup UpdateGroup DeleteGroup MoveTransfer
 		CreateCompletionGroup AddTransfers EnableCompletionGroup RetryCompletionGroup DeleteCompletionGroup RedeliverTask UpdateTask DeleteTask
 		CreateWarmSet RunWarmSet DeleteWarmSet RemoveEntries PutContent NameSync CompareNames`,
 	"read content":      "ReadTransfer LinkContent InspectSource ListEntries ComparePlaces PlanRemoval VerifySync /v1/transfers/x/content",

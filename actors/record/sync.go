@@ -12,6 +12,7 @@ import (
 	"godwit/storage/pages"
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
@@ -164,6 +165,13 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.LastArrival = Timestamp(s.LastArrival)
 	b.AwaitedSince = Timestamp(s.Expectation.Since)
 	b.SilenceReported = s.Expectation.Reported
+	b.InheritedFailure = EncodeError(s.Inherited.Failure)
+	b.InheritedDoubt = EncodeError(s.Inherited.Doubt)
+	b.Acknowledged = Timestamp(s.Acknowledged.At)
+	for _, code := range s.Acknowledged.Doubts {
+		b.AcknowledgedDoubts = append(b.AcknowledgedDoubts, string(code))
+	}
+	b.ListedFrom = s.ListedFrom
 	b.NextRun = Timestamp(s.NextRun)
 	b.Queued = s.Queued
 	b.Dropped = s.Dropped
@@ -220,8 +228,14 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		QueuedScope: decodeScope(b.GetQueuedScope()),
 		Apart:       b.GetApart(),
 		EventSalt:   b.GetRestoreId(),
+		Inherited:   syncs.Concerns{Failure: DecodeError(b.GetInheritedFailure()), Doubt: DecodeError(b.GetInheritedDoubt())},
+		ListedFrom:  b.GetListedFrom(),
 
 		ConfiguredBy: b.GetConfiguredBy(),
+		Acknowledged: syncs.Acknowledged{At: FromTimestamp(b.GetAcknowledged())},
+	}
+	for _, code := range b.GetAcknowledgedDoubts() {
+		s.Acknowledged.Doubts = append(s.Acknowledged.Doubts, errcode.Code(code))
 	}
 	for _, r := range b.GetRuns() {
 		s.Runs = append(s.Runs, decodeRun(r))
@@ -333,11 +347,11 @@ func DecodeBinding(b *recordpb.SyncBinding) *syncs.Binding {
 }
 
 func encodeScope(s syncs.Scope) *recordpb.SyncScope {
-	return &recordpb.SyncScope{Requested: s.Requested, Partial: s.Partial, Files: s.Files}
+	return &recordpb.SyncScope{Requested: s.Requested, Partial: s.Partial, Files: s.Files, Retry: s.Retry}
 }
 
 func decodeScope(b *recordpb.SyncScope) syncs.Scope {
-	return syncs.Scope{Requested: b.GetRequested(), Partial: b.GetPartial(), Files: b.GetFiles()}
+	return syncs.Scope{Requested: b.GetRequested(), Partial: b.GetPartial(), Files: b.GetFiles(), Retry: b.GetRetry()}
 }
 
 func encodeRun(r *syncs.Run) *recordpb.SyncRun {
@@ -374,6 +388,7 @@ func encodeRun(r *syncs.Run) *recordpb.SyncRun {
 		ConfiguredBy: r.ConfiguredBy,
 		Approved:     Timestamp(r.Approved),
 		ApprovedBy:   r.ApprovedBy,
+		Acknowledged: Timestamp(r.Acknowledged),
 	}
 	if e := &r.Earlier; e.Number != 0 {
 		b.Earlier = &recordpb.SyncRun{
@@ -425,6 +440,7 @@ func decodeRun(b *recordpb.SyncRun) syncs.Run {
 		ConfiguredBy: b.GetConfiguredBy(),
 		Approved:     FromTimestamp(b.GetApproved()),
 		ApprovedBy:   b.GetApprovedBy(),
+		Acknowledged: FromTimestamp(b.GetAcknowledged()),
 	}
 	r.Early = syncs.EarlyEvents{Parts: int(b.GetEarlyParts()), After: string(b.GetEarlyAfter()), Through: string(b.GetEarlyThrough())}
 	if e := b.GetEarlier(); e != nil {

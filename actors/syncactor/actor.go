@@ -188,7 +188,7 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 			By:       call.GetCaller(),
 		}, nil
 	case message.OpRun:
-		return syncs.RequestRun{DryRun: call.GetDryRun(), Files: call.GetFiles(), Binding: record.DecodeBinding(call.GetBinding())}, nil
+		return syncs.RequestRun{DryRun: call.GetDryRun(), Files: call.GetFiles(), Retry: call.GetRetry(), Binding: record.DecodeBinding(call.GetBinding())}, nil
 	case message.OpPause:
 		return syncs.Pause{}, nil
 	case message.OpInterrupt:
@@ -199,6 +199,8 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 		return syncs.Cancel{}, nil
 	case message.OpApprove:
 		return syncs.Approve{Run: call.GetApprovedRun(), By: call.GetCaller(), OnlyDeletions: call.GetOnlyDeletions()}, nil
+	case message.OpAcknowledge:
+		return syncs.Acknowledge{Run: call.GetAcknowledgedRun()}, nil
 	case message.OpDelete:
 		return syncs.Remove{}, nil
 	}

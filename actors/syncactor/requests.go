@@ -204,12 +204,16 @@ func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.
 // run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else. With
 // files, the run covers only those paths.
 func (s *Requests) Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error) {
-	if len(files) > 0 {
+	return s.run(ctx, name, &recordpb.SyncCall{DryRun: dryRun, Files: files})
+}
+
+func (s *Requests) run(ctx context.Context, name string, call *recordpb.SyncCall) (*syncs.State, error) {
+	if len(call.GetFiles()) > 0 {
 		if err := s.RequireFormat(func() uint32 { return record.FormatMoves }); err != nil {
 			return nil, err
 		}
 	}
-	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun, Files: files})
+	return s.call(ctx, name, message.OpRun, call)
 }
 
 // Pause stops the active run and the schedule until Resume.
@@ -236,6 +240,11 @@ func (s *Requests) Cancel(ctx context.Context, name string) (*syncs.State, error
 // number of the last run. A new run follows.
 func (s *Requests) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
 	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
+}
+
+// Acknowledge records that a user has seen why a sync needs attention; see [syncs.Acknowledge].
+func (s *Requests) Acknowledge(ctx context.Context, name string, run int64) (*syncs.State, error) {
+	return s.call(ctx, name, message.OpAcknowledge, &recordpb.SyncCall{AcknowledgedRun: run})
 }
 
 // Delete removes a sync with its index, even if its record is unreadable. The files at the destination stay.

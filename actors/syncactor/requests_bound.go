@@ -47,7 +47,7 @@ func (s *Requests) RunFailed(ctx context.Context, name string, dryRun bool, prev
 		return nil, err
 	}
 	if preview == nil {
-		return s.Run(ctx, name, dryRun, files...)
+		return s.run(ctx, name, &recordpb.SyncCall{DryRun: dryRun, Files: files, Retry: true})
 	}
 	if err := s.RequireFormat(func() uint32 { return record.FormatHistory }); err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (s *Requests) RunFailed(ctx context.Context, name string, dryRun bool, prev
 	if err != nil {
 		return nil, err
 	}
-	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{Files: files, Binding: binding})
+	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{Files: files, Retry: true, Binding: binding})
 }
 
 // ApproveOnly is like [Requests.Approve], but no run follows.

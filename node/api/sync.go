@@ -56,6 +56,8 @@ type Syncs interface {
 	Approve(ctx context.Context, name string, run int64) (*syncs.State, error)
 	// ApproveOnly is like Approve, but no run follows.
 	ApproveOnly(ctx context.Context, name string, run int64) (*syncs.State, error)
+	// Acknowledge covers the whole sync if run is 0; see AcknowledgeSyncRequest.
+	Acknowledge(ctx context.Context, name string, run int64) (*syncs.State, error)
 	Delete(ctx context.Context, name string) error
 	// Report yields the entries of a run page by page, either all entries or only the entries with
 	// the given outcomes. See [syncs.State.Reported] for the number.
@@ -274,6 +276,12 @@ func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.Ap
 	})
 }
 
+func (s syncService) AcknowledgeSync(ctx context.Context, req *connect.Request[pb.AcknowledgeSyncRequest]) (*connect.Response[pb.Sync], error) {
+	return syncKind.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*syncs.State, error) {
+		return s.syncs.Acknowledge(ctx, name, int64(req.Msg.GetRun()))
+	})
+}
+
 func (s syncService) DeleteSync(ctx context.Context, req *connect.Request[pb.DeleteSyncRequest]) (*connect.Response[pb.DeleteSyncResponse], error) {
 	return connect.NewResponse(&pb.DeleteSyncResponse{}), syncKind.remove(ctx, req.Msg.GetName(), s.syncs.Delete)
 }
@@ -292,6 +300,7 @@ func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, se
 		if err != nil {
 			return err
 		}
+		state.Inherited = syncs.Concerns{} // whoever follows a run gets the result of that run
 		run := state.Numbered(number)
 		if m := s.detailed(ctx, state, run); !proto.Equal(m, last) {
 			if err := send(m); err != nil {

@@ -112,6 +112,7 @@ var routeRules = map[string]rule{
 	"SyncService/ResumeSync":      {control, audit.Change},
 	"SyncService/CancelSync":      {control, audit.Change},
 	"SyncService/ApproveSync":     {write, audit.Change},
+	"SyncService/AcknowledgeSync": {write, audit.Change},
 	"SyncService/DeleteSync":      {write, audit.Change},
 	"SyncService/VerifySync":      {read, audit.Read},
 

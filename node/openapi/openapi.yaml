@@ -731,6 +731,27 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - RemoteService
+  /godwit.v1.SyncService/AcknowledgeSync:
+    post:
+      description: Records that a user has seen why the sync needs attention. A doubt then needs none while it recurs, and an overdue or silent sync none until that state begins again. A sync that is paused or has never run still needs attention.
+      operationId: AcknowledgeSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/AcknowledgeSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
   /godwit.v1.SyncService/ApproveSync:
     post:
       description: Allows the deletions that wait for approval. They are followed by a new run, as in RunSync.
@@ -3057,6 +3078,21 @@ components:
             $ref: '#/components/schemas/Failure'
       description: 'The call failed. The HTTP status follows from the stable code: 400, 401, 403, 404, 408, 409, 412, 413, 415, 429, 500 or 503.'
   schemas:
+    AcknowledgeSyncRequest:
+      additionalProperties: false
+      examples:
+        - name: mirror
+      properties:
+        name:
+          description: Required.
+          type: string
+        run:
+          description: Acknowledges only the result of this run, and nothing if a later run has started. 0 acknowledges everything.
+          format: int32
+          type: integer
+      required:
+        - name
+      type: object
     AcknowledgeTransferRequest:
       additionalProperties: false
       examples:
@@ -5113,7 +5149,7 @@ components:
         statuses:
           description: Only syncs with one of these statuses; all when empty.
           items:
-            description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+            description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, some folders could not be listed, or the run lacks what was asked for, as reason says. FAILED: The run has stopped as a whole; see error.'
             enum:
               - STATUS_UNSPECIFIED
               - IDLE
@@ -6255,6 +6291,11 @@ components:
     Sync:
       description: Sync copies the content of a folder or prefix into another. Each run copies what has changed since the previous run.
       properties:
+        acknowledgeTime:
+          description: 'Output only: when a user acknowledged the result of the run.'
+          format: date-time
+          readOnly: true
+          type: string
         anyIndex:
           description: Reads a web page as the index of a folder even if it has no known title.
           type: boolean
@@ -6272,7 +6313,7 @@ components:
           type: string
         attention:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why a person should look at the sync. Its run has failed, does not continue until somebody acts, or has completed with a doubt; or the sync is overdue or silent.'
+          description: 'Output only: why a person should look at the sync. Its run has failed, does not continue until somebody acts, or has completed with a doubt; or the sync is overdue or silent. The result of a run needs attention until AcknowledgeSync, or until a whole run replaces it. WatchSync omits the results of other runs.'
           readOnly: true
         backupDir:
           description: The URL of a folder on the destination's server that receives replaced and deleted files.
@@ -6435,6 +6476,10 @@ components:
           description: 'Output only: true if two scheduled runs were due since the last success; absent otherwise.'
           readOnly: true
           type: boolean
+        partial:
+          description: 'Output only: true if the run covers only some files, as with RunSyncRequest.files; absent otherwise.'
+          readOnly: true
+          type: boolean
         paused:
           description: 'Output only: a user has paused the sync, so no run starts or proceeds.'
           readOnly: true
@@ -6461,7 +6506,7 @@ components:
           description: Output only.
           readOnly: true
         reason:
-          description: 'Output only: why the run waits, or why its deletions were held or refused.'
+          description: 'Output only: why the run waits, why its deletions were held or refused, or what it lacks.'
           readOnly: true
           type: string
         removeSource:
@@ -6469,6 +6514,9 @@ components:
           type: boolean
         removeSourceDirs:
           description: Also removes the empty folders of the source, and the source itself if it is empty. Needs remove_source.
+          type: boolean
+        requireListed:
+          description: A run is INCOMPLETE if the source lacks any path of filter.files. Otherwise it is so only if the source lacks all of them.
           type: boolean
         run:
           description: 'Output only: the number of the current or last run, from 1. The fields below describe that run.'
@@ -6501,7 +6549,7 @@ components:
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         status:
-          description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+          description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, some folders could not be listed, or the run lacks what was asked for, as reason says. FAILED: The run has stopped as a whole; see error.'
           enum:
             - STATUS_UNSPECIFIED
             - IDLE
@@ -6713,6 +6761,14 @@ components:
       type: object
     SyncFinishedData:
       properties:
+        attention:
+          description: Why a person should look. Absent if nobody needs to.
+          properties:
+            code:
+              type: string
+            message:
+              type: string
+          type: object
         counts:
           additionalProperties:
             format: int64
@@ -6846,7 +6902,7 @@ components:
           format: date-time
           type: string
         status:
-          description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+          description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, some folders could not be listed, or the run lacks what was asked for, as reason says. FAILED: The run has stopped as a whole; see error.'
           enum:
             - STATUS_UNSPECIFIED
             - IDLE
@@ -6864,6 +6920,14 @@ components:
         arrivalTime:
           format: date-time
           type: string
+        attention:
+          description: Why a person should look. Absent if nobody needs to.
+          properties:
+            code:
+              type: string
+            message:
+              type: string
+          type: object
         destination:
           description: The URL of the folder.
           type: string

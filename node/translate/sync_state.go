@@ -50,6 +50,9 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	if s.Spec.OneOff() {
 		m.OneOff = new(true)
 	}
+	if attention := s.Attention(run, time.Now()); attention != nil {
+		m.Attention = ErrorIn(ns, attention)
+	}
 	m.CreateTime = moment(s.Created)
 	m.SuccessTime = moment(s.LastSuccess)
 	m.ArrivalTime = moment(s.LastArrival)
@@ -75,6 +78,10 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.UnlistedFolders = int32(run.FolderErrorCount)
 	m.IndexLost = run.IndexLost
 	m.ApprovedBy = run.ApprovedBy
+	m.AcknowledgeTime = moment(run.Acknowledged)
+	if run.Partial {
+		m.Partial = new(true)
+	}
 	if run.Commit != "" {
 		m.Commit = new(run.Commit)
 	}

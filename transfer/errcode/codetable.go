@@ -204,6 +204,16 @@ var codeTable = [...]Info{
 	{SyncOverdue, Permanent, "TIMEOUT", exitFailed, 409, "See why no run succeeds with 'godwit sync explain NAME'."},
 	{SyncSilent, Permanent, "TIMEOUT", exitFailed, 409, "Check that the source still receives files."},
 
+	{ChecksumUnused, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check whether the source should have the files that the checksum file lists."},
+	{DestEmptied, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Find out what has removed the earlier copies."},
+	{ExtraKept, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. To delete the files that only the destination has, use --delete=all."},
+	{HiddenFiles, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Copy files whose names begin with a dot by their URLs, or exclude them."},
+	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Pass --links follow or --links keep, or exclude the links."},
+	{ListedExcluded, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Change the filter of the sync, or the list."},
+	{ListedMissing, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the missing paths with 'godwit sync report NAME --only vanished'."},
+	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the kept files with 'godwit sync report NAME --only skipped'."},
+	{SourceEmptied, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check that the source is the right folder, and that its disk is mounted."},
+
 	{Attention, Permanent, "TIMEOUT", exitFailed, 502, "Retry the transfer with a working URL or working credentials."},
 	{Unsatisfied, Permanent, "UNKNOWN", exitFailed, 500, "Fix the members that did not complete, then run 'godwit completion retry ID'."},
 	{ExecFailed, Transient, "UNKNOWN", exitFailed, 500, "Check the output with 'godwit task show ID', then redeliver the task."},

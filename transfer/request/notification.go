@@ -31,6 +31,8 @@ type Notice struct {
 	// ID and Status are those of the transfer or set, Error describes its
 	// failure in a sentence that ends with the code, if there is one.
 	ID, Status, Error string
+	// Doubt says why work that has completed needs attention, or is "". It is appended to the text.
+	Doubt string
 	// Total is the number of members, or 1 for a single transfer. The other fields count the
 	// members by outcome.
 	Total, Completed, Failed, Canceled int
@@ -91,6 +93,9 @@ func checkText(text, field string) *errcode.Error {
 // invalid text, which is possible only if the text was never checked.
 func (n Notice) Render(text string) (string, *errcode.Error) {
 	out, err := ExpandTemplate(text, "text", n.values())
+	if out != "" && n.Doubt != "" {
+		out += " (needs attention: " + n.Doubt + ")"
+	}
 	return chars.Cut(chars.Printable(out), maxNotice), err
 }
 

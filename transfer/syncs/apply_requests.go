@@ -70,6 +70,8 @@ func (m *machine) change(ev Event) *errcode.Error {
 		m.cancelRun()
 	case Approve:
 		return m.approve(ev)
+	case Acknowledge:
+		m.acknowledge(ev)
 	}
 	return nil
 }
@@ -112,6 +114,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 		m.Work.QueuedDryRun = spec.DryRun
 	}
 	keepsSchedule := updates && spec.Every == m.Spec.Every && spec.Cron == m.Spec.Cron
+	m.noteList(spec)
 	m.Spec = *spec
 	m.Sealed.Sync = ev.Sealed
 	m.Draft = false
@@ -158,6 +161,7 @@ func sameWork(a, b *Spec) bool {
 	x.Cron = b.Cron
 	x.ExpectEvery = b.ExpectEvery
 	x.KeepRuns = b.KeepRuns
+	x.RequireListed = b.RequireListed
 	x.Task = b.Task
 	x.Notifications = b.Notifications
 	return a.SameEnds(b) && a.Template.Site == b.Template.Site && x.Equal(b)
@@ -309,6 +313,7 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		last.Step = StepDelete
 		last.Finished = time.Time{}
 		last.Reason = ""
+		last.Acknowledged = time.Time{}
 		last.Approved = m.Now.UTC()
 		last.ApprovedBy = ev.By
 		m.Work.Approved = true

@@ -47,6 +47,7 @@ func (m *machine) startQueued() bool {
 				run.Earlier.Counts = last.Total()
 			}
 		}
+		m.inheritConcerns(last, &run)
 		m.remember(last)
 		run.Mounts = last.Mounts
 		last.Mounts = nil
@@ -307,6 +308,10 @@ func (m *machine) endStep() {
 	a := m.activity
 	pass := m.pass()
 	a.next, a.status, a.reason = Next(a.spec, &pass.Run)
+	if lack := m.shortfall(a.spec, &pass.Run); lack != "" && a.status == StatusSucceeded {
+		a.status = StatusIncomplete
+		a.reason = lack
+	}
 	switch {
 	case a.eventEnd != "":
 		if !m.confirmArrivals() {
@@ -396,6 +401,7 @@ func (m *machine) endRun(status Status, reason string, index Table) {
 	run.Binding = nil
 	run.Current = ""
 	m.renewEventSalt(run)
+	m.forgetEndedDoubts(run)
 	outdated := m.Work.Outdated && m.Queued
 	// A run without arrivals creates no event while an earlier event is undelivered; [State.tasks] has the
 	// reason. Such a run must not get a TaskID, because users would look for a task that does not exist.

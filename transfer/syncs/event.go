@@ -34,6 +34,8 @@ type (
 		DryRun bool
 		// Files are the only paths that the run has to cover; empty for all.
 		Files []string
+		// Retry is that of the [Scope].
+		Retry bool
 		// Binding binds the run to a preview; nil for none.
 		Binding *Binding
 	}
@@ -54,6 +56,9 @@ type (
 		By            string
 		OnlyDeletions bool
 	}
+	// Acknowledge records that a user has seen what needs attention; see [State.Attention]. Unless Run is 0, it
+	// covers only the result of that run, and has no effect once another run has started.
+	Acknowledge struct{ Run int64 }
 	// Remove deletes the sync. It is complete when [Forget] has been executed.
 	Remove struct{}
 	// BatchCalled is a request of a batch, which is refused if the sync no longer needs that batch.
@@ -207,6 +212,7 @@ func (Interrupt) event()         {}
 func (Resume) event()            {}
 func (Cancel) event()            {}
 func (Approve) event()           {}
+func (Acknowledge) event()       {}
 func (Remove) event()            {}
 func (BatchCalled) event()       {}
 func (Recovered) event()         {}

@@ -40,64 +40,83 @@ const HiddenDotFiles = "the server does not list names that begin with a dot, so
 
 // Warnings returns a sentence for each thing that an ended run has left undone or found suspicious,
 // although it is not a failure.
-func Warnings(spec *Spec, run *Run) (warnings []string) {
+func Warnings(spec *Spec, run *Run) (texts []string) {
+	for _, w := range warningsOf(spec, run) {
+		texts = append(texts, w.text)
+	}
+	return texts
+}
+
+// warning is a sentence of [Warnings].
+type warning struct {
+	// doubt is the code with which the warning needs attention, or informative.
+	doubt errcode.Code
+	text  string
+}
+
+// informative marks a warning that is no reason to doubt the result.
+const informative errcode.Code = ""
+
+func warningsOf(spec *Spec, run *Run) (warnings []warning) {
 	if !run.Status.Ended() || !run.Planned {
 		return nil
 	}
-	add := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	add := func(doubt errcode.Code, format string, args ...any) {
+		warnings = append(warnings, warning{doubt, fmt.Sprintf(format, args...)})
+	}
 	found := run.Cursor.Findings
 	listed := run.Cursor.Listed
 	if run.IndexLost {
-		add("a part of the index was missing or damaged, so those files were compared as in a first run")
+		add(informative, "a part of the index was missing or damaged, so those files were compared as in a first run")
 	}
 	switch {
 	case spec.Delete != DeleteOwn || run.Partial || found.Extra == 0:
 	case run.DestinationMoved:
-		add("--delete keeps %s that only the destination has, because the index was made with another server or user; "+
+		add(errcode.ExtraKept, "--delete keeps %s that only the destination has, because the index was made with another server or user; "+
 			"use a remote for each server, or --delete=all", files(found.Extra))
 	case found.Indexed == 0 || run.IndexLost:
-		add("--delete keeps %s that only the destination has, because no index shows what this sync has written; "+
+		add(errcode.ExtraKept, "--delete keeps %s that only the destination has, because no index shows what this sync has written; "+
 			"keep the data folder between runs, or use --delete=all", files(found.Extra))
 	}
 	if run.Counts.SkippedDeletions > 0 {
-		add("--delete keeps %s that somebody has changed at the destination, or whose folder is a symbolic link in the source; "+
+		add(errcode.NotDeleted, "--delete keeps %s that somebody has changed at the destination, or whose folder is a symbolic link in the source; "+
 			"see 'godwit sync report %s --only skipped'", files(run.Counts.SkippedDeletions), namespace.Plain(spec.Name))
 	}
 	if found.Indexed > 0 && run.FolderErrorCount == 0 && !spec.DeliversOnce() && !run.Partial {
 		deletes := run.Counts.Deletable.Files+run.Counts.Done[Deleted].Files > 0
 		switch {
 		case listed.Source == 0 && !deletes:
-			add("the source has no selected files, but earlier runs have copied %s; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Source.Scheme()))
+			add(errcode.SourceEmptied, "the source has no selected files, but earlier runs have copied %s; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Source.Scheme()))
 		case listed.Destination == 0 && listed.Source > 0 && run.Counts.Done[Unchanged].Files == 0:
-			add("the destination was empty, but earlier runs have left %s there; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Destination.Scheme()))
+			add(errcode.DestEmptied, "the destination was empty, but earlier runs have left %s there; %s", files(found.Indexed), adviceIfEmpty(spec.Template.Destination.Scheme()))
 		}
 	}
 	if run.Counts.Unpaired > 0 {
-		add("--done-file leaves %s for a later run: a file needs its marker %s, written after it, and a marker needs a file; "+
+		add(informative, "--done-file leaves %s for a later run: a file needs its marker %s, written after it, and a marker needs a file; "+
 			"'godwit check SRC DST --one-way' lists what has not arrived", files(run.Counts.Unpaired), parseDonePattern(spec.DoneFile).withExample())
 	}
 	if run.Counts.Stripped > 0 {
-		add("the move has left behind attributes of %s, such as tags, metadata, the storage class or the encryption key, "+
+		add(errcode.AttributesLost, "the move has left behind attributes of %s, such as tags, metadata, the storage class or the encryption key, "+
 			"because the destination cannot have them or the credentials may not read them", files(run.Counts.Stripped))
 	}
 	if found.DroppedFolders > 0 {
-		add("the destination lacks %d of the source's folders, which were empty, because a bucket has no folders", found.DroppedFolders)
+		add(informative, "the destination lacks %d of the source's folders, which were empty, because a bucket has no folders", found.DroppedFolders)
 	}
 	if found.SourceMayHide {
-		add("%s", HiddenDotFiles)
+		add(errcode.HiddenFiles, "%s", HiddenDotFiles)
 	}
 	if found.Excluded > 0 {
-		add("the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)
+		add(errcode.ListedExcluded, "the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)
 	}
 	if found.LeftProbe != "" {
-		add("%s; it can be deleted", errcode.LeftProbe(found.LeftProbe))
+		add(informative, "%s; it can be deleted", errcode.LeftProbe(found.LeftProbe))
 	}
 	if found.UnreadFolders > 0 {
-		add("%d of the folders that only the destination has could not be listed, such as %.200q; "+
+		add(informative, "%d of the folders that only the destination has could not be listed, such as %.200q; "+
 			"exclude such folders to silence this warning", found.UnreadFolders, found.FirstUnread)
 	}
 	if found.UnusedChecksums > 0 && (!spec.DeliversOnce() || run.Number == 1) {
-		add("the source lacks %s that the checksum file lists, such as %.200q", files(found.UnusedChecksums), found.FirstUnused)
+		add(errcode.ChecksumUnused, "the source lacks %s that the checksum file lists, such as %.200q", files(found.UnusedChecksums), found.FirstUnused)
 	}
 	return append(warnings, renameWarnings(spec, run)...)
 }

@@ -33,7 +33,7 @@ var identityFields = map[string]func(*syncs.Spec){
 var optionFields = map[string]string{
 	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums Every Cron ExpectEvery Task Notifications Binding",
 	"Options.": `KeepRuns Update EmptyDirs BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
-		RemoveSourceDirs Outbox`,
+		RemoveSourceDirs Outbox RequireListed`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries Recoverable Labels Group

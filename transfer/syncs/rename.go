@@ -75,20 +75,25 @@ func (m *machine) onFoldersRenamed(r FoldersRenamed) {
 }
 
 // renameWarnings says what a move within one place has not kept.
-func renameWarnings(spec *Spec, run *Run) (warnings []string) {
+func renameWarnings(spec *Spec, run *Run) (warnings []warning) {
 	if !spec.mayRename() {
 		return nil
 	}
 	counts := run.Total()
 	if n := counts.Done[New].Files + counts.Done[Changed].Files - counts.Renamed.Files; n > 0 && !run.DryRun {
-		warnings = append(warnings, fmt.Sprintf("%s had to be copied instead of renamed; %s", files(n), errcode.LostInCopy))
+		warnings = append(warnings, warning{informative, fmt.Sprintf("%s had to be copied instead of renamed; %s", files(n), errcode.LostInCopy)})
 	}
-	if counts.SkippedLinks > 0 && spec.Links == "" && (counts.Removed > 0 || spec.RemoveSourceDirs) {
-		warning := fmt.Sprintf("the source keeps its symbolic links (%d)", counts.SkippedLinks)
+	if keepsLinks(spec, run) {
+		text := fmt.Sprintf("the source keeps its symbolic links (%d)", counts.SkippedLinks)
 		if spec.Template.Source.Scheme().IsLocal() {
-			warning += "; to move them, pass --links keep"
+			text += "; to move them, pass --links keep"
 		}
-		warnings = append(warnings, warning)
+		warnings = append(warnings, warning{errcode.LinksSkipped, text})
 	}
 	return warnings
+}
+
+// keepsLinks reports whether a move within one place has taken files or folders, and has left links behind unasked.
+func keepsLinks(spec *Spec, run *Run) bool {
+	return spec.mayRename() && run.Counts.SkippedLinks > 0 && spec.Links == "" && (run.Total().Removed > 0 || spec.RemoveSourceDirs)
 }

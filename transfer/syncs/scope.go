@@ -17,6 +17,8 @@ type Scope struct {
 	// Partial means that the run covers only Files, which are sorted. An ended run does not keep them.
 	Partial bool
 	Files   []string
+	// Retry means that Files are those that have failed in the run before.
+	Retry bool
 }
 
 // requestedScope returns the scope of a request for some paths, or for all if there are none.
@@ -47,7 +49,7 @@ func (s Scope) tooLarge() bool {
 
 // with returns the scope of one run that serves for two.
 func (s Scope) with(o Scope) Scope {
-	both := Scope{Requested: s.Requested || o.Requested, Partial: s.Partial && o.Partial}
+	both := Scope{Requested: s.Requested || o.Requested, Partial: s.Partial && o.Partial, Retry: s.Retry && o.Retry}
 	if both.Partial {
 		both.Files = slices.Concat(s.Files, o.Files)
 		slices.Sort(both.Files)
@@ -73,6 +75,7 @@ func (s *State) HasPartialRun() bool {
 // onRunRequest handles a [RequestRun]. A request for some paths comes from a program, and ends no pause.
 func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	scope, err := requestedScope(ev.Files)
+	scope.Retry = ev.Retry
 	switch {
 	case err != nil:
 		return err

@@ -181,6 +181,7 @@ func (s *State) silenceEvent() task.State {
 		"reason":      s.SilenceReason(),
 		"destination": s.Spec.Template.Destination.Shown(),
 		"files":       []arrival{}, // for the script of an inbox, which may not check the type
+		"attention":   map[string]any{"code": errcode.SyncSilent, "message": s.SilenceReason()},
 	}
 	if !s.LastArrival.IsZero() {
 		data["arrivalTime"] = s.LastArrival

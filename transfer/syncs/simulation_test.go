@@ -48,6 +48,9 @@ type simulation struct {
 type page struct {
 	copies, deletions, unstable int64
 	folderErr                   bool
+	// skippedLinks and hidesDotFiles are reasons for doubts.
+	skippedLinks  int64
+	hidesDotFiles bool
 }
 
 // runFacts is what has really happened to a run.
@@ -299,9 +302,11 @@ func (w *simulation) plan() {
 		ref.Counts.Pending.Files = next.copies
 		ref.Counts.Deletable.Files = next.deletions
 		ref.Counts.Done[syncs.Unstable].Files = next.unstable
+		ref.Counts.SkippedLinks = next.skippedLinks
 		p.Run.Table = append(slices.Clip(p.Run.Table), ref)
 		planned := syncs.PagePlanned{Plan: p.Plan, Table: p.Run.Table}
 		planned.Cursor = syncs.Cursor{After: ref.Last, Listed: syncs.Listed{Source: 1, Destination: 1}}
+		planned.Cursor.Findings.SourceMayHide = next.hidesDotFiles
 		if next.folderErr {
 			planned.FolderErrors = []syncs.FolderError{{Folder: ref.Last}}
 		}

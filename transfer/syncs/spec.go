@@ -109,6 +109,8 @@ type Options struct {
 	Outbox bool `option:"outbox"`
 	// DoneFile is the text of a [DonePattern]; "" if files need no marker.
 	DoneFile string `option:"done_file"`
+	// RequireListed makes a run incomplete if the source lacks any listed path, and not only if it lacks all.
+	RequireListed bool `option:"require_listed"`
 }
 
 // CheckName checks the name of a sync.

@@ -20,7 +20,8 @@ const (
 	StatusSucceeded Status = "COMPLETED"
 	// StatusHeld: everything was copied, and the deletions wait for approval.
 	StatusHeld Status = "NEEDS_APPROVAL"
-	// StatusIncomplete: some files have failed, or some folders could not be listed.
+	// StatusIncomplete: some files have failed, some folders could not be listed, or the run lacks what
+	// was asked for, as Run.Reason says.
 	StatusIncomplete Status = "INCOMPLETE"
 	// StatusFailed: the run has stopped as a whole, with Run.Err.
 	StatusFailed   Status = "FAILED"
@@ -103,7 +104,7 @@ type Run struct {
 	// this run or an earlier one last checked.
 	Mounts []string
 
-	// Reason says why the run waits or is paused, or why its deletions were held or refused.
+	// Reason says why the run waits or is paused, why its deletions were held or refused, or what it lacks.
 	Reason string
 	// Err is the cause of the status StatusFailed, or of a pause that no user has requested.
 	Err *errcode.Error
@@ -123,6 +124,8 @@ type Run struct {
 	// Approved is when the caller ApprovedBy approved the deletions; zero if nobody has.
 	Approved   time.Time
 	ApprovedBy string
+	// Acknowledged is when a user acknowledged the end of the run; zero if nobody has.
+	Acknowledged time.Time
 }
 
 // State is the state of a sync.
@@ -145,6 +148,11 @@ type State struct {
 	// LastArrival is when a run last delivered a new or changed file; zero if that is not known.
 	LastArrival time.Time
 	Expectation Expectation
+	// Inherited has the concerns of the runs before the last. They count until a whole run has replaced them.
+	Inherited    Concerns
+	Acknowledged Acknowledged
+	// ListedFrom is the number of the first run whose list of paths had all of the present list; 0 if that is not known.
+	ListedFrom int64
 	// NextRun is when the schedule starts the next run; zero without a schedule.
 	NextRun time.Time
 	// Queued means that a run starts as soon as it can. Dropped counts the scheduled runs that were

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
@@ -48,6 +49,8 @@ type Notices struct {
 	state  State
 	run    Run
 	notice request.Notice
+	// doubt is nil unless the run has completed and needs attention.
+	doubt *errcode.Error
 }
 
 // Tasks returns the notifications. The cause is the most frequent failure in the report of the run, or the zero value.
@@ -57,6 +60,9 @@ func (n *Notices) Tasks(cause Failure) []task.State {
 	}
 	notice := n.notice
 	notice.Error = namespace.PlainText(namespace.Of(n.state.Spec.Name), n.run.explanation(cause))
+	if n.doubt != nil {
+		notice.Doubt = n.doubt.Text()
+	}
 	idOf := func(purpose string) string { return n.state.taskID(&n.run, purpose) }
 	return n.state.notifications(notice, n.run.Finished, idOf)
 }
@@ -91,6 +97,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 	if run.Err != nil {
 		reason = string(run.Err.Code)
 	}
+	concerns := s.concernsOf(run)
 	if s.Spec.Task != nil {
 		data := map[string]any{
 			"name":            name,
@@ -103,6 +110,9 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 			"finishTime":      run.Finished,
 			"report":          "/godwit.v1.SyncService/ListSyncEntries",
 			"warnings":        append([]string{}, Warnings(&s.Spec, run)...),
+		}
+		if e := cmp.Or(concerns.Failure, concerns.Doubt); e != nil {
+			data["attention"] = map[string]any{"code": e.Code, "message": namespace.PlainText(ns, e.Message)}
 		}
 		t := *s.Spec.Task
 		t.Tag = name
@@ -120,7 +130,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 			tasks = append(tasks, withData(event, data))
 		}
 	}
-	return tasks, &Notices{state: *s, run: *run, notice: notice}, arrivals
+	return tasks, &Notices{state: *s, run: *run, notice: notice, doubt: concerns.Doubt}, arrivals
 }
 
 // explanation says in a sentence why an ended run has not succeeded, or what it has left undone.

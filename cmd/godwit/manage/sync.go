@@ -44,6 +44,13 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 			Role:    session.Ends,
 			Print:   progress.PrintSync,
 		}),
+		newSyncVerb(a, session.Verb[*pb.Sync]{
+			Use:     "ack NAME",
+			Short:   "Mark the failure or the warning of a sync as seen",
+			Example: "  godwit sync ack nightly",
+			Do:      acknowledgeSync,
+			Print:   printAcknowledged,
+		}),
 		newSyncVerb(a, session.Removal("rm NAME", "Remove a sync with its index and history; the files stay", "  godwit sync rm nightly",
 			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
 		submit.SyncCommand(&submit.Runner{App: a}, &cobra.Command{
@@ -73,6 +80,18 @@ func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
 // requestedSync returns a sync with the run that was requested last.
 func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
 	return submit.CurrentRun(ctx, s, name, 0)
+}
+
+func acknowledgeSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
+	return s.AcknowledgeSync(ctx, name, 0)
+}
+
+// printAcknowledged prints a sync, and says so if acknowledging it was not enough.
+func printAcknowledged(a *cli.App, m *pb.Sync) error {
+	if e := m.GetAttention(); e != nil {
+		a.Warn("the sync needs attention until it is run or removed: " + e.GetMessage())
+	}
+	return progress.PrintSync(a, m)
 }
 
 // cancelSync returns when the run has ended, so that an embedded node can remove its partial files.
@@ -134,6 +153,9 @@ func newSyncExplain(a *cli.App) *cobra.Command {
 					fmt.Fprintln(w, cli.Printable(reason))
 				}
 				progress.PrintSyncFailures(w, m.GetSync())
+				if e := m.GetSync().GetAttention(); e != nil {
+					fmt.Fprintln(w, "Needs attention: "+progress.ErrorText(e))
+				}
 			})
 		},
 	})

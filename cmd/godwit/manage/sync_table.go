@@ -3,6 +3,7 @@ package manage
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,9 @@ var syncColors = cli.Palette{
 	"paused":         cli.Yellow,
 	"needs-approval": cli.Yellow,
 }
+
+// calmStatuses do not show that a sync may need attention.
+var calmStatuses = []pb.Sync_Status{pb.Sync_RUNNING, pb.Sync_COMPLETED, pb.Sync_CANCELED}
 
 func syncSchedule(m *pb.Sync) string {
 	if m.GetEvery() != nil {
@@ -35,6 +39,8 @@ func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now
 		status := progress.SyncStatus(m)
 		if m.GetSilent() {
 			status += " (silent)"
+		} else if m.GetAttention() != nil && slices.Contains(calmStatuses, m.GetStatus()) {
+			status += " (needs attention)"
 		}
 		table.Add(all.row(m.GetNamespace(), m.GetName(), status, success, cli.OrDash(syncSchedule(m)), source, destination)...)
 	}
@@ -54,6 +60,7 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 	rows := [][2]string{
 		{"name", m.GetName()},
 		{"status", progress.SyncStatus(m)},
+		{"attention", progress.ErrorText(m.GetAttention())},
 		{"source", source},
 		{"source at", accountText(m.GetTemplate().GetSource())},
 		{"destination", destination},
@@ -84,6 +91,7 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 			{"not listed", countedIf(m.GetUnlistedFolders(), "folder")},
 			{"reason", m.GetReason()},
 			{"error", progress.ErrorText(m.GetError())},
+			{"acknowledged", cli.Stamp(m.GetAcknowledgeTime())},
 			{"task", m.GetTask()},
 		}...)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,8 +42,13 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
-	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
-	f := syncFollower{Runner: r, session: s, works: true, once: once, again: cli.SameCommand(r.App.Args), destination: want.GetTemplate().GetDestination()}
+	f := syncFollower{Runner: r, session: s, works: true, once: once, strict: want.GetRequireListed(), again: cli.SameCommand(r.App.Args)}
+	request := &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true}
+	m, err := s.CreateSync(ctx, request)
+	if f.strict && client.CodeOf(err) == string(errcode.NodeOutdated) { // judgeForOldNode takes the place of the option
+		want.RequireListed = false
+		m, err = s.CreateSync(ctx, request)
+	}
 	if err != nil {
 		if ctx.Err() != nil && !want.GetDryRun() { // the node may have received the request
 			s.PauseInterrupted(ctx, want.GetName())
@@ -70,28 +76,39 @@ func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) 
 }
 
 // RunSyncOnce is like [RunSync], but then removes the sync unless there is something to resume or to report.
-// The sync of a detached command has its result, so it stays until the command is repeated.
+// The sync of a detached command has its result, so it stays until the command is repeated. So does a sync with
+// a doubt that nobody has seen.
 func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
 	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
 		return err
 	}
-	switch {
-	case want.GetDryRun():
-	case r.Detached():
-		r.removeFinishedSync(ctx, s, want.GetName()) // a finished move would excuse a missing source
-	default:
-		defer r.removeFinishedSync(ctx, s, want.GetName())
+	want.RequireListed = len(want.GetFilter().GetFiles()) > 0 && r.App.Command.Name() != "get"
+	if want.GetDryRun() {
+		return runSync(ctx, r, s, want, true)
+	}
+	// An earlier command may have left its sync for the sake of the result. As a finished move, that sync would excuse
+	// a missing source, and as a copy it would take a removed destination for a missing disk. See sync_attention.txtar.
+	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
+		return r.Detached() || m.GetAttention() != nil || m.GetAcknowledgeTime() != nil
+	})
+	if !r.Detached() {
+		defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
+			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
+		})
 	}
 	return runSync(ctx, r, s, want, true)
 }
 
-func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string) {
+// removeFinishedSync removes the sync of a single run if it has nothing to resume, and if unwanted accepts it.
+func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string, unwanted func(*pb.Sync) bool) {
 	if ctx.Err() != nil || s.InBackground().Syncs[name] { // a keeper would take a sync that is gone for a canceled one
 		return
 	}
 	m, err := s.Sync(ctx, name) // the same command in another process may have requested a run
 	neverBegan := m.GetStatus() == pb.Sync_FAILED && m.GetRun() == 1 && m.GetProgress().GetFilesTotal() == 0
-	if err != nil || (m.GetStatus() != pb.Sync_COMPLETED && !neverBegan) {
+	onlyLacks := m.GetStatus() == pb.Sync_INCOMPLETE && syncProblems(m) == ""
+	finished := m.GetStatus() == pb.Sync_COMPLETED || neverBegan || onlyLacks
+	if err != nil || !finished || !unwanted(m) {
 		return
 	}
 	if err := s.DeleteSync(ctx, name); err != nil {
@@ -175,8 +192,8 @@ type syncFollower struct {
 	again string
 	// listsFiles reports that the command has selected the files of its run by a list.
 	listsFiles bool
-	// destination has the login, which the node does not show. It is nil unless the command has named it.
-	destination *pb.Endpoint
+	// strict reports that the source must have every listed path.
+	strict bool
 	// once reports that the sync and its report are removed when the run has completed.
 	once bool
 	// onlyFailed reports that the run repeats the files that have failed.
@@ -188,7 +205,7 @@ type syncFollower struct {
 // finish waits for the end of the run of m, and prints the result.
 func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if f.Detached() {
-		f.session.KeepSync(m, background.RunKind{Partial: f.listsFiles || f.onlyFailed, Strict: f.once && f.App.Command.Name() != "get"})
+		f.session.KeepSync(m, background.RunKind{Partial: f.listsFiles || f.onlyFailed, Strict: f.strict})
 		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, cli.Printable(m.GetName())) })
 	}
 	last, earlier, err := f.follow(ctx, m)
@@ -214,6 +231,10 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	if last.GetDryRun() && last.GetStatus() == pb.Sync_COMPLETED && last.GetReason() != "" {
 		f.App.Warn("a run would wait for approval of its deletions: " + last.GetReason())
 	}
+	if doubt := last.GetAttention(); doubt.GetCode() == string(errcode.LinksSkipped) && !slices.Contains(last.GetWarnings(), doubt.GetMessage()) {
+		f.App.Warn(doubt.GetMessage())
+	}
+	f.judgeForOldNode(last)
 	missing := f.reportMissing(ctx, last)
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && (!f.Quiet.Quiet || f.Verbose) {
@@ -234,7 +255,18 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 	}); err != nil {
 		return err
 	}
-	return cmp.Or(f.outcome(last), missing)
+	f.acknowledge(ctx, last)
+	return cmp.Or(missing, f.outcome(last))
+}
+
+// acknowledge tells the node that a person has watched a run end with a failure or a doubt.
+func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
+	// These causes still need a person who has seen them, or have kept a doubt from being printed.
+	lasting := []errcode.Code{errcode.NeedsApproval, errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
+	code := errcode.Code(m.GetAttention().GetCode())
+	if code != "" && !slices.Contains(lasting, code) && !client.SyncActive(m) && cli.IsTerminal(f.App.Stderr) {
+		_, _ = f.session.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // if it is refused, the sync still needs attention
+	}
 }
 
 // label returns the name of a sync. If the sync is removed with this command, no other command would know
@@ -414,12 +446,13 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 			Advice:  "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
 		}
 	case pb.Sync_INCOMPLETE:
-		e := &cli.Error{Code: cli.CodeSomeFailed, Message: "the sync is incomplete: " + syncProblems(m)}
-		if m.GetReason() != "" { // why deletions are held back
-			e.Message += "; " + m.GetReason()
-		}
-		if m.GetCounts().GetFailed() > 0 {
+		causes := slices.DeleteFunc([]string{syncProblems(m), m.GetReason()}, func(cause string) bool { return cause == "" })
+		e := &cli.Error{Code: cli.CodeSomeFailed, Message: "the sync is incomplete: " + strings.Join(causes, "; ")}
+		switch n := m.GetCounts(); {
+		case n.GetFailed() > 0:
 			e.Advice = "To list the files: " + f.command("report", name, "--only", "failed")
+		case n.GetSkippedLinks() > 0 && n.GetVanished() == 0 && syncProblems(m) == "":
+			e.Advice = "To list the links: " + f.command("report", name, "--only", "skipped")
 		}
 		return e
 	case pb.Sync_CANCELED:

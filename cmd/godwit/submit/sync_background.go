@@ -30,11 +30,12 @@ func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Sessio
 	return &cli.Error{Code: string(errcode.SourceMissing), Message: cli.ShownPath(path) + " does not exist"}
 }
 
-// KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile. It returns the
-// last run when that has ended, has been stopped by an error, or has been paused by a user. A run for which
-// the command would have failed, because listed files are missing, is returned as incomplete.
+// KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile, until the last
+// has ended, has been stopped by an error, or has been paused by a user. It returns the given run, or a later one
+// that has done its work again.
 func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run background.SyncRun) (*pb.Sync, error) {
-	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, listsFiles: run.Partial, once: run.Strict}
+	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, strict: run.Strict}
+	var result *pb.Sync
 	m, err := CurrentRun(ctx, s, run.Name, run.Run)
 	for err == nil {
 		var last *pb.Sync
@@ -43,17 +44,24 @@ func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run backg
 			break
 		}
 		f.awaitAllEvents(ctx, append(earlier, last))
+		// Somebody else may have requested a run for other files, which says nothing about those that have failed.
+		// TestKeeperReportsItsOwnRun shows this.
+		if result == nil || (!last.GetPartial() && !isUpToDate(result)) {
+			f.judgeForOldNode(last)
+			result = last
+		}
 		// A run that was resumed is followed by another, which lists the source again. The ticket has only the first.
 		m, err = s.Sync(ctx, run.Name)
 		if err == nil && (client.SyncActive(last) || m.GetRun() <= last.GetRun()) {
-			if missing := f.reportMissing(ctx, last); missing != nil && last.GetStatus() == pb.Sync_COMPLETED {
-				last.Status = pb.Sync_INCOMPLETE
-				last.Reason = missing.Error()
-			}
-			return last, nil
+			return result, nil
 		}
 	}
 	return nil, err
+}
+
+// isUpToDate reports whether a run has completed, and counts as a success. One that was resumed does not.
+func isUpToDate(m *pb.Sync) bool {
+	return m.GetStatus() == pb.Sync_COMPLETED && (m.GetPartial() || !m.GetSuccessTime().AsTime().Before(m.GetFinishTime().AsTime()))
 }
 
 // CurrentRun returns a sync with the present state of one of its runs. Run 0 is the one that was requested last.

@@ -4,25 +4,30 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-
-	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
+	"godwit/transfer/syncs"
 )
 
-// maxExamined bounds the missing paths that are examined when a run has found none of its list.
+// maxExamined bounds the missing paths that are examined for a hint.
 const maxExamined = 20
 
-// reportMissing warns of listed paths that the source does not have. It returns an error if the source has
-// none of them, and for cp and mv if it lacks any, unless an earlier run may have moved those files.
+// lackedPaths returns the number of listed paths that a run has not found.
+func (f syncFollower) lackedPaths(m *pb.Sync) int32 {
+	if f.listsFiles || m.GetFilter().GetFileCount() > 0 || m.GetAttention().GetCode() == string(errcode.ListedMissing) {
+		return m.GetCounts().GetVanished()
+	}
+	return 0
+}
+
+// reportMissing warns of listed paths that the source does not have. If the run is incomplete for want of them,
+// it returns the error of the command.
 func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
-	n := m.GetCounts().GetVanished()
-	if n == 0 || (!f.listsFiles && m.GetFilter().GetFileCount() == 0) {
+	n := f.lackedPaths(m)
+	if n == 0 && m.GetReason() != syncs.NoListedPath {
 		return nil
 	}
 	var missing []string
@@ -37,24 +42,23 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 			f.App.Warn("not found: " + cli.ShownPath(entry.GetPath()))
 		}
 	}
-	text := fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must end in a slash)", n)
+	text := syncs.SomeListedMissing(int64(m.GetCounts().GetVanished()))
 	if i := slices.IndexFunc(missing, textfile.IsUntidyPath); i >= 0 {
 		text += fmt.Sprintf("; %q has a backslash or white space around it", missing[i])
 	}
-	resumed := m.GetRemoveSource() && m.GetRun() > 1
-	switch {
-	case !f.once:
-		text += "; for a list: " + f.command("report", m.GetName(), "--only", "vanished")
-	case f.App.Command.Name() != "get" && !resumed:
+	if f.strict && m.GetStatus() == pb.Sync_INCOMPLETE && syncProblems(m) == "" {
 		return &cli.Error{Code: cli.CodeSomeFailed, Message: text}
 	}
+	if !f.once {
+		text += "; for a list: " + f.command("report", m.GetName(), "--only", "vanished")
+	}
 	f.App.Warn(text)
-	if !missedAll(m) || (resumed && f.movedEarlier(ctx, m, missing)) {
+	if m.GetReason() != syncs.NoListedPath {
 		return nil
 	}
 	e := &cli.Error{
 		Code:    string(errcode.SourceMissing),
-		Message: "the source has none of the listed paths",
+		Message: m.GetReason(),
 		Advice:  "Paths are relative to SRC, have / between folders, and have no white space around them.",
 	}
 	if len(missing) > 0 {
@@ -63,31 +67,31 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	return e
 }
 
-// missedAll reports whether a run with a list has found nothing at the source. The counts omit listed
-// paths that patterns exclude, and files that exist but are beyond a limit of size or age.
-func missedAll(m *pb.Sync) bool {
+// judgeForOldNode makes a run incomplete if its counts prove that it lacks what was asked for. A node of release
+// 0.6.0 completes such a run; a later node has already judged it. See TestJudgeForOldNode.
+func (f syncFollower) judgeForOldNode(m *pb.Sync) {
+	mayBeIdle := (m.GetRemoveSource() || m.GetOutbox()) && m.GetRun() > 1
+	if m.GetStatus() != pb.Sync_COMPLETED || f.onlyFailed || mayBeIdle {
+		return
+	}
 	n := m.GetCounts()
-	copied := n.GetNew() + n.GetChanged() + n.GetRepaired() + n.GetAdopted() + n.GetUnchanged()
-	if copied+n.GetSkipped()+n.GetFailed()+n.GetUnstable()+n.GetDeleted() > 0 {
-		return false
-	}
 	filter := m.GetFilter()
-	hasPatterns := len(filter.GetInclude())+len(filter.GetExclude()) > 0
-	hasLimits := filter.GetMinSize()+filter.GetMaxSize() > 0 || filter.GetMinAge() != nil || filter.GetMaxAge() != nil
-	return n.GetVanished() >= filter.GetFileCount() || (hasPatterns && !hasLimits)
-}
-
-// movedEarlier reports whether an earlier run of a move explains why some paths are missing.
-func (f syncFollower) movedEarlier(ctx context.Context, m *pb.Sync, missing []string) bool {
-	if f.destination == nil || m.GetWebhook() != nil { // a recipient may have taken the copies
-		return !slices.ContainsFunc(missing, textfile.IsUntidyPath)
+	// The counts omit the files that exist but are beyond a limit of size or age, or wait for a marker.
+	mayOmit := filter.GetMinSize()+filter.GetMaxSize() > 0 || filter.GetMinAge() != nil || filter.GetMaxAge() != nil || m.GetDoneFile() != ""
+	found := n.GetNew() + n.GetChanged() + n.GetRepaired() + n.GetAdopted() + n.GetUnchanged() + n.GetUnstable() + n.GetDeleted() + n.GetRenamedFolders()
+	lacked := f.lackedPaths(m)
+	allLacked := lacked == filter.GetFileCount() || (!mayOmit && (f.listsFiles || len(filter.GetInclude())+len(filter.GetExclude()) > 0))
+	switch links := n.GetSkippedLinks(); {
+	case lacked > 0 && f.strict:
+		m.Reason = syncs.SomeListedMissing(int64(lacked))
+	case lacked > 0 && allLacked && found+n.GetSkipped() == 0:
+		m.Reason = syncs.NoListedPath
+	case links > 0 && m.GetLinks() == pb.Sync_FOLLOW:
+		m.Reason = "some symbolic links could not be followed"
+	case links > 0 && links == n.GetSkipped() && found == 0 && !mayOmit && !m.GetRemoveSourceDirs():
+		m.Reason = "nothing was copied, because the source has only symbolic links"
+	default:
+		return
 	}
-	return slices.ContainsFunc(missing, func(path string) bool {
-		at := proto.CloneOf(f.destination)
-		at.Url = place.BelowURL(strings.TrimSuffix(at.GetUrl(), "/")+"/", path)
-		for _, err := range f.session.Entries(ctx, &pb.ListEntriesRequest{Place: at}) {
-			return err == nil
-		}
-		return true
-	})
+	m.Status = pb.Sync_INCOMPLETE
 }

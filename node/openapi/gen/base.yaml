@@ -158,6 +158,7 @@ components:
         finishTime: *time
         report: {type: string, description: The path of the method that lists the files of the run.}
         warnings: {type: array, items: *string}
+        attention: &attention {type: object, properties: {code: *string, message: *string}, description: Why a person should look. Absent if nobody needs to.}
         destination: {type: string, description: "For an inbox or outbox, the URL of the folder."}
         part: {type: integer, description: "For an inbox or outbox, the number of this event in its run, from 1."}
         files: {type: array, items: {$ref: "#/components/schemas/ArrivalData"}, description: "For an inbox or outbox, the files that have arrived."}
@@ -170,6 +171,7 @@ components:
         reason: {type: string, description: Says since when no file has arrived.}
         destination: {type: string, description: The URL of the folder.}
         arrivalTime: *time
+        attention: *attention
         files: {type: array, items: {$ref: "#/components/schemas/ArrivalData"}, description: Always empty.}
     ArrivalData:
       type: object

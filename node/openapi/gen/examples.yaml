@@ -82,6 +82,7 @@ ListSyncEntries: {name: mirror, outcomes: [NEW, FAILED]}
 VerifySync: {name: mirror, content: true}
 ApproveSync: {name: archive, run: 1}
 UpdateSync: {sync: {name: mirror, filter: {exclude: ["*.tmp"]}}, updateMask: filter.exclude}
+AcknowledgeSync: {name: mirror}
 PauseSync: {name: mirror}
 ResumeSync: {name: mirror}
 RunSync: {name: mirror, dryRun: true}

@@ -38,7 +38,8 @@ const (
 	Sync_NEEDS_APPROVAL Sync_Status = 4
 	// The destination has all files that the last run selected.
 	Sync_COMPLETED Sync_Status = 5
-	// Some files have failed, or some folders could not be listed.
+	// Some files have failed, some folders could not be listed, or the run lacks what was asked for, as
+	// reason says.
 	Sync_INCOMPLETE Sync_Status = 6
 	// The run has stopped as a whole; see error.
 	Sync_FAILED   Sync_Status = 7
@@ -420,6 +421,9 @@ type Sync struct {
 	// When no file has arrived for this long, the sync is silent: it needs attention, and its task and the
 	// failure texts of its notifications are sent once. The next arrival ends the silence.
 	ExpectEvery *durationpb.Duration `protobuf:"bytes,91,opt,name=expect_every,json=expectEvery,proto3" json:"expect_every,omitempty"`
+	// A run is INCOMPLETE if the source lacks any path of filter.files. Otherwise it is so only if the source
+	// lacks all of them.
+	RequireListed bool `protobuf:"varint,95,opt,name=require_listed,json=requireListed,proto3" json:"require_listed,omitempty"`
 	// Output only.
 	Status Sync_Status `protobuf:"varint,30,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
 	// Output only: the number of the current or last run, from 1. The fields below describe
@@ -437,7 +441,7 @@ type Sync struct {
 	Error *Error `protobuf:"bytes,35,opt,name=error,proto3" json:"error,omitempty"`
 	// Output only: the number of files that the run would delete and has not deleted.
 	PendingDeletions int32 `protobuf:"varint,36,opt,name=pending_deletions,json=pendingDeletions,proto3" json:"pending_deletions,omitempty"`
-	// Output only: why the run waits, or why its deletions were held or refused.
+	// Output only: why the run waits, why its deletions were held or refused, or what it lacks.
 	Reason string `protobuf:"bytes,37,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Output only.
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,38,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
@@ -496,8 +500,14 @@ type Sync struct {
 	// Output only: true if no file has arrived for expect_every; absent otherwise.
 	Silent *bool `protobuf:"varint,93,opt,name=silent,proto3,oneof" json:"silent,omitempty"`
 	// Output only: why a person should look at the sync. Its run has failed, does not continue until
-	// somebody acts, or has completed with a doubt; or the sync is overdue or silent.
-	Attention     *Error `protobuf:"bytes,94,opt,name=attention,proto3" json:"attention,omitempty"`
+	// somebody acts, or has completed with a doubt; or the sync is overdue or silent. The result of a
+	// run needs attention until AcknowledgeSync, or until a whole run replaces it. WatchSync omits the results
+	// of other runs.
+	Attention *Error `protobuf:"bytes,94,opt,name=attention,proto3" json:"attention,omitempty"`
+	// Output only: when a user acknowledged the result of the run.
+	AcknowledgeTime *timestamppb.Timestamp `protobuf:"bytes,96,opt,name=acknowledge_time,json=acknowledgeTime,proto3" json:"acknowledge_time,omitempty"`
+	// Output only: true if the run covers only some files, as with RunSyncRequest.files; absent otherwise.
+	Partial       *bool `protobuf:"varint,97,opt,name=partial,proto3,oneof" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -763,6 +773,13 @@ func (x *Sync) GetExpectEvery() *durationpb.Duration {
 	return nil
 }
 
+func (x *Sync) GetRequireListed() bool {
+	if x != nil {
+		return x.RequireListed
+	}
+	return false
+}
+
 func (x *Sync) GetStatus() Sync_Status {
 	if x != nil {
 		return x.Status
@@ -999,6 +1016,20 @@ func (x *Sync) GetAttention() *Error {
 		return x.Attention
 	}
 	return nil
+}
+
+func (x *Sync) GetAcknowledgeTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AcknowledgeTime
+	}
+	return nil
+}
+
+func (x *Sync) GetPartial() bool {
+	if x != nil && x.Partial != nil {
+		return *x.Partial
+	}
+	return false
 }
 
 // SyncRun summarizes one run. Its fields have the meaning of those in Sync.
@@ -2494,6 +2525,60 @@ func (x *ApproveSyncRequest) GetOnlyDeletions() bool {
 	return false
 }
 
+type AcknowledgeSyncRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Acknowledges only the result of this run, and nothing if a later run has started. 0 acknowledges everything.
+	Run           int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcknowledgeSyncRequest) Reset() {
+	*x = AcknowledgeSyncRequest{}
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcknowledgeSyncRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcknowledgeSyncRequest) ProtoMessage() {}
+
+func (x *AcknowledgeSyncRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcknowledgeSyncRequest.ProtoReflect.Descriptor instead.
+func (*AcknowledgeSyncRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *AcknowledgeSyncRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AcknowledgeSyncRequest) GetRun() int32 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
 type DeleteSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
@@ -2504,7 +2589,7 @@ type DeleteSyncRequest struct {
 
 func (x *DeleteSyncRequest) Reset() {
 	*x = DeleteSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2516,7 +2601,7 @@ func (x *DeleteSyncRequest) String() string {
 func (*DeleteSyncRequest) ProtoMessage() {}
 
 func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2529,7 +2614,7 @@ func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeleteSyncRequest) GetName() string {
@@ -2547,7 +2632,7 @@ type DeleteSyncResponse struct {
 
 func (x *DeleteSyncResponse) Reset() {
 	*x = DeleteSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +2644,7 @@ func (x *DeleteSyncResponse) String() string {
 func (*DeleteSyncResponse) ProtoMessage() {}
 
 func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +2657,7 @@ func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
 type ExplainSyncRequest struct {
@@ -2585,7 +2670,7 @@ type ExplainSyncRequest struct {
 
 func (x *ExplainSyncRequest) Reset() {
 	*x = ExplainSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2682,7 @@ func (x *ExplainSyncRequest) String() string {
 func (*ExplainSyncRequest) ProtoMessage() {}
 
 func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2695,7 @@ func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncRequest.ProtoReflect.Descriptor instead.
 func (*ExplainSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExplainSyncRequest) GetName() string {
@@ -2631,7 +2716,7 @@ type ExplainSyncResponse struct {
 
 func (x *ExplainSyncResponse) Reset() {
 	*x = ExplainSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2728,7 @@ func (x *ExplainSyncResponse) String() string {
 func (*ExplainSyncResponse) ProtoMessage() {}
 
 func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[23]
+	mi := &file_godwit_v1_sync_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2741,7 @@ func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncResponse.ProtoReflect.Descriptor instead.
 func (*ExplainSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ExplainSyncResponse) GetSync() *Sync {
@@ -2685,7 +2770,7 @@ type WatchSyncRequest struct {
 
 func (x *WatchSyncRequest) Reset() {
 	*x = WatchSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[24]
+	mi := &file_godwit_v1_sync_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2782,7 @@ func (x *WatchSyncRequest) String() string {
 func (*WatchSyncRequest) ProtoMessage() {}
 
 func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[24]
+	mi := &file_godwit_v1_sync_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2795,7 @@ func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSyncRequest.ProtoReflect.Descriptor instead.
 func (*WatchSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{24}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WatchSyncRequest) GetName() string {
@@ -2747,7 +2832,7 @@ type ListSyncEntriesRequest struct {
 
 func (x *ListSyncEntriesRequest) Reset() {
 	*x = ListSyncEntriesRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[25]
+	mi := &file_godwit_v1_sync_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2759,7 +2844,7 @@ func (x *ListSyncEntriesRequest) String() string {
 func (*ListSyncEntriesRequest) ProtoMessage() {}
 
 func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[25]
+	mi := &file_godwit_v1_sync_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2772,7 +2857,7 @@ func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{25}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListSyncEntriesRequest) GetName() string {
@@ -2819,7 +2904,7 @@ type ListSyncEntriesResponse struct {
 
 func (x *ListSyncEntriesResponse) Reset() {
 	*x = ListSyncEntriesResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[26]
+	mi := &file_godwit_v1_sync_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +2916,7 @@ func (x *ListSyncEntriesResponse) String() string {
 func (*ListSyncEntriesResponse) ProtoMessage() {}
 
 func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[26]
+	mi := &file_godwit_v1_sync_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +2929,7 @@ func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{26}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListSyncEntriesResponse) GetEntries() []*SyncEntry {
@@ -2866,7 +2951,7 @@ type VerifySyncRequest struct {
 
 func (x *VerifySyncRequest) Reset() {
 	*x = VerifySyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[27]
+	mi := &file_godwit_v1_sync_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2878,7 +2963,7 @@ func (x *VerifySyncRequest) String() string {
 func (*VerifySyncRequest) ProtoMessage() {}
 
 func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[27]
+	mi := &file_godwit_v1_sync_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2891,7 +2976,7 @@ func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifySyncRequest.ProtoReflect.Descriptor instead.
 func (*VerifySyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{27}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *VerifySyncRequest) GetName() string {
@@ -2912,7 +2997,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x92\x18\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xab\x19\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2953,7 +3038,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x12remove_source_dirs\x18\x1d \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18F \x01(\bR\x06outbox\x12\x1b\n" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12<\n" +
-	"\fexpect_every\x18[ \x01(\v2\x19.google.protobuf.DurationR\vexpectEvery\x12.\n" +
+	"\fexpect_every\x18[ \x01(\v2\x19.google.protobuf.DurationR\vexpectEvery\x12%\n" +
+	"\x0erequire_listed\x18_ \x01(\bR\rrequireListed\x12.\n" +
 	"\x06status\x18\x1e \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x10\n" +
 	"\x03run\x18\x1f \x01(\x05R\x03run\x12-\n" +
 	"\x06counts\x18  \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x123\n" +
@@ -2993,7 +3079,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x0fhidden_settings\x18Q \x03(\tR\x0ehiddenSettings\x12=\n" +
 	"\farrival_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\varrivalTime\x12\x1b\n" +
 	"\x06silent\x18] \x01(\bH\x04R\x06silent\x88\x01\x01\x12.\n" +
-	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x1a<\n" +
+	"\tattention\x18^ \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12E\n" +
+	"\x10acknowledge_time\x18` \x01(\v2\x1a.google.protobuf.TimestampR\x0facknowledgeTime\x12\x1d\n" +
+	"\apartial\x18a \x01(\bH\x05R\apartial\x88\x01\x01\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -3032,7 +3120,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\a_commitB\n" +
 	"\n" +
 	"\b_one_offB\t\n" +
-	"\a_silent\"\xd9\x03\n" +
+	"\a_silentB\n" +
+	"\n" +
+	"\b_partial\"\xd9\x03\n" +
 	"\aSyncRun\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +
@@ -3177,7 +3267,10 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x12ApproveSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\x05R\x03run\x12%\n" +
-	"\x0eonly_deletions\x18\x03 \x01(\bR\ronlyDeletions\"'\n" +
+	"\x0eonly_deletions\x18\x03 \x01(\bR\ronlyDeletions\">\n" +
+	"\x16AcknowledgeSyncRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03run\x18\x02 \x01(\x05R\x03run\"'\n" +
 	"\x11DeleteSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x14\n" +
 	"\x12DeleteSyncResponse\"(\n" +
@@ -3199,7 +3292,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\aentries\x18\x01 \x03(\v2\x14.godwit.v1.SyncEntryR\aentries\"A\n" +
 	"\x11VerifySyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\acontent\x18\x02 \x01(\bR\acontent2\x9b\b\n" +
+	"\acontent\x18\x02 \x01(\bR\acontent2\xe4\b\n" +
 	"\vSyncService\x12=\n" +
 	"\n" +
 	"CreateSync\x12\x1c.godwit.v1.CreateSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12E\n" +
@@ -3214,7 +3307,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"ResumeSync\x12\x1c.godwit.v1.ResumeSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12=\n" +
 	"\n" +
 	"CancelSync\x12\x1c.godwit.v1.CancelSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12?\n" +
-	"\vApproveSync\x12\x1d.godwit.v1.ApproveSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12K\n" +
+	"\vApproveSync\x12\x1d.godwit.v1.ApproveSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12G\n" +
+	"\x0fAcknowledgeSync\x12!.godwit.v1.AcknowledgeSyncRequest\x1a\x0f.godwit.v1.Sync\"\x00\x12K\n" +
 	"\n" +
 	"DeleteSync\x12\x1c.godwit.v1.DeleteSyncRequest\x1a\x1d.godwit.v1.DeleteSyncResponse\"\x00\x12Q\n" +
 	"\vExplainSync\x12\x1d.godwit.v1.ExplainSyncRequest\x1a\x1e.godwit.v1.ExplainSyncResponse\"\x03\x90\x02\x01\x12;\n" +
@@ -3236,7 +3330,7 @@ func file_godwit_v1_sync_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_godwit_v1_sync_proto_goTypes = []any{
 	(Sync_Status)(0),                // 0: godwit.v1.Sync.Status
 	(Sync_Compare)(0),               // 1: godwit.v1.Sync.Compare
@@ -3263,107 +3357,111 @@ var file_godwit_v1_sync_proto_goTypes = []any{
 	(*ResumeSyncRequest)(nil),       // 22: godwit.v1.ResumeSyncRequest
 	(*CancelSyncRequest)(nil),       // 23: godwit.v1.CancelSyncRequest
 	(*ApproveSyncRequest)(nil),      // 24: godwit.v1.ApproveSyncRequest
-	(*DeleteSyncRequest)(nil),       // 25: godwit.v1.DeleteSyncRequest
-	(*DeleteSyncResponse)(nil),      // 26: godwit.v1.DeleteSyncResponse
-	(*ExplainSyncRequest)(nil),      // 27: godwit.v1.ExplainSyncRequest
-	(*ExplainSyncResponse)(nil),     // 28: godwit.v1.ExplainSyncResponse
-	(*WatchSyncRequest)(nil),        // 29: godwit.v1.WatchSyncRequest
-	(*ListSyncEntriesRequest)(nil),  // 30: godwit.v1.ListSyncEntriesRequest
-	(*ListSyncEntriesResponse)(nil), // 31: godwit.v1.ListSyncEntriesResponse
-	(*VerifySyncRequest)(nil),       // 32: godwit.v1.VerifySyncRequest
-	nil,                             // 33: godwit.v1.Sync.ChecksumsEntry
-	(*Transfer)(nil),                // 34: godwit.v1.Transfer
-	(ExistsPolicy_IfExists)(0),      // 35: godwit.v1.ExistsPolicy.IfExists
-	(*durationpb.Duration)(nil),     // 36: google.protobuf.Duration
-	(*Webhook)(nil),                 // 37: godwit.v1.Webhook
-	(*Notification)(nil),            // 38: godwit.v1.Notification
-	(*Error)(nil),                   // 39: godwit.v1.Error
-	(*timestamppb.Timestamp)(nil),   // 40: google.protobuf.Timestamp
-	(*fieldmaskpb.FieldMask)(nil),   // 41: google.protobuf.FieldMask
+	(*AcknowledgeSyncRequest)(nil),  // 25: godwit.v1.AcknowledgeSyncRequest
+	(*DeleteSyncRequest)(nil),       // 26: godwit.v1.DeleteSyncRequest
+	(*DeleteSyncResponse)(nil),      // 27: godwit.v1.DeleteSyncResponse
+	(*ExplainSyncRequest)(nil),      // 28: godwit.v1.ExplainSyncRequest
+	(*ExplainSyncResponse)(nil),     // 29: godwit.v1.ExplainSyncResponse
+	(*WatchSyncRequest)(nil),        // 30: godwit.v1.WatchSyncRequest
+	(*ListSyncEntriesRequest)(nil),  // 31: godwit.v1.ListSyncEntriesRequest
+	(*ListSyncEntriesResponse)(nil), // 32: godwit.v1.ListSyncEntriesResponse
+	(*VerifySyncRequest)(nil),       // 33: godwit.v1.VerifySyncRequest
+	nil,                             // 34: godwit.v1.Sync.ChecksumsEntry
+	(*Transfer)(nil),                // 35: godwit.v1.Transfer
+	(ExistsPolicy_IfExists)(0),      // 36: godwit.v1.ExistsPolicy.IfExists
+	(*durationpb.Duration)(nil),     // 37: google.protobuf.Duration
+	(*Webhook)(nil),                 // 38: godwit.v1.Webhook
+	(*Notification)(nil),            // 39: godwit.v1.Notification
+	(*Error)(nil),                   // 40: godwit.v1.Error
+	(*timestamppb.Timestamp)(nil),   // 41: google.protobuf.Timestamp
+	(*fieldmaskpb.FieldMask)(nil),   // 42: google.protobuf.FieldMask
 }
 var file_godwit_v1_sync_proto_depIdxs = []int32{
-	34, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
+	35, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
 	7,  // 1: godwit.v1.Sync.filter:type_name -> godwit.v1.SyncFilter
 	1,  // 2: godwit.v1.Sync.compare:type_name -> godwit.v1.Sync.Compare
-	35, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
+	36, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
 	2,  // 4: godwit.v1.Sync.delete:type_name -> godwit.v1.Sync.Delete
 	3,  // 5: godwit.v1.Sync.links:type_name -> godwit.v1.Sync.Links
-	33, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
-	36, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
-	37, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
-	38, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
-	36, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
-	36, // 11: godwit.v1.Sync.expect_every:type_name -> google.protobuf.Duration
+	34, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
+	37, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
+	38, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
+	39, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
+	37, // 10: godwit.v1.Sync.stable_for:type_name -> google.protobuf.Duration
+	37, // 11: godwit.v1.Sync.expect_every:type_name -> google.protobuf.Duration
 	0,  // 12: godwit.v1.Sync.status:type_name -> godwit.v1.Sync.Status
 	8,  // 13: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
 	9,  // 14: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
 	10, // 15: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
-	39, // 16: godwit.v1.Sync.error:type_name -> godwit.v1.Error
-	40, // 17: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
-	40, // 18: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
-	40, // 19: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
-	40, // 20: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
-	40, // 21: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
+	40, // 16: godwit.v1.Sync.error:type_name -> godwit.v1.Error
+	41, // 17: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
+	41, // 18: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
+	41, // 19: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
+	41, // 20: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
+	41, // 21: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
 	6,  // 22: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
-	40, // 23: godwit.v1.Sync.arrival_time:type_name -> google.protobuf.Timestamp
-	39, // 24: godwit.v1.Sync.attention:type_name -> godwit.v1.Error
-	0,  // 25: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
-	40, // 26: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
-	40, // 27: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
-	8,  // 28: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
-	39, // 29: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
-	36, // 30: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	36, // 31: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	39, // 32: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
-	4,  // 33: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	40, // 34: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	39, // 35: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
-	5,  // 36: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	20, // 37: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 38: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
-	5,  // 39: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
-	41, // 40: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
-	0,  // 41: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
-	5,  // 42: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	20, // 43: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
-	5,  // 44: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 45: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	11, // 46: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	12, // 47: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	13, // 48: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
-	15, // 49: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
-	16, // 50: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	17, // 51: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	19, // 52: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	21, // 53: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	22, // 54: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	23, // 55: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	24, // 56: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	25, // 57: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	27, // 58: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	29, // 59: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	30, // 60: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	32, // 61: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 62: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	14, // 63: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
-	5,  // 64: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
-	5,  // 65: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	18, // 66: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 67: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 68: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 69: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 70: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 71: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	26, // 72: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	28, // 73: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 74: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	31, // 75: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	31, // 76: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	62, // [62:77] is the sub-list for method output_type
-	47, // [47:62] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	41, // 23: godwit.v1.Sync.arrival_time:type_name -> google.protobuf.Timestamp
+	40, // 24: godwit.v1.Sync.attention:type_name -> godwit.v1.Error
+	41, // 25: godwit.v1.Sync.acknowledge_time:type_name -> google.protobuf.Timestamp
+	0,  // 26: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
+	41, // 27: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	41, // 28: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	8,  // 29: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
+	40, // 30: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	37, // 31: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	37, // 32: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	40, // 33: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	4,  // 34: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
+	41, // 35: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	40, // 36: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	5,  // 37: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
+	20, // 38: godwit.v1.CreateSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 39: godwit.v1.NameSyncRequest.sync:type_name -> godwit.v1.Sync
+	5,  // 40: godwit.v1.UpdateSyncRequest.sync:type_name -> godwit.v1.Sync
+	42, // 41: godwit.v1.UpdateSyncRequest.update_mask:type_name -> google.protobuf.FieldMask
+	0,  // 42: godwit.v1.ListSyncsRequest.statuses:type_name -> godwit.v1.Sync.Status
+	5,  // 43: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	20, // 44: godwit.v1.RunSyncRequest.preview:type_name -> godwit.v1.SyncPreview
+	5,  // 45: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 46: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 47: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 48: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 49: godwit.v1.SyncService.NameSync:input_type -> godwit.v1.NameSyncRequest
+	15, // 50: godwit.v1.SyncService.UpdateSync:input_type -> godwit.v1.UpdateSyncRequest
+	16, // 51: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	17, // 52: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	19, // 53: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	21, // 54: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	22, // 55: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	23, // 56: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	24, // 57: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	25, // 58: godwit.v1.SyncService.AcknowledgeSync:input_type -> godwit.v1.AcknowledgeSyncRequest
+	26, // 59: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	28, // 60: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	30, // 61: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	31, // 62: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	33, // 63: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 64: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	14, // 65: godwit.v1.SyncService.NameSync:output_type -> godwit.v1.NameSyncResponse
+	5,  // 66: godwit.v1.SyncService.UpdateSync:output_type -> godwit.v1.Sync
+	5,  // 67: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	18, // 68: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 69: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 70: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 71: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 72: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 73: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	5,  // 74: godwit.v1.SyncService.AcknowledgeSync:output_type -> godwit.v1.Sync
+	27, // 75: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	29, // 76: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 77: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	32, // 78: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	32, // 79: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	64, // [64:80] is the sub-list for method output_type
+	48, // [48:64] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }
@@ -3385,7 +3483,7 @@ func file_godwit_v1_sync_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_sync_proto_rawDesc), len(file_godwit_v1_sync_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -53,6 +53,8 @@ const (
 	OpResume  = "resume"
 	OpRun     = "run"
 	OpApprove = "approve"
+	// OpAcknowledge records that a user has seen why a sync needs attention.
+	OpAcknowledge = "acknowledge"
 	// OpInterrupt stops the run of a sync whose command has ended. Only the node of a command sends it.
 	OpInterrupt = "interrupt"
 	// OpExplain is like OpGet for a batch, but includes the limits that hold back its small files.

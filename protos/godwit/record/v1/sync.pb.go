@@ -75,8 +75,17 @@ type Sync struct {
 	// When the wait for the next file began, and whether the tasks that report its silence exist.
 	AwaitedSince    *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=awaited_since,json=awaitedSince,proto3" json:"awaited_since,omitempty"`
 	SilenceReported bool                   `protobuf:"varint,92,opt,name=silence_reported,json=silenceReported,proto3" json:"silence_reported,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What needs attention in the runs before the last. Earlier versions drop it.
+	InheritedFailure *Error `protobuf:"bytes,100,opt,name=inherited_failure,json=inheritedFailure,proto3" json:"inherited_failure,omitempty"`
+	InheritedDoubt   *Error `protobuf:"bytes,101,opt,name=inherited_doubt,json=inheritedDoubt,proto3" json:"inherited_doubt,omitempty"`
+	// When a user acknowledged the whole sync, and the codes of the doubts that users have seen. Earlier versions
+	// drop them, so that the sync needs attention again.
+	Acknowledged       *timestamppb.Timestamp `protobuf:"bytes,102,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	AcknowledgedDoubts []string               `protobuf:"bytes,103,rep,name=acknowledged_doubts,json=acknowledgedDoubts,proto3" json:"acknowledged_doubts,omitempty"`
+	// The first run whose list of paths had all of the present list.
+	ListedFrom    int64 `protobuf:"varint,104,opt,name=listed_from,json=listedFrom,proto3" json:"listed_from,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sync) Reset() {
@@ -326,6 +335,41 @@ func (x *Sync) GetSilenceReported() bool {
 	return false
 }
 
+func (x *Sync) GetInheritedFailure() *Error {
+	if x != nil {
+		return x.InheritedFailure
+	}
+	return nil
+}
+
+func (x *Sync) GetInheritedDoubt() *Error {
+	if x != nil {
+		return x.InheritedDoubt
+	}
+	return nil
+}
+
+func (x *Sync) GetAcknowledged() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Acknowledged
+	}
+	return nil
+}
+
+func (x *Sync) GetAcknowledgedDoubts() []string {
+	if x != nil {
+		return x.AcknowledgedDoubts
+	}
+	return nil
+}
+
+func (x *Sync) GetListedFrom() int64 {
+	if x != nil {
+		return x.ListedFrom
+	}
+	return 0
+}
+
 // SyncPastRun is a run in the history. Its table has at least the entries that it has changed.
 type SyncPastRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -499,10 +543,12 @@ func (x *SyncEventSeries) GetNamesFiles() bool {
 
 // SyncScope says what a run covers, and for whom.
 type SyncScope struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Requested     bool                   `protobuf:"varint,1,opt,name=requested,proto3" json:"requested,omitempty"`
-	Partial       bool                   `protobuf:"varint,2,opt,name=partial,proto3" json:"partial,omitempty"`
-	Files         []string               `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Requested bool                   `protobuf:"varint,1,opt,name=requested,proto3" json:"requested,omitempty"`
+	Partial   bool                   `protobuf:"varint,2,opt,name=partial,proto3" json:"partial,omitempty"`
+	Files     []string               `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
+	// The files are those that have failed in the run before.
+	Retry         bool `protobuf:"varint,4,opt,name=retry,proto3" json:"retry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -556,6 +602,13 @@ func (x *SyncScope) GetFiles() []string {
 		return x.Files
 	}
 	return nil
+}
+
+func (x *SyncScope) GetRetry() bool {
+	if x != nil {
+		return x.Retry
+	}
+	return false
 }
 
 // SyncSourceChange is the state of an index that was made with another source.
@@ -993,8 +1046,10 @@ type SyncRun struct {
 	RenamedFolders int64        `protobuf:"varint,50,opt,name=renamed_folders,json=renamedFolders,proto3" json:"renamed_folders,omitempty"`
 	Renaming       [][]byte     `protobuf:"bytes,51,rep,name=renaming,proto3" json:"renaming,omitempty"`
 	Binding        *SyncBinding `protobuf:"bytes,60,opt,name=binding,proto3" json:"binding,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// When a user acknowledged the end of the run.
+	Acknowledged  *timestamppb.Timestamp `protobuf:"bytes,100,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncRun) Reset() {
@@ -1254,6 +1309,13 @@ func (x *SyncRun) GetRenaming() [][]byte {
 func (x *SyncRun) GetBinding() *SyncBinding {
 	if x != nil {
 		return x.Binding
+	}
+	return nil
+}
+
+func (x *SyncRun) GetAcknowledged() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Acknowledged
 	}
 	return nil
 }
@@ -1535,6 +1597,7 @@ type SyncSpec struct {
 	Outbox           bool                   `protobuf:"varint,45,opt,name=outbox,proto3" json:"outbox,omitempty"`
 	DoneFile         string                 `protobuf:"bytes,90,opt,name=done_file,json=doneFile,proto3" json:"done_file,omitempty"`
 	ExpectEveryNs    int64                  `protobuf:"varint,91,opt,name=expect_every_ns,json=expectEveryNs,proto3" json:"expect_every_ns,omitempty"`
+	RequireListed    bool                   `protobuf:"varint,100,opt,name=require_listed,json=requireListed,proto3" json:"require_listed,omitempty"`
 	// In the settings of a batch, the preview that its run is bound to.
 	Binding       *SyncBinding `protobuf:"bytes,50,opt,name=binding,proto3" json:"binding,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1858,6 +1921,13 @@ func (x *SyncSpec) GetExpectEveryNs() int64 {
 	return 0
 }
 
+func (x *SyncSpec) GetRequireListed() bool {
+	if x != nil {
+		return x.RequireListed
+	}
+	return false
+}
+
 func (x *SyncSpec) GetBinding() *SyncBinding {
 	if x != nil {
 		return x.Binding
@@ -1865,7 +1935,7 @@ func (x *SyncSpec) GetBinding() *SyncBinding {
 	return nil
 }
 
-// SyncCall is the request that creates a sync, starts a run or approves its deletions.
+// SyncCall is the request that creates a sync, starts a run, approves its deletions or acknowledges its end.
 type SyncCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A sealed SyncSpec.
@@ -1886,9 +1956,13 @@ type SyncCall struct {
 	// No run follows the approved deletions.
 	OnlyDeletions bool `protobuf:"varint,21,opt,name=only_deletions,json=onlyDeletions,proto3" json:"only_deletions,omitempty"`
 	// The SHA-256 of the sealed settings from which the new ones were made; empty if they replace any.
-	BasedOn       []byte `protobuf:"bytes,80,opt,name=based_on,json=basedOn,proto3" json:"based_on,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BasedOn []byte `protobuf:"bytes,80,opt,name=based_on,json=basedOn,proto3" json:"based_on,omitempty"`
+	// The files are those that have failed in the last run.
+	Retry bool `protobuf:"varint,100,opt,name=retry,proto3" json:"retry,omitempty"`
+	// The run that is acknowledged; 0 for the whole sync.
+	AcknowledgedRun int64 `protobuf:"varint,101,opt,name=acknowledged_run,json=acknowledgedRun,proto3" json:"acknowledged_run,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SyncCall) Reset() {
@@ -1998,6 +2072,20 @@ func (x *SyncCall) GetBasedOn() []byte {
 	return nil
 }
 
+func (x *SyncCall) GetRetry() bool {
+	if x != nil {
+		return x.Retry
+	}
+	return false
+}
+
+func (x *SyncCall) GetAcknowledgedRun() int64 {
+	if x != nil {
+		return x.AcknowledgedRun
+	}
+	return 0
+}
+
 // SyncBinding has the entries of the preview that a run is bound to.
 type SyncBinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2064,8 +2152,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc3\n" +
-	"\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdd\f\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2103,7 +2190,13 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x04past\x18P \x03(\v2\x1d.godwit.record.v1.SyncPastRunR\x04past\x12=\n" +
 	"\flast_arrival\x18Z \x01(\v2\x1a.google.protobuf.TimestampR\vlastArrival\x12?\n" +
 	"\rawaited_since\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\fawaitedSince\x12)\n" +
-	"\x10silence_reported\x18\\ \x01(\bR\x0fsilenceReported\"n\n" +
+	"\x10silence_reported\x18\\ \x01(\bR\x0fsilenceReported\x12D\n" +
+	"\x11inherited_failure\x18d \x01(\v2\x17.godwit.record.v1.ErrorR\x10inheritedFailure\x12@\n" +
+	"\x0finherited_doubt\x18e \x01(\v2\x17.godwit.record.v1.ErrorR\x0einheritedDoubt\x12>\n" +
+	"\facknowledged\x18f \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12/\n" +
+	"\x13acknowledged_doubts\x18g \x03(\tR\x12acknowledgedDoubts\x12\x1f\n" +
+	"\vlisted_from\x18h \x01(\x03R\n" +
+	"listedFrom\"n\n" +
 	"\vSyncPastRun\x12+\n" +
 	"\x03run\x18\x01 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x18\n" +
 	"\acompact\x18\x02 \x01(\bR\acompact\x12\x18\n" +
@@ -2114,11 +2207,12 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x05first\x18\x01 \x01(\tR\x05first\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\x03R\x04part\x12\x1f\n" +
 	"\vnames_files\x18\x03 \x01(\bR\n" +
-	"namesFiles\"Y\n" +
+	"namesFiles\"o\n" +
 	"\tSyncScope\x12\x1c\n" +
 	"\trequested\x18\x01 \x01(\bR\trequested\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\x12\x14\n" +
-	"\x05files\x18\x03 \x03(\tR\x05files\"\x81\x03\n" +
+	"\x05files\x18\x03 \x03(\tR\x05files\x12\x14\n" +
+	"\x05retry\x18\x04 \x01(\bR\x05retry\"\x81\x03\n" +
 	"\x10SyncSourceChange\x12\x18\n" +
 	"\apending\x18\x01 \x01(\bR\apending\x12/\n" +
 	"\x05index\x18\x02 \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12 \n" +
@@ -2155,7 +2249,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xe5\t\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xa5\n" +
+	"\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -2194,7 +2289,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\rearly_through\x18/ \x01(\fR\fearlyThrough\x12'\n" +
 	"\x0frenamed_folders\x182 \x01(\x03R\x0erenamedFolders\x12\x1a\n" +
 	"\brenaming\x183 \x03(\fR\brenaming\x127\n" +
-	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\"\xf7\x04\n" +
+	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
+	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\"\xf7\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2220,7 +2316,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xba\f\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xe1\f\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -2269,13 +2365,14 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x12remove_source_dirs\x18% \x01(\bR\x10removeSourceDirs\x12\x16\n" +
 	"\x06outbox\x18- \x01(\bR\x06outbox\x12\x1b\n" +
 	"\tdone_file\x18Z \x01(\tR\bdoneFile\x12&\n" +
-	"\x0fexpect_every_ns\x18[ \x01(\x03R\rexpectEveryNs\x127\n" +
+	"\x0fexpect_every_ns\x18[ \x01(\x03R\rexpectEveryNs\x12%\n" +
+	"\x0erequire_listed\x18d \x01(\bR\rrequireListed\x127\n" +
 	"\abinding\x182 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"\xf3\x02\n" +
+	"\x13_max_delete_percent\"\xb4\x03\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
@@ -2288,7 +2385,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x05files\x18\v \x03(\tR\x05files\x127\n" +
 	"\abinding\x18\x14 \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12%\n" +
 	"\x0eonly_deletions\x18\x15 \x01(\bR\ronlyDeletions\x12\x19\n" +
-	"\bbased_on\x18P \x01(\fR\abasedOn\"\x91\x01\n" +
+	"\bbased_on\x18P \x01(\fR\abasedOn\x12\x14\n" +
+	"\x05retry\x18d \x01(\bR\x05retry\x12)\n" +
+	"\x10acknowledged_run\x18e \x01(\x03R\x0facknowledgedRun\"\x91\x01\n" +
 	"\vSyncBinding\x12/\n" +
 	"\x05table\x18\x01 \x03(\v2\x19.godwit.record.v1.PageRefR\x05table\x12\x12\n" +
 	"\x04sync\x18\x02 \x01(\tR\x04sync\x12=\n" +
@@ -2326,8 +2425,8 @@ var file_godwit_record_v1_sync_proto_goTypes = []any{
 	nil,                           // 15: godwit.record.v1.SyncSpec.ChecksumsEntry
 	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
 	(*PageRef)(nil),               // 17: godwit.record.v1.PageRef
-	(*Counts)(nil),                // 18: godwit.record.v1.Counts
-	(*Error)(nil),                 // 19: godwit.record.v1.Error
+	(*Error)(nil),                 // 18: godwit.record.v1.Error
+	(*Counts)(nil),                // 19: godwit.record.v1.Counts
 	(*Spec)(nil),                  // 20: godwit.record.v1.Spec
 	(*Secret)(nil),                // 21: godwit.record.v1.Secret
 	(*TaskSpec)(nil),              // 22: godwit.record.v1.TaskSpec
@@ -2349,43 +2448,47 @@ var file_godwit_record_v1_sync_proto_depIdxs = []int32{
 	1,  // 12: godwit.record.v1.Sync.past:type_name -> godwit.record.v1.SyncPastRun
 	16, // 13: godwit.record.v1.Sync.last_arrival:type_name -> google.protobuf.Timestamp
 	16, // 14: godwit.record.v1.Sync.awaited_since:type_name -> google.protobuf.Timestamp
-	9,  // 15: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
-	3,  // 16: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	17, // 17: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	16, // 18: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	9,  // 19: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	5,  // 20: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	8,  // 21: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	17, // 22: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	17, // 23: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	16, // 24: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	16, // 25: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	10, // 26: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	18, // 27: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	11, // 28: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	19, // 29: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	17, // 30: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	9,  // 31: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	16, // 32: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	4,  // 33: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	16, // 34: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	14, // 35: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	19, // 36: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	20, // 37: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	21, // 38: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	15, // 39: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	22, // 40: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	23, // 41: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	14, // 42: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	5,  // 43: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	14, // 44: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	17, // 45: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	16, // 46: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	47, // [47:47] is the sub-list for method output_type
-	47, // [47:47] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	18, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
+	18, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
+	16, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
+	9,  // 18: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	3,  // 19: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	17, // 20: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	16, // 21: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	9,  // 22: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	5,  // 23: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	8,  // 24: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	17, // 25: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	17, // 26: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	16, // 27: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	16, // 28: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	10, // 29: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	19, // 30: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	11, // 31: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	18, // 32: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	17, // 33: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	9,  // 34: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	16, // 35: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	4,  // 36: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	16, // 37: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	14, // 38: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	16, // 39: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
+	18, // 40: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	20, // 41: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	21, // 42: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	15, // 43: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	22, // 44: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	23, // 45: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	14, // 46: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	5,  // 47: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	14, // 48: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	17, // 49: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	16, // 50: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	51, // [51:51] is the sub-list for method output_type
+	51, // [51:51] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }

@@ -54,6 +54,9 @@ const (
 	SyncServiceCancelSyncProcedure = "/godwit.v1.SyncService/CancelSync"
 	// SyncServiceApproveSyncProcedure is the fully-qualified name of the SyncService's ApproveSync RPC.
 	SyncServiceApproveSyncProcedure = "/godwit.v1.SyncService/ApproveSync"
+	// SyncServiceAcknowledgeSyncProcedure is the fully-qualified name of the SyncService's
+	// AcknowledgeSync RPC.
+	SyncServiceAcknowledgeSyncProcedure = "/godwit.v1.SyncService/AcknowledgeSync"
 	// SyncServiceDeleteSyncProcedure is the fully-qualified name of the SyncService's DeleteSync RPC.
 	SyncServiceDeleteSyncProcedure = "/godwit.v1.SyncService/DeleteSync"
 	// SyncServiceExplainSyncProcedure is the fully-qualified name of the SyncService's ExplainSync RPC.
@@ -93,6 +96,10 @@ type SyncServiceClient interface {
 	CancelSync(context.Context, *connect.Request[v1.CancelSyncRequest]) (*connect.Response[v1.Sync], error)
 	// Allows the deletions that wait for approval. They are followed by a new run, as in RunSync.
 	ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error)
+	// Records that a user has seen why the sync needs attention. A doubt then needs none while it recurs, and
+	// an overdue or silent sync none until that state begins again. A sync that is paused or has never run
+	// still needs attention.
+	AcknowledgeSync(context.Context, *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error)
 	// Removes a sync with its index and report. The files at the destination stay.
 	DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error)
 	// Reports what a sync is doing or waiting for.
@@ -180,6 +187,12 @@ func NewSyncServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(syncServiceMethods.ByName("ApproveSync")),
 			connect.WithClientOptions(opts...),
 		),
+		acknowledgeSync: connect.NewClient[v1.AcknowledgeSyncRequest, v1.Sync](
+			httpClient,
+			baseURL+SyncServiceAcknowledgeSyncProcedure,
+			connect.WithSchema(syncServiceMethods.ByName("AcknowledgeSync")),
+			connect.WithClientOptions(opts...),
+		),
 		deleteSync: connect.NewClient[v1.DeleteSyncRequest, v1.DeleteSyncResponse](
 			httpClient,
 			baseURL+SyncServiceDeleteSyncProcedure,
@@ -226,6 +239,7 @@ type syncServiceClient struct {
 	resumeSync      *connect.Client[v1.ResumeSyncRequest, v1.Sync]
 	cancelSync      *connect.Client[v1.CancelSyncRequest, v1.Sync]
 	approveSync     *connect.Client[v1.ApproveSyncRequest, v1.Sync]
+	acknowledgeSync *connect.Client[v1.AcknowledgeSyncRequest, v1.Sync]
 	deleteSync      *connect.Client[v1.DeleteSyncRequest, v1.DeleteSyncResponse]
 	explainSync     *connect.Client[v1.ExplainSyncRequest, v1.ExplainSyncResponse]
 	watchSync       *connect.Client[v1.WatchSyncRequest, v1.Sync]
@@ -283,6 +297,11 @@ func (c *syncServiceClient) ApproveSync(ctx context.Context, req *connect.Reques
 	return c.approveSync.CallUnary(ctx, req)
 }
 
+// AcknowledgeSync calls godwit.v1.SyncService.AcknowledgeSync.
+func (c *syncServiceClient) AcknowledgeSync(ctx context.Context, req *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error) {
+	return c.acknowledgeSync.CallUnary(ctx, req)
+}
+
 // DeleteSync calls godwit.v1.SyncService.DeleteSync.
 func (c *syncServiceClient) DeleteSync(ctx context.Context, req *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error) {
 	return c.deleteSync.CallUnary(ctx, req)
@@ -334,6 +353,10 @@ type SyncServiceHandler interface {
 	CancelSync(context.Context, *connect.Request[v1.CancelSyncRequest]) (*connect.Response[v1.Sync], error)
 	// Allows the deletions that wait for approval. They are followed by a new run, as in RunSync.
 	ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error)
+	// Records that a user has seen why the sync needs attention. A doubt then needs none while it recurs, and
+	// an overdue or silent sync none until that state begins again. A sync that is paused or has never run
+	// still needs attention.
+	AcknowledgeSync(context.Context, *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error)
 	// Removes a sync with its index and report. The files at the destination stay.
 	DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error)
 	// Reports what a sync is doing or waiting for.
@@ -417,6 +440,12 @@ func NewSyncServiceHandler(svc SyncServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(syncServiceMethods.ByName("ApproveSync")),
 		connect.WithHandlerOptions(opts...),
 	)
+	syncServiceAcknowledgeSyncHandler := connect.NewUnaryHandler(
+		SyncServiceAcknowledgeSyncProcedure,
+		svc.AcknowledgeSync,
+		connect.WithSchema(syncServiceMethods.ByName("AcknowledgeSync")),
+		connect.WithHandlerOptions(opts...),
+	)
 	syncServiceDeleteSyncHandler := connect.NewUnaryHandler(
 		SyncServiceDeleteSyncProcedure,
 		svc.DeleteSync,
@@ -470,6 +499,8 @@ func NewSyncServiceHandler(svc SyncServiceHandler, opts ...connect.HandlerOption
 			syncServiceCancelSyncHandler.ServeHTTP(w, r)
 		case SyncServiceApproveSyncProcedure:
 			syncServiceApproveSyncHandler.ServeHTTP(w, r)
+		case SyncServiceAcknowledgeSyncProcedure:
+			syncServiceAcknowledgeSyncHandler.ServeHTTP(w, r)
 		case SyncServiceDeleteSyncProcedure:
 			syncServiceDeleteSyncHandler.ServeHTTP(w, r)
 		case SyncServiceExplainSyncProcedure:
@@ -527,6 +558,10 @@ func (UnimplementedSyncServiceHandler) CancelSync(context.Context, *connect.Requ
 
 func (UnimplementedSyncServiceHandler) ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.ApproveSync is not implemented"))
+}
+
+func (UnimplementedSyncServiceHandler) AcknowledgeSync(context.Context, *connect.Request[v1.AcknowledgeSyncRequest]) (*connect.Response[v1.Sync], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.SyncService.AcknowledgeSync is not implemented"))
 }
 
 func (UnimplementedSyncServiceHandler) DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error) {

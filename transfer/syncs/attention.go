@@ -1,0 +1,173 @@
+package syncs
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// This file decides when a person should look at a sync, and what an acknowledgment dismisses.
+
+// Concerns are the results of runs that nobody has acknowledged. Each may be nil.
+type Concerns struct {
+	// Failure is about a run that has not completed, and Doubt about one that has.
+	Failure, Doubt *errcode.Error
+}
+
+// Acknowledged is what users have seen of a sync, besides [Run.Acknowledged].
+type Acknowledged struct {
+	// At is when a user last acknowledged the sync as a whole.
+	At time.Time
+	// Doubts are the kinds of doubt that need no attention while they recur.
+	Doubts []errcode.Code
+}
+
+// Attention returns why a person should look at a sync, or nil. The run is the one that is shown with the sync,
+// nil before the first. The schedule is in the zone of now.
+func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
+	stopped := run != nil && run.Status == StatusPaused
+	switch {
+	case stopped && run.Err != nil:
+		return run.Err
+	case s.Paused && (stopped || s.Spec.Every != 0 || s.Spec.Cron != ""):
+		return errcode.Errorf(errcode.WorkPaused, "the sync is paused")
+	case stopped:
+		return errcode.Errorf(errcode.WorkInterrupted, "the command was interrupted")
+	case run == nil && s.NextRun.IsZero():
+		return errcode.Errorf(errcode.WorkNotStarted, "the sync has not run yet, and has no schedule")
+	}
+	own := s.concernsOf(run)
+	var earlier Concerns
+	if run != nil && !run.replacesEarlierResults() {
+		earlier = s.Inherited
+	}
+	return cmp.Or(own.Failure, earlier.Failure, s.delay(now), own.Doubt, earlier.Doubt)
+}
+
+// delay returns the error for a sync that has become silent or overdue since it was last acknowledged, or nil.
+func (s *State) delay(now time.Time) *errcode.Error {
+	seen := s.Acknowledged.At.In(now.Location())
+	switch {
+	case s.Silent(now) && !s.Silent(seen):
+		return errcode.Errorf(errcode.SyncSilent, "%s", s.SilenceReason())
+	case s.Overdue(now) && !s.Overdue(seen):
+		return errcode.Errorf(errcode.SyncOverdue, "two scheduled runs were due since the last success")
+	}
+	return nil
+}
+
+// replacesEarlierResults reports whether the run examines and copies everything again.
+func (r *Run) replacesEarlierResults() bool {
+	return !r.Partial && !r.DryRun && r.Status != StatusCanceled
+}
+
+// concernsOf returns the concerns of one run, which may be nil.
+func (s *State) concernsOf(run *Run) (c Concerns) {
+	if run == nil || !run.Acknowledged.IsZero() {
+		return c
+	}
+	switch {
+	case run.Status == StatusFailed:
+		c.Failure = run.Err
+	case run.Status == StatusHeld:
+		c.Failure = errcode.Errorf(errcode.NeedsApproval, "deletions wait for approval: %s", run.Reason)
+	case run.Status == StatusIncomplete && run.Reason == NoListedPath:
+		c.Failure = errcode.Errorf(errcode.SourceMissing, "%s", run.Reason)
+	case run.Status == StatusIncomplete:
+		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "%s", cmp.Or(run.explanation(Failure{}), "the run is incomplete"))
+	}
+	for _, doubt := range s.doubts(run) {
+		if !slices.Contains(s.Acknowledged.Doubts, doubt.Code) {
+			c.Doubt = doubt
+			break
+		}
+	}
+	return c
+}
+
+// doubts returns the reasons why the destination may lack something although a run has completed.
+func (s *State) doubts(run *Run) (doubts []*errcode.Error) {
+	if run.Status != StatusSucceeded || run.DryRun {
+		return nil
+	}
+	// This doubt is first because it is not among the warnings, and a command prints only the first doubt besides
+	// them. A move within one place has a warning for its links.
+	if n := run.Counts.SkippedLinks; n > 0 && s.Spec.Links == "" && !keepsLinks(&s.Spec, run) {
+		doubts = append(doubts, errcode.Errorf(errcode.LinksSkipped, "the run has skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
+	}
+	for _, w := range warningsOf(&s.Spec, run) {
+		if w.doubt != "" {
+			doubts = append(doubts, errcode.Errorf(w.doubt, "%s", w.text))
+		}
+	}
+	if n := s.missingPaths(&s.Spec, run); n > 0 {
+		doubts = append(doubts, errcode.Errorf(errcode.ListedMissing, "%s", SomeListedMissing(n)))
+	}
+	return doubts
+}
+
+// inheritConcerns keeps what needs attention after the last run, for the case that the next does not replace it.
+func (s *State) inheritConcerns(last, next *Run) {
+	if last.replacesEarlierResults() {
+		s.Inherited = Concerns{}
+	}
+	own := s.concernsOf(last)
+	onlyFilesFailed := last.Counts.Deletable.Files == 0 && !last.leavesUnstable() && s.shortfall(&s.Spec, last) == ""
+	if next.Retry && !next.DryRun && onlyFilesFailed {
+		own.Failure = nil
+	}
+	s.Inherited.Failure = cmp.Or(ofEarlierRun(own.Failure, last), s.Inherited.Failure)
+	s.Inherited.Doubt = cmp.Or(ofEarlierRun(own.Doubt, last), s.Inherited.Doubt)
+}
+
+// ofEarlierRun returns a concern, which may be nil, as it is shown with later runs.
+func ofEarlierRun(concern *errcode.Error, run *Run) *errcode.Error {
+	if concern == nil {
+		return nil
+	}
+	earlier := *concern
+	earlier.Message = fmt.Sprintf("run %d, and no whole run has followed: %s", run.Number, concern.Message)
+	if concern.Code == errcode.NeedsApproval { // only the last run can be approved
+		earlier.Code = errcode.SyncIncomplete
+	}
+	return &earlier
+}
+
+// forgetEndedDoubts lets a doubt need attention again if it returns after a run without it. An idle run of a move or
+// a feed says nothing about the doubts of its files.
+func (s *State) forgetEndedDoubts(run *Run) {
+	idle := s.Spec.DeliversOnce() && run.Counts.Arrived == 0
+	if run.Status != StatusSucceeded || !run.replacesEarlierResults() || idle {
+		return
+	}
+	var recurring []errcode.Code
+	for _, doubt := range s.doubts(run) {
+		if slices.Contains(s.Acknowledged.Doubts, doubt.Code) {
+			recurring = append(recurring, doubt.Code)
+		}
+	}
+	s.Acknowledged.Doubts = recurring
+}
+
+// acknowledge handles an [Acknowledge].
+func (m *machine) acknowledge(ev Acknowledge) {
+	var seen []*errcode.Error
+	// Users do not see the end of a run until it is announced.
+	if last := m.Last(); last != nil && last.Status.Ended() && !m.Work.Announce && (ev.Run == 0 || ev.Run == last.Number) {
+		seen = m.doubts(last)
+		last.Acknowledged = m.Now.UTC()
+	}
+	if ev.Run == 0 {
+		seen = append(seen, m.Inherited.Doubt)
+		m.Inherited = Concerns{}
+		m.Acknowledged.At = m.Now.UTC()
+	}
+	for _, doubt := range seen {
+		if doubt != nil && !slices.Contains(m.Acknowledged.Doubts, doubt.Code) {
+			m.Acknowledged.Doubts = append(slices.Clip(m.Acknowledged.Doubts), doubt.Code)
+		}
+	}
+}

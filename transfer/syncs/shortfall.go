@@ -1,0 +1,99 @@
+package syncs
+
+import (
+	"fmt"
+	"slices"
+)
+
+// This file decides whether a run lacks what was asked for, although none of its files has failed.
+
+// NoListedPath is the reason of a run that is incomplete because it has found nothing of its list.
+const NoListedPath = "the source has none of the listed paths"
+
+// SomeListedMissing says that the source lacks n listed paths.
+func SomeListedMissing(n int64) string {
+	return fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must end in a slash)", n)
+}
+
+// shortfall returns why a run without failures is incomplete, or "". TestShortfall has its false alarms.
+func (s *State) shortfall(spec *Spec, run *Run) string {
+	counts := &run.Counts
+	vanished := counts.Done[Vanished].Files
+	missing := s.missingPaths(spec, run)
+	uncopyable := counts.SkippedLinks + counts.SkippedSpecial
+	// The cursor also counts the files that are beyond a limit of size or age.
+	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[Ignored].Files+vanished+uncopyable
+	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < int64(len(spec.Filter.Files))
+	// The source of a move or a feed has no files between deliveries, and may well keep a link.
+	mayBeIdle := spec.DeliversOnce() && (run.isScheduled() || !s.LastArrival.IsZero())
+	switch {
+	case missing > 0 && spec.RequireListed:
+		return SomeListedMissing(missing)
+	case missing > 0 && missing == vanished && !hasFiles && uncopyable == 0 && !mayHaveFolders:
+		return NoListedPath
+	case counts.SkippedLinks > 0 && spec.Links == LinksFollow:
+		return fmt.Sprintf("%s could not be followed, because a link must not be broken, lead out of the source or form a loop; "+
+			"choose a source that contains the targets, or exclude such links", links(counts.SkippedLinks))
+	case hasFiles, mayBeIdle, spec.Links == LinksSkip:
+		return ""
+	case counts.SkippedLinks > 0:
+		return fmt.Sprintf("nothing was copied, because the source has only %s; %s", links(counts.SkippedLinks), adviceOnLinks(spec))
+	case uncopyable > 0:
+		return "nothing was copied, because the source has only devices, pipes or sockets"
+	}
+	return ""
+}
+
+// missingPaths returns the number of listed paths that a run should have found, and has not.
+func (s *State) missingPaths(spec *Spec, run *Run) int64 {
+	vanished := run.Counts.Done[Vanished].Files
+	switch {
+	case vanished == 0, run.Retry, !run.Partial && len(spec.Filter.Files) == 0:
+		return 0
+	case spec.DeliversOnce() && run.isScheduled(): // the files are yet to come
+		return 0
+	case !spec.RemoveSource:
+		return vanished
+	}
+	// A move that is resumed or repeated does not find the files that it has taken.
+	for _, earlier := range s.KeptRuns() {
+		if !earlier.DryRun && earlier.Number < run.Number && (run.Partial || earlier.Number >= s.ListedFrom) {
+			vanished -= earlier.Counts.Removed
+		}
+	}
+	return max(vanished, 0)
+}
+
+// noteList keeps the files that a move has taken under another list from excusing the missing paths of new settings.
+func (s *State) noteList(next *Spec) {
+	isNew := func(path string) bool { return !s.Spec.Filter.lists(path) }
+	if slices.ContainsFunc(next.Filter.Files, isNew) {
+		s.ListedFrom = s.newest() + 1
+	}
+}
+
+// isScheduled reports whether no caller waits for the run.
+func (r *Run) isScheduled() bool { return !r.Requested && !r.DryRun }
+
+// adviceOnLinks says what to do about links that a sync skips.
+func adviceOnLinks(spec *Spec) string {
+	local := spec.Template.Source.Scheme().IsLocal()
+	keeps := local && spec.Template.Destination.Scheme().IsLocal()
+	switch follows := local && !spec.RemoveSource; {
+	case keeps && follows:
+		return "pass --links follow or --links keep, or exclude the links"
+	case keeps:
+		return "pass --links keep, or exclude the links"
+	case follows:
+		return "pass --links follow, or exclude the links"
+	}
+	return "copy the targets by their own paths, or exclude the links"
+}
+
+// links returns a number of links in words.
+func links(n int64) string {
+	if n == 1 {
+		return "1 symbolic link"
+	}
+	return fmt.Sprintf("%d symbolic links", n)
+}
