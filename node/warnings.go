@@ -120,7 +120,7 @@ func (n *Node) compareHostLimits() error {
 	var different []string
 	for _, other := range n.member.others() {
 		switch other.HostLimits {
-		case 0: // the last release announces no limits
+		case 0: // version 0.5.0 announces no limits
 		case n.hostLimits.Load():
 			same++
 		default:

@@ -62,13 +62,13 @@ const (
 	// formatFeeds is the format of syncs with settings for a feed, which readers of format 10 would ignore.
 	formatFeeds = 11
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
-	LastReleaseFormat = formatStreams
+	LastReleaseFormat = formatFeeds
 	// NewestFormat is the newest format that this version knows.
 	NewestFormat = formatFeeds
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
-const LastRelease = "0.5.0"
+const LastRelease = "0.6.0"
 
 // formatOf returns the format in which a body is written.
 func formatOf(body proto.Message) uint32 {

@@ -25,7 +25,7 @@ func TestRootWithoutAMarkerIsKnownByItsInode(t *testing.T) {
 	}
 }
 
-func TestOnlyAHealthyNodeRefusesANodeOfTheLastRelease(t *testing.T) {
+func TestOnlyAHealthyNodeRefusesAStartingNode(t *testing.T) {
 	path := t.TempDir()
 	w := New(config.Config{FileRoots: []string{path}, Logger: slog.New(slog.DiscardHandler)}, func() {})
 	for c, want := range map[condition]bool{usable: false, readOnly: false, lost: true, frozen: true} {
