@@ -28,7 +28,8 @@ const (
 	processIncarnation = "GODWIT_TEST_PEER_INCARNATION"
 )
 
-// serveProcess responds to each request with the number of requests so far.
+// serveProcess responds to each request with the number of requests so far. It prints its address, and then a line
+// for each request of the kind "wait", which it holds.
 func serveProcess() {
 	listener, err := net.Listen("tcp", os.Getenv(processAddr))
 	if err != nil {
@@ -39,6 +40,7 @@ func serveProcess() {
 	Serve(listener, nil, os.Getenv(processIncarnation), func(ctx context.Context, _, kind string, _ []byte) ([]byte, error) {
 		n := served.Add(1)
 		if kind == "wait" {
+			fmt.Println("waiting")
 			<-ctx.Done()
 		}
 		return strconv.AppendInt(nil, n, 10), nil
@@ -50,7 +52,8 @@ func serveProcess() {
 // process is a node in a process of its own.
 type process struct {
 	node
-	cmd *exec.Cmd
+	cmd    *exec.Cmd
+	output *bufio.Reader
 }
 
 func startProcess(t *testing.T, addr, incarnation string) *process {
@@ -69,14 +72,19 @@ func startProcess(t *testing.T, addr, incarnation string) *process {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	p := &process{node: node{incarnation: incarnation}, cmd: cmd}
+	p := &process{node: node{incarnation: incarnation}, cmd: cmd, output: bufio.NewReader(out)}
 	t.Cleanup(p.kill)
-	line, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil {
-		t.Fatalf("the first line of the child process is %q, %v; want a whole line", line, err)
-	}
-	p.addr = strings.TrimSpace(line)
+	p.addr = p.readLine(t)
 	return p
+}
+
+func (p *process) readLine(t *testing.T) string {
+	t.Helper()
+	line, err := p.output.ReadString('\n')
+	if err != nil {
+		t.Fatalf("the child process has printed %q, %v; want a whole line", line, err)
+	}
+	return strings.TrimSpace(line)
 }
 
 func (p *process) kill() {
@@ -111,15 +119,12 @@ func TestKilledAndStartedAgain(t *testing.T) {
 		_, err := a.ask(t.Context(), &first.node, "wait", "")
 		done <- err
 	}()
-	for seen := "0"; seen < "2"; { // until the one above has begun
-		var err error
-		if seen, err = a.ask(t.Context(), &first.node, "kind", ""); err != nil {
-			t.Fatal(err)
-		}
-	}
+	// The process says when the request has begun. A second request that asked for that could overtake the first. It
+	// could also leave an unused connection, which net/http keeps after the kill, and on which a later call fails.
+	first.readLine(t)
 	first.kill()
 	if err := <-done; err == nil || errors.Is(err, ErrNotCarriedOut) {
-		t.Errorf("error is %v", err)
+		t.Errorf("the request that the kill has cut off returned %v, want an error that leaves its outcome open", err)
 	}
 	refused(t, a, &first.node, "connection refused")
 
