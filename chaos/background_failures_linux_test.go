@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -166,6 +167,38 @@ func TestWorkWaitsForItsKeys(t *testing.T) {
 	l.reads("ended", "COMPLETED\n")
 }
 
+func TestCookiesSurviveACrash(t *testing.T) {
+	l := newLaptop(t)
+	// The portal redirects to its other name, which serves each file only with a cookie of its own.
+	portal := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		host, port, _ := net.SplitHostPort(r.Host)
+		switch {
+		case host != "localhost":
+			http.Redirect(w, r, "http://localhost:"+port+r.URL.Path, http.StatusFound)
+		case r.Header.Get("Cookie") != "session="+canary+filepath.Base(r.URL.Path):
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			l.ServeHTTP(w, r)
+		}
+	}))
+	defer portal.Close()
+	defer l.release()
+	for _, name := range []string{"a", "b"} {
+		l.writeText("jar", "localhost\tFALSE\t/\tFALSE\t0\tsession\t"+canary+name+"\n")
+		l.run("godwit get --detach --load-cookies jar " + portal.URL + "/" + name + "; rm jar")
+		l.awaitHeld(name)
+	}
+	l.crash()
+	for _, name := range files(t, l.home) {
+		if text, _ := os.ReadFile(name); bytes.Contains(text, []byte(canary)) {
+			t.Errorf("%s contains a cookie", name)
+		}
+	}
+	l.release()
+	l.run("godwit background")
+	l.has("a", "b")
+}
+
 // startAgent runs an ssh agent with one key, and returns its socket.
 func startAgent(t *testing.T, key ed25519.PrivateKey) string {
 	t.Helper()
@@ -288,6 +321,26 @@ func TestBackgroundBesideTheLastRelease(t *testing.T) {
 	}
 	l.awaitQuiet()
 	l.has("old", "new")
+}
+
+func TestUpgradeAfterACrash(t *testing.T) {
+	long(t)
+	l := newLaptop(t)
+	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
+	if errors.Is(err, nodes.ErrNoHistory) {
+		t.Skip(err)
+	}
+	l.check(err)
+	l.run(old + " get --detach --then 'echo $GODWIT_STATUS >>ended' $URL/old")
+	l.awaitHeld("old")
+	l.run("godwit get --detach $URL/new")
+	l.awaitHeld("new")
+	l.wantKeepers(2)
+	l.crash()
+	l.release()
+	l.run("godwit background")
+	l.has("old", "new")
+	l.reads("ended", "COMPLETED\n")
 }
 
 func TestHostThatIsOutOfReach(t *testing.T) {

@@ -57,7 +57,8 @@ func (c Cookies) Jar() *cookies.Jar {
 	return jar
 }
 
-// Settings are the settings that a command reads from its process. All paths are absolute.
+// Settings are the settings that a command reads from its process. All paths are absolute. Package background
+// lists how each of them outlasts a crash.
 type Settings struct {
 	AWS aws.Settings
 	// AWSError is the reason why the AWS settings cannot be read, or "".

@@ -25,33 +25,6 @@ type Environment struct {
 	MemoryBudget int64 `json:"memoryBudget,omitempty"`
 }
 
-// The variables that a ticket stores. Those that are paths are made absolute, because a keeper runs in /.
-var (
-	pathVariables = strings.Fields(`HOME NETRC XDG_CACHE_HOME SSL_CERT_FILE SSL_CERT_DIR
-		AWS_CONFIG_FILE AWS_SHARED_CREDENTIALS_FILE AWS_CA_BUNDLE AWS_WEB_IDENTITY_TOKEN_FILE AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE
-		AZURE_CLIENT_CERTIFICATE_PATH AZURE_FEDERATED_TOKEN_FILE AZURE_CONFIG_DIR AZD_CONFIG_DIR
-		GOOGLE_APPLICATION_CREDENTIALS CLOUDSDK_CONFIG HF_HOME HF_TOKEN_PATH`)
-	proxyVariables  = strings.Fields(`HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy`)
-	storedVariables = slices.Concat(pathVariables, proxyVariables, strings.Fields(`PATH USER LANG TZ
-		AWS_PROFILE AWS_DEFAULT_PROFILE AWS_REGION AWS_DEFAULT_REGION AWS_ROLE_ARN AWS_ROLE_SESSION_NAME
-		AWS_ENDPOINT_URL AWS_ENDPOINT_URL_S3 AWS_ENDPOINT_URL_STS AWS_IGNORE_CONFIGURED_ENDPOINT_URLS
-		AWS_EC2_METADATA_DISABLED AWS_EC2_METADATA_SERVICE_ENDPOINT AWS_CONTAINER_CREDENTIALS_RELATIVE_URI AWS_CONTAINER_CREDENTIALS_FULL_URI
-		AZURE_STORAGE_ACCOUNT AZURE_TENANT_ID AZURE_CLIENT_ID AZURE_AUTHORITY_HOST AZURE_TOKEN_CREDENTIALS
-		GOOGLE_CLOUD_PROJECT CLOUDSDK_CORE_PROJECT GCE_METADATA_HOST STORAGE_EMULATOR_HOST HF_ENDPOINT HF_HUB_DISABLE_IMPLICIT_TOKEN`))
-)
-
-// The variables that hold the secrets of each kind of store.
-var (
-	awsSecrets   = strings.Fields(`AWS_ACCESS_KEY_ID AWS_ACCESS_KEY AWS_SECRET_ACCESS_KEY AWS_SECRET_KEY AWS_SESSION_TOKEN AWS_CONTAINER_AUTHORIZATION_TOKEN`)
-	azureSecrets = strings.Fields(`AZURE_STORAGE_CONNECTION_STRING AZURE_STORAGE_KEY AZURE_STORAGE_SAS_TOKEN
-		AZURE_CLIENT_SECRET AZURE_CLIENT_CERTIFICATE_PASSWORD AZURE_USERNAME AZURE_PASSWORD`)
-	hubSecrets      = []string{"HF_TOKEN"}
-	secretVariables = slices.Concat(awsSecrets, azureSecrets, hubSecrets)
-)
-
-// sessionVariables lead to the programs of one login. They are not stored, because a later login has others.
-var sessionVariables = strings.Fields(`SSH_AUTH_SOCK DISPLAY WAYLAND_DISPLAY DBUS_SESSION_BUS_ADDRESS XDG_SESSION_ID`)
-
 // Variables are the environment variables of a process, by name.
 type Variables map[string]string
 
@@ -60,7 +33,7 @@ func OwnVariables() Variables {
 	all := Variables{}
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
-		if slices.Contains(pathVariables, name) || name == "SSH_AUTH_SOCK" {
+		if classOf(name) == storedPath || name == "SSH_AUTH_SOCK" {
 			value = absolute(value)
 		}
 		all[name] = value
@@ -102,14 +75,14 @@ func (v Variables) only(keep func(name string) bool) Variables {
 
 // isSetting reports whether the variable with a name decides where work connects, or with which credentials.
 func isSetting(name string) bool {
-	return slices.Contains(storedVariables, name) || slices.Contains(secretVariables, name)
+	return slices.Contains([]class{stored, storedPath, hashed}, classOf(name))
 }
 
 // isSecret reports whether the value of a setting must not be stored. That includes a URL with a login, which
 // for a proxy may lack its scheme.
 func isSecret(name, value string) bool {
-	isURL := slices.Contains(proxyVariables, name) || strings.Contains(value, "://")
-	return slices.Contains(secretVariables, name) || (isURL && strings.Contains(value, "@"))
+	isURL := slices.Contains(variablesOf(proxySetting, stored), name) || strings.Contains(value, "://")
+	return classOf(name) == hashed || (isURL && strings.Contains(value, "@"))
 }
 
 // environmentOf returns the Environment of this process if it had these variables.

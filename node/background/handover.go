@@ -50,9 +50,7 @@ func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 		return nil, ErrInit
 	}
 	h := &Handover{folder: Folder{r.Config.DataDir}, launcher: r.Launcher, variables: r.Variables}
-	h.setup = setup{Environment: environmentOf(r.Variables), Cookies: r.Config.Cookies}
-	h.setup.Environment.Slots = r.Config.Slots
-	h.setup.Environment.MemoryBudget = int64(r.Config.MemoryBudget)
+	h.setup = r.setup()
 	var err error
 	if h.setup.Key, err = r.key(); err != nil {
 		return nil, err
@@ -74,6 +72,14 @@ func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 	return h, nil
 }
 
+// setup returns the settings of the keeper, without its key.
+func (r Request) setup() setup {
+	s := setup{Environment: environmentOf(r.Variables), Cookies: r.Config.Cookies}
+	s.Environment.Slots = r.Config.Slots
+	s.Environment.MemoryBudget = int64(r.Config.MemoryBudget)
+	return s
+}
+
 // key returns a name that is the same for all processes that can share a keeper. A keeper reads its settings once,
 // so a command with a new profile, a corrected .netrc file or a new version of godwit must get another.
 func (r Request) key() (string, error) {
@@ -85,7 +91,7 @@ func (r Request) key() (string, error) {
 		if r.RunsShell { // a shell command may read any variable, and must not get that of another command
 			return !slices.Contains([]string{"PWD", "OLDPWD", "SHLVL", "_"}, name)
 		}
-		return isSetting(name) || slices.Contains(sessionVariables, name)
+		return isSetting(name) || classOf(name) == ofLogin
 	})
 	limits := fmt.Sprint(r.Config.Slots, r.Config.MemoryBudget)
 	return digest(machineID(), versionOf(r.Program), versionOf(r.Config.Netrc), settings, variables.list(), limits), nil
@@ -182,19 +188,26 @@ func (w *Work) Empty() bool { return len(w.Transfers)+len(w.Syncs) == 0 }
 
 // Commit writes the ticket for some work, which then continues whatever happens to this process.
 func (h *Handover) Commit(ctx context.Context, w *Work) error {
-	t := &w.Ticket
-	t.Name = Name{ID: t.newID(), Owner: h.setup.Key}
-	t.Environment = h.setup.Environment
-	t.Needs = w.demand.needs(ctx, t.Environment, h.variables)
-	if err := h.folder.write(t); err != nil {
+	if err := h.writeTicket(ctx, w); err != nil {
 		return err
 	}
 	// The keeper may have been killed since it has last responded.
 	if err := h.ensureKeeper(ctx); err != nil {
-		return errors.Join(err, h.folder.Remove(t.Name))
+		return errors.Join(err, h.folder.Remove(w.Name))
 	}
-	h.folder.removeEarlier(t.Name)
+	h.folder.removeEarlier(w.Name)
 	return nil
+}
+
+func (h *Handover) writeTicket(ctx context.Context, w *Work) error {
+	t := &w.Ticket
+	t.Name = Name{ID: t.newID(), Owner: h.setup.Key}
+	t.Environment = h.setup.Environment
+	t.Needs = w.demand.needs(ctx, t.Environment, h.variables)
+	if err := h.folder.sealCookies(t, h.setup.Cookies); err != nil {
+		return err
+	}
+	return h.folder.write(t)
 }
 
 // removeEarlier removes the tickets that the same command has written before, so that its shell command runs once.

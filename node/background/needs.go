@@ -58,7 +58,7 @@ func (d *demand) add(end *pb.Endpoint, hasSecret func(remote string) bool) {
 		return // the record has the login and the proxy
 	}
 	if scheme.HasBuckets() {
-		d.addVariables(proxyVariables)
+		d.addVariables(variablesOf(proxySetting, stored))
 	}
 	if end.GetS3().GetUnsigned() || (end.GetRemote() != "" && hasSecret(end.GetRemote())) {
 		return
@@ -67,17 +67,17 @@ func (d *demand) add(end *pb.Endpoint, hasSecret func(remote string) bool) {
 	case scheme.SSH:
 		d.agent = true
 	case scheme.Repositories:
-		d.addVariables(hubSecrets)
+		d.addVariables(variablesOf("Hub", hashed))
 	case scheme.S3:
 		d.addProfile(end.GetS3().GetProfile())
 	default:
-		d.addVariables(node.SecretVariables(scheme.Name, secretVariables))
+		d.addVariables(node.SecretVariables(scheme.Name, variablesOf("Stores", hashed)))
 	}
 }
 
 func (d *demand) addProfile(profile string) {
 	if profile == "" {
-		d.addVariables(awsSecrets)
+		d.addVariables(variablesOf("AWS", hashed))
 	}
 	if !slices.Contains(d.profiles, profile) {
 		d.profiles = append(d.profiles, profile)
@@ -151,6 +151,9 @@ func (t *Ticket) Lacks(ctx context.Context) string {
 }
 
 func (t *Ticket) lacks(ctx context.Context, now Variables) string {
+	if t.SealedCookies != nil && t.cookies == nil {
+		return "its cookies cannot be read with the key of the data folder, so run its command again"
+	}
 	restored := t.Environment.restore(now)
 	missing := slices.DeleteFunc(slices.Clone(t.Needs.Variables), func(name string) bool { return restored[name] != "" })
 	if len(missing) > 0 {

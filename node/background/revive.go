@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"godwit/node"
 )
 
 // failureShown is how long the ticket of a failed shell command is kept, so that the user can see the failure.
@@ -65,7 +67,7 @@ func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bo
 		case t.Expired():
 			failed = errors.Join(failed, f.Remove(t.Name))
 		case !t.Elsewhere() && selects(t):
-			group := t.Environment.group()
+			group := t.group()
 			groups[group] = append(groups[group], t)
 		}
 	}
@@ -84,8 +86,15 @@ func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bo
 	return r, failed
 }
 
-func (e Environment) group() string {
-	return digest(e.Umask.String(), Variables(e.Variables).list(), Variables(e.Secrets).list())
+// group is the same for the tickets that can share a keeper.
+func (t *Ticket) group() string {
+	e := t.Environment
+	return digest(e.Umask.String(), Variables(e.Variables).list(), Variables(e.Secrets).list(), t.cookies)
+}
+
+// setup returns the settings of a keeper that resumes the work of a ticket.
+func (t *Ticket) setup(key string) setup {
+	return setup{Key: key, Environment: t.Environment, Cookies: node.Cookies{File: t.cookies}, Revived: true}
 }
 
 // reviveGroup gives tickets with equal settings to a new keeper, and adds them to r. The keeper gets a key of its
@@ -107,8 +116,8 @@ func (f Folder) reviveGroup(ctx context.Context, l Launcher, tickets []*Ticket, 
 	if len(moved) == 0 {
 		return nil
 	}
-	e := moved[0].Environment
-	keeper, err := f.start(ctx, l, setup{Key: key, Environment: e, Revived: true}, e.restore(OwnVariables()))
+	s := moved[0].setup(key)
+	keeper, err := f.start(ctx, l, s, s.Environment.restore(OwnVariables()))
 	if err == nil {
 		r.Tickets = append(r.Tickets, moved...)
 		r.Keepers = append(r.Keepers, keeper)

@@ -14,7 +14,7 @@ import (
 	"godwit/storage/disk"
 )
 
-// Ticket marks the work of one command as background work. It holds no credentials.
+// Ticket marks the work of one command as background work. It holds no readable credentials.
 type Ticket struct {
 	// Name is encoded in the name of the file.
 	Name `json:"-"`
@@ -23,6 +23,8 @@ type Ticket struct {
 	Syncs     []SyncRun `json:"syncs,omitempty"`
 	// Incomplete reports that a part of the command has failed before it was recorded.
 	Incomplete bool `json:"incomplete,omitempty"`
+	// NotAsked has the transfers that were complete already, and whose server the command has not asked for changes.
+	NotAsked map[string]bool `json:"notAsked,omitempty"`
 
 	// Then is a shell command that runs in the folder Dir when the work has ended, or "".
 	Then string `json:"then,omitempty"`
@@ -32,6 +34,9 @@ type Ticket struct {
 
 	Environment Environment `json:"environment"`
 	Needs       Needs       `json:"needs"`
+	// SealedCookies is the encrypted cookie file of the command, or nil. cookies is nil unless it has been decrypted.
+	SealedCookies []byte `json:"sealedCookies,omitempty"`
+	cookies       []byte
 
 	// Denied reports that some of the work has failed because its credentials were gone, and is to be repeated.
 	Denied bool `json:"denied,omitempty"`
@@ -115,6 +120,7 @@ func (f Folder) Read(name Name) (*Ticket, error) {
 		return nil, fmt.Errorf("%s %w (%w); remove it, and run its command again", f.ticketPath(name), ErrDamaged, err)
 	}
 	t.Name = name
+	f.openCookies(t)
 	return t, nil
 }
 
