@@ -20,6 +20,9 @@ const (
 	// CodeNeedsApproval says that the deletions of a sync wait for approval.
 	CodeNeedsApproval = "sync.needs_approval"
 
+	// CodeNotAsked is the warning that a download was complete already, and that its source may have changed since.
+	CodeNotAsked = "source.not_asked"
+
 	// Errors of a state store or a copy of one.
 	CodeStateDamaged  = "state.damaged"
 	CodeStateCopy     = "state.copy_invalid"

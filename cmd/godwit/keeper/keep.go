@@ -226,6 +226,11 @@ func (k *keeper) runThen(ctx context.Context, t *background.Ticket, r *result) (
 	if t.Then == "" {
 		return "", nil
 	}
+	for i, last := range r.transfers {
+		if t.NotAsked[last.GetId()] {
+			r.transfers[i] = submit.WithNotAsked(last)
+		}
+	}
 	event, err := r.event(t.ID, time.Now())
 	if err != nil {
 		return "", err

@@ -65,6 +65,7 @@ func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
 // openHandover prepares a command with --detach.
 func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.EmbedConfig) (err error) {
 	b.work = &background.Work{Ticket: background.Ticket{Then: d.then, Notify: !b.quiet && onDesktop(b.app)}}
+	b.work.NotAsked = map[string]bool{}
 	if d.then != "" {
 		if b.work.Dir, err = os.Getwd(); err != nil {
 			return cli.Usagef("--then needs the current folder: %v", err)
@@ -161,6 +162,13 @@ func (s *Session) Keep(id string, status pb.Transfer_Status, want *pb.Transfer) 
 	if b := s.background; b != nil && b.work != nil {
 		b.work.AddTransfer(id, want)
 		b.unfinished = b.unfinished || status != pb.Transfer_COMPLETED
+	}
+}
+
+// KeepNotAsked records for the command of --then that the server of a completed transfer was not asked for changes.
+func (s *Session) KeepNotAsked(id string) {
+	if b := s.background; b != nil && b.work != nil && b.work.Then != "" {
+		b.work.NotAsked[id] = true
 	}
 }
 

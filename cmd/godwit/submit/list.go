@@ -255,6 +255,7 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 		g.Go(func() error {
 			found, err := q.acquire(ctx, o.want.Message())
 			o.done = found.done
+			o.unchanged = found.unchanged
 			o.err = err
 			if found.transfer != nil {
 				l.begin(o, found.transfer)

@@ -26,6 +26,8 @@ type outcome struct {
 	// done reports that the transfer had already completed and its result still exists. skipped
 	// reports that the transfer has kept its destination.
 	done, skipped bool
+	// unchanged reports that, according to the server, the source has not changed.
+	unchanged bool
 	// logged reports that the result is final, and was passed to the [resultLog].
 	// printed reports that the failure was printed.
 	logged, printed bool

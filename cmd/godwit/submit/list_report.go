@@ -33,6 +33,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	if ctx.Err() == nil {
 		r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
 	}
+	r.reportNotAsked(s, all, list)
 	sum := results.summary()
 	err := r.App.Print(list, func(w io.Writer) {
 		switch {

@@ -12,14 +12,12 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/place"
 )
 
 // Runner has the flags and the logic of all commands that create transfers and wait for them.
@@ -109,7 +107,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	s.Keep(found.transfer.GetId(), found.transfer.GetStatus(), want)
 	if found.done {
 		r.acknowledgeMoves(ctx, s, found.transfer)
-		return r.alreadyDone(found, want)
+		return r.alreadyDone(s, found, want)
 	}
 	if r.Detached() && mustVerifyKept(s, want) {
 		return r.verifyBeforeLeaving(ctx, s, found, want)
@@ -168,28 +166,26 @@ func (r *Runner) note(line string) {
 	}
 }
 
-// notAsked returns the end of the line about a file that an earlier command has downloaded. It is "" unless
-// the source may have changed unnoticed.
-func (r *Runner) notAsked(want *pb.Transfer) string {
-	fromServer := want.GetDirection() != pb.Transfer_UPLOAD && place.SchemeOf(want.GetSource().GetUrl()).HasHost()
-	asks := r.AsksServers || r.OnlyNewer || want.GetIfExists() == pb.ExistsPolicy_OVERWRITE
-	if !fromServer || asks || proto.Size(want.GetChecksums()) > 0 {
-		return ""
-	}
-	return "; the server was not asked for changes (use --if-newer)"
-}
-
-func (r *Runner) alreadyDone(found acquired, want *pb.Transfer) error {
+func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transfer) error {
 	t := found.transfer
 	why := "already complete" + r.notAsked(want)
 	if found.unchanged {
 		why = "unchanged on the server"
 	}
+	printed := t
+	notAsked := !found.unchanged && r.skipsServer(want)
+	if notAsked {
+		printed = WithNotAsked(t)
+		s.KeepNotAsked(t.GetId())
+	}
 	if r.Detached() || r.NoStart {
-		return r.printID(t)
+		if notAsked {
+			r.noteNotAsked(progress.Name(t))
+		}
+		return r.printID(printed)
 	}
 	r.printWarnings(progress.Name(t), t)
-	return r.App.Print(t, func(w io.Writer) {
+	return r.App.Print(printed, func(w io.Writer) {
 		if !r.Quiet.Quiet {
 			fmt.Fprintf(w, "%s  %s\n", progress.ShortSummary(t), why)
 			r.printAnswerHint(w, t)
