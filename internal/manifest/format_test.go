@@ -8,9 +8,13 @@ import (
 
 func TestEntriesOfUnevenLists(t *testing.T) {
 	whole := "http://h/a\thttp://m/a\n  dir=d\n  out=x y\n  size=3\n  checksum=md5:" + strings.Repeat("a", 32) + "\n  header=A: b\n"
+	isRemote := func(name string) bool { return strings.HasPrefix(name, "nas:") }
 	for _, c := range []struct{ name, text, column, want string }{
 		{"all options", whole, "", whole},
 		{"name after a space", "http://h/a x.bin\ns3://b/a key\n", "", "http://h/a\n  out=x.bin\ns3://b/a key\n"},
+		{"outside after a space", "http://h/a /x\nhttp://h/a b/../../x\nhttp://h/a 's3://b/x'\nhttp://h/a nas:x\n", "", "!1!2!3!4"},
+		{"inside after a space", "http://h/a b/..x\nhttp://h/a 12:30\n", "", "http://h/a\n  out=b/..x\nhttp://h/a\n  out=12:30\n"},
+		{"outside after a tab", "http://h/a\t/x\nhttp://h/a\tnas:x\n", "", "http://h/a\n  out=/x\nhttp://h/a\n  out=nas:x\n"},
 		{"session", "http://h/a\thttp://m/a\t\n gid=2089b05ecca3d829\n split=5\n out=x\n", "", "http://h/a\thttp://m/a\n  out=x\n"},
 		{"bad option", "http://h/a\nhttp://h/b\n checksum=md5:1\n out=x\nhttp://h/c\n", "", "http://h/a\nhttp://h/c\n!2"},
 		{"option of a bad row", "http://h/a\nhttp://h/b\tx\ty\n out=z\n", "", "http://h/a\n!2"},
@@ -18,7 +22,7 @@ func TestEntriesOfUnevenLists(t *testing.T) {
 		{"member", `[{"big": "http://h/a", "url": "http://h/page"}, {}]`, "big", "http://h/a\n!2"},
 		{"line break in a URL", `["http://h/a\n out=/x"]`, "", "http://h/a%0A out=/x\n"},
 	} {
-		list, err := Parse([]byte(c.text), Options{URLColumn: c.column, SkipInvalid: true})
+		list, err := Parse([]byte(c.text), Options{URLColumn: c.column, SkipInvalid: true, IsRemote: isRemote})
 		got := ""
 		for _, e := range list.Entries {
 			got += Format(e)

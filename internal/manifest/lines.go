@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
@@ -98,14 +99,30 @@ func (p *lineParser) line(n int, text string) error {
 		return nil
 	}
 	if len(p.columns) > 0 && p.separator == '\t' && !isOption(trimmed) && strings.Count(text, "\t") == len(p.columns)-1 {
-		p.row = n
-		return p.add(n, p.fields(p.cells(text))) // a leading tab follows an empty cell
+		return p.addRow(n, text) // a leading tab follows an empty cell
 	}
 	if indented := !strings.HasPrefix(text, trimmed); !indented || startsWithURL(trimmed) {
-		p.row = n
-		return p.add(n, p.fields(p.cells(trimmed)))
+		return p.addRow(n, trimmed)
 	}
 	return p.option(trimmed)
+}
+
+// addRow adds the downloads of a row. A word after a mere space may be the rest of the URL, so it must not
+// choose a place outside the destination folder.
+func (p *lineParser) addRow(n int, text string) error {
+	p.row = n
+	cells, guessed := p.cells(text)
+	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) && p.leavesFolder(cells[1]) {
+		return errors.New("the word after the URL would be a name outside the destination folder; " +
+			"write a space within a URL as %20, or put a tab before the name")
+	}
+	return p.add(n, p.fields(cells))
+}
+
+// leavesFolder reports whether a destination is not below the folder of the list.
+func (p *lineParser) leavesFolder(name string) bool {
+	isRemote := p.options.IsRemote != nil && p.options.IsRemote(name)
+	return isRemote || strings.Contains(name, "://") || (name != "" && !filepath.IsLocal(name))
 }
 
 // startsWithURL reports whether a text begins with a URL, after quotes and list marks.
@@ -216,12 +233,12 @@ func unquote(s string) string {
 }
 
 // cells splits a line into cells. URLs may contain commas and semicolons, so these count as
-// separators only if the heading or a quote shows that they are.
-func (p *lineParser) cells(text string) []string {
+// separators only if the heading or a quote shows that they are. Guessed means that a space has separated two cells.
+func (p *lineParser) cells(text string) (cells []string, guessed bool) {
 	if len(p.columns) < 2 && strings.HasPrefix(text, `"`) && !strings.Contains(text, "\t") {
 		for _, separator := range ",;" {
 			if strings.Contains(text, `"`+string(separator)) {
-				return splitCells(text, separator)
+				return splitCells(text, separator), false
 			}
 		}
 	}
@@ -230,13 +247,14 @@ func (p *lineParser) cells(text string) []string {
 	}
 	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && areCells(words) {
 		mayContinue := strings.Contains(words[0], "?") || !strings.Contains(place.FileName(words[0]), ".")
-		if mayContinue && !strings.Contains(text, "\t") && !slices.ContainsFunc(words, LooksLikeDigest) {
+		guessed = !strings.Contains(text, "\t")
+		if mayContinue && guessed && !slices.ContainsFunc(words, LooksLikeDigest) {
 			p.warn("the word after a URL and a space is used as the file name; write a space within a URL as %%20")
 		}
 		words[1] = unquote(words[1])
-		return words
+		return words, guessed
 	}
-	return splitCells(text, p.separator)
+	return splitCells(text, p.separator), false
 }
 
 // areCells reports whether a space separates two cells: a URL and a digest in either order, or a URL and a name.

@@ -63,6 +63,8 @@ type Options struct {
 	URLColumn string
 	// SkipInvalid continues after a line or a JSON entry that cannot be read.
 	SkipInvalid bool
+	// IsRemote, if not nil, reports whether a destination has the form REMOTE:PATH.
+	IsRemote func(name string) bool
 }
 
 // Parse reads a list in UTF-8 or UTF-16, which may be compressed with gzip. Documents are recognized

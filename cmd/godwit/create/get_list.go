@@ -113,7 +113,8 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 
 // parseList reads a list and prints its warnings.
 func (r *listReader) parseList(saved []byte, base string) (manifest.List, error) {
-	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: cli.MaxList, URLColumn: r.urlColumn, SkipInvalid: true})
+	options := manifest.Options{Base: base, MaxBytes: cli.MaxList, URLColumn: r.urlColumn, SkipInvalid: true, IsRemote: r.places.Names}
+	list, err := manifest.Parse(saved, options)
 	if err != nil {
 		return list, listError(err)
 	}
