@@ -191,8 +191,12 @@ func TestHostileNames(t *testing.T) {
 		if value[int](p, `document.images.length`) > 0 {
 			t.Error("markup became an element")
 		}
+		if value[bool](p, `document.documentElement.outerHTML.includes('\u202e')`) {
+			t.Error("a text, a title or a label has a direction character")
+		}
 	}
 	p.shows("tbody", markup)
+	p.shows("tbody", `\u202egnp.exe`)
 	noMarkup()
 	for id := range names {
 		p.goTo("#/transfers/" + id)

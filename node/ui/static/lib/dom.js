@@ -4,6 +4,16 @@
 
 const svg = 'http://www.w3.org/2000/svg';
 const properties = new Set(['value', 'checked', 'disabled', 'indeterminate', 'selected']);
+const shownAttributes = new Set(['title', 'placeholder', 'aria-label', 'data-label']);
+const shortEscapes = { '\x07': '\\a', '\b': '\\b', '\t': '\\t', '\n': '\\n', '\v': '\\v', '\f': '\\f', '\r': '\\r' };
+
+// printable escapes control and direction characters as the command does. Otherwise "photo", U+202E,
+// "gpj.exe" would read as "photoexe.jpg".
+const printable = (text) => String(text).replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => {
+  const code = c.codePointAt(0);
+  const [prefix, digits] = code < 0x80 ? ['\\x', 2] : code <= 0xffff ? ['\\u', 4] : ['\\U', 8];
+  return shortEscapes[c] ?? prefix + code.toString(16).padStart(digits, '0');
+});
 
 export const $ = (selector) => document.querySelector(selector);
 
@@ -44,13 +54,14 @@ function reusable(node, w) {
 }
 
 function create(parent, w) {
-  if (!w.tag) return document.createTextNode(w);
+  if (!w.tag) return document.createTextNode('');
   return w.tag === 'svg' || parent.namespaceURI === svg ? document.createElementNS(svg, w.tag) : document.createElement(w.tag);
 }
 
 function update(node, w) {
   if (!w.tag) {
-    if (node.data !== String(w)) node.data = w;
+    const text = printable(w);
+    if (node.data !== text) node.data = text;
     return;
   }
   const before = node.described?.props ?? {};
@@ -69,5 +80,6 @@ function set(node, name, value) {
   if (name.startsWith('on')) node[name] = value;
   else if (properties.has(name)) node[name] = value ?? '';
   else if (value == null || value === false) node.removeAttribute(name);
+  else if (shownAttributes.has(name)) node.setAttribute(name, printable(value));
   else node.setAttribute(name, value === true ? '' : value);
 }

@@ -41,10 +41,11 @@ const dateFormat = new Intl.DateTimeFormat();
 export const clockText = (time) => minuteFormat.format(new Date(time));
 export const secondText = (time) => secondFormat.format(new Date(time));
 export const dayText = (time) => dayFormat.format(new Date(time));
+const dateText = (time) => dateFormat.format(new Date(time)).replaceAll('\u200f', ''); // render would escape the mark in Arabic dates
 export const isToday = (time) => new Date(time).toDateString() === new Date().toDateString();
 
 // moment is a time of day, with the date unless that is today.
-export const moment = (time) => (isToday(time) ? secondText(time) : `${dateFormat.format(new Date(time))} ${secondText(time)}`);
+export const moment = (time) => (isToday(time) ? secondText(time) : `${dateText(time)} ${secondText(time)}`);
 
 export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
 

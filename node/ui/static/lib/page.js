@@ -141,7 +141,7 @@ export class Page {
     this.#drawTimer = undefined;
     if (this.closed.aborted || !this.#shown) return;
     this.#drawTime = performance.now();
-    document.title = `${this.#screen.title(this)} – godwit`;
+    render($('head > title'), [`${this.#screen.title(this)} – godwit`]);
     keepingFocus(() => render($('main'), [this.#screen.view(this), this.#outcomeView()]));
   }
 
@@ -158,7 +158,8 @@ export class Page {
   // say shows the outcome of an action, and announces it to screen readers.
   say(message, failed = false) {
     this.#outcome = { message, failed };
-    $('#said').textContent = message;
+    $('#said').replaceChildren(); // so that a repeated message is announced again
+    render($('#said'), [message]);
     this.draw();
   }
 
@@ -196,6 +197,6 @@ export async function loadModule(module) {
 }
 
 function showTrouble(text) {
-  $('#trouble').textContent = text;
+  render($('#trouble'), [text]);
   document.body.classList.toggle('stale', text !== '');
 }

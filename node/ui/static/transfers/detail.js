@@ -180,7 +180,7 @@ function details(t, withNodes) {
   const checksums = Object.entries(checksumNames).map(([kind, label]) => [label, t.checksums?.[kind] && h('code', {}, t.checksums[kind])]);
   const entries = facts([
     ['Source', sourceOf(t)],
-    ['Mirrors', t.mirrors.map(placeOf).join('\n')],
+    ['Mirrors', t.mirrors.length > 0 && t.mirrors.map((mirror) => h('div', {}, placeOf(mirror)))],
     ['Destination', destinationOf(t)],
     ...checksums,
     ['Sync', linkTo('syncs', t.sync)],
