@@ -72,11 +72,29 @@ func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.Up
 	if ev.Group != nil {
 		ev.Group = new(caller.Qualify(ctx, *ev.Group))
 	}
+	if ev.Source != nil {
+		if err := s.checkNewURL(ctx, req.Msg.GetId(), *ev.Source); err != nil {
+			return nil, err
+		}
+	}
 	updated, err := s.command(ctx, req.Msg.GetId(), ev, req.Msg.GetEtag())
 	if err != nil || req.Msg.CompletionGroup == nil {
 		return updated, err
 	}
 	return s.join(ctx, req.Msg.GetId(), req.Msg.GetCompletionGroup())
+}
+
+// checkNewURL applies [translate.RefuseShownURL] to a transfer.
+func (s *service) checkNewURL(ctx context.Context, id, url string) error {
+	id, e := transferID(ctx, id)
+	if e != nil {
+		return e
+	}
+	now, err := s.engine.Get(ctx, id)
+	if err != nil {
+		return err
+	}
+	return translate.RefuseShownURL(url, now.State.Spec.Server().URL())
 }
 
 // join adds a transfer to a completion group. It runs after all other changes, because the group

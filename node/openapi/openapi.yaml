@@ -4036,6 +4036,10 @@ components:
           $ref: '#/components/schemas/Network'
           description: 'Input only: how the server of this source or destination is reached.'
           writeOnly: true
+        queryHidden:
+          description: 'Output only: true if url lacks its query, and may therefore name another file; absent otherwise. A request with such an endpoint is refused, unless its url has a query again.'
+          readOnly: true
+          type: boolean
         remote:
           description: The remote whose credentials and settings are used; url must be below the remote's root. In a request, a url of the form NAME:PATH sets both url and remote. Only the source and the destination can have a remote.
           type: string

@@ -19,7 +19,7 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	m.AttentionDeadline = moment(st.AttentionDeadline)
 	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
 	if !spec.BodySource.IsZero() {
-		m.BodySource = &pb.Endpoint{Url: place.ShownLocation(spec.BodySource.URL())}
+		m.BodySource = ShownEndpoint(spec.BodySource.URL())
 	}
 	if !spec.ContinueFrom.IsZero() {
 		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom.URL()}

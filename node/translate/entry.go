@@ -18,6 +18,9 @@ import (
 
 // ToLocation returns the location of a file or folder that a request names in a field.
 func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error) {
+	if e := refuseHiddenQuery(field, m); e != nil {
+		return backend.Location{}, e
+	}
 	parsed, e := place.Parse(m.GetUrl(), field+".url")
 	if all := place.Of(m.GetUrl()); all.IsAllBuckets() {
 		parsed = place.Of(all.Scheme().Prefix())

@@ -100,6 +100,7 @@ func transferIdentity(t *testing.T, m *pb.Transfer) string {
 		t.Errorf("%v is another request after it was stored", m)
 	}
 	shown := ToMessage(loaded)
+	shown.Source.QueryHidden = nil // the mark is newer than the file, and is no part of an identity
 	id := request.DeriveID(spec.Source.URL(), spec.Destination.URL())
 	sum := shortHash(spec.Identity(), wire(t, r.Body.GetSpec()), wire(t, r.Secret), wire(t, shown.GetSource()), wire(t, shown.GetDestination()))
 	return fmt.Sprintf("%.9s/%d/%s", id, envelope.GetFormat(), sum)

@@ -57,7 +57,7 @@ func end(url string) *pb.Endpoint {
 	if url == "" {
 		return nil
 	}
-	return &pb.Endpoint{Url: place.ShownLocation(url)}
+	return ShownEndpoint(url)
 }
 
 // fillOptional sets the optional fields that have a value.
@@ -111,7 +111,7 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 			enumValue[pb.Transfer_PauseReason](pb.Transfer_PauseReason_value, string(reason)))
 	}
 	for _, mirror := range spec.Mirrors {
-		m.Mirrors = append(m.Mirrors, &pb.Endpoint{Url: place.RedactURL(mirror.URL())})
+		m.Mirrors = append(m.Mirrors, shortened(mirror.URL(), place.RedactURL(mirror.URL())))
 	}
 	for _, status := range spec.Recoverable {
 		m.RecoverableStatuses = append(m.RecoverableStatuses, int32(status))

@@ -351,7 +351,7 @@ func TestShownTemplate(t *testing.T) {
 		"s3://bkt/a#1 %41?/": "s3://bkt/a#1 %41?/", "az://bkt/a?b/": "az://bkt/a?b/", "gs://bkt/a#b/": "gs://bkt/a#b/",
 		"file:///a#b?/": "file:///a#b?/",
 	} {
-		if got := shownTemplate(text); got != want {
+		if got := shownTemplate(text).GetUrl(); got != want {
 			t.Errorf("%s is shown as %s", text, got)
 		}
 	}

@@ -163,6 +163,6 @@ func InRemote(m *pb.Endpoint, r *remote.Remote, write bool) (*pb.Endpoint, *errc
 	if place, e := place.Parse(url, ""); e == nil {
 		checked = place.URL()
 	}
-	resolved := &pb.Endpoint{Url: url, Headers: m.GetHeaders(), Network: m.GetNetwork(), HostLimits: m.GetHostLimits()}
+	resolved := &pb.Endpoint{Url: url, Headers: m.GetHeaders(), Network: m.GetNetwork(), HostLimits: m.GetHostLimits(), QueryHidden: m.QueryHidden}
 	return WithAccount(resolved, r.Account()), r.Allow(r.Account(), checked, write)
 }

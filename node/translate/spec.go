@@ -111,7 +111,7 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	if e := expressibleUpload(m); e != nil {
 		return e
 	}
-	return cmp.Or(knownWords(m), checkTotalRate(m))
+	return cmp.Or(knownWords(m), checkTotalRate(m), refuseHiddenQueries(m))
 }
 
 // maxTotalRate is the longest schedule in bytes.

@@ -7,7 +7,6 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -70,9 +69,9 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	}
 	m := ToMessage(&record.Snapshot{State: transfer.State{Spec: *spec}})
 	if spec.Source.URL() != "" {
-		m.Source = withSettings(&pb.Endpoint{Url: shownTemplate(spec.Source.URL())}, spec.Source)
+		m.Source = withSettings(shownTemplate(spec.Source.URL()), spec.Source)
 	}
-	m.Destination = withSettings(&pb.Endpoint{Url: shownTemplate(spec.Destination.URL())}, spec.Destination)
+	m.Destination = withSettings(shownTemplate(spec.Destination.URL()), spec.Destination)
 	// A template is not a transfer yet, so it has no output-only fields.
 	m.Progress = nil
 	m.Kind = nil
@@ -81,14 +80,14 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	return m
 }
 
-// shownTemplate is place.ShownLocation for a text that may begin with a variable.
-func shownTemplate(url string) string {
+// shownTemplate is [ShownEndpoint] for a text that may begin with a variable.
+func shownTemplate(url string) *pb.Endpoint {
 	rest, found := strings.CutPrefix(url, memberDestination)
 	if !found {
-		return place.ShownLocation(url)
+		return ShownEndpoint(url)
 	}
 	if i := strings.IndexAny(rest, "?#"); i >= 0 {
 		rest = rest[:i]
 	}
-	return memberDestination + rest
+	return shortened(url, memberDestination+rest)
 }

@@ -9,6 +9,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -106,7 +107,7 @@ func (o *outcome) message() *pb.Transfer {
 		return t
 	}
 	if o.ended() && o.failure() != nil && client.ErrorOf(t) == nil {
-		t = cmp.Or(proto.CloneOf(t), &pb.Transfer{Source: &pb.Endpoint{Url: place.ShownLocation(o.want.Source)}})
+		t = cmp.Or(proto.CloneOf(t), &pb.Transfer{Source: translate.ShownEndpoint(o.want.Source)})
 		t.Status = pb.Transfer_FAILED
 		t.Error = cli.Describe(o.failure())
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/place"
 )
@@ -21,8 +22,8 @@ func (r *Runner) Preview(all []*Request) error {
 		}
 		t := want.Message()
 		list.Transfers = append(list.Transfers, &pb.Transfer{
-			Source:       &pb.Endpoint{Url: place.ShownLocation(t.GetSource().GetUrl())},
-			Destination:  &pb.Endpoint{Url: place.ShownLocation(uploadedURL(t))},
+			Source:       translate.ShownEndpoint(t.GetSource().GetUrl()),
+			Destination:  translate.ShownEndpoint(uploadedURL(t)),
 			RemoveSource: t.GetRemoveSource(),
 		})
 	}

@@ -2247,7 +2247,10 @@ type Endpoint struct {
 	S3 *S3Settings `protobuf:"bytes,11,opt,name=s3,proto3" json:"s3,omitempty"`
 	// Limits for the requests of this work to the server or the bucket, and for a source also to each of its
 	// mirrors. Work of one namespace with equal limits shares them. The limits of the service still apply.
-	HostLimits    *HostLimits `protobuf:"bytes,120,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
+	HostLimits *HostLimits `protobuf:"bytes,120,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
+	// Output only: true if url lacks its query, and may therefore name another file; absent otherwise. A request
+	// with such an endpoint is refused, unless its url has a query again.
+	QueryHidden   *bool `protobuf:"varint,121,opt,name=query_hidden,json=queryHidden,proto3,oneof" json:"query_hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2322,6 +2325,13 @@ func (x *Endpoint) GetHostLimits() *HostLimits {
 		return x.HostLimits
 	}
 	return nil
+}
+
+func (x *Endpoint) GetQueryHidden() bool {
+	if x != nil && x.QueryHidden != nil {
+		return *x.QueryHidden
+	}
+	return false
 }
 
 // HostLimits limit the requests of all nodes to one server or bucket. A field that is 0 sets no limit.
@@ -5554,7 +5564,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x15IF_EXISTS_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04FAIL\x10\x01\x12\r\n" +
 	"\tOVERWRITE\x10\x02\x12\b\n" +
-	"\x04SKIP\x10\x03\"\xee\x01\n" +
+	"\x04SKIP\x10\x03\"\xa7\x02\n" +
 	"\bEndpoint\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12+\n" +
 	"\aheaders\x18\x02 \x03(\v2\x11.godwit.v1.HeaderR\aheaders\x12,\n" +
@@ -5563,7 +5573,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	" \x01(\tR\x06remote\x12%\n" +
 	"\x02s3\x18\v \x01(\v2\x15.godwit.v1.S3SettingsR\x02s3\x126\n" +
 	"\vhost_limits\x18x \x01(\v2\x15.godwit.v1.HostLimitsR\n" +
-	"hostLimits\"Q\n" +
+	"hostLimits\x12&\n" +
+	"\fquery_hidden\x18y \x01(\bH\x00R\vqueryHidden\x88\x01\x01B\x0f\n" +
+	"\r_query_hidden\"Q\n" +
 	"\n" +
 	"HostLimits\x12 \n" +
 	"\vconnections\x18\x01 \x01(\x05R\vconnections\x12!\n" +
@@ -6102,6 +6114,7 @@ func file_godwit_v1_transfer_proto_init() {
 	file_godwit_v1_transfer_proto_msgTypes[2].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[6].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[7].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[16].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[20].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[21].OneofWrappers = []any{}

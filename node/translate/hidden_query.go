@@ -1,0 +1,53 @@
+package translate
+
+import (
+	"cmp"
+	"strings"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// ShownEndpoint returns the endpoint for a URL without its query, which may be a secret.
+func ShownEndpoint(url string) *pb.Endpoint { return shortened(url, place.ShownLocation(url)) }
+
+// shortened returns the endpoint for the shown part of a URL, and marks it if that part lacks the query.
+func shortened(url, shown string) *pb.Endpoint {
+	m := &pb.Endpoint{Url: shown}
+	if strings.Contains(url, "?") && !strings.Contains(shown, "?") {
+		m.QueryHidden = new(true)
+	}
+	return m
+}
+
+// refuseHiddenQueries is [refuseHiddenQuery] for the endpoints of a transfer.
+func refuseHiddenQueries(m *pb.Transfer) *errcode.Error {
+	return cmp.Or(
+		refuseHiddenQuery("transfer.source", m.GetSource()),
+		refuseHiddenQuery("transfer.destination", m.GetDestination()),
+		refuseHiddenQuery("transfer.mirrors", m.GetMirrors()...),
+	)
+}
+
+// refuseHiddenQuery refuses endpoints that were read from a response and still lack their query. Otherwise a
+// program that repeats the download of /file?id=7 would get the content of /file.
+func refuseHiddenQuery(field string, endpoints ...*pb.Endpoint) *errcode.Error {
+	for _, m := range endpoints {
+		if m.GetQueryHidden() && !strings.Contains(m.GetUrl(), "?") {
+			return errcode.Invalid(errcode.URLInvalid, field+".url",
+				"the URL comes from a response that has hidden its query; pass the whole URL in a new endpoint, or retry the transfer by its id")
+		}
+	}
+	return nil
+}
+
+// RefuseShownURL refuses a new URL for a transfer if it is the stored URL as responses show it. An update has
+// no endpoint that could carry the mark.
+func RefuseShownURL(url, stored string) error {
+	if shown := ShownEndpoint(stored); !shown.GetQueryHidden() || shown.GetUrl() != url {
+		return nil
+	}
+	return errcode.Invalid(errcode.URLInvalid, "url",
+		"this is the transfer's URL without its hidden query; pass the whole URL, or end it with ? to remove the query")
+}
