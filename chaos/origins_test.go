@@ -47,7 +47,7 @@ func originCases() []originCase {
 		{name: "206 with star", behavior: b{Ranges: webtest.RangesUnsatisfied}},
 		{name: "multipart", behavior: b{Ranges: webtest.RangesMultipart}},
 		{name: "416 to all", behavior: b{Ranges: webtest.RangesRefused}},
-		{name: "br", behavior: b{Encoding: "br"}},
+		{name: "br", behavior: b{Encoding: "br"}, code: "source.encoded"},
 		{name: "announces more", behavior: b{Ranges: webtest.RangesOff, Length: webtest.LengthLong}, args: few, code: "net.reset"},
 		{name: "429 twice", behavior: b{Status: 429, StatusTimes: 2, RetryAfter: "1"}},
 		{name: "503 three times", behavior: b{Status: 503, StatusTimes: 3}},

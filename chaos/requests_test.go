@@ -333,7 +333,7 @@ func TestBadAnswers(t *testing.T) {
 		{"length of 2^64", "HTTP/1.1 200 OK\r\nContent-Length: 18446744073709551616\r\n\r\n", nil, "http.protocol"},
 		{"control in header", "HTTP/1.1 200 OK\r\nX\x01: y\r\nContent-Length: 1\r\n\r\na", nil, "http.protocol"},
 		{"no HTTP", "220 smtp ready\r\n", nil, "http.protocol"},
-		{"two codings", "HTTP/1.1 200 OK\r\nContent-Encoding: gzip, gzip\r\nContent-Length: 1\r\n\r\na", nil, ""},
+		{"two codings", "HTTP/1.1 200 OK\r\nContent-Encoding: gzip, gzip\r\nContent-Length: 1\r\n\r\na", nil, "source.encoded"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			id := fmt.Sprintf("a%d", i)

@@ -14,6 +14,9 @@ func (s *State) TriesRename() bool { return s.Spec.MayRename() && s.Done() == 0 
 
 // Warning returns what the user should know about the result, or nil.
 func (s *State) Warning() *errcode.Error {
+	if e := s.encodingWarning(); e != nil {
+		return e
+	}
 	copied := s.Phase == PhaseCompleted && s.Attempts > 0 && !s.Renames && !s.Skipped
 	if s.Gen.Warning != nil || !copied || !s.Spec.RemoveSource || !s.Spec.MayRename() {
 		return s.Gen.Warning

@@ -58,6 +58,18 @@ func (m *machine) warnIfShort(size, reported int64) {
 	}
 }
 
+// encodingWarning returns the warning for a file that holds compressed bytes although nothing asks for them, or nil.
+func (s *State) encodingWarning() *errcode.Error {
+	if s.Gen.Validator.Encoding == "" || s.Phase != PhaseCompleted || s.Spec.HasChecksum() {
+		return nil
+	}
+	extra := s.Response.ExtraEncoding(s.Gen.Validator.Encoding, s.Spec.Source.URL(), s.Spec.DeclaredEncoding())
+	if extra == "" {
+		return nil
+	}
+	return errcode.Errorf(errcode.Encoded, "the file is compressed, because the server sent it with Content-Encoding %s; decompress it", extra)
+}
+
 // warnOfIncomplete sets a warning, which may be nil, unless a declared checksum or size will prove that
 // the content is complete.
 func (m *machine) warnOfIncomplete(warning *errcode.Error) {

@@ -35,6 +35,7 @@ func (t *transferActor) sourceRequest() backend.Request {
 		Growing:           spec.MayGrow(spec.Source.Place),
 		HasChecksum:       spec.HasChecksum(),
 		AcceptUnconfirmed: true,
+		KeptEncoding:      spec.KeptEncoding(),
 	}
 }
 

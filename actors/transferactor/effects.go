@@ -204,6 +204,7 @@ func RequestFor(s *transfer.State, url string, offset, length int64) backend.Req
 		Growing:           s.Spec.MayGrow(place.Of(url)),
 		HasChecksum:       s.Spec.HasChecksum(),
 		AcceptUnconfirmed: true,
+		KeptEncoding:      s.Spec.KeptEncoding(),
 	}
 }
 

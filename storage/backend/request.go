@@ -61,6 +61,9 @@ type Request struct {
 	// AcceptUnconfirmed accepts content whose end can be neither confirmed nor refuted, with
 	// Response.Warning. Otherwise the body fails at such an end.
 	AcceptUnconfirmed bool
+	// KeptEncoding is the content coding that the copy is meant to hold, [content.AnyEncoding], or "". A web server's
+	// response with another compression is decoded or refused, unless the file is an archive.
+	KeptEncoding string
 }
 
 // Location returns the place of a request with its headers and network settings.

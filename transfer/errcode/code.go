@@ -163,6 +163,7 @@ const (
 	ProbeLeft      Code = "source.probe_left"
 	OtherCopy      Code = "source.other_copy"
 	WebPage        Code = "source.web_page"
+	Encoded        Code = "source.encoded"
 	WrongSize      Code = "source.wrong_size"
 	Mismatch       Code = "checksum.mismatch"
 	SizeExceeded   Code = "size.exceeded"

@@ -155,6 +155,7 @@ var codeTable = [...]Info{
 	{NotRenamed, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning: the move has copied the file. Check the owner and the permissions of the copy."},
 	{ProbeLeft, Permanent, "UNKNOWN", exitFailed, 502, "This is a warning: a small file that has tested the ends of a move remains. Remove it as a user who may delete there."},
 	{OtherCopy, Transient, "PRECONDITION_FAILED", exitFailed, 502, "Pass --checksum, which lets godwit resume even if the servers behind the URL report different ETags."},
+	{Encoded, Permanent, "UNKNOWN", exitFailed, 502, "Save the file under a name that ends in the extension of its compression, such as .gz, .br, .zst or .zz, and decompress it."},
 	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser to see what the page requires, then renew the link, the login or the cookies."},
 	{WrongSize, Restart, "UNKNOWN", exitFailed, 502, "Retry, and pass --checksum to verify the file."},
 	{Mismatch, Permanent, "UNKNOWN", exitMismatch, 502, "Check that the checksum belongs to this version of the file."},

@@ -76,7 +76,7 @@ func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 func CheckHeaderName(name string) *errcode.Error {
 	switch {
 	case strings.EqualFold(name, "Range"):
-		return errcode.Invalid(errcode.HeaderResrvd, "headers", "Range cannot be set: godwit downloads whole files and asks for ranges itself; for a part of a file there is curl --range")
+		return errcode.Invalid(errcode.HeaderResrvd, "headers", "Range cannot be set: godwit downloads whole files and asks for ranges itself, so omit the header; for a part of a file there is curl --range")
 	case reservedHeader(strings.ToLower(name)):
 		return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", ShownHeaderName(name))
 	case len(name) > maxHeaderName || !httpguts.ValidHeaderFieldName(name):

@@ -100,7 +100,7 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	if r.Length < 0 {
 		c.confirmEnd(ctx, req, first, r)
 	}
-	return r, nil
+	return c.decode(ctx, req, first, r)
 }
 
 // followOnce is like follow, but does not resend a password that the server has just refused.
@@ -297,6 +297,9 @@ func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 		r.Header.Set("Accept-Encoding", "identity")
 	}
 	network.SetUserHeaders(r.Header, req.Headers, h.trusted)
+	if given := r.Header.Get("Accept-Encoding"); given != "" && given != "identity" {
+		r.Header.Set("Accept-Encoding", acceptedEncoding(req, given))
+	}
 	if name, password, ok := c.loginFor(h); ok {
 		r.SetBasicAuth(name, password)
 	}

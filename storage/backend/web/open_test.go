@@ -253,7 +253,7 @@ func TestAnswersToTheFirstRequest(t *testing.T) {
 		"ranges refused":  {b: behavior{Ranges: webtest.RangesRefused}, size: testSize, want: errcode.Range},
 		"total unknown":   {b: behavior{Ranges: webtest.RangesUnknownTotal}, size: testSize, want: errcode.Range},
 		"empty":           {known: true, ranges: true},
-		"encoded":         {b: behavior{Encoding: "br"}, size: testSize, known: true, ranges: true},
+		"encoded":         {b: behavior{Encoding: "br"}, size: testSize, want: errcode.Encoded},
 		"gzip on the way": {b: behavior{Encoding: "gzip"}, size: testSize, want: errcode.Range},
 		"empty, off":      {b: behavior{Ranges: webtest.RangesOff}, known: true},
 		"no length":       {b: behavior{Ranges: webtest.RangesOff, Length: webtest.LengthNone}, size: testSize},

@@ -23,9 +23,8 @@ func validatorOf(h http.Header, now time.Time) content.Validator {
 	return v
 }
 
-// encodingOf returns the Content-Encoding of a response, or "" for unencoded content. Encoded
-// content is not decoded, because ranges and entity tags refer to the encoded bytes (RFC 9110,
-// section 8.4), and archives are often labeled as encoded.
+// encodingOf returns the Content-Encoding of a response, or "" for unencoded content. Ranges and
+// entity tags refer to the encoded bytes (RFC 9110, section 8.4).
 func encodingOf(h http.Header) string {
 	var codings []string
 	for _, v := range h.Values("Content-Encoding") {

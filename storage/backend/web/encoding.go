@@ -1,0 +1,92 @@
+package web
+
+import (
+	"bufio"
+	"compress/gzip"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// acceptedEncoding returns the Accept-Encoding that is sent in place of the user's. A browser lists all
+// that it can decode, so a coding is requested only for a file that is meant to be compressed.
+func acceptedEncoding(req *backend.Request, given string) string {
+	named := content.EncodingOfName(place.FileName(req.URL))
+	switch {
+	case named != "" && given == named: // Google's storage would decompress the archive
+		return named
+	case named == "" && req.KeptEncoding != "" && strings.Contains(given, req.KeptEncoding):
+		return req.KeptEncoding
+	}
+	return "identity"
+}
+
+// decode returns r, or a response with the file itself if the server has compressed it unasked. Ranges, sizes and
+// digests refer to the compressed bytes, so such a response has none.
+func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *backend.Response) (*backend.Response, error) {
+	switch extra := r.Shown.ExtraEncoding(r.Validator.Encoding, req.URL, req.KeptEncoding); {
+	case extra == "":
+		return r, nil
+	case extra != "gzip" && req.Method != http.MethodHead:
+		_ = r.Body.Close() // the content is of no use
+		return nil, &errcode.Error{
+			Code:    errcode.Encoded,
+			Op:      "open",
+			Subject: first.url.Host,
+			Message: "the server sends the file only with Content-Encoding " + extra + ", which godwit cannot decode",
+		}
+	case r.Length != r.Size && !req.Whole:
+		_ = r.Body.Close() // a part cannot be decoded
+		req.Whole = true
+		return c.OpenObserved(ctx, req, first.observe)
+	}
+	body := bufio.NewReader(r.Body)
+	r.Body = &gzipBody{Closer: r.Body, decoded: sync.OnceValues(func() (io.Reader, error) { return gunzip(body) })}
+	r.Validator.Encoding = ""
+	r.Size = content.UnknownSize
+	r.Length = content.UnknownSize
+	r.Ranges = false
+	return r, nil
+}
+
+// gzipMagic is how gzip data begins.
+const gzipMagic = "\x1f\x8b"
+
+// gzipBody decompresses a body, unless the server has only labeled it as gzip.
+type gzipBody struct {
+	io.Closer
+	// decoded returns the reader of the content. It waits for the first bytes, so only Read calls it.
+	decoded func() (io.Reader, error)
+}
+
+// Read implements io.Reader.
+func (b *gzipBody) Read(p []byte) (n int, err error) {
+	decoded, err := b.decoded()
+	if err == nil {
+		n, err = decoded.Read(p)
+	}
+	if _, coded := errors.AsType[*errcode.Error](err); coded || err == nil || errors.Is(err, io.EOF) {
+		return n, err
+	}
+	return n, errcode.Errorf(errcode.Reset, "the compressed response is damaged or cut off")
+}
+
+// gunzip returns the decompressed body, or the body itself if it does not begin like gzip.
+func gunzip(body *bufio.Reader) (io.Reader, error) {
+	start, err := body.Peek(len(gzipMagic))
+	if err != nil && err != io.EOF { //nolint:errorlint // the error of a broken connection may wrap io.EOF
+		return nil, err
+	}
+	if string(start) != gzipMagic {
+		return body, nil
+	}
+	return gzip.NewReader(body)
+}

@@ -1,0 +1,43 @@
+package request
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"godwit/transfer/content"
+	"godwit/transfer/place"
+)
+
+// DeclaredEncoding returns the content coding that the destination is meant to hold according to its
+// Content-Encoding or its name, or "".
+func (s *Spec) DeclaredEncoding() string {
+	header := cmp.Or(headerValue(s.ObjectHeaders, "Content-Encoding"), headerValue(s.Destination.Headers, "Content-Encoding"))
+	name, _, _ := strings.Cut(s.Destination.URL(), "?")
+	return cmp.Or(header, content.EncodingOfName(name))
+}
+
+// KeptEncoding is [Spec.DeclaredEncoding], or [content.AnyEncoding] if nothing tells whether the user wants a compressed
+// file: the file gets another name, as on standard output, and neither name has an extension. The bytes are
+// then kept as sent, as curl keeps them, and the transfer has a warning.
+func (s *Spec) KeptEncoding() string {
+	url := s.Destination.URL()
+	if declared := s.DeclaredEncoding(); declared != "" || url == "" || path.Ext(url) != "" {
+		return declared
+	}
+	from := place.FileName(s.Source.URL())
+	if path.Ext(from) == "" && from != place.FileName(url) && headerValue(s.Source.Headers, "Accept-Encoding") == "" {
+		return content.AnyEncoding
+	}
+	return ""
+}
+
+// headerValue returns the value of the first header with a name, converted to lower case, or "".
+func headerValue(headers []place.Header, name string) string {
+	i := slices.IndexFunc(headers, func(h place.Header) bool { return strings.EqualFold(h.Name, name) })
+	if i < 0 {
+		return ""
+	}
+	return strings.ToLower(headers[i].Value)
+}
