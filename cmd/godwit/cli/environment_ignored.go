@@ -8,10 +8,13 @@ import (
 
 const selectionFlags = "include exclude include-from exclude-from files-from min-size max-size min-age max-age"
 
+// curlFlags are only for pasted commands. A service's GODWIT_INSECURE must not keep get from verifying certificates.
+const curlFlags = "url cookie data-raw data-binary compressed globoff insecure"
+
 // withoutVariable lists, by command, the flags that have no environment variable. Other commands had these
 // flags first, and a variable that a script sets for those must not change what this command does.
 var withoutVariable = map[string]string{
-	"get":         selectionFlags + " dry-run sort-first slots webhook webhook-secret-file",
+	"get":         selectionFlags + " dry-run sort-first slots webhook webhook-secret-file " + curlFlags,
 	"put":         "dry-run s3-header slots webhook webhook-secret-file",
 	"cp":          selectionFlags + " dry-run sort-first recursive backup-dir compare links perms slots webhook webhook-secret-file",
 	"mv":          "recursive webhook webhook-secret-file",

@@ -74,8 +74,10 @@ var flagHints = []flagHint{
 	// Requests and logins.
 	{"insecure no-check-certificate no-verify-ssl", "", "use --insecure-tls"},
 	{"ca-certificate ca-bundle ca-cert", "", "use --cacert FILE"},
-	{"d", "get", "for a request body, use 'godwit get --body FILE'; for a folder, use --directory-prefix FOLDER"},
-	{"data data-binary post-file post-data", "", "use --body FILE"},
+	{"d", "get", "for a request body, use 'godwit get --data-raw TEXT' or 'godwit get --body FILE'; for a folder, use --directory-prefix FOLDER"},
+	{"data post-data", "get", "use --data-raw TEXT, or --body FILE"},
+	{"data data-raw data-binary post-file post-data", "", "use --body FILE"},
+	{"I head", "get", "omit it: godwit downloads files, and does not print headers"},
 	{"T", "get", "to upload a file, use 'godwit put FILE URL'; for a slow server, use --first-byte-timeout 1h"},
 	{"F form", "get", "to send a form, use 'godwit put --form NAME=VALUE URL'"},
 	{"T upload-file", likeCurl, "to upload a file, use 'godwit put FILE URL'"},

@@ -19,15 +19,15 @@ func SameCommand(args []string) string {
 	return "godwit " + QuoteAll(args)
 }
 
-// secretShorthand matches -H, -F, -u and -x, also after other short flags, as in -qu.
-var secretShorthand = regexp.MustCompile(`^-[A-Za-z]*[HFux]`)
+// secretShorthand matches -H, -F, -b, -u and -x, also after other short flags, as in -qu.
+var secretShorthand = regexp.MustCompile(`^-[A-Za-z]*[HFbux]`)
 
-// mayBeSecret reports whether an argument can carry a credential: headers, parts of forms, logins,
+// mayBeSecret reports whether an argument can carry a credential: headers, cookies, bodies, parts of forms, logins,
 // proxies, resolvers, and URLs with a query or with userinfo.
 func mayBeSecret(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
 	name = strings.NewReplacer("--source-", "--", "--dest-", "--").Replace(name)
-	if slices.Contains([]string{"--header", "--s3-header", "--form", "--user", "--proxy", "--resolver"}, name) || secretShorthand.MatchString(arg) {
+	if hasWord("--header --s3-header --cookie --data-raw --data-binary --form --user --proxy --resolver", name) || secretShorthand.MatchString(arg) {
 		return true
 	}
 	value := flagValue(arg)

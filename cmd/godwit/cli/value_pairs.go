@@ -14,6 +14,9 @@ func ParseHeaders(lines []string) ([]*pb.Header, error) {
 	for _, line := range lines {
 		name, value, found := strings.Cut(line, ":")
 		if !found {
+			name, found = strings.CutSuffix(line, ";") // curl's form for an empty value
+		}
+		if !found {
 			return nil, Usagef("a header is written 'Name: value', but one header has no colon")
 		}
 		name = strings.TrimSpace(name)

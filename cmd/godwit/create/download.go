@@ -3,6 +3,7 @@ package create
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
@@ -24,7 +25,7 @@ type downloader struct {
 	documents *documentReader
 	stdout    *stdoutTarget
 
-	// body is the content of --body, and checksum the digest of --checksum.
+	// body is the content of --body or --data-raw, and checksum the digest of --checksum.
 	body     []byte
 	checksum content.Checksums
 	// rejected has the invalid entries.
@@ -92,9 +93,9 @@ func (dl *downloader) request(f *file) (*pb.Transfer, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.Body = dl.body
 	if dl.bodyFile != "" {
 		t.Method = cmp.Or(t.GetMethod(), "POST")
-		t.Body = dl.body
 		if place.SchemeOf(dl.bodyFile).IsStore() {
 			t.BodySource = &pb.Endpoint{Url: dl.bodyFile}
 		}
@@ -102,12 +103,15 @@ func (dl *downloader) request(f *file) (*pb.Transfer, error) {
 	if f.entry.Size > 0 {
 		t.ExpectedSize = new(f.entry.Size)
 	}
-	return t, setDownloadID(t)
+	return t, setDownloadID(t, dl.curl.data()...)
 }
 
 // setDownloadID derives the id from the normalized source and destination, so that a repeated command finds
 // the same transfer. An id that is already set is kept.
-func setDownloadID(t *pb.Transfer) error {
+//
+// A form selects the file as a query does. Without it in the id, the export of another report from the same
+// URL would count as already complete. See TestCopyAsCurl.
+func setDownloadID(t *pb.Transfer, form ...string) error {
 	source, e := place.ParseSource(t.GetSource().GetUrl(), "source")
 	if e != nil {
 		return e
@@ -117,7 +121,8 @@ func setDownloadID(t *pb.Transfer) error {
 		return e
 	}
 	if t.GetId() == "" {
-		t.Id = request.DeriveID(address.Identity(source.URL(), t.GetSource()), address.Identity(destination.URL(), t.GetDestination()))
+		from := address.Identity(source.URL(), t.GetSource()) + strings.Join(form, "&")
+		t.Id = request.DeriveID(from, address.Identity(destination.URL(), t.GetDestination()))
 	}
 	return nil
 }

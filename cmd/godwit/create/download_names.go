@@ -35,7 +35,7 @@ func (dl *downloader) setName(r *submit.Request, name string) error {
 	if !dl.CustomID {
 		t.Id = ""
 	}
-	err := setDownloadID(t)
+	err := setDownloadID(t, dl.curl.data()...)
 	r.ID = t.GetId()
 	return err
 }

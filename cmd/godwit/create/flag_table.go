@@ -1216,6 +1216,52 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    getCmd,
 				usage: "no effect: errors are always printed",
 			},
+			{
+				name:  "url",
+				value: &inv.curl.urls,
+				in:    getCmd,
+				usage: "a `URL` to download, like an argument",
+			},
+			{
+				name:  "cookie",
+				short: "b",
+				value: &inv.curl.cookies,
+				in:    getCmd,
+				usage: "send cookies, as `NAME=VALUE` with semicolons between them",
+			},
+			{
+				name:  "data-raw",
+				value: &inv.curl.raw,
+				in:    getCmd,
+				on:    downloads,
+				usage: "send this `text` as the body of a POST request",
+			},
+			{
+				name:  "data-binary",
+				value: &inv.curl.binary,
+				in:    getCmd,
+				on:    downloads,
+				usage: "same as --data-raw `text`; for a file, use --body",
+			},
+			{
+				name:  "compressed",
+				value: &inv.curl.compressed,
+				in:    getCmd,
+				usage: "save the file without the compression that a server adds",
+			},
+			{
+				name:  "globoff",
+				short: "g",
+				value: &inv.curl.globOff,
+				in:    getCmd,
+				usage: "read no wildcards in the URL of a file",
+			},
+			{
+				name:  "insecure",
+				value: &inv.both.insecure,
+				in:    getCmd,
+				usage: "same as --insecure-tls",
+			},
 		}},
 	}
 }

@@ -51,7 +51,9 @@ its last 64 KiB with the server's, and the whole file with the expected checksum
 --continue is the default.
 
 A URL or file that ends in .meta4 or .metalink is a Metalink, which provides mirrors, sizes and
-checksums; --checksum is verified as well. A list (-i) is text with one URL per line, a table or JSON.`,
+checksums; --checksum is verified as well. A list (-i) is text with one URL per line, a table or JSON.
+
+A browser's "Copy as cURL" works with 'godwit get' in place of 'curl'.`,
 		Example: `  godwit get https://example.com/big.iso
   godwit get https://example.com/big.iso --checksum-file https://example.com/SHA256SUMS
   godwit get -i urls.txt downloads/
@@ -71,6 +73,10 @@ checksums; --checksum is verified as well. A list (-i) is text with one URL per 
 }
 
 func (c *getCommand) run(ctx context.Context, args []string) error {
+	args, err := c.applyCurlFlags(args)
+	if err != nil {
+		return err
+	}
 	if n := c.both.proxy; n != "" && len(n) <= 2 && strings.Trim(n, "0123456789") == "" { // aria2's -x 16
 		c.warn("-x is short for --proxy, so -x %s is ignored; for a limit on connections, use --connections %s", n, n)
 		c.both.proxy = ""

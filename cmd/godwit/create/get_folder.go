@@ -70,7 +70,7 @@ func (c *getCommand) folderArgument(args []string, otherwise string) string {
 // getMatches downloads the files that match a source with a wildcard. It reports false if the
 // command is for a single file.
 func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, err error) {
-	if !isOneFolder(args) || args[len(args)-1] == standardStream || c.checkRoute(folders) != nil {
+	if c.curl.globOff || !isOneFolder(args) || args[len(args)-1] == standardStream || c.checkRoute(folders) != nil {
 		return false, nil
 	}
 	w := c.locator.wildcardOf(args[0])

@@ -114,6 +114,7 @@ type options struct {
 	skipInvalid        bool
 	urlColumn          string
 	maxTime            time.Duration
+	curl               curlFlags
 
 	// Uploads.
 	form      []string
