@@ -2,7 +2,6 @@ package actors
 
 import (
 	"context"
-	"io"
 	"testing"
 
 	"godwit/internal/webhook"
@@ -32,14 +31,14 @@ func TestGuardedOutlets(t *testing.T) {
 			done++
 			return webhook.Answer{Status: 204}, nil
 		},
-		Run: func(context.Context, string, io.Reader, string, int) CommandResult {
+		Run: func(context.Context, Command) CommandResult {
 			done++
 			return CommandResult{HasExit: true}
 		},
 	}.Guarded(unless(&away), func() func() { return func() {} })
 	try := func() (ran *errcode.Error, delivered error) {
 		_, err := guarded.Deliver(t.Context(), webhook.Delivery{ID: "task"})
-		return guarded.Run(t.Context(), "command", nil, "task", 1).Err, err
+		return guarded.Run(t.Context(), Command{Name: "command", Task: "task", Attempt: 1}).Err, err
 	}
 	if e, err := try(); err != nil || e != nil || done != 2 {
 		t.Fatalf("a node that was not away: %d done, %v %v", done, err, e)

@@ -66,6 +66,8 @@ type (
 	Task = groups.Task
 	// TaskActions provides the operations that tasks execute.
 	TaskActions = taskactor.Actions
+	// Command is one run of the command of a task.
+	Command = taskactor.Command
 	// CommandResult is how a command of a task ended.
 	CommandResult = taskactor.CommandResult
 	// Links enforces the limits of a node's network links.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"io"
 	"time"
 
 	"godwit/actors"
@@ -97,11 +96,11 @@ func eventType(t *task.State) webhook.EventType {
 	return webhook.EventSyncFinished
 }
 
-func (o *taskActions) run(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) actors.CommandResult {
-	if e := o.scopes.in(ctx).rules.CheckCommand(name); e != nil {
+func (o *taskActions) run(ctx context.Context, c actors.Command) actors.CommandResult {
+	if e := o.scopes.in(ctx).rules.CheckCommand(c.Name); e != nil {
 		return actors.CommandResult{Err: e}
 	}
-	r := o.commands.Run(ctx, subprocess.Request{Name: name, Task: taskID, Attempt: attempt, Input: stdin})
+	r := o.commands.Run(ctx, subprocess.Request(c))
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
 }
 

@@ -107,9 +107,9 @@ func (r *receiver) outlets() actors.TaskActions {
 		Channel: func(name string) (request.Webhook, bool) {
 			return request.Webhook{URL: "https://channel.example/" + name}, name == "ops"
 		},
-		Run: func(_ context.Context, name string, stdin io.Reader, _ string, attempt int) actors.CommandResult {
-			n, _ := io.Copy(io.Discard, stdin)
-			return actors.CommandResult{HasExit: true, Output: fmt.Sprintf("%s %d %d", name, attempt, n)}
+		Run: func(_ context.Context, c actors.Command) actors.CommandResult {
+			n, _ := io.Copy(io.Discard, c.Input)
+			return actors.CommandResult{HasExit: true, Output: fmt.Sprintf("%s %d %d", c.Name, c.Attempt, n)}
 		},
 	}
 }

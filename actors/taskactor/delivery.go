@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -164,8 +165,10 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		}
 		return
 	}
+	command := Command{Name: t.Spec.Command, Task: t.ID, Attempt: out.Number}
 	run := func(ctx context.Context, stdin io.Reader) {
-		ran := d.Actions.Run(ctx, t.Spec.Command, stdin, t.ID, out.Number)
+		command.Input = stdin
+		ran := d.Actions.Run(ctx, command)
 		out.Attempt.Exit = ran.Exit
 		out.Attempt.HasExit = ran.HasExit
 		out.Attempt.Output = ran.Output
@@ -178,6 +181,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 			out.Attempt.Err = renderError(err)
 			return
 		}
+		command.Attention = attentionIn(event.Data)
 		run(ctx, bytes.NewReader(body))
 		return
 	}
@@ -186,6 +190,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		out.Attempt.Err = err
 		return
 	}
+	command.Attention = r.attention
 	// A number that occurs nowhere else in the event serves as a placeholder for the members.
 	members := r.members
 	marker := fmt.Append(nil, rand.Uint64()|1<<63)
@@ -212,6 +217,17 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 	}); err != nil {
 		out.Attempt.Err = err
 	}
+}
+
+// attentionIn returns the code of the attention in the data of an event, or "".
+func attentionIn(data []byte) errcode.Code {
+	var work struct {
+		Attention struct {
+			Code errcode.Code `json:"code"`
+		} `json:"attention"`
+	}
+	_ = json.Unmarshal(data, &work) // the node has encoded the data
+	return work.Attention.Code
 }
 
 // submitAll creates a transfer for each completed member. Their ids are derived from task and
@@ -259,6 +275,11 @@ func (d *Deliverer) submit(ctx context.Context, t *task.State, m *transfer.State
 
 // sendNotice writes a notification to the log, or sends it to the webhook of its channel.
 func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *deliveryOutcome) {
+	if t.CompletionGroup != "" { // a group knows only the phases of its members
+		told := *t
+		told.Spec.Text = request.WithDoubt(t.Spec.Text, d.doubtOfMembers(ctx, t.CompletionGroup))
+		t = &told
+	}
 	if t.Spec.Channel == request.ChannelLog {
 		d.Logger.InfoContext(ctx, "notification", slog.String("text", t.Spec.Text), slog.String("tag", t.Spec.Tag),
 			slog.String("completion_group", t.CompletionGroup), slog.String("transfer", t.Transfer))

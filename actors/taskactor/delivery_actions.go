@@ -20,7 +20,7 @@ type Actions struct {
 	// Deliver sends a webhook. *webhook.Client has a matching method.
 	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)
 	// Run runs one of the commands that the node's configuration names.
-	Run func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult
+	Run func(ctx context.Context, c Command) CommandResult
 	// Channel returns the webhook for the notifications of a channel.
 	Channel func(name string) (request.Webhook, bool)
 	// Member renders a member of a group for Finished.
@@ -31,6 +31,16 @@ type Actions struct {
 	Summary  func(id string, at time.Time, c *groups.Completion) (webhook.Event, error)
 	// Notice returns the event for a notification, or for a task that has the data of its event.
 	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)
+}
+
+// Command is one run of a command.
+type Command struct {
+	// Name is the name of the command in the node's configuration, and Task the id of its task.
+	Name, Task string
+	Attempt    int
+	// Attention is the code of why the work that the task reports needs attention, or "".
+	Attention errcode.Code
+	Input     io.Reader
 }
 
 // CommandResult is the result of a command.
@@ -59,12 +69,12 @@ func (o Actions) Guarded(check func(ctx context.Context, op, name string) error,
 		}
 	}
 	if run != nil {
-		o.Run = func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult {
+		o.Run = func(ctx context.Context, c Command) CommandResult {
 			defer busy()()
-			if err := check(ctx, "run", taskID); err != nil {
+			if err := check(ctx, "run", c.Task); err != nil {
 				return CommandResult{Err: backend.StoreError(err)}
 			}
-			return run(ctx, name, stdin, taskID, attempt)
+			return run(ctx, c)
 		}
 	}
 	return o

@@ -20,6 +20,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
@@ -42,6 +43,8 @@ type report struct {
 	// trace is the trace that all counted members belong to, "" if there are several.
 	trace   string
 	counted int
+	// attention is the code of the first member that needs attention, or "".
+	attention errcode.Code
 }
 
 // newReport returns a report of the group as it was when it fired, so that every delivery has the
@@ -70,6 +73,9 @@ func (r *report) count(member *transfer.State) {
 		r.group.Failed++
 	case transfer.PhaseCanceled:
 		r.group.Canceled++
+	}
+	if problem := member.Problem(); problem != nil && r.attention == "" {
+		r.attention = problem.Code
 	}
 	r.counted++
 	if r.counted == 1 {
@@ -174,17 +180,38 @@ func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(co
 
 // groupOf returns the group of a task and the ids of its members.
 func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*groups.Completion, []string, *errcode.Error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	var res clusterpb.CompletionState
-	if err := entity.Ask(ctx, d.Cluster, record.Address{Kind: record.KindCompletion, ID: t.CompletionGroup}, message.OpMembers, &clusterpb.Empty{}, &res); err != nil {
+	res, err := d.askGroup(ctx, t.CompletionGroup)
+	if err != nil {
 		return nil, nil, backend.AsError(err)
 	}
-	c := groups.DecodeCompletion(&res)
+	c := groups.DecodeCompletion(res)
 	if completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
 		return nil, nil, replaced(t)
 	}
 	return &c, res.GetGroup().GetMembers(), nil
+}
+
+func (d *Deliverer) askGroup(ctx context.Context, id string) (*clusterpb.CompletionState, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	var res clusterpb.CompletionState
+	err := entity.Ask(ctx, d.Cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpMembers, &clusterpb.Empty{}, &res)
+	return &res, err
+}
+
+// doubtOfMembers describes the first member of a group that has completed with a doubt, or returns "". Errors are
+// ignored, because a notification is still sent after its group has been removed.
+func (d *Deliverer) doubtOfMembers(ctx context.Context, group string) (text string) {
+	res, _ := d.askGroup(ctx, group)
+	_ = d.eachMember(ctx, res.GetGroup().GetMembers(), func(member *record.Snapshot) *errcode.Error {
+		doubt := member.State.Doubt()
+		if doubt != nil {
+			ns, id := namespace.Split(member.State.Spec.ID)
+			text = id + ": " + namespace.PlainError(ns, doubt).Text()
+		}
+		return doubt // ends the search
+	})
+	return text
 }
 
 // replaced returns the error for a task whose group was replaced.

@@ -89,7 +89,7 @@ func noChildren(t *testing.T) {
 
 func run(t *testing.T, r *Runner) Result {
 	t.Helper()
-	return r.Run(t.Context(), Request{Name: "c", Task: "t1", Attempt: 3, Input: strings.NewReader(`{"id":"g"}`)})
+	return r.Run(t.Context(), Request{Name: "c", Task: "t1", Attempt: 3, Attention: errcode.ListHidden, Input: strings.NewReader(`{"id":"g"}`)})
 }
 
 func TestRun(t *testing.T) {
@@ -101,7 +101,7 @@ func TestRun(t *testing.T) {
 	if res.Err != nil || !res.HasExit || res.Exit != 0 {
 		t.Fatalf("Run = %+v, want exit code 0 and no error", res)
 	}
-	want := []string{`{"id":"g"}`, "; rm -rf / $(id) --flag", "GODWIT_TASK_ATTEMPT=3", "GODWIT_TASK_ID=t1", "PATH=/usr/bin:/bin", "REGION=eu west", "/"}
+	want := []string{`{"id":"g"}`, "; rm -rf / $(id) --flag", "GODWIT_ATTENTION=list.hidden", "GODWIT_TASK_ATTEMPT=3", "GODWIT_TASK_ID=t1", "PATH=/usr/bin:/bin", "REGION=eu west", "/"}
 	var got []string
 	for line := range strings.Lines(res.Output) {
 		// Set by the shell.

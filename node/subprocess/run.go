@@ -30,7 +30,9 @@ type Request struct {
 	// Task and Attempt identify the run; Input is its standard input.
 	Task    string
 	Attempt int
-	Input   io.Reader
+	// Attention is the code of why the work needs attention, or "".
+	Attention errcode.Code
+	Input     io.Reader
 }
 
 // Result is how a run ended.
@@ -92,6 +94,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 func (p prepared) command(req Request, out *tail) *exec.Cmd {
 	ns, id := namespace.Split(req.Task)
 	env := append(slices.Clone(p.env), "PATH="+searchPath, "GODWIT_TASK_ID="+id, "GODWIT_TASK_ATTEMPT="+strconv.Itoa(req.Attempt))
+	env = append(env, "GODWIT_ATTENTION="+string(req.Attention))
 	if ns != namespace.Default {
 		env = append(env, "GODWIT_TASK_NAMESPACE="+ns)
 	}

@@ -100,6 +100,9 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if st.Err != nil {
 		m.Error = ErrorIn(ns, st.Err)
 	}
+	if attention := st.Attention(); attention != nil {
+		m.Attention = ErrorIn(ns, attention)
+	}
 	switch {
 	case st.Phase == transfer.PhaseQueued:
 		m.RetryTime = moment(st.NotBefore)

@@ -31,7 +31,7 @@ type Notice struct {
 	// ID and Status are those of the transfer or set, Error describes its
 	// failure in a sentence that ends with the code, if there is one.
 	ID, Status, Error string
-	// Doubt says why work that has completed needs attention, or is "". It is appended to the text.
+	// Doubt describes, as Error does, why a success needs attention. It is appended to every text.
 	Doubt string
 	// Total is the number of members, or 1 for a single transfer. The other fields count the
 	// members by outcome.
@@ -93,10 +93,16 @@ func checkText(text, field string) *errcode.Error {
 // invalid text, which is possible only if the text was never checked.
 func (n Notice) Render(text string) (string, *errcode.Error) {
 	out, err := ExpandTemplate(text, "text", n.values())
-	if out != "" && n.Doubt != "" {
-		out += " (needs attention: " + n.Doubt + ")"
+	return WithDoubt(out, n.Doubt), err
+}
+
+// WithDoubt returns the text of a notification as it is sent. Without the doubt, which may be "", a text such as
+// "{id} has arrived" would announce a plain success. An empty text stays empty, because it is not sent.
+func WithDoubt(text, doubt string) string {
+	if text != "" && doubt != "" {
+		text += " (needs attention: " + doubt + ")"
 	}
-	return chars.Cut(chars.Printable(out), maxNotice), err
+	return chars.Cut(chars.Printable(text), maxNotice)
 }
 
 func (n Notice) values() map[string]string {

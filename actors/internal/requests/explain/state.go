@@ -46,6 +46,9 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 		}
 	case transfer.PhaseCompleted:
 		out = append(out, "the transfer has completed")
+		if doubt := s.Doubt(); doubt != nil {
+			out = append(out, "check the result: "+doubt.Text())
+		}
 	case transfer.PhaseCanceled:
 		out = append(out, "the transfer was canceled")
 	case transfer.PhaseFailed:

@@ -119,12 +119,12 @@ func TestLargeInput(t *testing.T) {
 				f.actions.Finished = func(_ string, _ time.Time, _ *groups.Completion, members [][]byte) (webhook.Event, error) {
 					return webhook.Event{Data: fmt.Appendf(nil, "[%s]", bytes.Join(members, []byte(",")))}, nil
 				}
-				f.actions.Run = func(ctx context.Context, _ string, stdin io.Reader, _ string, _ int) taskactor.CommandResult {
+				f.actions.Run = func(ctx context.Context, c taskactor.Command) taskactor.CommandResult {
 					if n := rendered.Load(); n > 3 {
 						f.Errorf("%d members were rendered before any was read", n)
 					}
 					var input unpadded
-					_, _ = io.CopyN(&input, stdin, tt.read)
+					_, _ = io.CopyN(&input, c.Input, tt.read)
 					if ctx.Err() != nil {
 						return taskactor.CommandResult{Output: "ended"}
 					}

@@ -1,7 +1,6 @@
 package index
 
 import (
-	"cmp"
 	"time"
 	"unique"
 
@@ -21,7 +20,9 @@ const (
 
 	transferPhase, transferMaybeBegun, transferError, transferGarbage     = 3, 7, 17, 21
 	transferCreated, transferFinished, transferSpec, transferAcknowledged = 25, 27, 28, 31
-	transferPurging, transferTold, transferWorkLeft                       = 36, 38, 160
+	transferGeneration, transferPurging, transferTold, transferWorkLeft   = 6, 36, 38, 160
+
+	generationWarning = 22
 
 	specDirection, specDestination, specGroup, specCompletionGroup, specNotifications = 1, 2, 17, 18, 22
 
@@ -32,9 +33,10 @@ const (
 
 // endedReader collects the fields of the record of a transfer.
 type endedReader struct {
-	transfer       endedTransfer
-	traits         endedTraits
-	code           string
+	transfer endedTransfer
+	traits   endedTraits
+	// err and warning have only their codes.
+	err, warning   *errcode.Error
 	notifies, told bool
 }
 
@@ -57,8 +59,9 @@ func endedIn(envelope []byte) (_ endedTransfer, ended bool) {
 	if !eachField(body, r.transferField) || r.traits.status == "" || r.transfer.finished == 0 || (r.notifies && !r.told) {
 		return endedTransfer{}, false
 	}
-	if r.traits.status == transfer.PhaseFailed.Status() && !r.traits.acknowledged {
-		r.traits.attention = cmp.Or(r.code, string(errcode.Internal))
+	if !r.traits.acknowledged {
+		end := transfer.State{Phase: transfer.Phase(r.traits.status), Err: r.err, Gen: transfer.Generation{Warning: r.warning}}
+		r.traits.attention = string(attentionOf(&end))
 	}
 	r.transfer.traits = unique.Make(r.traits)
 	return r.transfer, true
@@ -79,7 +82,9 @@ func (r *endedReader) transferField(field protowire.Number, _ uint64, value []by
 	case transferTold:
 		r.told = true
 	case transferError:
-		return eachField(value, r.errorField)
+		r.err = errorIn(value)
+	case transferGeneration:
+		return eachField(value, r.generationField)
 	case transferSpec:
 		return eachField(value, r.specField)
 	case transferWorkLeft, transferMaybeBegun, transferGarbage, transferPurging: // 0.5.0 does not write the first
@@ -88,9 +93,9 @@ func (r *endedReader) transferField(field protowire.Number, _ uint64, value []by
 	return true
 }
 
-func (r *endedReader) errorField(field protowire.Number, _ uint64, value []byte) bool {
-	if field == errorCode {
-		r.code = string(value)
+func (r *endedReader) generationField(field protowire.Number, _ uint64, value []byte) bool {
+	if field == generationWarning {
+		r.warning = errorIn(value)
 	}
 	return true
 }
@@ -109,6 +114,18 @@ func (r *endedReader) specField(field protowire.Number, _ uint64, value []byte) 
 		r.notifies = true
 	}
 	return true
+}
+
+// errorIn returns an error with the code of an encoded one.
+func errorIn(encoded []byte) *errcode.Error {
+	var e errcode.Error
+	eachField(encoded, func(field protowire.Number, _ uint64, value []byte) bool {
+		if field == errorCode {
+			e.Code = errcode.Code(value)
+		}
+		return true
+	})
+	return &e
 }
 
 // timeIn returns an encoded timestamp in nanoseconds since 1970.

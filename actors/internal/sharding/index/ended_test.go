@@ -1,6 +1,7 @@
 package index
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -98,4 +100,30 @@ func FuzzEndedIn(f *testing.F) {
 			t.Errorf("a record with the status %q counts as ended", got.traits.Value().status)
 		}
 	})
+}
+
+// A command that has not read a record must count its attention as a node does that has.
+func TestEndedCountsAttention(t *testing.T) {
+	finished := time.Unix(1_700_000_000, 0)
+	doubtful := transfer.Generation{Number: 1, Warning: errcode.Errorf(errcode.Protocol, "the file may be incomplete")}
+	for want, state := range map[string]transfer.State{
+		"map[http.protocol:1]": {Phase: transfer.PhaseCompleted, Gen: doubtful},
+		"map[http.status:1]":   {Phase: transfer.PhaseFailed, Gen: doubtful, Err: errcode.Errorf(errcode.Status, "404")},
+		"map[]":                {Phase: transfer.PhaseCompleted, Gen: doubtful, Acknowledged: finished},
+	} {
+		state.Finished = finished
+		state.Spec = request.Spec{ID: "a", Direction: request.Download, Destination: place.EndAt("file:///results/a")}
+		raw, _, err := record.NewTransfer("a").Encode(&state, &recordpb.Owner{Node: "n1"}, 1, actorstest.Sealer{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var ended Ended
+		key := record.TransferKey("a")
+		ended.Update(key, raw)
+		attention := map[string]int32{}
+		ended.Count([]string{key}, "", map[string]int32{}, attention)
+		if got := fmt.Sprint(attention); got != want || !ended.Has(key) {
+			t.Errorf("a transfer that is %s counts as %s, want %s", state.Phase, got, want)
+		}
+	}
 }

@@ -66,7 +66,7 @@ type common struct {
 	group, completionGroup string
 	// takenFrom is the result of [transfer.State.TakenFrom].
 	takenFrom string
-	// attention is the code of the error that needs a user's attention, "" for none.
+	// attention is the result of [attentionOf].
 	attention errcode.Code
 	// labels has the labels in the format of [request.LabelText].
 	labels string

@@ -1,7 +1,6 @@
 package index
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -124,14 +123,10 @@ func searchable(s *request.Spec) string {
 	return s.Source.Shown()
 }
 
-// attentionOf returns the code of the error that needs a user's attention, "" for none.
+// attentionOf returns the code by which lists select a transfer that needs attention, "" for none.
 func attentionOf(s *transfer.State) errcode.Code {
-	failed := s.Phase == transfer.PhaseFailed && s.Acknowledged.IsZero()
-	if !failed && !(s.Phase == transfer.PhasePaused && slices.Contains(s.Pauses, transfer.PauseRecoverableError)) {
-		return ""
+	if problem := s.Problem(); problem != nil {
+		return problem.Code
 	}
-	if s.Err == nil {
-		return errcode.Internal
-	}
-	return cmp.Or(s.Err.Code, errcode.Internal)
+	return ""
 }

@@ -34,7 +34,7 @@ type Query struct {
 	Destinations []string
 	// Search is a case-insensitive substring of the id or of a URL, "" for any.
 	Search string
-	// NeedsAttention selects transfers that do not resume automatically, and AttentionCode selects
+	// NeedsAttention selects transfers with a [transfer.State.Problem], and AttentionCode selects
 	// those with the given error.
 	NeedsAttention bool
 	AttentionCode  string

@@ -21,7 +21,7 @@ import (
 
 // summaryFormat must be raised when the entry of an ended transfer gets another field for which
 // earlier records have a value. Records with older summaries are then read once more.
-const summaryFormat = 2
+const summaryFormat = 3
 
 // Summary has the data that a node needs about one version of a record that has ended and has no
 // work left.

@@ -1,0 +1,54 @@
+package transfer
+
+import (
+	"slices"
+
+	"godwit/transfer/errcode"
+)
+
+// This file decides when a person should look at a transfer. Commands, the web page, tasks and clients show the
+// result, and have no rule of their own.
+
+// doubts are the warnings that mean that the result may not be what was asked for. Other warnings only inform.
+var doubts = []errcode.Code{errcode.WebPage, errcode.Protocol, errcode.WrongSize, errcode.AttributesLost}
+
+// Attention returns why a person should look at the transfer, or nil. The transfer has failed, has completed with
+// a doubt, or does not continue until somebody acts.
+func (s *State) Attention() *errcode.Error {
+	if problem := s.Problem(); problem != nil || s.Phase.Terminal() {
+		return problem
+	}
+	switch {
+	case slices.Contains(s.Pauses, PauseApplication):
+		return errcode.Errorf(errcode.WorkPaused, "the transfer was paused by a user")
+	case s.Phase == PhaseIdle && !s.AwaitsContent():
+		return errcode.Errorf(errcode.WorkNotStarted, "the transfer has not been started")
+	case s.held():
+		return errcode.Errorf(errcode.WorkInterrupted, "the command was interrupted")
+	}
+	return nil
+}
+
+// Problem is like [State.Attention], but returns nil for a transfer that a user holds back. Lists select by it,
+// because a script that resumes or cancels whatever needs attention must not undo a pause.
+func (s *State) Problem() *errcode.Error {
+	switch {
+	case s.Phase.Terminal() && !s.Acknowledged.IsZero():
+		return nil
+	case s.Phase == PhaseCompleted:
+		return s.Doubt()
+	case s.Phase != PhaseFailed && (s.Phase != PhasePaused || !slices.Contains(s.Pauses, PauseRecoverableError)):
+		return nil
+	case s.Err == nil || s.Err.Code == "":
+		return errcode.Errorf(errcode.Internal, "the transfer has stopped for an unknown reason")
+	}
+	return s.Err
+}
+
+// Doubt returns why the result of a completed transfer may be wrong or incomplete, or nil.
+func (s *State) Doubt() *errcode.Error {
+	if warning := s.Gen.Warning; s.Phase == PhaseCompleted && warning != nil && slices.Contains(doubts, warning.Code) {
+		return warning
+	}
+	return nil
+}
