@@ -58,7 +58,7 @@ func (o *Operation) Transfer() *pb.Transfer { return o.last }
 // nil, it is called with each state, starting with the current state. The error is nil if the
 // transfer completed, and is the transfer's own error if the transfer failed (see [ErrorOf]). Any
 // other error means that the watch ended before the transfer did. Canceling ctx does not affect the
-// transfer.
+// transfer. If a completed transfer has the field Attention, its result may be wrong or incomplete.
 func (o *Operation) Wait(ctx context.Context, progress func(*pb.Transfer)) (*pb.Transfer, error) {
 	for t, err := range o.c.Watch(ctx, o.ID()) {
 		if err != nil {

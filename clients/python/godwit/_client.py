@@ -1,5 +1,6 @@
 """The methods for transfers, completion groups and syncs."""
 
+import logging
 import os
 import ssl
 import uuid
@@ -15,6 +16,8 @@ Place = str | Object
 """A URL, REMOTE:PATH, or an Endpoint object of the API."""
 
 ID = str | uuid.UUID
+
+_log = logging.getLogger("godwit")
 
 
 class Client:
@@ -109,14 +112,18 @@ class Client:
     def wait(self, id: ID, *, timeout: float | None = None) -> Object:
         """Return a transfer when it has completed. Raise Failed if it fails or is canceled.
 
+        If the result may be wrong or incomplete, it has "attention", which is also logged as a warning.
+
         All waits outlast an outage of the service, and raise Timeout after timeout seconds. With 0 they look once,
         at the first node that responds. Each silent node can add five seconds.
         """
         ends = ("COMPLETED", "FAILED", "CANCELED")
         transfer = self._service.poll(lambda node: node.post("TransferService/GetTransfer", {"id": id}), ends, timeout)
-        if transfer["status"] != "COMPLETED":
-            raise failure(f"transfer {id}", transfer)
-        return transfer
+        return _completed(f"transfer {id}", transfer)
+
+    def acknowledge(self, id: ID) -> Object:
+        """Clear the attention of a transfer that has ended."""
+        return self.call("TransferService/AcknowledgeTransfer", {"id": id}, idempotent=True)
 
     def cancel(self, id: ID) -> Object:
         """Cancel a transfer, unless it has ended."""
@@ -182,9 +189,11 @@ class Client:
 
         ends = ("COMPLETED", "INCOMPLETE", "FAILED", "CANCELED", "NEEDS_APPROVAL", "IDLE")
         sync = self._service.poll(look, ends, timeout)
-        if sync["status"] != "COMPLETED":
-            raise failure(f"sync {name}", sync)
-        return sync
+        return _completed(f"sync {name}", sync)
+
+    def acknowledge_sync(self, name: ID) -> Object:
+        """Clear the attention of a sync. A doubt that recurs in every run does not come back."""
+        return self.call("SyncService/AcknowledgeSync", {"name": name}, idempotent=True)
 
     def sync_report(self, name: ID, run: int = 0, **filters: Any) -> Iterator[Object]:
         """List the files of a run, by default of the last run or dry run. A filter is outcomes=["NEW", "FAILED"]."""
@@ -213,6 +222,15 @@ class Client:
 
     def _only_makes_dry_runs(self, name: ID) -> bool:
         return bool(self.call("SyncService/GetSync", {"name": name}, idempotent=True).get("onlyDryRuns"))
+
+
+def _completed(subject: str, work: Object) -> Object:
+    """Return a transfer or a sync that has completed, and raise Failed for any other end."""
+    if work["status"] != "COMPLETED":
+        raise failure(subject, work)
+    if attention := work.get("attention"):
+        _log.warning("godwit: %s needs attention: %s [%s]", subject, attention.get("message", ""), attention["code"])
+    return work
 
 
 def _endpoint(place: Place) -> Object:

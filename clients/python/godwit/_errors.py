@@ -43,4 +43,5 @@ def failure(subject: str, result: Object) -> Failed:
         return Failed("state.conflict", f"{subject} has no such run", result)
     if error := result.get("error"):
         return Failed(error["code"], f"{subject}: {error.get('message', '')}", result)
-    return Failed("transfer.some_failed", f"{subject}: some files have failed", result)
+    cause = (result.get("attention") or {}).get("message", "some files have failed")
+    return Failed("transfer.some_failed", f"{subject}: {cause}", result)

@@ -327,6 +327,22 @@ class Cases:
             self.client.wait_sync("mirror", sync["run"], timeout=TIMEOUT)
             self.assertEqual((self.folder / "out" / name).read_text(), name)
 
+    def test_doubt_is_logged_until_it_is_acknowledged(self):
+        self.fill("a")
+        (self.folder / "in" / "link").symlink_to("a")
+        with self.assertLogs("godwit", "WARNING") as logged:
+            sync = self.sync("links")
+        self.assertIn(sync["attention"]["code"], logged.output[0])
+        self.client.acknowledge_sync("links")
+        with self.assertNoLogs("godwit", "WARNING"):
+            self.assertIsNone(self.sync("links").get("attention"))
+
+    def test_failure_needs_attention_until_it_is_acknowledged(self):
+        id = self.client.download(self.web.url + "/missing", self.url + "/missing")["id"]
+        failed = self.raises("http.status", self.client.wait, id, timeout=TIMEOUT)
+        self.assertEqual(failed.result["attention"]["code"], "http.status")
+        self.assertIsNone(self.client.acknowledge(id).get("attention"))
+
     def sync(self, name, **fields):
         sync = self.client.sync(self.url + "/in/", f"{self.url}/{name}/", name=name, **fields)
         return self.client.wait_sync(name, sync["run"], timeout=TIMEOUT)

@@ -52,7 +52,7 @@ func TestSectionsOfActivity(t *testing.T) {
 		p.rowShows(name, remedy)
 	}
 	p.rowShows("nightly", "Every night at 03:00")
-	p.shows(".strip", "Needs attention\n5\n3 failed, 2 wait for you")
+	p.shows(".strip", "Needs attention\n5\n3 with a problem, 2 wait for you")
 	if text := strings.ToLower(p.text("body")); strings.Contains(text, "node") || strings.Contains(text, "n1") {
 		t.Errorf("the page speaks of the only node: %q", text)
 	}

@@ -2,15 +2,14 @@
 
 import { samplesOf, speedChart } from '../lib/chart.js';
 import { h } from '../lib/dom.js';
-import { count, speed, tally } from '../lib/format.js';
+import { count, speed } from '../lib/format.js';
 import { nodes } from '../lib/nodes.js';
 import { figure, withUnit } from '../lib/widgets.js';
-import { needsAttention } from '../transfers/describe.js';
-import { sectionOf } from './transfers.js';
+import { hasProblem } from '../transfers/describe.js';
 
-// attentionOf counts what needs attention. The summary counts only errors, and one page of the list has the other transfers.
+// attentionOf counts what needs attention. The summary counts only problems, and one page of the list has the other transfers.
 export function attentionOf({ summary, lists: { held } }, work) {
-  const waiting = held.transfers.filter((t) => sectionOf(t) === 'attention' && !needsAttention(t));
+  const waiting = held.transfers.filter((t) => t.attention && !hasProblem(t));
   const troubled = work.filter((row) => row.section === 'attention');
   const errors = summary.needsAttention + troubled.filter((row) => row.tone === 'failed').length;
   const all = summary.needsAttention + waiting.length + troubled.length;
@@ -20,7 +19,7 @@ export function attentionOf({ summary, lists: { held } }, work) {
 
 function attentionNote({ errors, others, more }) {
   const waiting = others > 0 && `${others.toLocaleString()}${more} ${others === 1 ? 'waits' : 'wait'} for you`;
-  return [tally({ failed: errors }), waiting].filter(Boolean).join(', ') || 'Nothing waits for you';
+  return [errors > 0 && `${errors.toLocaleString()} with a problem`, waiting].filter(Boolean).join(', ') || 'Nothing waits for you';
 }
 
 function speedNote({ download = 0, upload = 0, copy = 0 }) {

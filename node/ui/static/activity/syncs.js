@@ -7,7 +7,7 @@ import { placeOf } from '../lib/places.js';
 import { polledRate } from '../lib/rate.js';
 import { scheduleSentence } from '../lib/schedule.js';
 import { address } from '../lib/widgets.js';
-import { hasSchedule, mainButton, percent, result, schedulePaused, selection, statusText, timeLeft, toneOf, why } from '../syncs/describe.js';
+import { acknowledgeButton, hasSchedule, hiddenProblem, mainButton, percent, result, schedulePaused, selection, statusText, timeLeft, toneOf, why } from '../syncs/describe.js';
 import { isCopy, kindOf, syncAddress, titleOf } from '../syncs/title.js';
 import { runButton, statusOf } from '../warm/describe.js';
 import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js';
@@ -15,12 +15,8 @@ import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js
 const folder = (endpoint) => end({ ...endpoint, url: endpoint.url.replace(/\/?$/, '/') });
 const places = (...endpoints) => endpoints.flatMap((endpoint) => [endpoint?.url, placeOf(endpoint)]);
 
-// sectionOf follows "godwit status".
 function sectionOf(sync) {
-  const stopped = ['PAUSED', 'NEEDS_APPROVAL', 'FAILED', 'INCOMPLETE'].includes(sync.status);
-  const neverRuns = sync.status === 'IDLE' && !sync.nextRunTime;
-  const late = sync.overdue || sync.silent;
-  if (stopped || neverRuns || late || (sync.paused && hasSchedule(sync)) || isSetAside(sync.error)) return 'attention';
+  if (sync.attention) return 'attention';
   if (sync.status === 'RUNNING') return 'running';
   return sync.nextRunTime ? 'scheduled' : 'ended';
 }
@@ -48,12 +44,13 @@ export function syncRow(page, sync) {
     created: sync.createTime,
     time: section === 'scheduled' ? sync.nextRunTime : sync.finishTime ?? sync.runTime ?? sync.createTime,
     size: Number(progress?.bytesTotal),
-    actions: [actionOf(page, sync)],
+    actions: [actionOf(page, sync), acknowledgeButton(page, sync)],
   };
 }
 
 function rowTone(sync, section) {
   if (section === 'scheduled') return 'scheduled';
+  if (hiddenProblem(sync)) return 'attention';
   if (section === 'attention' && sync.status === 'COMPLETED') return sync.paused ? 'paused' : 'attention';
   return toneOf(sync);
 }
@@ -61,7 +58,8 @@ function rowTone(sync, section) {
 function stateOf(sync, section) {
   const status = statusText(sync);
   if (sync.status === 'NEEDS_APPROVAL') return remark(`Wants your approval to delete ${count(sync.pendingDeletions, 'file')}`);
-  if (section === 'running') return progressOf(sync);
+  if (hiddenProblem(sync)) return remark(status, explain(sync.attention));
+  if (sync.status === 'RUNNING') return progressOf(sync);
   if (section === 'scheduled') return remark(scheduleSentence(sync), lastRun(sync), why(sync), selection(sync));
   if (sync.silent && sync.status === 'COMPLETED') return remark('Silent', schedulePaused(sync) && 'paused', why(sync));
   return remark(status, schedulePaused(sync) && 'paused', why(sync), sync.counts && result(sync), selection(sync));
@@ -82,7 +80,7 @@ function progressOf(sync) {
 
 function actionOf(page, sync) {
   if (sync.status === 'NEEDS_APPROVAL') return remedy('Review', syncAddress(sync), `Review the deletions of ${sync.name}`);
-  if (isSetAside(sync.error)) return remedy('Explain', syncAddress(sync), `Explain ${sync.name}`);
+  if (isSetAside(sync.error) || hiddenProblem(sync)) return remedy('Explain', syncAddress(sync), `Explain ${sync.name}`);
   return mainButton(page, sync);
 }
 

@@ -42,7 +42,7 @@ function statusMenu({ query, summary }) {
   return menu('status', 'Status', [
     option('Any status', all),
     ...statuses.map((status) => option(statusText(status), summary.transfers[status], { status })),
-    option('Stopped by an error', summary.needsAttention, { needsAttention: 'true' }),
+    option('With a problem', summary.needsAttention, { needsAttention: 'true' }),
     ...Object.entries(summary.attentionCodes).map(([code, n]) => option(`Error ${code}`, n, { needsAttention: 'true', attentionCode: code })),
   ].filter(Boolean));
 }

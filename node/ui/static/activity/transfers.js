@@ -8,23 +8,17 @@ import { may } from '../lib/session.js';
 import { address } from '../lib/widgets.js';
 import { isCopyName } from '../syncs/title.js';
 import { buttons } from '../transfers/actions.js';
-import { amount, destination, done, ended, name, needsAttention, percent, statusText, timeLeft, total, why } from '../transfers/describe.js';
+import { amount, destination, done, ended, hidesProblem, name, percent, statusText, timeLeft, total, why } from '../transfers/describe.js';
 import { downloadButton } from '../transfers/download.js';
 import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js';
 
-// A retry would meet the same file, or could make a server execute a request twice.
-const notForRetry = ['dest.exists', 'upload.maybe_duplicate'];
+// A retry would meet the same file or page, or could make a server execute a request twice.
+const notForRetry = ['checksum.mismatch', 'dest.exists', 'source.web_page', 'upload.maybe_duplicate'];
 
-// sectionOf follows "godwit status": a transfer needs attention if it does not proceed without a user.
-export function sectionOf(t) {
-  if (t.status === 'FAILED' && !t.acknowledgeTime) return 'attention';
+function sectionOf(t) {
+  if (t.attention) return 'attention';
   if (ended(t)) return 'ended';
-  if (isSetAside(t.error)) return 'attention';
-  if (t.status === 'IDLE') return t.upload?.stream ? 'scheduled' : 'attention';
-  if (t.status !== 'PAUSED') return 'running';
-  const has = (reason) => t.pauseReasons.includes(reason);
-  const interrupted = has('SYSTEM_POLICY') && !t.waitReason;
-  return interrupted || has('APPLICATION') || has('RECOVERABLE_ERROR') ? 'attention' : 'scheduled';
+  return t.status === 'IDLE' || t.status === 'PAUSED' ? 'scheduled' : 'running';
 }
 
 export function transferRow(page, t) {
@@ -53,7 +47,7 @@ export function transferRow(page, t) {
 }
 
 function toneOf(t, section) {
-  if (needsAttention(t)) return 'attention';
+  if (hidesProblem(t)) return 'attention';
   return section === 'scheduled' ? 'scheduled' : lower(t.status);
 }
 
@@ -88,6 +82,6 @@ function actionsOf(page, t, section) {
   if (section !== 'attention') return [...offer('Pause', 'Resume', 'Retry'), downloadButton(page, t)];
   const open = (text) => may('TransferService/UpdateTransfer') && remedy(text, address('transfers', t.id), `${text} ${name(t)}`);
   if (needsLogin(t.error)) return [open('Log in'), ...offer('Acknowledge')];
-  if (isSetAside(t.error) || notForRetry.includes(t.error?.code)) return [open('Explain'), ...offer('Acknowledge')];
+  if (t.status === 'COMPLETED' || isSetAside(t.error) || notForRetry.includes(t.error?.code)) return [open('Explain'), ...offer('Acknowledge')];
   return offer('Start', 'Resume', 'Retry', 'Acknowledge');
 }

@@ -123,9 +123,11 @@ async function clearQueues({ createTime }) {
 
 async function outcomeOf(ids) {
   let completed = 0;
+  let doubt = '';
   for (const id of ids) {
-    const { status } = await poll('TransferService/GetTransfer', { id }, ended);
+    const { status, attention } = await poll('TransferService/GetTransfer', { id }, ended);
     if (status === 'COMPLETED') completed++;
+    if (status === 'COMPLETED' && attention) doubt ||= ` One needs attention: ${attention.message}`;
   }
-  return `${completed} of ${count(ids.length, 'file')} arrived.`;
+  return `${completed} of ${count(ids.length, 'file')} arrived.${doubt}`;
 }

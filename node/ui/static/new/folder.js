@@ -123,6 +123,6 @@ async function clearFinished({ configuredBy, createTime }) {
 }
 
 async function outcomeOf(name) {
-  const { status, counts } = await poll('SyncService/GetSync', { name }, (sync) => sync.status !== 'IDLE' && !active(sync));
-  return `${capitalized(status)}: ${tally(counts) || 'no files'}.`;
+  const { status, counts, attention } = await poll('SyncService/GetSync', { name }, (sync) => sync.status !== 'IDLE' && !active(sync));
+  return `${capitalized(status)}: ${tally(counts) || 'no files'}.${attention ? ` It needs attention: ${attention.message}` : ''}`;
 }

@@ -7,6 +7,7 @@ import { age, bytes, capitalized, count, duration, tally } from '../lib/format.j
 import { loadModule } from '../lib/page.js';
 import { may } from '../lib/session.js';
 import { actionButton, attemptButton, badge, bar } from '../lib/widgets.js';
+import { hasProblem } from '../transfers/describe.js';
 import { titleOf } from './title.js';
 
 const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed', CANCELED: 'canceled' };
@@ -15,7 +16,7 @@ const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention
 export const pageOrigin = 'godwit-ui';
 
 // finishedOnce reports a copy or move of this page that has nothing left to do.
-export const finishedOnce = (sync) => sync.oneOff && sync.template?.labels.origin === pageOrigin && sync.status === 'COMPLETED' && !sync.paused;
+export const finishedOnce = (sync) => sync.oneOff && sync.template?.labels.origin === pageOrigin && sync.status === 'COMPLETED' && !sync.paused && !sync.attention;
 
 // These functions take a sync, which describes its last run, or one of its earlier runs.
 export const active = (run) => run.status === 'RUNNING' || run.status === 'PAUSED';
@@ -31,6 +32,10 @@ export const why = (run) => [
 export const changedFiles = ({ counts }) => counts.changed + counts.repaired;
 export const copiedFiles = (run) => run.counts.new + changedFiles(run);
 export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
+
+// hiddenProblem reports a cause of attention that neither the status nor why tells: a doubt, or the failure of an earlier run.
+export const hiddenProblem = (sync) => hasProblem(sync) && !['sync.overdue', 'sync.silent'].includes(sync.attention.code)
+  && ['RUNNING', 'COMPLETED', 'CANCELED'].includes(sync.status);
 
 function silence({ arrivalTime, expectEvery }) {
   const since = arrivalTime ? `for ${age(arrivalTime)}` : 'yet';
@@ -61,6 +66,10 @@ export function progress(sync) {
 export const syncButton = (page, sync, text, verb, options = {}) => actionButton(page, {
   text, subject: titleOf(sync), method: `SyncService/${verb}Sync`, ...options, request: { name: sync.name, ...options.request },
 });
+
+// Acknowledging ends no pause, and an approval has its own buttons.
+export const acknowledgeButton = (page, sync) => hasProblem(sync) && sync.template && !['PAUSED', 'NEEDS_APPROVAL'].includes(sync.status)
+  && syncButton(page, sync, 'Acknowledge', 'Acknowledge');
 
 export const mayDestroy = (sync) => !sync.onlyDryRuns
   && (sync.removeSource || Boolean(sync.archiveDir) || ['OWN', 'ALL'].includes(sync.delete) || !['FAIL', 'SKIP'].includes(sync.ifExists));

@@ -9,7 +9,7 @@ import { nodes } from '../lib/nodes.js';
 import { placeOf } from '../lib/places.js';
 import { observe, rate } from '../lib/rate.js';
 import { badge, facts } from '../lib/widgets.js';
-import { active, copiedFiles, mainButton, preview, progress, retryButton, statusBadge, statusText, syncButton, timeLeft, why } from './describe.js';
+import { acknowledgeButton, active, copiedFiles, hiddenProblem, mainButton, preview, progress, retryButton, statusBadge, statusText, syncButton, timeLeft, why } from './describe.js';
 import { editButton } from './edit.js';
 import { approval, failures, loadReport, outcomes } from './report.js';
 import { runs, secondsOf } from './runs.js';
@@ -57,11 +57,12 @@ const unreadable = (sync) => [
 // upToDate is false after a run that has completed but has left files out.
 function upToDate(sync) {
   const whole = sync.status === 'COMPLETED' && !sync.dryRun && sync.counts.skipped + sync.counts.unstable === 0;
-  return whole && !isCopy(sync) && !sync.overdue && !sync.silent;
+  return whole && !isCopy(sync) && !sync.overdue && !sync.silent && !hiddenProblem(sync);
 }
 
 const tags = (sync) => [
   upToDate(sync) ? badge('completed', `Up to date as of ${timeText(sync.runTime)}`) : statusBadge(sync),
+  hiddenProblem(sync) && badge('attention', 'Needs attention'),
   sync.overdue && badge('attention', 'Overdue'),
   sync.silent && badge('attention', 'No file arrives'),
 ];
@@ -71,6 +72,7 @@ function buttons(page, sync) {
   return [
     retryButton(page, sync),
     mainButton(page, sync),
+    acknowledgeButton(page, sync),
     editButton(page, sync),
     sync.status !== 'RUNNING' && syncButton(page, sync, 'Dry run', 'Run', { request: { dryRun: true } }),
     idle && sync.nextRunTime && syncButton(page, sync, 'Pause', 'Pause'),
@@ -121,6 +123,7 @@ function lastRun(sync) {
     remarks([
       sync.unlistedFolders > 0 && `${count(sync.unlistedFolders, 'folder')} could not be listed.`,
       sync.indexLost && 'The index was partly lost, so the run compared those files as a first run does.',
+      hiddenProblem(sync) && !sync.warnings.includes(sync.attention.message) && sync.attention.message,
       ...sync.warnings,
     ], 'warn'));
 }

@@ -14,7 +14,7 @@ const actions = {
   Pause: { fits: (t) => t.status === 'RUNNING' || t.status === 'QUEUED' },
   Resume: { fits: (t) => t.status === 'PAUSED', runs: true },
   Retry: { fits: (t) => t.status === 'FAILED', runs: true },
-  Acknowledge: { fits: (t) => t.status === 'FAILED' && !t.acknowledgeTime },
+  Acknowledge: { fits: (t) => ended(t) && Boolean(t.attention) },
   Cancel: {
     fits: (t) => !ended(t), fields: [{ name: 'reason', label: 'Reason (optional)', maxlength: 200 }], confirm: 'Cancel permanently',
     warning: (transfers) => `The partial data${transfers ? ` (${bytes(transfers.reduce((sum, t) => sum + done(t), 0))})` : ''} will be deleted.`,

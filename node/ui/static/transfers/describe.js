@@ -6,10 +6,17 @@ import { bytes, capitalized, duration, fileName, lower, secondsBetween } from '.
 import { badge } from '../lib/widgets.js';
 
 export const ended = (t) => ['COMPLETED', 'FAILED', 'CANCELED'].includes(t.status);
-export const needsAttention = (t) => t.status === 'PAUSED' && t.pauseReasons.includes('RECOVERABLE_ERROR');
+
+// The node decides what needs attention. hasProblem omits what a user holds back, as the node's summary does.
+export const hasProblem = (work) => Boolean(work.attention) && !work.attention.code.startsWith('work.');
+export const hasDoubt = (work) => work.status === 'COMPLETED' && hasProblem(work);
+export const awaitsRepair = (t) => t.status === 'PAUSED' && hasProblem(t);
+
+// hidesProblem reports whether the status of a transfer does not tell that something is wrong.
+export const hidesProblem = (t) => hasDoubt(t) || awaitsRepair(t);
 
 export const statusText = (status) => (status === 'IDLE' ? 'Not started' : capitalized(status));
-export const statusBadge = (t) => (needsAttention(t) ? badge('attention', 'Needs attention') : badge(lower(t.status), statusText(t.status)));
+export const statusBadge = (t) => (hidesProblem(t) ? badge('attention', 'Needs attention') : badge(lower(t.status), statusText(t.status)));
 
 // serverOf returns the end whose URL and headers can be changed.
 export const serverOf = (t) => (t.direction === 'UPLOAD' ? t.destination : t.source);
@@ -24,6 +31,7 @@ export function why(t) {
   if (t.waitReason) return t.waitReason; // includes the time at which the transfer resumes
   const reasons = t.status === 'PAUSED' ? t.pauseReasons.filter((r) => r !== 'APPLICATION' && r !== 'RECOVERABLE_ERROR').map(lower) : [];
   if (t.error && t.status !== 'COMPLETED') reasons.push(explainError(t));
+  if (hasDoubt(t)) reasons.push(explain(t.attention));
   if (t.cancelReason) reasons.push(t.cancelReason);
   if (t.skipped) reasons.push('skipped: the destination exists');
   const wait = t.retryTime && !ended(t) ? secondsBetween(Date.now(), t.retryTime) : 0;

@@ -14,7 +14,7 @@ import { history, observe, rate } from '../lib/rate.js';
 import { address, facts, link, statusIcon } from '../lib/widgets.js';
 import { buttons } from './actions.js';
 import { bytesChart, timelineChart } from './charts.js';
-import { destination, done, ended, explainError, name, needsAttention, percent, sending, statusBadge, timeLeft, total } from './describe.js';
+import { awaitsRepair, destination, done, ended, explainError, name, percent, sending, statusBadge, timeLeft, total } from './describe.js';
 import { downloadButton } from './download.js';
 import { editButton } from './edit.js';
 import { historyTable, spansOf } from './history.js';
@@ -101,13 +101,15 @@ function arrivalOf(t) {
   return timeLeft(t, current) ? Date.now() + ((total(t) - done(t)) / current) * 1000 : undefined;
 }
 
+const repeatsWarning = (t, reason) => t.warnings.some(({ code }) => reason.endsWith(`[${code}]`));
+
 // reasons replaces those of the server that may advise commands. The history has the whole message of an error.
 function reasons(page, t) {
   if (t.status === 'IDLE') return [t.upload?.spooled ? 'The transfer waits for its content.' : 'The transfer has not been started.'];
   if (t.skipped) return ['Nothing was fetched, because the destination exists.'];
-  if (t.status === 'COMPLETED') return page.reasons.slice(1); // the first one repeats the status
+  if (t.status === 'COMPLETED') return page.reasons.slice(1).filter((reason) => !repeatsWarning(t, reason)); // the first one repeats the status
   if (!t.error) return page.reasons;
-  if (needsAttention(t)) return [explainError(t), 'Correct the URL or the login, and resume the transfer.'];
+  if (awaitsRepair(t)) return [explainError(t), 'Correct the URL or the login, and resume the transfer.'];
   return page.reasons.map((reason) => (reason.endsWith(`[${t.error.code}]`) ? `last failure: ${explainError(t)}` : reason));
 }
 
@@ -161,7 +163,7 @@ function fileStep(t) {
     declared && `against its ${checksumNames[declared]} checksum`,
     arrival && `at about ${timeText(arrival)}`,
     t.removeSource && 'Then its source is removed.',
-    needsAttention(t) && t.attentionDeadline && `It fails ${dateText(t.attentionDeadline)} unless it is resumed.`);
+    awaitsRepair(t) && t.attentionDeadline && `It fails ${dateText(t.attentionDeadline)} unless it is resumed.`);
 }
 
 function next({ group, task }, t) {

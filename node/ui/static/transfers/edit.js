@@ -4,7 +4,7 @@ import { call } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
 import { may } from '../lib/session.js';
 import { attemptButton } from '../lib/widgets.js';
-import { lossOf, name, needsAttention, serverOf } from './describe.js';
+import { awaitsRepair, lossOf, name, serverOf } from './describe.js';
 import { formatRate, headersField, parseHeaders, parseRate, priorityField, rateFieldOf } from './options.js';
 
 const update = 'TransferService/UpdateTransfer';
@@ -30,7 +30,7 @@ async function edit(page, t, label) {
       ...(stopped ? requestFields(t) : []),
       rateFieldOf(t),
       { ...priorityField, value: t.priority },
-      ...(continuation ? [{ name: 'proceed', label: continuation.label, type: 'checkbox', hint: loss && `The transfer ${loss}.`, checked: !loss && (t.status === 'FAILED' || needsAttention(t)) }] : []),
+      ...(continuation ? [{ name: 'proceed', label: continuation.label, type: 'checkbox', hint: loss && `The transfer ${loss}.`, checked: !loss && (t.status === 'FAILED' || awaitsRepair(t)) }] : []),
     ],
     submit: (entered) => call(update, changes(t, entered)),
   });
