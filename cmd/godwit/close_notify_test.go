@@ -44,12 +44,21 @@ func withoutCloseNotify(t *testing.T) http.HandlerFunc {
 }
 
 func TestServerWithoutCloseNotify(t *testing.T) {
+	runWithoutCloseNotify(t, "testdata/close_notify.txtar")
+}
+
+// TestAttentionOfDownloads takes its doubts from such a server.
+func TestAttentionOfDownloads(t *testing.T) {
+	runWithoutCloseNotify(t, "testdata/attention.txtar")
+}
+
+func runWithoutCloseNotify(t *testing.T, script string) {
 	speedtest.Full(t)
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
-		Files:               []string{"testdata/close_notify.txtar"},
+		Files:               []string{script},
 		RequireExplicitExec: true,
-		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exit": exitStatus},
+		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exit": exitStatus, "until": untilPrinted},
 		Setup: func(env *testscript.Env) error {
 			site := httptest.NewTLSServer(withoutCloseNotify(t))
 			env.Defer(site.Close)

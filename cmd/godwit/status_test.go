@@ -27,7 +27,7 @@ func TestStatusNamesTheFailureOfAList(t *testing.T) {
 			t.Errorf("the status lacks %q:\n%s", want, out)
 		}
 	}
-	if lines := strings.Count(out, "\n"); lines != 11 {
-		t.Errorf("the status has %d lines, want 11:\n%s", lines, out)
+	if lines := strings.Count(out, "\n"); lines != 12 {
+		t.Errorf("the status has %d lines, want 12:\n%s", lines, out)
 	}
 }

@@ -48,6 +48,17 @@ func (f Folder) Pause(transfers []string, sync string) (failed error) {
 	return failed
 }
 
+// Dismiss removes the tickets whose shell command has failed, and that name a transfer or a sync.
+func (f Folder) Dismiss(transfer, sync string) (failed error) {
+	idle, _ := f.Idle() // a ticket that cannot be read names nothing
+	for _, t := range idle {
+		if t.Owner == Failed && (slices.Contains(t.Transfers, transfer) || slices.Contains(t.syncNames(), sync)) {
+			failed = errors.Join(failed, f.Remove(t.Name))
+		}
+	}
+	return failed
+}
+
 // Revival is the result of [Folder.Revive].
 type Revival struct {
 	Tickets []*Ticket

@@ -36,12 +36,20 @@ func (f Folder) BeganThen(t *Ticket) bool {
 	return err == nil
 }
 
-// RunThen runs the shell command of a ticket with an event on its standard input, unless it has run before. If ctx
+// Outcome is what a shell command learns about the work of its ticket.
+type Outcome struct {
+	// Status and Attention are the values of GODWIT_STATUS and GODWIT_ATTENTION.
+	Status, Attention string
+	// Event is the standard input.
+	Event []byte
+}
+
+// RunThen runs the shell command of a ticket, unless it has run before. If ctx
 // ends first, the command continues.
 //
 // The command also continues if the keeper is killed. The next keeper then waits for the lock, finds the exit code,
 // and does not run the command twice. Only if the command itself was cut off is the file empty.
-func (k *Keeper) RunThen(ctx context.Context, t *Ticket, status string, event []byte) error {
+func (k *Keeper) RunThen(ctx context.Context, t *Ticket, outcome Outcome) error {
 	if !k.exists(t.Name) {
 		return ErrReplaced
 	}
@@ -52,7 +60,7 @@ func (k *Keeper) RunThen(ctx context.Context, t *Ticket, status string, event []
 	defer result.Close() // the wrapper may still need the lock
 	code, err := exitCode(result)
 	if err == nil && code == "" {
-		if err = k.runShell(ctx, t, status, event, result); err == nil {
+		if err = k.runShell(ctx, t, outcome, result); err == nil {
 			code, err = exitCode(result)
 		}
 	}
@@ -67,15 +75,15 @@ func exitCode(result *os.File) (string, error) {
 	return strings.TrimSpace(string(text)), err
 }
 
-func (k *Keeper) runShell(ctx context.Context, t *Ticket, status string, event []byte, result *os.File) error {
-	input, err := k.unnamedFile(event) // a pipe would be cut off by the end of the keeper
+func (k *Keeper) runShell(ctx context.Context, t *Ticket, outcome Outcome, result *os.File) error {
+	input, err := k.unnamedFile(outcome.Event) // a pipe would be cut off by the end of the keeper
 	if err != nil {
 		return err
 	}
 	defer input.Close()
 	cmd := exec.Command("/bin/sh", "-c", thenWrapper, "sh", t.Then)
 	cmd.Dir = t.Dir
-	cmd.Env = append(cmd.Environ(), "GODWIT_STATUS="+status, "GODWIT_TASK_ID="+t.ID)
+	cmd.Env = append(cmd.Environ(), "GODWIT_STATUS="+outcome.Status, "GODWIT_ATTENTION="+outcome.Attention, "GODWIT_TASK_ID="+t.ID)
 	cmd.Stdin = input
 	cmd.Stdout = os.Stderr
 	cmd.Stderr = os.Stderr

@@ -6204,7 +6204,7 @@ components:
         truncatedSections:
           description: The sections for which there are more transfers or syncs than rows.
           items:
-            description: 'NEEDS_ATTENTION: Has failed, is overdue or silent, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
+            description: 'NEEDS_ATTENTION: Has the field attention, or its command of --then has failed. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
             enum:
               - SECTION_UNSPECIFIED
               - NEEDS_ATTENTION
@@ -6223,6 +6223,9 @@ components:
         destination:
           description: The file or folder that is written, for display.
           type: string
+        dismissStep:
+          description: 'Like next_step: the command line that takes the row out of that section without doing the work.'
+          type: string
         id:
           description: The id of the transfer, or the name of the sync.
           type: string
@@ -6233,7 +6236,7 @@ components:
           description: A command line for a POSIX shell. Set in the section NEEDS_ATTENTION.
           type: string
         section:
-          description: 'NEEDS_ATTENTION: Has failed, is overdue or silent, or does not continue until a user acts. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
+          description: 'NEEDS_ATTENTION: Has the field attention, or its command of --then has failed. RUNNING: Runs, or waits for a slot or for its next attempt. SCHEDULED: Starts or resumes automatically, at a time or when a condition is met.'
           enum:
             - SECTION_UNSPECIFIED
             - NEEDS_ATTENTION

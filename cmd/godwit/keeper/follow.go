@@ -18,7 +18,7 @@ const watchSize = 5000
 
 // follow keeps the work of a ticket going, until each part has ended or a user has paused it.
 func (k *keeper) follow(ctx context.Context, t *background.Ticket) (*result, error) {
-	r := &result{incomplete: t.Incomplete, syncs: make([]*pb.Sync, len(t.Syncs))}
+	r := &result{runner: k.runner, incomplete: t.Incomplete, syncs: make([]*pb.Sync, len(t.Syncs))}
 	g, followCtx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
 		r.transfers, err = k.followTransfers(followCtx, t)

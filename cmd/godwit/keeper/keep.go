@@ -235,7 +235,7 @@ func (k *keeper) runThen(ctx context.Context, t *background.Ticket, r *result) (
 	if err != nil {
 		return "", err
 	}
-	err = k.RunThen(ctx, t, r.status(), event)
+	err = k.RunThen(ctx, t, background.Outcome{Status: r.status(), Attention: r.attention(), Event: event})
 	if failed, ok := errors.AsType[*background.ThenError](err); ok {
 		return failed.Error(), nil
 	}

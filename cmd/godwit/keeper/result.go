@@ -1,7 +1,6 @@
 package keeper
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -10,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/submit"
 	"godwit/internal/webhook"
 	pb "godwit/protos/godwit/v1"
 )
@@ -24,6 +23,7 @@ const (
 
 // result has the last states of the work of one ticket.
 type result struct {
+	runner    *submit.Runner
 	transfers []*pb.Transfer
 	syncs     []*pb.Sync
 	// incomplete reports that the command could not record all of its work.
@@ -36,60 +36,51 @@ func (r *result) paused() bool {
 		slices.ContainsFunc(r.syncs, func(m *pb.Sync) bool { return m.GetStatus() == pb.Sync_PAUSED && m.GetPaused() })
 }
 
-// part is a transfer or a run of a sync that has ended.
-type part struct {
-	name, status string
-	// reason says why it has not completed, or is "".
-	reason string
-}
-
-func (r *result) parts() (all []part) {
+// verdicts judges each transfer and run as a waiting command would.
+func (r *result) verdicts() (all []submit.Verdict) {
 	for _, t := range r.transfers {
-		name := t.GetId()
-		if t.GetDestination() != nil {
-			name = progress.Name(t)
-		}
-		all = append(all, part{name, t.GetStatus().String(), t.GetError().GetMessage()})
+		all = append(all, submit.JudgeTransfer(t))
 	}
 	for _, m := range r.syncs {
-		_, destination := progress.SyncEnds(m)
-		p := part{cmp.Or(destination, m.GetName()), m.GetStatus().String(), cmp.Or(m.GetError().GetMessage(), m.GetReason())}
-		if m.GetStatus() == pb.Sync_PAUSED { // an error has stopped the run, and nothing resumes it unasked
-			p.status = failed
-		}
-		all = append(all, p)
+		all = append(all, r.runner.JudgeRun(m))
 	}
 	return all
 }
 
-// status is COMPLETED if all parts are. Otherwise it is the status that the other parts share, or else FAILED.
+// status is COMPLETED if all parts of the work are. Otherwise it is the status that the other parts share, or else FAILED.
 func (r *result) status() string {
 	if r.incomplete {
 		return failed
 	}
 	status := completed
-	for _, p := range r.parts() {
+	for _, v := range r.verdicts() {
 		switch {
-		case p.status == completed:
+		case v.Err == nil:
 		case status == completed:
-			status = p.status
-		case status != p.status:
+			status = v.Status
+		case status != v.Status:
 			return failed
 		}
 	}
 	return status
 }
 
+// attention returns the code of the first part of the work that needs attention, or "".
+func (r *result) attention() string {
+	for _, v := range r.verdicts() {
+		if v.Attention != nil {
+			return v.Attention.GetCode()
+		}
+	}
+	return ""
+}
+
 // String describes the result in one sentence, for a notification and the log.
 func (r *result) String() string {
-	all := r.parts()
-	bad := slices.DeleteFunc(slices.Clone(all), func(p part) bool { return p.status == completed })
+	all := r.verdicts()
 	text := all[0].String()
 	if len(all) > 1 {
-		text = fmt.Sprintf("%d of %d completed", len(all)-len(bad), len(all))
-	}
-	if len(all) > 1 && len(bad) > 0 {
-		text += "; " + bad[0].String()
+		text = summary(all)
 	}
 	if r.incomplete {
 		text += "; a part of the command had failed at its start"
@@ -97,10 +88,22 @@ func (r *result) String() string {
 	return text
 }
 
-func (p part) String() string {
-	text := p.name + ": " + cli.Lowered(p.status)
-	if p.status != completed && p.reason != "" {
-		text += ": " + p.reason
+// summary counts the parts that have completed, and describes the first failure and the first doubt.
+func summary(all []submit.Verdict) string {
+	var bad, doubtful []submit.Verdict
+	for _, v := range all {
+		if v.Err != nil {
+			bad = append(bad, v)
+		} else if v.Attention != nil {
+			doubtful = append(doubtful, v)
+		}
+	}
+	text := fmt.Sprintf("%d of %d completed", len(all)-len(bad), len(all))
+	if len(bad) > 0 {
+		text += "; " + bad[0].String()
+	}
+	if len(doubtful) > 0 {
+		text += "; " + doubtful[0].String()
 	}
 	return text
 }
@@ -108,9 +111,9 @@ func (p part) String() string {
 // event returns what a task of a completion group would get, if the work were its members.
 func (r *result) event(id string, now time.Time) ([]byte, error) {
 	members := &pb.CompletionMembers{}
-	for _, p := range r.parts() {
+	for _, v := range r.verdicts() {
 		members.Total++
-		switch p.status {
+		switch v.Status {
 		case completed:
 			members.Completed++
 		case canceled:

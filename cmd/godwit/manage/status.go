@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,15 +20,15 @@ type statusSection struct {
 	title string
 	// rows is how many transfers are shown at most, and also how many syncs.
 	rows int
-	// filter has the flags of transfer ls that list the transfers of the section.
-	filter []string
+	// filters are the flags of transfer ls that together list the transfers of the section.
+	filters []string
 }
 
 var statusSections = map[pb.StatusRow_Section]statusSection{
-	pb.StatusRow_NEEDS_ATTENTION: {"Needs attention", 8, []string{"--status", "failed,paused,idle", "--unacknowledged"}},
-	pb.StatusRow_RUNNING:         {"Running", 8, []string{"--status", "running,queued"}},
-	pb.StatusRow_SCHEDULED:       {"Scheduled", 5, []string{"--status", "paused"}},
-	pb.StatusRow_ENDED:           {"Recently ended", 5, []string{"--status", "completed,canceled"}},
+	pb.StatusRow_NEEDS_ATTENTION: {"Needs attention", 8, []string{"--needs-attention", "--status paused,idle"}},
+	pb.StatusRow_RUNNING:         {"Running", 8, []string{"--status running,queued"}},
+	pb.StatusRow_SCHEDULED:       {"Scheduled", 5, []string{"--status paused"}},
+	pb.StatusRow_ENDED:           {"Recently ended", 5, []string{"--status completed,canceled,failed"}},
 }
 
 // NewStatus returns the command status.
@@ -35,8 +36,8 @@ func NewStatus(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "status",
 		Short: "Show what needs attention, runs, is scheduled or has ended",
-		Long: `Show transfers and syncs in one short list, with the next step for whatever needs attention.
-The command starts and resumes nothing. To dismiss a failed transfer, use 'godwit transfer ack ID'.`,
+		Long: `Show transfers and syncs in one short list. Whatever needs attention has its next step, and a
+command that dismisses it. The command starts and resumes nothing.`,
 		Example: `  godwit status
   godwit status --server http://127.0.0.1:7480 -o json`,
 		Args: cli.Arguments(0, 0),
@@ -104,6 +105,9 @@ func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport) {
 		if step := row.GetNextStep(); step != "" {
 			fmt.Fprintf(w, "    next: %s\n", cli.Printable(step))
 		}
+		if step := row.GetDismissStep(); step != "" {
+			fmt.Fprintf(w, "    dismiss: %s\n", cli.Printable(step))
+		}
 		lastOfSection := i == len(rows)-1 || rows[i+1].GetSection() != section
 		if lastOfSection && slices.Contains(report.GetTruncatedSections(), section) {
 			printListCommands(a, w, rows, section)
@@ -127,7 +131,9 @@ func printListCommands(a *cli.App, w io.Writer, rows []*pb.StatusRow, section pb
 	}
 	layout := statusSections[section]
 	if shown[kindTransfer] == layout.rows {
-		fmt.Fprintf(w, "  more transfers: %s\n", a.CommandLine(append([]string{"transfer", "ls"}, layout.filter...)...))
+		for _, filter := range layout.filters {
+			fmt.Fprintf(w, "  more transfers: %s\n", a.CommandLine(strings.Fields("transfer ls "+filter)...))
+		}
 	}
 	if shown[kindSync] == layout.rows {
 		fmt.Fprintf(w, "  more syncs: %s\n", a.CommandLine("sync", "ls"))

@@ -49,6 +49,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 		case t.Owner == background.Failed:
 			row := thenRow(t, pb.StatusRow_NEEDS_ATTENTION, t.Problem)
 			row.NextStep = cli.QuoteAll([]string{"tail", folder.LogPath()})
+			row.DismissStep = a.CommandLine(row.GetKind(), "ack", row.GetId())
 			row.Time = timestamppb.New(t.Since)
 			b.commands = append(b.commands, row)
 		default:
@@ -72,6 +73,14 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 func thenRow(t *background.Ticket, section pb.StatusRow_Section, description string) *pb.StatusRow {
 	first := workOf(t)[0]
 	return &pb.StatusRow{Section: section, Kind: first.kind, Id: first.id, Destination: cli.Printable(t.Then), Description: description}
+}
+
+// dismissThen removes the row of a failed shell command that has followed a transfer or a sync.
+func dismissThen(s *session.Session, transfer, sync string) error {
+	if folder, ok := s.BackgroundFolder(); ok {
+		return folder.Dismiss(transfer, sync)
+	}
+	return nil
 }
 
 func workOf(t *background.Ticket) (all []work) {
@@ -107,6 +116,7 @@ func (b *backgroundStatus) describe(row *pb.StatusRow, interrupted bool) *pb.Sta
 		row.Section = pb.StatusRow_RUNNING
 		row.Description = "resuming in the background"
 		row.NextStep = ""
+		row.DismissStep = ""
 	case followed && row.GetSection() == pb.StatusRow_RUNNING:
 		row.Description += ", in the background"
 	case !stalled || row.GetNextStep() == "" || (!interrupted && !why.denied):

@@ -34,7 +34,7 @@ func statusLists() []*pb.ListTransfersRequest {
 		{PageSize: 200, Statuses: statuses{pb.Transfer_PAUSED, pb.Transfer_IDLE}, NewestFirst: true},
 		{PageSize: 10, Statuses: statuses{pb.Transfer_RUNNING}},
 		{PageSize: 10, Statuses: statuses{pb.Transfer_QUEUED}},
-		{PageSize: 10, Statuses: statuses{pb.Transfer_COMPLETED, pb.Transfer_CANCELED}, OrderBy: "finish_time desc"},
+		{PageSize: 10, Statuses: statuses{pb.Transfer_COMPLETED, pb.Transfer_CANCELED, pb.Transfer_FAILED}, OrderBy: "finish_time desc"},
 	}
 }
 
@@ -107,14 +107,14 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 		Time:        cmp.Or(t.GetFinishTime(), t.GetCreateTime()),
 	}
 	if client.Terminal(t.GetStatus()) {
-		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row, now), progress.Reason(t))
+		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row, now), progress.Reason(t), doubtText(t))
 	} else if progress.Position(t) > 0 {
 		row.Description = cli.JoinParts(row.GetDescription(), strings.TrimSpace(progress.Percent(t)+" "+progress.Amount(t)))
 	}
-	switch verb := transferStep(t); {
-	case verb != "":
-		row.Section = pb.StatusRow_NEEDS_ATTENTION
-		row.NextStep = a.CommandLine(kindTransfer, verb, t.GetId())
+	supplyTransferAttention(t)
+	switch {
+	case t.GetAttention() != nil:
+		transferSteps(t).advise(a, row)
 	case client.Terminal(t.GetStatus()):
 		row.Section = pb.StatusRow_ENDED
 	case t.GetStatus() == pb.Transfer_PAUSED, t.GetStatus() == pb.Transfer_IDLE:
@@ -126,25 +126,12 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 	return row
 }
 
-// transferStep returns the subcommand that a transfer needs, or "" if it needs no attention.
-func transferStep(t *pb.Transfer) string {
-	reasons := t.GetPauseReasons()
-	failed := t.GetStatus() == pb.Transfer_FAILED
-	switch {
-	case isSetAside(t.GetError()):
-		return "explain"
-	case failed && t.GetError().GetCode() == string(errcode.MaybeDuplicate):
-		return "explain" // a retry could make the server execute the request twice
-	case failed && t.GetError().GetCode() == string(errcode.DestExists):
-		return "explain" // a retry would meet the same file
-	case failed:
-		return "retry"
-	case t.GetStatus() == pb.Transfer_IDLE && !t.GetUpload().GetStream():
-		return "start"
-	case session.Unattended(t), slices.Contains(reasons, pb.Transfer_APPLICATION), slices.Contains(reasons, pb.Transfer_RECOVERABLE_ERROR):
-		return "resume"
+// doubtText returns why a completed transfer needs attention, or "".
+func doubtText(t *pb.Transfer) string {
+	if t.GetStatus() != pb.Transfer_COMPLETED {
+		return ""
 	}
-	return ""
+	return progress.ErrorText(t.GetAttention())
 }
 
 // syncStatus returns the row of a sync.
@@ -163,10 +150,13 @@ func syncStatus(a *cli.App, m *pb.Sync, now time.Time) *pb.StatusRow {
 	if m.GetSilent() {
 		row.Description = silenceText(m, now) + "; " + row.GetDescription()
 	}
-	switch verb := syncStep(m); {
-	case verb != "":
-		row.Section = pb.StatusRow_NEEDS_ATTENTION
-		row.NextStep = a.CommandLine(kindSync, verb, m.GetName())
+	if cause := m.GetAttention(); cause != nil && !stateShows(m, cause) {
+		row.Description += "; " + progress.ErrorText(cause)
+	}
+	supplySyncAttention(m)
+	switch {
+	case m.GetAttention() != nil:
+		syncSteps(m).advise(a, row)
 	case client.SyncActive(m):
 		row.Section = pb.StatusRow_RUNNING
 	case m.GetNextRunTime() != nil:
@@ -215,21 +205,11 @@ func isInterrupted(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
-// syncStep returns the subcommand that a sync needs, or "" if it needs no attention.
-func syncStep(m *pb.Sync) string {
-	switch status := m.GetStatus(); {
-	case isSetAside(m.GetError()):
-		return "explain"
-	case status == pb.Sync_PAUSED, m.GetPaused() && syncSchedule(m) != "":
-		return "resume"
-	case status == pb.Sync_NEEDS_APPROVAL:
-		return "approve"
-	case status == pb.Sync_FAILED, status == pb.Sync_INCOMPLETE, status == pb.Sync_IDLE && m.GetNextRunTime() == nil:
-		return "run"
-	case m.GetOverdue(), m.GetSilent():
-		return "explain"
-	}
-	return ""
+// stateShows reports whether the description of the state of a sync already tells why it needs attention. It does
+// not tell a doubt, or the failure of an earlier run.
+func stateShows(m *pb.Sync, cause *pb.Error) bool {
+	ofSchedule := []errcode.Code{errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
+	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(calmStatuses, m.GetStatus())
 }
 
 // endedText returns a text like "completed 3m12s ago".

@@ -83,6 +83,9 @@ func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sy
 }
 
 func acknowledgeSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
+	if err := dismissThen(s, "", name); err != nil {
+		return nil, err
+	}
 	return s.AcknowledgeSync(ctx, name, 0)
 }
 

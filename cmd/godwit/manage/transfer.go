@@ -71,10 +71,17 @@ func NewTransfer(a *cli.App) *cobra.Command {
 			name:   "ack",
 			action: pb.BulkTransfersRequest_ACKNOWLEDGE,
 			short:  "Mark ended transfers as seen",
-			do:     (*session.Session).Acknowledge,
+			do:     acknowledgeTransfer,
 		}),
 		newTransferCancel(a), newTransferRm(a),
 	)
+}
+
+func acknowledgeTransfer(s *session.Session, ctx context.Context, id string) (*pb.Transfer, error) { //nolint:revive // has the signature of (*Session).Retry
+	if err := dismissThen(s, id, ""); err != nil {
+		return nil, err
+	}
+	return s.Acknowledge(ctx, id)
 }
 
 func printReasons(a *cli.App, r *pb.ExplainTransferResponse) error {

@@ -143,7 +143,11 @@ func addTransferRows(tb *cli.TextTable, transfers []*pb.Transfer, all allNamespa
 		if done == "" {
 			done = cli.HumanBytes(progress.Position(t))
 		}
-		tb.Add(all.row(t.GetNamespace(), t.GetId(), progress.StatusText(t), done, size, cli.OrDash(t.GetOwner().GetNode()),
+		status := progress.StatusText(t)
+		if doubtText(t) != "" {
+			status += " (needs attention)"
+		}
+		tb.Add(all.row(t.GetNamespace(), t.GetId(), status, done, size, cli.OrDash(t.GetOwner().GetNode()),
 			cli.Age(t.GetCreateTime(), now), progress.Direction(t), progress.Source(t), progress.Destination(t))...)
 	}
 }

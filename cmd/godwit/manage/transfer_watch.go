@@ -3,7 +3,9 @@ package manage
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,6 +14,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -64,6 +67,14 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 		return err
 	}
 	w.printResult(last)
+	ended := slices.Collect(maps.Values(last))
+	slices.SortFunc(ended, func(x, y *pb.Transfer) int { return strings.Compare(x.GetId(), y.GetId()) })
+	for _, t := range ended {
+		if v := submit.JudgeTransfer(t); v.Err == nil && v.Attention != nil {
+			w.a.Warn(v.Name + ": " + progress.ErrorText(v.Attention))
+		}
+	}
+	submit.MarkSeen(ctx, w.a, s, ended...)
 	return resultError(last)
 }
 
@@ -174,7 +185,7 @@ func resultError(last map[string]*pb.Transfer) error {
 	failed := 0
 	var one error
 	for _, t := range last {
-		if err := client.ErrorOf(t); err != nil {
+		if err := submit.JudgeTransfer(t).Err; err != nil {
 			failed++
 			one = err
 		}

@@ -34,6 +34,12 @@ func Unattended(t *pb.Transfer) bool {
 	return slices.Contains(reasons, pb.Transfer_SYSTEM_POLICY) && !slices.Contains(reasons, pb.Transfer_APPLICATION) && t.GetWaitReason() == ""
 }
 
+// WaitsForUser reports whether a transfer is paused until somebody resumes it.
+func WaitsForUser(t *pb.Transfer) bool {
+	reasons := t.GetPauseReasons()
+	return Unattended(t) || slices.Contains(reasons, pb.Transfer_APPLICATION) || slices.Contains(reasons, pb.Transfer_RECOVERABLE_ERROR)
+}
+
 // WatchAndResume is like Watch, but also resumes transfers that no command works on, for example
 // because the process that ran the node has ended.
 func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {

@@ -117,6 +117,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 			s.PauseAll(found.transfer.GetId())
 			r.printNextSteps(s, found.transfer, context.Cause(ctx))
 		case client.ErrorOf(last) != nil:
+			MarkSeen(ctx, r.App, s, last)
 			return r.explain(last, client.ErrorOf(last))
 		}
 		return err

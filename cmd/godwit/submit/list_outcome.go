@@ -37,6 +37,8 @@ type outcome struct {
 	// last is the last state. It is nil if the other fields have all that the command needs.
 	last *pb.Transfer
 	err  error
+	// seenDoubt is that of [acquired].
+	seenDoubt string
 	// why describes what the transfer waits for; see [lastReason].
 	why string
 }
@@ -72,7 +74,7 @@ func (o *outcome) failure() error {
 	if o.want.Options.GetRefusePage() && isSavedPage(o.last) { // a node of version 0.5.0 only warns
 		return errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of the file; the same command replaces it")
 	}
-	return client.ErrorOf(o.last)
+	return JudgeTransfer(o.last).Err
 }
 
 // ended reports whether the request has completed or failed. An interruption is no failure.

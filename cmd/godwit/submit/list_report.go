@@ -34,6 +34,12 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 		r.acknowledgeMoves(ctx, s, list.GetTransfers()...)
 	}
 	r.reportNotAsked(s, all, list)
+	if ctx.Err() == nil && !r.Detached() {
+		for _, o := range all {
+			markRecurring(ctx, s, o.last, o.seenDoubt)
+		}
+		MarkSeen(ctx, r.App, s, list.GetTransfers()...)
+	}
 	sum := results.summary()
 	err := r.App.Print(list, func(w io.Writer) {
 		switch {

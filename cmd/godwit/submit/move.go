@@ -2,7 +2,6 @@ package submit
 
 import (
 	"context"
-	"slices"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
@@ -36,18 +35,16 @@ func (r *Runner) printAllWarnings(all []*pb.Transfer) {
 	}
 }
 
-// acknowledgeMoves records that the command has seen the completed moves among its transfers.
+// acknowledgeMoves records that the command has seen the completed moves among its transfers. That would also dismiss
+// a doubt, which only a person may do.
 func (r *Runner) acknowledgeMoves(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
 	var ids []string
 	for _, t := range all {
-		if t.GetRemoveSource() && t.GetStatus() == pb.Transfer_COMPLETED {
+		if t.GetRemoveSource() && t.GetStatus() == pb.Transfer_COMPLETED && t.GetAttention() == nil {
 			ids = append(ids, t.GetId())
 		}
 	}
-	for chunk := range slices.Chunk(ids, chunkSize) {
-		if _, err := s.Bulk(ctx, &pb.BulkTransfersRequest{Action: pb.BulkTransfersRequest_ACKNOWLEDGE, Ids: chunk}); err != nil {
-			r.App.Warn("the same command may report this move once more: " + cli.Describe(err).GetMessage())
-			return
-		}
+	if err := acknowledge(ctx, s, ids); err != nil {
+		r.App.Warn("the same command may report this move once more: " + cli.Describe(err).GetMessage())
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
@@ -130,6 +129,8 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		return err
 	}
 	r.acknowledgeMoves(ctx, s, last)
+	markRecurring(ctx, s, last, found.seenDoubt)
+	MarkSeen(ctx, r.App, s, last)
 	return r.finish(found.transfer, last, time.Since(started))
 }
 
@@ -230,7 +231,7 @@ func (r *Runner) printID(t *pb.Transfer) error {
 }
 
 func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
-	if err := client.ErrorOf(t); err != nil {
+	if err := JudgeTransfer(t).Err; err != nil {
 		if !r.Quiet.Quiet && r.App.Format == cli.Table {
 			r.printAnswerHint(r.App.Stderr, t)
 		}

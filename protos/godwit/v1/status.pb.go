@@ -28,7 +28,7 @@ type StatusRow_Section int32
 
 const (
 	StatusRow_SECTION_UNSPECIFIED StatusRow_Section = 0
-	// Has failed, is overdue or silent, or does not continue until a user acts.
+	// Has the field attention, or its command of --then has failed.
 	StatusRow_NEEDS_ATTENTION StatusRow_Section = 1
 	// Runs, or waits for a slot or for its next attempt.
 	StatusRow_RUNNING StatusRow_Section = 2
@@ -161,7 +161,9 @@ type StatusRow struct {
 	// A command line for a POSIX shell. Set in the section NEEDS_ATTENTION.
 	NextStep string `protobuf:"bytes,6,opt,name=next_step,json=nextStep,proto3" json:"next_step,omitempty"`
 	// When scheduled work starts, if that is known. Otherwise when the work ended, or else began.
-	Time          *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
+	Time *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
+	// Like next_step: the command line that takes the row out of that section without doing the work.
+	DismissStep   string `protobuf:"bytes,8,opt,name=dismiss_step,json=dismissStep,proto3" json:"dismiss_step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,6 +247,13 @@ func (x *StatusRow) GetTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *StatusRow) GetDismissStep() string {
+	if x != nil {
+		return x.DismissStep
+	}
+	return ""
+}
+
 var File_godwit_v1_status_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_status_proto_rawDesc = "" +
@@ -253,7 +262,7 @@ const file_godwit_v1_status_proto_rawDesc = "" +
 	"\fStatusReport\x12(\n" +
 	"\x04rows\x18\x01 \x03(\v2\x14.godwit.v1.StatusRowR\x04rows\x12K\n" +
 	"\x12truncated_sections\x18\x02 \x03(\x0e2\x1c.godwit.v1.StatusRow.SectionR\x11truncatedSections\x12,\n" +
-	"\asummary\x18\x03 \x01(\v2\x12.godwit.v1.SummaryR\asummary\"\xd8\x02\n" +
+	"\asummary\x18\x03 \x01(\v2\x12.godwit.v1.SummaryR\asummary\"\xfb\x02\n" +
 	"\tStatusRow\x126\n" +
 	"\asection\x18\x01 \x01(\x0e2\x1c.godwit.v1.StatusRow.SectionR\asection\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x0e\n" +
@@ -261,7 +270,8 @@ const file_godwit_v1_status_proto_rawDesc = "" +
 	"\vdestination\x18\x04 \x01(\tR\vdestination\x12 \n" +
 	"\vdescription\x18\x05 \x01(\tR\vdescription\x12\x1b\n" +
 	"\tnext_step\x18\x06 \x01(\tR\bnextStep\x12.\n" +
-	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"^\n" +
+	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12!\n" +
+	"\fdismiss_step\x18\b \x01(\tR\vdismissStep\"^\n" +
 	"\aSection\x12\x17\n" +
 	"\x13SECTION_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fNEEDS_ATTENTION\x10\x01\x12\v\n" +

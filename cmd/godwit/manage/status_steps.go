@@ -1,0 +1,96 @@
+package manage
+
+import (
+	"cmp"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// This file has the advice for work that needs attention. Only the node decides whether it does.
+
+// steps are the subcommands that deal with a cause of attention, and that end the attention without doing so.
+type steps struct{ next, dismiss string }
+
+// advise moves a row into the section for attention.
+func (s steps) advise(a *cli.App, row *pb.StatusRow) {
+	row.Section = pb.StatusRow_NEEDS_ATTENTION
+	row.NextStep = a.CommandLine(row.GetKind(), s.next, row.GetId())
+	row.DismissStep = a.CommandLine(row.GetKind(), s.dismiss, row.GetId())
+}
+
+// notForRetry are the failures that a retry would only repeat, or in which it could make a server execute a request twice.
+var notForRetry = map[errcode.Code]bool{
+	errcode.DestExists:     true,
+	errcode.MaybeDuplicate: true,
+	errcode.Mismatch:       true,
+	errcode.NotFolder:      true,
+	errcode.Quarantined:    true,
+	errcode.SourceMissing:  true,
+	errcode.StoreCorrupt:   true,
+	errcode.WebPage:        true,
+}
+
+// transferSteps returns the steps for a transfer that needs attention.
+func transferSteps(t *pb.Transfer) steps {
+	switch status := t.GetStatus(); {
+	case status == pb.Transfer_IDLE:
+		return steps{"start", "cancel"}
+	case !client.Terminal(status):
+		return steps{"resume", "cancel"}
+	case status == pb.Transfer_COMPLETED:
+		return steps{"show", "ack"}
+	case t.GetDestination() == nil: // the record cannot be read, and so cannot be acknowledged
+		return steps{"explain", "rm"}
+	case notForRetry[errcode.Code(t.GetAttention().GetCode())]:
+		return steps{"explain", "ack"}
+	}
+	return steps{"retry", "ack"}
+}
+
+// syncSteps returns the steps for a sync that needs attention.
+func syncSteps(m *pb.Sync) steps {
+	counts := m.GetCounts()
+	leftFiles := counts.GetFailed()+counts.GetUnstable()+m.GetUnlistedFolders() > 0
+	switch code := errcode.Code(m.GetAttention().GetCode()); {
+	case isSetAside(m.GetError()):
+		return steps{"explain", "rm"}
+	case m.GetStatus() == pb.Sync_PAUSED:
+		return steps{"resume", "cancel"}
+	case code == errcode.WorkPaused:
+		return steps{"resume", "rm"}
+	case code == errcode.WorkNotStarted:
+		return steps{"run", "rm"}
+	case code == errcode.NeedsApproval:
+		return steps{"approve", "ack"}
+	case m.GetStatus() == pb.Sync_FAILED && !notForRetry[code], m.GetStatus() == pb.Sync_INCOMPLETE && leftFiles:
+		return steps{"run", "ack"}
+	}
+	return steps{"explain", "ack"}
+}
+
+// A server of release 0.6.0 sets no attention. Its failed and stopped work would look as if nothing were wrong,
+// so the next two functions supply the field in states that always have it on later servers.
+// See TestStatusOfAServerWithoutAttention.
+
+func supplyTransferAttention(t *pb.Transfer) {
+	unseenFailure := t.GetStatus() == pb.Transfer_FAILED && t.GetAcknowledgeTime() == nil
+	if t.GetAttention() == nil && (unseenFailure || session.WaitsForUser(t)) {
+		t.Attention = cmp.Or(t.GetError(), &pb.Error{})
+	}
+}
+
+func supplySyncAttention(m *pb.Sync) {
+	if m.GetAttention() != nil || m.GetAcknowledgeTime() != nil {
+		return
+	}
+	switch m.GetStatus() {
+	case pb.Sync_NEEDS_APPROVAL:
+		m.Attention = &pb.Error{Code: string(errcode.NeedsApproval)}
+	case pb.Sync_PAUSED, pb.Sync_FAILED, pb.Sync_INCOMPLETE:
+		m.Attention = cmp.Or(m.GetError(), &pb.Error{})
+	}
+}

@@ -1,0 +1,58 @@
+package submit
+
+import (
+	"cmp"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
+	pb "godwit/protos/godwit/v1"
+)
+
+// Verdict is how a transfer or a run has ended. A waiting command and a keeper both report it, so --detach
+// cannot change an outcome.
+type Verdict struct {
+	// Name identifies the work for a person. Status is its value of GODWIT_STATUS.
+	Name, Status string
+	// Err is the error with which a waiting command exits. It is nil if the work has completed.
+	Err error
+	// Attention is the field of the work. Without Err, it is a doubt.
+	Attention *pb.Error
+}
+
+// JudgeTransfer returns the verdict on a transfer that has ended.
+func JudgeTransfer(t *pb.Transfer) Verdict {
+	v := Verdict{Name: t.GetId(), Status: t.GetStatus().String(), Err: client.ErrorOf(t), Attention: t.GetAttention()}
+	if t.GetDestination() != nil {
+		v.Name = progress.Name(t)
+	}
+	return v
+}
+
+// JudgeRun returns the verdict on a run that has ended or has stopped.
+func (r *Runner) JudgeRun(m *pb.Sync) Verdict {
+	_, destination := progress.SyncEnds(m)
+	v := Verdict{
+		Name:      cmp.Or(destination, m.GetName()),
+		Status:    m.GetStatus().String(),
+		Err:       syncFollower{Runner: r}.outcome(m),
+		Attention: m.GetAttention(),
+	}
+	if m.GetStatus() == pb.Sync_PAUSED { // an error has stopped the run, and nothing resumes it unasked
+		v.Status = pb.Sync_FAILED.String()
+	}
+	return v
+}
+
+// String describes the verdict in one sentence.
+func (v Verdict) String() string {
+	text := v.Name + ": " + cli.Lowered(v.Status)
+	switch {
+	case v.Status == pb.Transfer_CANCELED.String():
+	case v.Err != nil:
+		text += ": " + cli.Describe(v.Err).GetMessage()
+	case v.Attention != nil:
+		text += ", but needs attention: " + v.Attention.GetMessage()
+	}
+	return text
+}
