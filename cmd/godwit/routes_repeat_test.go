@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/speedtest"
+	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/placetest"
 	"godwit/transfer/errcode"
 )
@@ -45,7 +47,7 @@ var changes = []change{
 // repetition is a route of a repeated command.
 type repetition struct {
 	route
-	// form is how the command is given: "one", "list", "wildcard" or "detach".
+	// form is how the command is given: "one", "list", "wildcard", or "detach" for --detach with --server.
 	form      string
 	overwrite bool
 }
@@ -59,7 +61,11 @@ func (r repetition) exists() bool {
 	switch {
 	case r.command == "put" && (r.destination == "" || r.backend != "folder" || r.form == "wildcard"):
 		return false
-	case r.command != "put" && r.form == "list", r.form == "detach" && !r.byService:
+	case r.command != "put" && r.form == "list", r.form == "detach" && r.way != byService:
+		return false
+	case r.way == byAPI && (r.form != "one" || (r.command == "put" && r.destination != "http")): // the request is that of cp
+		return false
+	case slices.Contains(unwatchedWays, r.way) && r.size != routeSizes[0]:
 		return false
 	case r.destination == "http" && (r.command == "mv" || r.overwrite):
 		return false
@@ -69,34 +75,43 @@ func (r repetition) exists() bool {
 	return r.size == routeSizes[0] || r.form == "one"
 }
 
-// routes returns all routes of a change. Unless all is set, it returns one with a small file for each
-// of some destinations; shift varies their choice.
-func (c *change) routes(all bool, shift int) (routes []repetition) {
+// routes returns all routes of a change in the long tier. Otherwise it returns one with a small file for each
+// of some destinations, and one for each sampled way; shift varies their choice.
+func (c *change) routes(tier speedtest.Tier, shift int) (routes []repetition) {
 	backends := []string{"folder"}
 	if c.fromServers {
 		backends = append(backends, "http", "sftp", "s3")
 	}
-	for i, destination := range slices.Concat([]string{"", "http", "webdav"}, fileBackends, bucketBackends) {
-		found := repetitions(backends, destination)
-		if all {
-			routes = append(routes, found...)
-		} else if (i+shift)%2 == 0 {
-			found = slices.DeleteFunc(found, func(r repetition) bool { return r.size != routeSizes[0] })
-			routes = append(routes, found[(7*shift+11*i)%len(found)])
+	destinations := slices.Concat([]string{"", "http", "webdav"}, fileBackends, bucketBackends)
+	if tier == speedtest.TierLong {
+		for _, destination := range destinations {
+			routes = append(routes, repetitions(backends, destination, foreground, byService, detached, crashed, byAPI)...)
 		}
+		return routes
+	}
+	sample := func(i int, ways ...way) repetition {
+		found := repetitions(backends, destinations[i%len(destinations)], ways...)
+		found = slices.DeleteFunc(found, func(r repetition) bool { return r.size != routeSizes[0] })
+		return found[(7*shift+11*i)%len(found)]
+	}
+	for i := shift % 2; i < len(destinations); i += 2 {
+		routes = append(routes, sample(i, foreground, byService))
+	}
+	for i, w := range sampledWays(tier, shift) {
+		routes = append(routes, sample(shift+3*i, w))
 	}
 	return routes
 }
 
 // repetitions returns the routes to one destination.
-func repetitions(backends []string, destination string) (routes []repetition) {
+func repetitions(backends []string, destination string, ways ...way) (routes []repetition) {
 	for _, backend := range backends {
 		for _, command := range []string{"put", "cp", "mv"} {
 			for _, size := range routeSizes {
 				for _, form := range []string{"one", "list", "wildcard", "detach"} {
-					for options := range 4 {
-						r := route{command: command, backend: backend, size: size, destination: destination, byService: options&1 != 0}
-						routes = append(routes, repetition{route: r, form: form, overwrite: options&2 != 0})
+					for _, w := range ways {
+						r := route{command: command, backend: backend, size: size, destination: destination, way: w}
+						routes = append(routes, repetition{route: r, form: form}, repetition{route: r, form: form, overwrite: true})
 					}
 				}
 			}
@@ -105,10 +120,19 @@ func repetitions(backends []string, destination string) (routes []repetition) {
 	return slices.DeleteFunc(routes, func(r repetition) bool { return !r.exists() })
 }
 
+// repeatedCalls is the heading under which the manual says how the API differs from a repeated command.
+var repeatedCalls = difference{page: "client.md", heading: "Repeated calls"}
+
 // outcomeOf returns the outcome of the second command: the destination has the version of the source,
 // unless the command may not replace another version.
+//
+// Only the command knows that it is repeated. A request of the API is refused instead; see [repeatedCalls].
 func (c *change) outcomeOf(r repetition) outcome {
-	if c.copied == "" || c.copied == c.source || r.overwrite || r.destination == "http" {
+	if r.way == byAPI && c.unfinished && (r.destination == "" || slices.Contains(bucketBackends, r.destination)) {
+		return outcome{errcode.DestBusy, "nothing"}
+	}
+	recognized := c.copied == c.source && (r.way != byAPI || r.command == "mv")
+	if c.copied == "" || recognized || r.overwrite || r.destination == "http" {
 		return outcome{"", c.source}
 	}
 	return outcome{errcode.DestExists, c.copied}
@@ -146,7 +170,8 @@ func (w *routeWorld) repeat(t *testing.T, c *change, r repetition) {
 		t.Errorf("after %+v, the source: %v", got, err)
 	}
 	unproven := r.backend == "sftp" && (r.overwrite || r.destination == "http") // size and time are all that it has
-	skips := c.copied == c.source && r.command != "mv" && r.form == "one" && !c.fresh && !unproven
+	printsResult := r.form == "one" && !slices.Contains(unwatchedWays, r.way)
+	skips := c.copied == c.source && r.command != "mv" && printsResult && !c.fresh && !unproven
 	if skips && !strings.Contains(output, "already complete") && !strings.Contains(output, "unchanged on the server") {
 		t.Errorf("an unchanged file was copied again\n%s", output)
 	}
@@ -155,6 +180,15 @@ func (w *routeWorld) repeat(t *testing.T, c *change, r repetition) {
 // send runs the command of a repetition once, and waits for its transfer.
 func (p *trip) send(r repetition, options ...string) (outcome, string) {
 	starts := len(options) == 0
+	if r.way == byAPI {
+		request := p.request(routeFile)
+		request.RemoveSource = r.command == "mv"
+		if r.overwrite {
+			request.IfExists = pb.ExistsPolicy_OVERWRITE
+		}
+		exit, output := p.createTransfer(request, starts)
+		return outcome{codeOfCommand(exit, output), p.result()}, output
+	}
 	from := []string{p.source + routeFile}
 	if p.backend == "folder" {
 		from = []string{p.path()}
@@ -174,7 +208,11 @@ func (p *trip) send(r repetition, options ...string) (outcome, string) {
 	if r.overwrite {
 		options = append(options, "--if-exists=overwrite")
 	}
-	exit, output := p.godwit(slices.Concat([]string{r.command}, from, []string{p.target}, options)...)
+	run := p.work
+	if !starts { // --then needs work that runs
+		run = p.godwit
+	}
+	exit, output := run(slices.Concat([]string{r.command}, from, []string{p.target}, options)...)
 	if exit == 0 && starts && r.form == "detach" {
 		exit, output = p.godwit("transfer", "watch", strings.TrimSpace(output))
 	}

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/cloudtest"
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/hf/hftest"
@@ -75,6 +76,10 @@ type routeWorld struct {
 }
 
 func newRouteWorld(t *testing.T) *routeWorld {
+	for _, variable := range cloudtest.Environ(nil) {
+		name, value, _ := strings.Cut(variable, "=")
+		t.Setenv(name, value)
+	}
 	newCopyWorld(t)
 	w := &routeWorld{s3: s3test.NewServer(), hub: hftest.New(t), home: os.Getenv("HOME")}
 	w.oldVersion = noise(1, syncs.LargeFile+1)
@@ -236,6 +241,9 @@ func (p *trip) refusal() trouble {
 // breaks is called before a connection sends content, with the number of bytes that it will then
 // have sent. It reports whether the connection must break instead.
 func (p *trip) breaks(sent int) bool {
+	if sent > heldAfter && p.holds.Load() {
+		<-p.released
+	}
 	t := trouble(p.trouble.Load())
 	switch {
 	case t == cuts:

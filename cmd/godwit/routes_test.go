@@ -16,8 +16,8 @@ import (
 )
 
 // The table of routes sends every fault of a source through every way of copying a file. The size of
-// the file, the command and the way in which the source is named must not change the outcome, unless
-// the manual says so.
+// the file, the command, the naming of the source and the way to the node must not change the outcome,
+// unless the manual says so.
 
 var (
 	routeCommands = []string{"get", "cp", "sync", "warm"}
@@ -148,8 +148,7 @@ type route struct {
 	command, backend string
 	size             int
 	byRemote         bool
-	// byService means that the command has --server.
-	byService bool
+	way              way
 	// destination is the kind of server that receives the file, or "" for a folder.
 	destination string
 }
@@ -166,15 +165,16 @@ func (r route) String() string {
 	if r.destination != "" {
 		naming += "-to-" + r.destination
 	}
-	if r.byService {
-		naming += "-service"
+	if r.way != foreground {
+		naming += "-" + string(r.way)
 	}
 	return strings.Join([]string{r.command, size, r.backend, naming}, "-")
 }
 
-// routes returns all routes of a fault. Unless all is set, it returns two or more for each command,
+// routes returns all routes of a fault in the long tier. Otherwise it returns two or more for each command,
 // which between them have each backend; shift varies their choice.
-func (f *fault) routes(all bool, shift int) (routes []route) {
+func (f *fault) routes(tier speedtest.Tier, shift int) (routes []route) {
+	all := tier == speedtest.TierLong
 	pair := 0
 	pairs := min(len(routeCommands)*len(routeSizes), len(f.backends))
 	for _, command := range routeCommands {
@@ -201,21 +201,37 @@ func (f *fault) routes(all bool, shift int) (routes []route) {
 			}
 		}
 	}
-	return withService(append(routes, routesToServers(all, shift)...), all, shift)
+	routes = append(routes, routesToServers(all, shift)...)
+	if all {
+		return inAllWays(routes)
+	}
+	return inSomeWays(routes, tier, shift)
 }
 
-// withService adds --server to a copy of each route with a small file. Unless all is set, it adds --server
-// to one of the routes instead.
-func withService(routes []route, all bool, shift int) []route {
-	if !all {
-		routes[shift%len(routes)].byService = true
-		return routes
-	}
+// inAllWays adds a copy of each route with a small file for each other way. Large files have parts that a crash
+// can interrupt, so they get that way too.
+func inAllWays(routes []route) []route {
 	for _, r := range routes {
-		if r.command != "warm" && r.size == routeSizes[0] {
-			r.byService = true
-			routes = append(routes, r)
+		for _, w := range append([]way{byService}, unwatchedWays...) {
+			r.way = w
+			sameRequest := r.way == byAPI && r.command == "get" // as that of cp
+			if r.command != "warm" && !sameRequest && (r.size == routeSizes[0] || r.way == crashed) {
+				routes = append(routes, r)
+			}
 		}
+	}
+	return routes
+}
+
+// inSomeWays adds --server to one of the routes, and adds copies of others for the sampled ways.
+func inSomeWays(routes []route, tier speedtest.Tier, shift int) []route {
+	commands := slices.DeleteFunc(slices.Clone(routes), func(r route) bool { return r.command == "warm" })
+	routes[shift%len(routes)].way = byService
+	for i, w := range sampledWays(tier, shift) {
+		r := commands[(5*shift+3*i)%len(commands)]
+		r.way = w
+		r.size = routeSizes[0]
+		routes = append(routes, r)
 	}
 	return routes
 }
@@ -258,9 +274,8 @@ func TestRoutes(t *testing.T) {
 	// Trips mostly wait, so more of them run at a time than t.Parallel allows.
 	var trips errgroup.Group
 	trips.SetLimit(24)
-	all := speedtest.Current() == speedtest.TierLong
 	for i, f := range faults {
-		for _, r := range f.routes(all, i) {
+		for _, r := range f.routes(speedtest.Current(), i) {
 			trips.Go(func() error {
 				t.Run(fmt.Sprint(f.name, "/", r), func(t *testing.T) {
 					if f.trouble == forbidden && r.backend == "folder" && os.Geteuid() == 0 {
@@ -273,7 +288,7 @@ func TestRoutes(t *testing.T) {
 		}
 	}
 	for i, c := range changes {
-		for _, r := range c.routes(all, i) {
+		for _, r := range c.routes(speedtest.Current(), i) {
 			trips.Go(func() error {
 				t.Run(fmt.Sprint("repeated/", c.name, "/", r), func(t *testing.T) { world.repeat(t, &c, r) })
 				return nil
@@ -291,9 +306,7 @@ func (p *trip) check() {
 	}
 	p.put(p.old(), modified)
 	if !p.fault.firstCopy {
-		if got, output := p.copy(); got != (outcome{"", "old"}) {
-			p.Fatalf("without the fault: %+v\n%s", got, output)
-		}
+		p.copyOld()
 	}
 	if !p.fault.sameSecond {
 		modified = modified.Add(time.Minute)
@@ -301,6 +314,7 @@ func (p *trip) check() {
 	p.put(p.newVersion[:p.size], modified)
 	p.later.Store(true)
 	p.begin(p.fault.trouble)
+	p.holds.Store(p.way == crashed)
 	got, output := p.copy()
 	if want := p.fault.outcomeOf(p.route); got != want {
 		p.Errorf("got %+v, want %+v\n%s", got, want, output)
@@ -310,10 +324,21 @@ func (p *trip) check() {
 	}
 }
 
+// copyOld makes the copy that precedes the fault. It saves the processes of the background.
+func (p *trip) copyOld() {
+	if w := p.way; w == detached || w == crashed {
+		p.way = foreground
+		defer func() { p.way = w }()
+	}
+	if got, output := p.copy(); got != (outcome{"", "old"}) {
+		p.Fatalf("without the fault: %+v\n%s", got, output)
+	}
+}
+
 func TestQuickRoutesCoverEachBackend(t *testing.T) {
 	for i, f := range faults {
 		for _, backend := range f.backends {
-			if !slices.ContainsFunc(f.routes(false, i), func(r route) bool { return r.backend == backend }) {
+			if !slices.ContainsFunc(f.routes(speedtest.TierDefault, i), func(r route) bool { return r.backend == backend }) {
 				t.Errorf("%s: no route has the backend %s", f.name, backend)
 			}
 		}
@@ -321,12 +346,14 @@ func TestQuickRoutesCoverEachBackend(t *testing.T) {
 }
 
 func TestManualStatesTheDifferencesOfRoutes(t *testing.T) {
+	all := []difference{repeatedCalls}
 	for _, f := range faults {
-		for _, d := range f.differences {
-			page, err := os.ReadFile("../../docs/" + d.page)
-			if err != nil || !strings.Contains(string(page), "# "+d.heading+"\n") {
-				t.Errorf("%s, %s: %s has no heading %q (%v)", f.name, d.commands, d.page, d.heading, err)
-			}
+		all = append(all, f.differences...)
+	}
+	for _, d := range all {
+		page, err := os.ReadFile("../../docs/" + d.page)
+		if err != nil || !strings.Contains(string(page), "# "+d.heading+"\n") {
+			t.Errorf("%s has no heading %q (%v)", d.page, d.heading, err)
 		}
 	}
 }

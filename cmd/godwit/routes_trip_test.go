@@ -17,7 +17,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/client"
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/placetest"
@@ -58,11 +57,18 @@ type trip struct {
 	busyOnce   sync.Once
 	busyUntil  time.Time
 	removeOnce sync.Once
+	// holds means that the source sends only the beginning of the file until release is called.
+	holds    atomic.Bool
+	released <-chan struct{}
+	release  func()
 }
 
 func (w *routeWorld) trip(t *testing.T, f *fault, r route) *trip {
 	root := t.TempDir()
 	p := &trip{T: t, routeWorld: w, route: r, fault: f, name: fmt.Sprint("trip", w.serial.Add(1)), data: speedtest.MemoryDir(t)}
+	held, release := context.WithCancel(t.Context())
+	p.released = held.Done()
+	p.release = release
 	p.top = filepath.Join(root, "from")
 	p.to = filepath.Join(root, "to")
 	p.must(os.MkdirAll(filepath.Join(p.top, p.name), 0o700))
@@ -71,7 +77,7 @@ func (w *routeWorld) trip(t *testing.T, f *fault, r route) *trip {
 	url, login, flags := p.startSource()
 	p.url = url
 	p.target = p.startDestination()
-	if r.command == "warm" || r.byService {
+	if r.command == "warm" || r.way == byService || r.way == byAPI {
 		p.server = serveHere(t, root, "--known-hosts", w.knownHosts())
 	}
 	if !r.byRemote {
@@ -143,14 +149,20 @@ func (p *trip) copy() (outcome, string) {
 	}
 	var exit int
 	var output string
-	switch p.command {
-	case "get":
-		exit, output = p.godwit(slices.Concat([]string{"get", from, to, "--if-newer"}, options)...)
-	case "cp":
-		exit, output = p.godwit(slices.Concat([]string{"cp", from, to, "--if-exists", "overwrite"}, options)...)
-	case "sync":
-		exit, output = p.godwit(slices.Concat([]string{"sync", p.source, p.target}, options)...)
-	case "warm":
+	switch {
+	case p.way == byAPI && p.command == "sync":
+		exit, output = p.runSync()
+	case p.way == byAPI:
+		request := p.request(routeFile)
+		request.IfExists = pb.ExistsPolicy_OVERWRITE
+		exit, output = p.createTransfer(request, true)
+	case p.command == "get":
+		exit, output = p.work(slices.Concat([]string{"get", from, to, "--if-newer"}, options)...)
+	case p.command == "cp":
+		exit, output = p.work(slices.Concat([]string{"cp", from, to, "--if-exists", "overwrite"}, options)...)
+	case p.command == "sync":
+		exit, output = p.work(slices.Concat([]string{"sync", p.source, p.target}, options)...)
+	case p.command == "warm":
 		exit, output = p.warm()
 	}
 	got := outcome{codeOfCommand(exit, output), p.result()}
@@ -178,8 +190,6 @@ func (p *trip) warm() (exit int, output string) {
 // createSet uses the API, because no flag of the command sets the retries.
 func (p *trip) createSet() {
 	p.hasSet = true
-	c, err := client.New(client.Config{Servers: []string{p.server}})
-	p.must(err)
 	download := &pb.Transfer{Destination: &pb.Endpoint{Url: place.FileURL(p.to) + "/"}}
 	if p.fault.retries > 0 {
 		download.Retries = proto.Int32(int32(p.fault.retries))
@@ -190,7 +200,7 @@ func (p *trip) createSet() {
 	} else {
 		set.Manifest = []byte(p.source + routeFile + "\n")
 	}
-	_, err = c.CreateWarmSet(p.Context(), set)
+	_, err := p.client().CreateWarmSet(p.Context(), set)
 	p.must(err)
 }
 
