@@ -119,7 +119,11 @@ func TestRunOfNamedFilesKeepsOtherPagesUnread(t *testing.T) {
 		ended := func(_ *pb.Sync, err error) *pb.SyncCounts {
 			time.Sleep(10 * time.Second)
 			m, _ := c.Sync(s.Context(), "s")
-			if err != nil || m.GetStatus() != pb.Sync_COMPLETED {
+			want := pb.Sync_COMPLETED
+			if m.GetPartial() { // its only path is missing
+				want = pb.Sync_INCOMPLETE
+			}
+			if err != nil || m.GetStatus() != want {
 				s.Fatalf("the sync is %v, %v", m, err)
 			}
 			return m.GetCounts()

@@ -207,9 +207,9 @@ var codeTable = [...]Info{
 
 	{ChecksumUnused, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check whether the source should have the files that the checksum file lists."},
 	{DestEmptied, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Find out what has removed the earlier copies."},
-	{ExtraKept, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. To delete the files that only the destination has, use --delete=all."},
+	{ExtraKept, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check whether the files that only the destination has should stay."},
 	{HiddenFiles, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Copy files whose names begin with a dot by their URLs, or exclude them."},
-	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Pass --links follow or --links keep, or exclude the links."},
+	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Let the sync follow or keep symbolic links, or exclude them."},
 	{ListedExcluded, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Change the filter of the sync, or the list."},
 	{ListedMissing, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the missing paths with 'godwit sync report NAME --only vanished'."},
 	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the kept files with 'godwit sync report NAME --only skipped'."},
