@@ -10,7 +10,7 @@ import (
 // result, and have no rule of their own.
 
 // doubts are the warnings that mean that the result may not be what was asked for. Other warnings only inform.
-var doubts = []errcode.Code{errcode.WebPage, errcode.Protocol, errcode.WrongSize, errcode.AttributesLost}
+var doubts = []errcode.Code{errcode.WebPage, errcode.Protocol, errcode.WrongSize, errcode.AttributesLost, errcode.Encoded}
 
 // Attention returns why a person should look at the transfer, or nil. The transfer has failed, has completed with
 // a doubt, or does not continue until somebody acts.
@@ -47,7 +47,7 @@ func (s *State) Problem() *errcode.Error {
 
 // Doubt returns why the result of a completed transfer may be wrong or incomplete, or nil.
 func (s *State) Doubt() *errcode.Error {
-	if warning := s.Gen.Warning; s.Phase == PhaseCompleted && warning != nil && slices.Contains(doubts, warning.Code) {
+	if warning := s.Warning(); s.Phase == PhaseCompleted && warning != nil && slices.Contains(doubts, warning.Code) {
 		return warning
 	}
 	return nil
