@@ -2,7 +2,6 @@ package uitest
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -177,7 +176,7 @@ func TestHostileNames(t *testing.T) {
 	const markup = `<img src=x onerror=alert(1)>`
 	s := sharedServer(t)
 	prefix := unique("hostile")
-	names := map[string]string{prefix + "-markup": markup, prefix + "-turned": url.PathEscape("\u202egnp.exe"), prefix + "-long": strings.Repeat("W", 250)}
+	names := map[string]string{prefix + "-markup": markup, prefix + "-turned": "\u202egnp.exe", prefix + "-long": strings.Repeat("W", 250)}
 	for id, name := range names {
 		s.idle(t, id, prefix+"/"+name)
 	}
