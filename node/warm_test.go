@@ -421,8 +421,8 @@ func TestWarmSetComparesVersions(t *testing.T) {
 		wantOutcomes(t, set, "export:FAILED source.web_page")
 		p.wantFile(filepath.Base(set.GetItems()[0].GetDestination()), "older")
 		list("a.zip")
-		if warnings := p.runAgain().GetItems()[0].GetWarnings(); len(warnings) != 1 || warnings[0].GetCode() != "source.web_page" {
-			t.Errorf("the first download of a page has the warnings %v", warnings)
+		if code := p.runAgain().GetItems()[0].GetError().GetCode(); code != "source.web_page" {
+			t.Errorf("the first download of a page ends with the code %q", code)
 		}
 	})
 }

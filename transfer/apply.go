@@ -68,6 +68,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onRevoked(ev)
 	case DestinationExists:
 		m.onDestinationExists()
+	case KeptExamined:
+		m.onKeptExamined(ev)
 	case ResultFound:
 		m.onResultFound(ev)
 	case DestinationFree:

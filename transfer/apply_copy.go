@@ -8,7 +8,6 @@ import (
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/webpage"
 )
 
 // A copy between two servers is an upload whose source is opened first. If the source has a size,
@@ -64,7 +63,7 @@ const maxSpooledOnce = 1 << 30
 
 // onSourceOpened decides whether the source is streamed or spooled.
 func (m *machine) onSourceOpened(ev Opened) {
-	if ev.Page == webpage.Refuse {
+	if ev.PageErr != nil {
 		m.recordAttempt(ev.Response.StatusCode, ev.PageErr)
 		m.onRefused(ev.PageErr)
 		return
@@ -78,7 +77,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 	if ev.OpenOnce && ev.Spool != "" && 0 < ev.Size && ev.Size <= maxSpooledOnce {
 		streamed = false // each stream and each retry of the upload would open the source again
 	}
-	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Warning: ev.PageErr, Resumable: streamed}
+	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Resumable: streamed}
 	m.Gen.Metadata = m.keptMetadata(&ev)
 	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hashes {
 		m.Gen.ServerChecksum = ev.Checksum // another digest would cost reading the server twice

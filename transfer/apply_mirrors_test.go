@@ -12,7 +12,6 @@ import (
 	"godwit/transfer/parts"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/webpage"
 )
 
 // fetchFrom runs a download of 10 bytes from sources that behave according to their names, and
@@ -152,8 +151,8 @@ func TestMirrorMustProveItsVersion(t *testing.T) {
 	}
 }
 
-func pageOf(size int64, verdict webpage.Verdict) Opened {
-	return Opened{Size: size, Page: verdict, Response: content.Response{StatusCode: 200, Headers: []place.Header{{Name: "Content-Type", Value: "text/html"}}}}
+func pageOf(size int64, refusal *errcode.Error) Opened {
+	return Opened{Size: size, PageErr: refusal, Response: content.Response{StatusCode: 200, Headers: []place.Header{{Name: "Content-Type", Value: "text/html"}}}}
 }
 
 func TestMirrorReplacesAPage(t *testing.T) {
@@ -161,7 +160,7 @@ func TestMirrorReplacesAPage(t *testing.T) {
 	s.Spec.SHA256 = ""
 	s.Gen = Generation{}
 	s.SourceIndex = 0
-	_, _ = s.Apply(pageOf(5, webpage.Warn), Context{})
+	_, _ = s.Apply(pageOf(5, errcode.Errorf(errcode.WebPage, "a page")), Context{})
 	if s.SourceIndex != 1 || s.Phase != PhaseRunning {
 		t.Errorf("the download is %s at source %d", s.Phase, s.SourceIndex)
 	}
@@ -172,9 +171,9 @@ func TestPageNeverReplacesTheFirstBytes(t *testing.T) {
 		page   Opened
 		stored int64
 	}{
-		"less than a part": {pageOf(5, webpage.Accept), 3},
-		"no length":        {pageOf(content.UnknownSize, webpage.Accept), 3},
-		"after a restart":  {pageOf(5, webpage.Warn), 0},
+		"less than a part": {pageOf(5, nil), 3},
+		"no length":        {pageOf(content.UnknownSize, nil), 3},
+		"after a restart":  {pageOf(5, errcode.Errorf(errcode.WebPage, "a page")), 0},
 	} {
 		s := halfFrom(content.Validator{ETag: `"1"`})
 		s.Spec.SHA256 = ""

@@ -193,20 +193,23 @@ func (m *machine) onOpened(ev Opened) {
 	}
 }
 
-// checkPage returns an error if the response is a web page that must not be accepted as the
-// content. That is the case if the page would replace a good file or the stored bytes, or if this
-// source or a mirror is known to have the real file.
+// checkPage returns an error if the response is a web page or an error message in place of the content. Such a
+// response would otherwise pass for a new version, and replace the stored bytes; see TestMessageInPlaceOfTheRest.
 func (m *machine) checkPage(ev *Opened) *errcode.Error {
-	unexpected := ev.Page == webpage.Warn && m.Gen.Warning == nil
-	newType := ev.Response.Page() && !m.Response.Page()
-	// A server may send the real file with the Content-Type of a web page.
+	newPage := ev.Response.Page() && !m.Response.Page()
+	// A server may send the real file with another Content-Type.
 	isFile := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size && (m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator))
+	// The plan is gone if the download could not resume.
+	fileSize := max(m.Gen.Plan.Size, m.Response.FileSize(), m.HighWater)
 	switch {
-	case ev.Page == webpage.Refuse:
+	case ev.PageErr != nil:
 		return ev.PageErr
-	case m.Gen.Ledger.Bytes() > 0 && (unexpected || newType) && !isFile,
-		unexpected && ((newType && m.Restarts > 0) || len(m.Spec.Mirrors) > 0):
+	case isFile:
+		return nil
+	case m.Gen.Ledger.Bytes() > 0 && newPage:
 		return content.PageError(ev.Response.StatusCode)
+	case m.Server().Scheme().OverHTTP() && ev.Offset == 0 && webpage.Interrupts(&m.Response, &ev.Response, fileSize, ev.Size):
+		return content.MessageError()
 	}
 	return nil
 }
@@ -237,7 +240,7 @@ func (m *machine) onSameContent(ev Opened) {
 			m.Gen.Mixed = true // nothing says that it is the same version
 		}
 		if ev.Offset == 0 {
-			m.Gen.Warning = ev.PageErr
+			m.Gen.Warning = nil
 		}
 		m.Gen.Metadata = m.keptMetadata(&ev) // the record of an earlier version has none
 		m.fetchOrBegin()
@@ -350,7 +353,6 @@ func (m *machine) newGeneration(ev Opened) {
 		Validator:  ev.Validator,
 		Metadata:   m.keptMetadata(&ev),
 		Plan:       plan,
-		Warning:    ev.PageErr,
 		ServerSide: ev.ServerSide && ev.Size > 0,
 		Resumable:  ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -196,6 +197,9 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	}
 	if spec.Size != old.Size || !slices.Equal(spec.Checksums(), old.Checksums()) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
+	}
+	if !sameFile(&old, &spec) {
+		m.Response = content.Response{} // checkPage would expect its type
 	}
 	if !sameFile(&old, &spec) || !m.sameBeginning(&old, &spec) || (m.Gen.ServerSide && !m.allowsServerSide()) {
 		m.forgetDelivery()

@@ -9,9 +9,6 @@ import (
 // This file decides when a person should look at a transfer. Commands, the web page, tasks and clients show the
 // result, and have no rule of their own.
 
-// doubts are the warnings that mean that the result may not be what was asked for. Other warnings only inform.
-var doubts = []errcode.Code{errcode.WebPage, errcode.Protocol, errcode.WrongSize, errcode.AttributesLost, errcode.Encoded}
-
 // Attention returns why a person should look at the transfer, or nil. The transfer has failed, has completed with
 // a doubt, or does not continue until somebody acts.
 func (s *State) Attention() *errcode.Error {
@@ -45,9 +42,13 @@ func (s *State) Problem() *errcode.Error {
 	return s.Err
 }
 
-// Doubt returns why the result of a completed transfer may be wrong or incomplete, or nil.
+// Doubt returns why the result of a completed transfer may be wrong or incomplete, or nil. Other warnings only inform.
 func (s *State) Doubt() *errcode.Error {
-	if warning := s.Warning(); s.Phase == PhaseCompleted && warning != nil && slices.Contains(doubts, warning.Code) {
+	warning := s.Warning()
+	if s.Phase != PhaseCompleted || warning == nil {
+		return nil
+	}
+	if warning.Code.DoubtsContent() || warning.Code == errcode.AttributesLost {
 		return warning
 	}
 	return nil

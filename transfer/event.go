@@ -9,7 +9,6 @@ import (
 	"godwit/transfer/parts"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
-	"godwit/transfer/webpage"
 )
 
 // Event is an input of Apply. Only the types in this package implement it.
@@ -121,9 +120,7 @@ type (
 		Ranges bool
 		// Checksum is the digest of the whole content from the server.
 		Checksum content.Checksum
-		// Page reports whether the body is an unexpected web page. If it is, PageErr is the error
-		// that describes the problem.
-		Page    webpage.Verdict
+		// PageErr is set if the body is a web page or an error message in place of the file.
 		PageErr *errcode.Error
 	}
 	// OpenFailed reports that Open failed. Final means that the host is dead; see [State.FailsWithHost].
@@ -138,6 +135,12 @@ type (
 	BodyLost struct{ Err *errcode.Error }
 	// DestinationExists is the response to CheckDestination if the destination exists.
 	DestinationExists struct{}
+	// KeptExamined replaces any report that the destination exists, if [State.ExaminesKept]. It has the
+	// size of that file in bytes, and its digests in the declared algorithms.
+	KeptExamined struct {
+		Size    int64
+		Digests Digested
+	}
 	// ResultFound reports that the destination has one of [State.ResultTokens].
 	ResultFound struct {
 		Size        int64
@@ -334,6 +337,7 @@ func (OpenFailed) event()        {}
 func (SourceChecked) event()     {}
 func (BodyLost) event()          {}
 func (DestinationExists) event() {}
+func (KeptExamined) event()      {}
 func (ResultFound) event()       {}
 func (DestinationFree) event()   {}
 func (Begun) event()             {}

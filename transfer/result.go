@@ -55,6 +55,12 @@ func (s *State) Remembered() *current.Remembered {
 	return r
 }
 
+// Doubtful reports whether a warning doubts the bytes of the result, which is then no proof for a repeated request.
+func (s *State) Doubtful() bool {
+	warning := s.Warning()
+	return warning != nil && warning.Code.DoubtsContent()
+}
+
 // CheckResult fails with id.conflict unless the destination of a completed transfer still has its result, as far as the
 // size shows. A destination that is hidden contradicts nothing.
 func (s *State) CheckResult(there current.Destination) error {

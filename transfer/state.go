@@ -121,7 +121,7 @@ type Generation struct {
 	// Stored is the ETag of the published result in its store; "" before that, and in records of
 	// earlier versions.
 	Stored string
-	// Warning is set if the content is a web page where another kind of file is expected.
+	// Warning says what may be wrong with the result, or is nil.
 	Warning *errcode.Error
 	// SpoolPin is the version of the spooled content of a copy between two servers, zero for none.
 	SpoolPin request.Pin

@@ -110,11 +110,13 @@ func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) tr
 	run := t.run
 	workContext := t.workContext()
 	search := t.resultSearch()
+	kept := t.keptCheck()
 	done := run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
 		ev := work(workContext)
 		ev = search.review(workContext, ev)
+		ev = kept.review(workContext, ev)
 		if run.Context().Err() != nil || ev == nil {
 			return nil
 		}

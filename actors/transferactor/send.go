@@ -95,9 +95,11 @@ func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWrite
 	}
 	done := run.Begin()
 	workContext := t.workContext()
+	kept := t.keptCheck()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
-		if ev := work(sender, workContext); ev != nil && run.Context().Err() == nil {
+		ev := kept.review(workContext, work(sender, workContext))
+		if ev != nil && run.Context().Err() == nil {
 			report(ev)
 		}
 		return nil

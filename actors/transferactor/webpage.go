@@ -11,6 +11,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 	"godwit/transfer/webpage"
 )
 
@@ -41,8 +42,12 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 			return previous, storeErr
 		},
 	}
+	// The sync has compared a large file with its listing, and knows that it is the file even if it contains HTML.
+	if _, ofSync := syncs.SyncOfTransfer(p.spec.ID); ofSync && resp.Size > syncs.LargeFile {
+		check.Listing = webpage.ListedAlike
+	}
 	p.run.AwaitSource(1)
-	page, err := check.Judge(ctx, resp)
+	refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
 	switch {
 	case storeErr != nil:
@@ -50,8 +55,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	case err != nil:
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
-	opened.Page = page.Verdict
-	opened.PageErr = page.Cause
+	opened.PageErr = refusal
 	return opened
 }
 
@@ -83,7 +87,7 @@ func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
 	server, err := p.cfg.Stores.Destination(p.upload)
 	if err != nil {
-		return webpage.Previous{Exists: true, Unreadable: true}
+		return webpage.Previous{Exists: true}
 	}
 	at := backend.Location{End: p.upload.Destination}
 	at.Place = p.spec.Destination.Place

@@ -207,14 +207,14 @@ func TestGetNoticesWebPage(t *testing.T) {
 	}
 	for _, c := range []struct {
 		args []string
-		want string
+		exit int
 	}{
-		{[]string{web.URL + "/a.zip", "-q"}, "warning: a.zip: the server sent an HTML page"},
-		{[]string{web.URL + "/b.zip", "-o", "json"}, `"code": "source.web_page"`},
-		{[]string{web.URL + "/c.zip", web.URL + "/about"}, "c.zip: the server sent an HTML page"},
-		{[]string{web.URL + "/d.zip", "-O", "-"}, page + "godwit: warning: standard output: "},
+		{[]string{web.URL + "/a.zip", "-q"}, 1},
+		{[]string{web.URL + "/b.zip", "-o", "json"}, 1},
+		{[]string{web.URL + "/c.zip", web.URL + "/about"}, 7},
+		{[]string{web.URL + "/d.zip", "-O", "-"}, 1},
 	} {
-		if code, out := get(t, c.args...); code != 0 || !strings.Contains(out, c.want) || strings.Count(out, "warning: ") != 1 {
+		if code, out := get(t, c.args...); code != c.exit || !strings.Contains(out, "source.web_page") || strings.Contains(out, page) {
 			t.Errorf("%v: exit code %d:\n%s", c.args, code, out)
 		}
 	}

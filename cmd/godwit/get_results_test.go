@@ -126,7 +126,7 @@ func TestListRefusesBlockPages(t *testing.T) {
 
 func TestListReplacesSavedBlockPage(t *testing.T) {
 	w := newListWorld(t, "@/page.pdf\n")
-	single := []string{"get", "-q", "--data-dir", w.at("data"), w.url + "/page.pdf", w.at("out") + "/"}
+	single := []string{"get", "-q", "--data-dir", w.at("data"), "-H", "Accept: text/html", w.url + "/page.pdf", w.at("out") + "/"}
 	if exit := run(t.Context(), single, http.NoBody, io.Discard, io.Discard); exit != 0 {
 		t.Fatalf("a single get of a page exits with %d, want 0", exit)
 	}

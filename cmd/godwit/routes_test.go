@@ -97,10 +97,7 @@ var faults = []fault{
 	},
 	{
 		name: "web page at first", backends: []string{"http", "index", "webdav"}, trouble: sendsPage, firstCopy: true,
-		want: outcome{"", "page"},
-		differences: []difference{
-			{commands: []string{"sync"}, want: outcome{errcode.WebPage, "nothing"}, page: "downloads.md", heading: "A web page in place of the file"},
-		},
+		want: outcome{errcode.WebPage, "nothing"},
 	},
 	{
 		name: "same second", backends: allBackends, sameSecond: true,

@@ -7336,7 +7336,7 @@ components:
             type: integer
           type: array
         refusePage:
-          description: A download fails with source.web_page instead of saving an unexpected web page with a warning. Servers up to 0.5.0 ignore this field.
+          description: Marks a download of a list, which fails sooner if its host is dead. Every download refuses an unexpected web page; a server of version 0.6.0 does so only with this field, and otherwise warns.
           type: boolean
         remoteTime:
           description: Sets the modification time of the result to the time that the server reports, if the destination supports that.
@@ -7410,7 +7410,7 @@ components:
           readOnly: true
           type: string
         warnings:
-          description: 'Output only: possible problems with the result that do not fail the transfer, such as source.web_page.'
+          description: 'Output only: possible problems with the result that do not fail the transfer, such as source.wrong_size.'
           items:
             $ref: '#/components/schemas/Error'
           readOnly: true

@@ -9,6 +9,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
+	"godwit/transfer/webpage"
 )
 
 // ToBriefMessage is like [ToMessage] for a caller that shows totals. The message for an uneventful transfer
@@ -41,7 +42,9 @@ func isUneventful(st *transfer.State) bool {
 		return st.Attempts == 0 && st.Done() == 0 && st.WaitReason == "" && len(st.Pauses) == 0
 	case transfer.PhaseCompleted:
 		named := slices.ContainsFunc(st.Response.Headers, isDisposition)
-		return !named && !st.Skipped && !st.Spec.RemoveSource && st.Warning() == nil
+		// A repeated command needs the response to recognize a page that version 0.6.0 has saved.
+		mayBePage := st.Response.Page() && webpage.Applies(&st.Spec, st.Response.ContentType())
+		return !named && !mayBePage && !st.Skipped && !st.Spec.RemoveSource && st.Warning() == nil
 	default:
 		return false
 	}

@@ -23,45 +23,38 @@ type PageCheck struct {
 	Previous func(context.Context) (webpage.Previous, error)
 }
 
-// Judgment is the result of [webpage.Judge]. The zero value accepts a response.
-type Judgment struct {
-	Verdict webpage.Verdict
-	// Cause is nil unless the verdict is Warn or Refuse.
-	Cause *errcode.Error
-}
-
-// Judge decides whether a response is a web page in place of the file. It returns the errors of the
-// body and of c.Previous. The body still delivers all its bytes afterwards.
-func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (Judgment, error) {
+// Judge returns a refusal if a response is a web page or an error message in place of the file. The error
+// is that of the body or of c.Previous. The body still delivers all its bytes afterwards.
+func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (refusal *errcode.Error, _ error) {
 	encoding := resp.Validator.Encoding
 	readable := encoding == "" || encoding == "gzip"
 	if !readable || resp.Offset != 0 || resp.Stored || !webpage.Applies(c.Spec, resp.ContentType) {
-		return Judgment{}, nil
+		return nil, nil
 	}
 	head, err := peek(resp)
 	if err != nil {
-		return Judgment{}, err
+		return nil, err
 	}
-	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing}
-	verdict, cause := webpage.Judge(c.Spec, response, nil)
+	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Shown: resp.Shown}
+	verdict, refusal := webpage.Judge(c.Spec, response, nil)
 	if verdict != webpage.NeedsPrevious {
-		return Judgment{Verdict: verdict, Cause: cause}, nil
+		return refusal, nil
 	}
 	previous, err := c.Previous(ctx)
 	if err != nil {
-		return Judgment{}, err
+		return nil, err
 	}
 	if encoding != "" { // the previous response was stored as it was sent
 		previous.Head = webpage.Inflate(previous.Head)
 	}
-	verdict, cause = webpage.Judge(c.Spec, response, &previous)
-	return Judgment{Verdict: verdict, Cause: cause}, nil
+	_, refusal = webpage.Judge(c.Spec, response, &previous)
+	return refusal, nil
 }
 
 // ReadPrevious describes the file at a destination, which need not exist. If the file cannot be read,
-// the result says so, and the caller may ignore the error.
+// the result has no content, and the caller may ignore the error.
 func ReadPrevious(ctx context.Context, b backend.Backend, at backend.Location) (webpage.Previous, error) {
-	unreadable := webpage.Previous{Exists: true, Unreadable: true}
+	unreadable := webpage.Previous{Exists: true}
 	resp, err := b.Open(ctx, at.Request())
 	if errcode.IsMissing(err) {
 		return webpage.Previous{}, nil

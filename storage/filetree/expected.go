@@ -49,9 +49,9 @@ func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error
 		Listing:  webpage.CompareListing(e.Listed, &got, resp.Validator.Encoding != ""),
 		Previous: e.previous,
 	}
-	page, err := check.Judge(ctx, resp)
-	if page.Verdict == webpage.Refuse {
-		return page.Cause
+	refusal, err := check.Judge(ctx, resp)
+	if refusal != nil {
+		return refusal
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // refuseLargePage is [filetree.Expected.RefusePage] for a file that a transfer will copy. A transfer does not
-// know the listing, and would save a page that replaces nothing.
+// know the listing, and would save a page under a name without an extension.
 func (r *reader) refuseLargePage(ctx context.Context, e *syncs.Entry) error {
 	if !r.source.Scheme.OverHTTP() {
 		return nil

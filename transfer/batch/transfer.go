@@ -27,7 +27,7 @@ func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 }
 
 // mayBeWrongFile reports whether a transfer warns that it may not have saved the listed file: its end is
-// unconfirmed, or the server began to send a web page after the sync had checked the file.
+// unconfirmed, or a node of version 0.6.0 has saved a web page.
 func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:

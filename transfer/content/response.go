@@ -1,9 +1,11 @@
 package content
 
 import (
+	"cmp"
 	"mime"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -26,13 +28,23 @@ func (r *Response) Page() bool {
 }
 
 // ContentType returns the Content-Type of a response, "" if it has none.
-func (r *Response) ContentType() string {
+func (r *Response) ContentType() string { return r.Header("Content-Type") }
+
+// Header returns the first value of a header, "" if the response has none.
+func (r *Response) Header(name string) string {
 	for _, h := range r.Headers {
-		if strings.EqualFold(h.Name, "Content-Type") {
+		if strings.EqualFold(h.Name, name) {
 			return h.Value
 		}
 	}
 	return ""
+}
+
+// FileSize returns the size of the whole content in bytes, or 0 if the response does not tell it.
+func (r *Response) FileSize() int64 {
+	_, total, _ := strings.Cut(r.Header("Content-Range"), "/")
+	size, _ := strconv.ParseInt(cmp.Or(total, r.Header("Content-Length")), 10, 64)
+	return size
 }
 
 // IsPage reports whether a Content-Type is that of a web page.
@@ -47,6 +59,12 @@ func PageError(status int) *errcode.Error {
 		Status:  status,
 		Message: "the server sent a web page instead of the file: the link may have expired or need a login",
 	}
+}
+
+// MessageError returns the error for an error message in place of the rest of the content.
+func MessageError() *errcode.Error {
+	return errcode.Errorf(errcode.WebPage, "the server sent a short message in place of the rest of the file; "+
+		"the link may have expired or need a login. If the file has really changed, cancel the transfer and start again")
 }
 
 // AnswerName returns the file name from a response's Content-Disposition (RFC 6266) or from the URL

@@ -118,7 +118,7 @@ type Spec struct {
 	// MaxSize bounds a download in bytes, and MaxTime each of its attempts; 0 means no limit.
 	MaxSize int64
 	MaxTime time.Duration
-	// RefusePage makes a download fail that would save an unexpected web page with a warning.
+	// RefusePage marks a download of a list. Nodes of version 0.6.0 refuse a web page only if it is set.
 	RefusePage bool
 	// PartSize is the wanted part size in bytes, 0 for the planner's choice.
 	PartSize int64 `option:"part_size"`

@@ -55,6 +55,9 @@ func Inflate(head []byte) []byte {
 	return inflated[:size]
 }
 
+// IsDocument reports whether content starts like a whole HTML document.
+func IsDocument(head []byte) bool { return isHTML(head, false) }
+
 // isHTML reports whether content starts like HTML. Labeled means that the content is declared to be
 // HTML.
 func isHTML(head []byte, labeled bool) bool {

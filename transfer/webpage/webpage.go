@@ -1,5 +1,5 @@
-// Package webpage decides whether a response is a web page in place of the requested file. Servers
-// send login forms, quota notices and virus warnings with status 200.
+// Package webpage decides whether a response is a web page or an error message in place of the requested
+// file. Servers send login forms, quota notices and virus warnings with status 200.
 //
 // This package is not a supported API, and may change in any release.
 package webpage
@@ -26,6 +26,10 @@ type Content struct {
 	Head []byte
 	// Listing is set for a response whose file was found in the listing of a folder.
 	Listing Listing
+	// Size is the size of the whole response in bytes, or content.UnknownSize.
+	Size int64
+	// Shown has the final URL and the headers of a response, as far as they are known.
+	Shown content.Response
 }
 
 // Listing is what the listing of a folder says about the response for one of its files.
@@ -65,11 +69,10 @@ func CompareListing(listed, got *content.Version, encoded bool) Listing {
 
 // Previous describes the last version of a download. The zero value means that there is none.
 type Previous struct {
-	// Exists means that there is a file that the download replaces or supersedes. Unreadable means
-	// that the content of that file is not known.
-	Exists, Unreadable bool
-	// Content is the start of that file. If there is no such file, only Content.Type is set, to the
-	// type of the last download.
+	// Exists means that there is a file that the download replaces or supersedes.
+	Exists bool
+	// Content is the start of that file, if it can be read. If there is no such file, only Content.Type is
+	// set, to the type of the last download.
 	Content
 }
 
@@ -80,10 +83,7 @@ type Verdict int
 const (
 	// Accept: the response is no web page, or nothing suggests another kind of file.
 	Accept Verdict = iota
-	// Warn: the response is an unexpected web page, and replaces nothing.
-	Warn
-	// Refuse: the response is an unexpected web page, and would replace a good file or take the
-	// place of a listed one.
+	// Refuse: the response is an unexpected web page or an error message.
 	Refuse
 	// NeedsPrevious: the verdict depends on the previous version, which was not given.
 	NeedsPrevious
@@ -96,78 +96,108 @@ func Applies(spec *request.Spec, contentType string) bool {
 	if !spec.Source.Scheme().OverHTTP() || spec.HasChecksum() {
 		return false
 	}
-	return (isHTMLType(contentType) || isGenericType(contentType)) && declaredKind(spec) != kindHTML &&
-		nameKind(spec.Destination.URL()) != kindHTML
+	mayMislead := isHTMLType(contentType) || isGenericType(contentType) || isDataType(contentType)
+	return mayMislead && declaredKind(spec) != kindHTML && nameKind(spec.Destination.URL()) != kindHTML
 }
 
 // Judge decides what to do with the response to a download. Previous is nil if it has not been
-// looked up. With Warn and Refuse, the error names the cause and the remedy.
+// looked up. With Refuse, the error names the cause and the remedy.
 func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *errcode.Error) {
-	labeled := isHTMLType(response.Type)
-	isPage := isHTML(response.Head, labeled) || (spec.RefusePage && labeled && isMessage(spec, response.Head))
-	if response.Listing == ListedAlike || !Applies(spec, response.Type) || !isPage {
+	hasDeclaredSize := spec.Size > 0 && spec.Size == response.Size
+	if response.Listing == ListedAlike || hasDeclaredSize || !Applies(spec, response.Type) {
 		return Accept, nil
 	}
-	if previous == nil {
+	if !isHTML(response.Head, isHTMLType(response.Type)) {
+		return judgeText(spec, &response)
+	}
+	if isFolderIndex(spec.Source.URL(), &response) {
+		return Refuse, errcode.Errorf(errcode.WebPage, "the URL names a folder, and the server sent its index page; "+
+			"download the files in the folder with get -r, or end the URL with a slash to get the page")
+	}
+	reason := objection(spec, &response)
+	if reason == "" && previous == nil {
 		return NeedsPrevious, nil
 	}
-	if isHTML(previous.Head, true) {
-		// Replacing a web page with another loses nothing, so judge the response as if there were
-		// no previous version.
-		previous = &Previous{}
-	}
-	reason := objection(spec, labeled, previous)
-	if reason == "" && labeled && response.Listing == ListedOtherwise {
-		reason = "the folder lists a file of another size"
+	if reason == "" && contradicts(previous, spec, &response) {
+		reason = "the previous version was not HTML"
 	}
 	if reason == "" {
 		return Accept, nil
 	}
-	verdict := Warn
-	outcome := "the page was saved"
-	switch {
-	case previous.Exists && (previous.Unreadable || len(previous.Head) > 0):
-		verdict = Refuse
-		outcome = "the existing file was kept"
-	case response.Listing != Unlisted, spec.RefusePage:
-		verdict = Refuse
-		outcome = "the page was not saved"
-	}
-	return verdict, errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; %s. "+
-		"The link may have expired or need a login; if you want the page, send the header 'Accept: text/html'", reason, outcome)
+	return Refuse, errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; nothing was saved. "+
+		"The link may have expired or need a login. If you want the page, give it a name that ends in .html, "+
+		"or send the header 'Accept: text/html'", reason)
 }
 
-// objection returns why the download is not expected to be a web page, or "". Labeled means that
-// the server itself labels the response as HTML.
-func objection(spec *request.Spec, labeled bool, previous *Previous) string {
+// Misnames reports whether a redirect offers the name of an unexpected web page for a download. Under a name
+// such as login.html, [Judge] would accept the page.
+func Misnames(source place.End, shown content.Response) bool {
+	if !shown.Page() || content.AnswerName(shown, source.URL()) == "" || asksForFile(shown.ActualURL) {
+		return false
+	}
+	spec := &request.Spec{Source: source}
+	response := Content{Type: shown.ContentType(), Shown: shown}
+	return Applies(spec, response.Type) && objection(spec, &response) != ""
+}
+
+// WasSaved reports whether a file that begins with head, and came with the given response, is a web page that [Judge]
+// would refuse.
+func WasSaved(spec *request.Spec, shown content.Response, head []byte) bool {
+	response := Content{Type: shown.ContentType(), Head: Inflate(head), Size: shown.FileSize(), Shown: shown}
+	verdict, _ := Judge(spec, response, &Previous{})
+	return verdict == Refuse && isHTML(response.Head, shown.Page())
+}
+
+// objection returns why the download is not expected to be a web page, or "".
+func objection(spec *request.Spec, response *Content) string {
 	if declaredKind(spec) == kindBinary {
 		return "the request declares another media type"
 	}
-	sourceName := place.FileName(spec.Source.URL())
-	sourceIsPage := nameKind(sourceName) == kindHTML
-	for _, name := range []string{path.Base(spec.Destination.URL()), sourceName} {
-		if k := nameKind(name); k == kindBinary || (k == kindText && labeled && !sourceIsPage) {
+	source := spec.Source.URL()
+	// A server that offers a page as an attachment means it as a file, such as a table in HTML named report.xls.
+	shownAsPage := isHTMLType(response.Type) && response.Shown.Header("Content-Disposition") == ""
+	names := []string{path.Base(spec.Destination.URL()), place.FileName(source)}
+	for _, name := range names {
+		if k := nameKind(name); k == kindBinary || (k == kindText && shownAsPage && !asksForPage(source)) {
 			return fmt.Sprintf("the name %q is not that of a web page", name)
 		}
 	}
-	if spec.RefusePage && labeled && AsksForFile(spec.Source.URL()) {
-		return "the URL is that of a file"
-	}
 	switch {
-	case isBinary(previous.Head):
-	case sourceIsPage:
+	case isHTMLType(response.Type) && response.Listing == ListedOtherwise:
+		return "the folder lists a file of another size"
+	case !shownAsPage:
 		return ""
-	case len(previous.Head) > 0:
-	case !previous.Exists && labeled && previous.Type != "" && !isHTMLType(previous.Type):
-	default:
-		return ""
+	case asksForFile(source):
+		return "the URL is that of a file"
+	case isDiverted(source, response.Shown.ActualURL, names):
+		return "a redirect has led away from the file, to " + response.Shown.ActualURL
 	}
-	return "the previous version was not HTML"
+	return ""
 }
 
-// AsksForFile reports whether a URL is not that of a web page. Besides its extension, forms such as /pdf/2101.00001,
+// contradicts reports whether the previous version shows that the download is no web page.
+func contradicts(previous *Previous, spec *request.Spec, response *Content) bool {
+	switch {
+	case isHTML(previous.Head, true):
+		return false
+	case isBinary(previous.Head):
+		return true
+	case nameKind(place.FileName(spec.Source.URL())) == kindHTML:
+		return false
+	case previous.Exists:
+		return len(previous.Head) > 0
+	}
+	return isHTMLType(response.Type) && previous.Type != "" && !isHTMLType(previous.Type)
+}
+
+// asksForPage reports whether a URL ends in the name of a web page, or in a slash.
+func asksForPage(url string) bool {
+	return nameKind(place.FileName(url)) == kindHTML || (strings.HasSuffix(url, "/") && !strings.Contains(url, "?"))
+}
+
+// asksForFile reports whether a URL is not that of a web page. Besides its extension, forms such as /pdf/2101.00001,
 // /download.php?id=7 and /export?format=csv show that.
-func AsksForFile(url string) bool {
+func asksForFile(url string) bool {
 	if k := nameKind(place.FileName(url)); k != kindUnknown {
 		return k != kindHTML
 	}
@@ -178,16 +208,6 @@ func AsksForFile(url string) bool {
 	isNumbered := strings.HasSuffix(folder, "/pdf/") && strings.IndexAny(name, "0123456789") == 0
 	isScript := query != "" && (stem == "download" || stem == "pdf")
 	return isNumbered || isScript || slices.ContainsFunc([]string{"pdf", "csv", "zip"}, isFormat)
-}
-
-// isMessage reports whether content is text although the format of its destination never is.
-func isMessage(spec *request.Spec, head []byte) bool {
-	const (
-		neverText        = " .zip .gz .tgz .xz .zst .7z .rar .pdf .epub .docx .xlsx .parquet .nc .h5 .jpg .jpeg .png .gif .webp .tif .tiff .mp3 .mp4 "
-		longestSignature = 6
-	)
-	isText := len(head) > longestSignature && !isBinary(head) && !strings.Contains(string(head), "%PDF")
-	return isText && strings.Contains(neverText, " "+strings.ToLower(path.Ext(spec.Destination.URL()))+" ")
 }
 
 // kind is the kind of content that a name or a declared type indicates.
@@ -224,7 +244,7 @@ func nameKind(name string) kind {
 	extension := " " + strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) + " "
 	switch {
 	case strings.Count(extension, " ") > 2:
-	case strings.Contains(htmlExtensions, extension):
+	case strings.Contains(htmlExtensions, extension), strings.HasSuffix(name, ".html.gz"), strings.HasSuffix(name, ".html.bak"):
 		return kindHTML
 	case strings.Contains(textExtensions, extension):
 		return kindText

@@ -25,23 +25,23 @@ func TestJudge(t *testing.T) {
 		previous                                        Previous
 		want                                            Verdict
 	}{
-		{name: "first download", source: "a.zip?sig=1", want: Warn},
-		{name: "name of the destination", source: "get.php", dest: "a.CSV", want: Warn},
-		{name: "name of the source", source: "a.tar.gz", dest: "out", want: Warn},
-		{name: "declared type", source: "api", accept: "application/json", want: Warn},
-		{name: "Accept of a browser", source: "a.zip", accept: "text/html,application/xml;q=0.9,*/*;q=0.8", want: Warn},
-		{name: "XHTML", source: "a.zip", contentType: "application/xhtml+xml", body: `<?xml version="1.0"?> <html xmlns="x">`, want: Warn},
-		{name: "generic type", source: "a.zip", contentType: "application/octet-stream", body: "\xef\xbb\xbf\n<!-- x --><HTML>", want: Warn},
-		{name: "fragment", source: "a.zip", body: `<meta http-equiv="refresh">`, want: Warn},
-		{name: "UTF-16", source: "a.zip", body: "\xff\xfe<\x00h\x00t\x00m\x00l\x00>\x00", want: Warn},
-		{name: "long prolog", source: "a.zip", body: strings.Repeat("\n", HeadSize), want: Warn},
-		{name: "empty file", source: "a.zip", previous: file(""), want: Warn},
-		{name: "last record", source: "export", previous: Previous{Content: Content{Type: "text/csv"}}, want: Warn},
+		{name: "first download", source: "a.zip?sig=1", want: Refuse},
+		{name: "name of the destination", source: "get.php", dest: "a.CSV", want: Refuse},
+		{name: "name of the source", source: "a.tar.gz", dest: "out", want: Refuse},
+		{name: "declared type", source: "api", accept: "application/json", want: Refuse},
+		{name: "Accept of a browser", source: "a.zip", accept: "text/html,application/xml;q=0.9,*/*;q=0.8", want: Refuse},
+		{name: "XHTML", source: "a.zip", contentType: "application/xhtml+xml", body: `<?xml version="1.0"?> <html xmlns="x">`, want: Refuse},
+		{name: "generic type", source: "a.zip", contentType: "application/octet-stream", body: "\xef\xbb\xbf\n<!-- x --><HTML>", want: Refuse},
+		{name: "fragment", source: "a.zip", body: `<meta http-equiv="refresh">`, want: Refuse},
+		{name: "UTF-16", source: "a.zip", body: "\xff\xfe<\x00h\x00t\x00m\x00l\x00>\x00", want: Refuse},
+		{name: "long prolog", source: "a.zip", body: strings.Repeat("\n", HeadSize), want: Refuse},
+		{name: "empty file", source: "a.zip", previous: file(""), want: Refuse},
+		{name: "last record", source: "export", previous: Previous{Content: Content{Type: "text/csv"}}, want: Refuse},
 
 		{name: "good file", source: "a.zip", previous: file(archive), want: Refuse},
 		{name: "good file without a name", source: "export", previous: file(table), want: Refuse},
 		{name: "archive behind the name of a page", source: "get.html", dest: "out", previous: file(archive), want: Refuse},
-		{name: "unreadable file", source: "a.zip", previous: Previous{Exists: true, Unreadable: true}, want: Refuse},
+		{name: "unreadable file", source: "a.zip", previous: Previous{Exists: true}, want: Refuse},
 
 		{name: "page", source: "index.html", previous: file("placeholder")},
 		{name: "page saved as text", source: "index.html", dest: "a.txt", previous: file("placeholder")},
@@ -49,7 +49,7 @@ func TestJudge(t *testing.T) {
 		{name: "no extension", source: "about"},
 		{name: "script", source: "a.aspx"},
 		{name: "dot in the name", source: "abs/2301.07041"},
-		{name: "page replaces page", source: "a.zip", previous: file("<div>old</div>"), want: Warn},
+		{name: "page replaces page", source: "a.zip", previous: file("<div>old</div>"), want: Refuse},
 		{name: "page replaces page without an extension", source: "about", previous: file("<div>old</div>")},
 		{name: "mislabeled archive", source: "a.zip", body: archive, previous: file(archive)},
 		{name: "mislabeled table", source: "a.csv", body: table, previous: file(table)},
@@ -59,6 +59,7 @@ func TestJudge(t *testing.T) {
 		{name: "template", source: "a.txt", contentType: "text/plain"},
 		{name: "text that starts with a tag", source: "a.dat", contentType: "text/plain", body: "<p align=center>"},
 		{name: "checksum", source: "a.zip", sha256: "1", previous: file(archive)},
+		{name: "page that was compressed", source: "a.html.gz"},
 		{name: "page wanted", source: "a.zip", accept: "text/html", previous: file(archive)},
 	} {
 		spec := &request.Spec{Source: place.EndAt("https://example.com/" + c.source), Destination: place.EndAt("file:///" + cmp.Or(c.dest, c.source)), SHA256: c.sha256}

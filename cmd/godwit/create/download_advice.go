@@ -1,11 +1,7 @@
 package create
 
 import (
-	"cmp"
 	"context"
-	"net/http"
-	"path"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -13,7 +9,6 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -21,22 +16,6 @@ import (
 
 // adviceTimeout bounds a listing that only serves to advise the user.
 const adviceTimeout = 3 * time.Second
-
-// warnOfIndex warns if a download has saved the index page of a folder under a name that does not
-// suggest a web page.
-func (dl *downloader) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Transfer) {
-	if !place.SchemeOf(t.GetSource().GetUrl()).TakesHTTPOptions() || path.Ext(t.GetDestination().GetUrl()) == ".html" ||
-		cmp.Or(t.GetMethod(), http.MethodGet) != http.MethodGet || dl.Detached() {
-		return
-	}
-	done, err := s.Get(ctx, t.GetId())
-	if err != nil || !submit.IsPage(done.GetResponse()) || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
-		return
-	}
-	if listsFiles(ctx, s, t) {
-		dl.warn("this is the index page of a folder; to download the files in the folder, use get -r")
-	}
-}
 
 // adviseOfFolder adds advice to the error of a download whose source is a folder. S3 and FTP servers
 // report a folder as a missing file.

@@ -14,7 +14,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/syncs"
-	"godwit/transfer/webpage"
 )
 
 // nameDelay is how long the other files of a list wait for the names from a host.
@@ -140,12 +139,10 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 	}
 	for i, f := range files {
 		a := answers[i]
-		// After a redirect to /blocked.html, that name would make the transfer accept the page.
-		wantsFile := sendsFiles[scriptOf(f)] || (a.Name != "" && webpage.AsksForFile(f.request.Source))
 		switch {
 		case a.Err != nil && (submit.IsBusy(a.Err) || cli.StoppedWaiting(a.Err) || !dl.needsTransfer(f.request.Options)):
 			f.note().Err = a.Err
-		case a.Page && wantsFile && dl.input != "":
+		case a.Diverted, a.Page && sendsFiles[scriptOf(f)]:
 			f.note().Err = errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of a file; "+
 				"if you want the page, give it a name that ends in .html")
 		case a.Name != "":

@@ -119,7 +119,6 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		if err := c.RunOne(ctx, s, t); err != nil {
 			return adviseOfFolder(ctx, s, t, err)
 		}
-		c.downloader.warnOfIndex(ctx, s, t)
 		return nil
 	}
 	if all[0].from.isStream() {

@@ -70,14 +70,6 @@ var (
 		otherwise: "while the command does not wait; to get the results later, repeat the command without --detach and --no-start",
 		essential: true,
 	}
-	// A file that --if-exists skip keeps is verified by the command, not by the node, so the
-	// command must wait.
-	waitsToVerify = condition{
-		holds: func(u use) bool {
-			return u.uploads() || notSkipping.holds(u) || (!u.isOn("detach") && !u.isOn("no-start"))
-		},
-		otherwise: "on a file that --if-exists skip keeps while the command does not wait",
-	}
 )
 
 // Conditions on the destination.

@@ -557,7 +557,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     fileCmds,
 				common: fileCmds,
 				on:     singleFiles,
-				needs:  []condition{notEmpty("checksum"), waitsToVerify},
+				needs:  []condition{notEmpty("checksum")},
 				usage:  "expected checksum, as `sha256:HEX`; also sha512, sha384, sha1, md5",
 			},
 			{
@@ -567,7 +567,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     getCmd | copyCmds,
 				common: getCmd,
 				on:     downloads | folders,
-				needs:  []condition{notEmpty("checksum-file"), waitsToVerify},
+				needs:  []condition{notEmpty("checksum-file")},
 				usage:  "verify against this checksum `file` or URL, such as SHA256SUMS",
 			},
 			{

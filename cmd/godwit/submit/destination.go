@@ -34,7 +34,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if last.GetUpload().GetStream() && last.GetStatus() == pb.Transfer_IDLE {
 		last = nil // it cannot be resumed, and the node decides whether it gives up the destination
 	}
-	if q.holdsSavedPage(ctx, last, want) {
+	if q.holdsDoubtfulResult(ctx, last, want) {
 		want.IfExists = pb.ExistsPolicy_OVERWRITE
 	}
 	found, err := q.useExisting(ctx, last, want)
@@ -56,23 +56,6 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 		return acquired{}, err
 	}
 	return found, q.checkRecognized(ctx, found.transfer, want)
-}
-
-// holdsSavedPage reports whether the destination of a listed URL still has the web page that a single get or an
-// earlier version has saved for that URL.
-func (q *acquirer) holdsSavedPage(ctx context.Context, last, want *pb.Transfer) bool {
-	n := numberInSeries(last.GetId(), want.GetId())
-	if !want.GetRefusePage() || n == 0 {
-		return false
-	}
-	if n > 1 && last.GetStatus() != pb.Transfer_COMPLETED { // an attempt to replace the page may have failed
-		last, _ = q.session.Get(ctx, strings.TrimSuffix(fmt.Sprintf("%s-%d", want.GetId(), n-1), "-1"))
-	}
-	if !isSavedPage(last) {
-		return false
-	}
-	inPlace, _ := resultInPlace(ctx, q.session, last) // after an error the file is kept
-	return inPlace
 }
 
 // lastDownloadTo returns the download that is writing to a destination, or else the last download

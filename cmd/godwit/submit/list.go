@@ -109,11 +109,12 @@ func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 	defer late.Wait()
 	rounds := linksFirst(l.runWhenNamed(ctx, &late, l.results.unsubmitted()))
 	for i, round := range rounds {
-		if r.Detached() && l.session.Embedded() {
-			round = l.runBeforeLeaving(ctx, round, i == len(rounds)-1)
-		}
 		if ctx.Err() != nil {
 			return nil
+		}
+		if r.Detached() && l.session.Embedded() && i < len(rounds)-1 {
+			l.runBeforeLeaving(ctx, round)
+			continue
 		}
 		l.run(ctx, round)
 	}
@@ -156,21 +157,11 @@ func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// runBeforeLeaving runs those transfers of a round that need the command although it has --detach, and returns the others.
-// Links must have moved before their targets do, and only the command verifies a file that it keeps.
-func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome, last bool) (rest []*outcome) {
-	var first []*outcome
-	for _, o := range round {
-		if !last || mustVerifyKept(l.session, o.want.Message()) {
-			first = append(first, o)
-		} else {
-			rest = append(rest, o)
-		}
-	}
+// runBeforeLeaving waits for a round although the command has --detach, because links must have moved before their targets do.
+func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
 	l.wait = true
-	l.run(ctx, first)
+	l.run(ctx, round)
 	l.wait = false
-	return rest
 }
 
 // revise calls change for each refused transfer. If change modifies the request, revise runs the

@@ -11,7 +11,6 @@ import (
 	"godwit/cmd/godwit/progress"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -70,9 +69,6 @@ func (o *outcome) unfinished() bool { return o.id != "" && !client.Terminal(o.st
 func (o *outcome) failure() error {
 	if o.err != nil {
 		return o.err
-	}
-	if o.want.Options.GetRefusePage() && isSavedPage(o.last) { // a node of version 0.5.0 only warns
-		return errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of the file; the same command replaces it")
 	}
 	return JudgeTransfer(o.last).Err
 }

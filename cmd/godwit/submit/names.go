@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,8 +17,8 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/webpage"
 )
 
 const (
@@ -54,7 +53,9 @@ type Answer struct {
 	Name string
 	// Page reports that the response is labeled as a web page, and has no Content-Disposition.
 	Page bool
-	Err  error
+	// Diverted reports that a redirect has led to an unexpected web page, whose name is not that of the file.
+	Diverted bool
+	Err      error
 }
 
 // Naming is the requests for names to one host.
@@ -140,8 +141,13 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	case refused && isTemporary(refusal):
 		n.failure.Store(refusal)
 	}
-	isPage := IsPage(found.GetResponse()) && headerOf(found.GetResponse(), "Content-Disposition") == ""
-	return Answer{Name: found.GetFileName(), Page: isPage, Err: err}
+	response := responseOf(found.GetResponse())
+	return Answer{
+		Name:     found.GetFileName(),
+		Page:     response.Page() && response.Header("Content-Disposition") == "",
+		Diverted: webpage.Misnames(sourceOf(want), response),
+		Err:      err,
+	}
 }
 
 func isSilent(e *client.Error) bool { return e.Code == string(errcode.Timeout) }
@@ -150,18 +156,6 @@ func isSilent(e *client.Error) bool { return e.Code == string(errcode.Timeout) }
 func IsBusy(err error) bool {
 	refusal, ok := errors.AsType[*client.Error](err)
 	return ok && refusal.Busy
-}
-
-// IsPage reports whether a response is labeled as a web page.
-func IsPage(r *pb.Response) bool { return content.IsPage(headerOf(r, "Content-Type")) }
-
-func headerOf(r *pb.Response, name string) string {
-	for _, h := range r.GetHeaders() {
-		if strings.EqualFold(h.GetName(), name) {
-			return h.GetValue()
-		}
-	}
-	return ""
 }
 
 // runWhenNamed runs the outcomes that still wait for names in the background, host by host, and returns the others.

@@ -29,7 +29,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	if last.GetRemoveSource() { // whatever has the name of its source now is another file
 		return acquired{}, nil
 	}
-	if want.GetRefusePage() && isSavedPage(last) {
+	if q.doubts(ctx, last, want) {
 		return acquired{}, nil
 	}
 	if overwrites(want) {
@@ -101,18 +101,18 @@ func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Tra
 
 // sourceUserKey returns the [place.End.UserKey] for the source of a requested download.
 func sourceUserKey(want *pb.Transfer) string {
+	source := sourceOf(want)
+	return source.UserKey()
+}
+
+// sourceOf returns the source of a requested download, with its account and headers.
+func sourceOf(want *pb.Transfer) place.End {
 	source := place.EndAt(want.GetSource().GetUrl())
 	source.Account = translate.ToAccount(want.GetSource())
 	for _, h := range slices.Concat(want.GetHeaders(), want.GetSource().GetHeaders()) {
 		source.Headers = append(source.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
 	}
-	return source.UserKey()
-}
-
-// isSavedPage reports whether a download has saved a web page in place of its file.
-func isSavedPage(t *pb.Transfer) bool {
-	isPage := func(warning *pb.Error) bool { return warning.GetCode() == string(errcode.WebPage) }
-	return t.GetStatus() == pb.Transfer_COMPLETED && slices.ContainsFunc(t.GetWarnings(), isPage)
+	return source
 }
 
 func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }

@@ -108,9 +108,6 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		r.acknowledgeMoves(ctx, s, found.transfer)
 		return r.alreadyDone(s, found, want)
 	}
-	if r.Detached() && mustVerifyKept(s, want) {
-		return r.verifyBeforeLeaving(ctx, s, found, want)
-	}
 	if r.Detached() || r.NoStart {
 		return r.printID(found.transfer)
 	}
@@ -132,21 +129,6 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	markRecurring(ctx, s, last, found.seenDoubt)
 	MarkSeen(ctx, r.App, s, last)
 	return r.finish(found.transfer, last, time.Since(started))
-}
-
-// verifyBeforeLeaving checks the file that a detached download keeps. Such a download ends at once, and nothing in the
-// background would read the file.
-func (r *Runner) verifyBeforeLeaving(ctx context.Context, s *session.Session, found acquired, want *pb.Transfer) error {
-	d := progress.NewDisplay(r.App, r.Quiet, 1)
-	last, err := followOne(ctx, s, found, d)
-	d.Close()
-	if err == nil {
-		err = verifyKept(ctx, s, last, want)
-	}
-	if err != nil {
-		return err
-	}
-	return r.printID(last)
 }
 
 // StayIf makes a command without a server ignore --detach if it starts no work that could continue, as in a dry run.

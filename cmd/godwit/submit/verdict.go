@@ -3,7 +3,6 @@ package submit
 import (
 	"cmp"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	pb "godwit/protos/godwit/v1"
@@ -22,7 +21,7 @@ type Verdict struct {
 
 // JudgeTransfer returns the verdict on a transfer that has ended.
 func JudgeTransfer(t *pb.Transfer) Verdict {
-	v := Verdict{Name: t.GetId(), Status: t.GetStatus().String(), Err: client.ErrorOf(t), Attention: t.GetAttention()}
+	v := Verdict{Name: t.GetId(), Status: t.GetStatus().String(), Err: failureOf(t), Attention: t.GetAttention()}
 	if t.GetDestination() != nil {
 		v.Name = progress.Name(t)
 	}

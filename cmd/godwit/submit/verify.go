@@ -11,25 +11,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// verifyKept checks a destination that a download has kept because of --if-exists skip. The node has
-// not read it.
+// verifyKept checks a destination that a server of version 0.6.0 has kept because of --if-exists skip. A later
+// node examines the file itself, and reports its size.
 func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) error {
-	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD {
+	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD || t.GetProgress().GetBytesDone() > 0 {
 		return nil
 	}
 	if err := verifyChecksums(ctx, s, t, want); err != nil {
 		return err
 	}
 	return verifySize(s, t, want)
-}
-
-// mustVerifyKept reports whether a download will keep a local file that [verifyKept] then has to check.
-func mustVerifyKept(s *session.Session, want *pb.Transfer) bool {
-	if want.GetIfExists() != pb.ExistsPolicy_SKIP || (want.GetChecksums() == nil && want.ExpectedSize == nil) {
-		return false
-	}
-	_, err := os.Stat(localFile(s, want))
-	return err == nil
 }
 
 // verifySize returns an error unless the result of a completed download has the declared size, if

@@ -622,7 +622,7 @@ type Transfer struct {
 	// docs/sharing.md.
 	NoShare bool `protobuf:"varint,54,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
 	// Output only: possible problems with the result that do not fail the transfer, such as
-	// source.web_page.
+	// source.wrong_size.
 	Warnings []*Error `protobuf:"bytes,55,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Accepts a source that is appended to while it is read. The result has at least the bytes that
 	// the source had at the start. A source on a server is read in one request, which cannot resume.
@@ -646,8 +646,8 @@ type Transfer struct {
 	// A download fails with net.timeout, and is not retried, if an attempt takes longer. The wait for
 	// the limits of its host does not count.
 	MaxTime *durationpb.Duration `protobuf:"bytes,161,opt,name=max_time,json=maxTime,proto3" json:"max_time,omitempty"`
-	// A download fails with source.web_page instead of saving an unexpected web page with a warning.
-	// Servers up to 0.5.0 ignore this field.
+	// Marks a download of a list, which fails sooner if its host is dead. Every download refuses an unexpected
+	// web page; a server of version 0.6.0 does so only with this field, and otherwise warns.
 	RefusePage *bool `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3,oneof" json:"refuse_page,omitempty"`
 	// Only in the output of godwit get -i: the line of the list, counted from 1.
 	Line *int32 `protobuf:"varint,163,opt,name=line,proto3,oneof" json:"line,omitempty"`

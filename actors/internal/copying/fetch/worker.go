@@ -13,6 +13,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/webpage"
 )
 
 const (
@@ -315,6 +316,8 @@ func (f *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
 	switch {
 	case content.IsPage(resp.ContentType) && !f.page:
 		return content.PageError(resp.Shown.StatusCode)
+	case resp.Validator.Empty() && resp.Size < webpage.HeadSize:
+		// This may be an error message, so the stored bytes stay until the transfer has judged the next response.
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != f.Gen.Plan.Size:
 		return errcode.Errorf(errcode.SourceChanged, "the file has changed since the transfer started")
 	case change != "":

@@ -10,6 +10,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/webpage"
 )
 
 const (
@@ -93,6 +94,9 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 	_ = resp.Body.Close() // nothing was read
 	if content.IsPage(resp.ContentType) && resp.Validator.Empty() {
 		return nil, content.PageError(resp.Shown.StatusCode)
+	}
+	if resp.Validator.Empty() && 0 <= resp.Size && resp.Size < min(req.Size, webpage.HeadSize) {
+		return nil, content.MessageError()
 	}
 	return nil, err
 }

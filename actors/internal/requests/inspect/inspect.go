@@ -12,6 +12,7 @@ import (
 	"godwit/transfer/current"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/webpage"
 )
 
 // Inspected describes the content at the source of a download.
@@ -58,6 +59,9 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 		Size:      answer.Size,
 		Name:      content.AnswerName(answer.Shown, spec.Source.URL()),
 		Unchanged: isKnown(known, answer),
+	}
+	if webpage.Misnames(spec.Source, answer.Shown) {
+		found.Name = ""
 	}
 	if read > 0 && !found.Unchanged {
 		if found.Content, err = io.ReadAll(io.LimitReader(answer.Body, read)); err != nil {

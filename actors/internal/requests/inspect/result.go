@@ -6,6 +6,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
 	"godwit/transfer"
+	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -24,7 +25,11 @@ func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *
 	if err != nil {
 		return backend.AsError(err)
 	}
-	return done.CheckResult(there)
+	if err := done.CheckResult(there); err != nil || !in.Doubts(ctx, spec, done) {
+		return err
+	}
+	return errcode.Invalid(errcode.IDConflict, "id",
+		"transfer %s has completed, but its result may be a web page or incomplete; use another id, and overwrite the file", done.Spec.ID)
 }
 
 func (in *Inspector) resultFile(ctx context.Context, spec *request.Spec, done *transfer.State) (filemove.File, error) {

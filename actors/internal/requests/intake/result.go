@@ -73,8 +73,15 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	if err != nil {
 		return false
 	}
+	recorded := last != nil && last.State.Gen.Token == there.Token
+	if recorded && in.Inspector.Doubts(ctx, &t.Spec, &last.State) {
+		return false
+	}
+	if !recorded && onlyReads(&t.Spec) && in.Inspector.DoubtsUnrecorded(ctx, &t.Spec, there.Size) {
+		return false
+	}
 	var remembered *current.Remembered
-	if last != nil && last.State.Gen.Token == there.Token && onlyReads(&t.Spec) { // its record knows more than the token
+	if recorded && onlyReads(&t.Spec) { // its record knows more than the token
 		remembered = rememberedOf(last)
 	}
 	if remembered == nil && !t.Spec.Source.Scheme().IsStore() {
@@ -149,6 +156,9 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 		policy.Strictness = downloadStrictness(&spec, last.State.Spec.ID, adopt)
 	}
 	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
+		return nil, nil
+	}
+	if last != nil && in.Inspector.Doubts(ctx, &t.Spec, &last.State) {
 		return nil, nil
 	}
 	c, err := in.Inspector.CompareWith(ctx, &t.Spec, there, remembered, policy)

@@ -1,0 +1,46 @@
+package inspect
+
+import (
+	"context"
+
+	"godwit/storage/backend"
+	"godwit/storage/filecopy"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/request"
+	"godwit/transfer/webpage"
+)
+
+// Versions up to 0.6.0 have saved web pages in place of files, some without a warning.
+
+// maxPageSize is the size in bytes up to which a result without a record may be such a page.
+const maxPageSize = 1 << 20
+
+// Doubts reports whether the result of the completed transfer done is no proof for spec, which repeats it.
+func (in *Inspector) Doubts(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
+	return done.Doubtful() || (done.Response.Page() && webpage.WasSaved(spec, done.Response, in.savedHead(ctx, spec)))
+}
+
+// DoubtsUnrecorded is like Doubts for a result of size bytes whose record has expired. If the result is HTML, the
+// source shows whether that is right.
+func (in *Inspector) DoubtsUnrecorded(ctx context.Context, spec *request.Spec, size int64) bool {
+	if size > maxPageSize {
+		return false
+	}
+	head := in.savedHead(ctx, spec)
+	if !webpage.IsDocument(head) {
+		return false
+	}
+	now, err := in.Inspect(ctx, *spec, content.Validator{}, 0)
+	sendsFile := err == nil && !now.Response.Page() && now.Size != size
+	return sendsFile || webpage.WasSaved(spec, now.Response, head)
+}
+
+// savedHead returns the first bytes of the destination, or nil if it cannot be read or may have any content.
+func (in *Inspector) savedHead(ctx context.Context, spec *request.Spec) []byte {
+	if spec.Direction == request.Upload || !webpage.Applies(spec, "") {
+		return nil
+	}
+	saved, _ := filecopy.ReadPrevious(ctx, in.Stores.For(ctx).DestinationStore(spec), backend.At(spec.Destination.URL()))
+	return saved.Head
+}

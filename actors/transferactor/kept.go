@@ -1,0 +1,96 @@
+package transferactor
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"godwit/actors/internal/copying/ends"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// keptCheck examines an existing destination that the transfer would keep.
+type keptCheck struct {
+	stores ends.Stores
+	spec   request.Spec
+	at     backend.Location
+}
+
+// keptCheck returns nil unless [transfer.State.ExaminesKept].
+func (t *transferActor) keptCheck() *keptCheck {
+	if !t.state.ExaminesKept() {
+		return nil
+	}
+	k := &keptCheck{stores: t.cfg.Stores, spec: t.state.Spec}
+	k.at = backend.LocationOf(&k.spec, k.spec.Destination)
+	if t.uploads() {
+		k.at.Place = place.Of(t.state.SendURL())
+	}
+	return k
+}
+
+// review replaces a report that the destination exists, and returns any other event as it is. k may be nil.
+func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Event {
+	if k == nil || !reportsExisting(ev) {
+		return ev
+	}
+	examined, err := k.examine(ctx)
+	switch {
+	case err == nil:
+		return examined
+	case k.spec.Direction == request.Upload:
+		return transfer.SendFailed{Err: backend.AsError(err)}
+	}
+	return storeFailed(err)
+}
+
+// reportsExisting includes the events for a file that another writer has created while the transfer ran.
+func reportsExisting(ev transfer.Event) bool {
+	switch ev := ev.(type) {
+	case transfer.DestinationExists:
+		return true
+	case transfer.StoreFailed:
+		return ev.Exists
+	case transfer.SendFailed:
+		return ev.Err.Code == errcode.DestExists && !ev.Unknown
+	}
+	return false
+}
+
+func (k *keptCheck) examine(ctx context.Context) (examined transfer.KeptExamined, _ error) {
+	store, err := k.stores.Destination(&k.spec)
+	if err != nil {
+		return examined, err
+	}
+	if !k.spec.HasChecksum() {
+		info, err := store.Stat(ctx, k.at)
+		if err != nil || info.Size >= 0 {
+			return transfer.KeptExamined{Size: info.Size}, err
+		}
+	}
+	resp, err := store.Open(ctx, k.at.Request())
+	if err != nil {
+		return examined, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	var algorithms []string
+	for _, sum := range k.spec.Checksums() {
+		algorithms = append(algorithms, sum.Algorithm)
+	}
+	digester := content.NewDigester(algorithms...)
+	for err == nil && ctx.Err() == nil { // a local file is read regardless of ctx
+		var n int64
+		n, err = io.CopyN(digester, resp.Body, backend.StreamBuffer)
+		examined.Size += n
+	}
+	if err != io.EOF { //nolint:errorlint // a wrapped EOF is a lost connection
+		return examined, cmp.Or(err, ctx.Err())
+	}
+	examined.Digests.SHA256, examined.Digests.Other = digester.Sums()
+	return examined, nil
+}

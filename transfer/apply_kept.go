@@ -1,0 +1,48 @@
+package transfer
+
+import (
+	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
+	"godwit/transfer/request"
+)
+
+// ExaminesKept reports whether an existing destination is kept only if it has the declared checksum and size.
+// Clients declare both for each stream, to identify its content, so they say nothing about a kept file there.
+func (s *State) ExaminesKept() bool {
+	declared := s.Spec.HasChecksum() || s.Spec.Size >= 0
+	readable := s.Spec.Direction != request.Upload || s.Spec.Destination.Scheme().ServesFiles()
+	return s.Spec.IfExists == request.IfExistsSkip && declared && readable && !s.Spec.Stream && !s.Session.Exposed
+}
+
+func (m *machine) onKeptExamined(ev KeptExamined) {
+	if !m.active() || m.Delivered {
+		return
+	}
+	if err := m.compareKept(ev); err != nil {
+		err.Field = "destination.url"
+		err.Message += "; to replace it, pass --if-exists overwrite"
+		m.end(PhaseFailed, err)
+		return
+	}
+	if !m.uploads() {
+		m.Gen.Plan = parts.Plan{Size: ev.Size, PartSize: max(ev.Size, 1)}
+	}
+	m.Skipped = true
+	m.end(PhaseCompleted, nil)
+}
+
+func (s *State) compareKept(ev KeptExamined) *errcode.Error {
+	for _, want := range s.Spec.Checksums() {
+		if ev.Digests.in(want.Algorithm) != want {
+			return errcode.Errorf(errcode.Mismatch, "the file exists, but does not have the expected checksum")
+		}
+	}
+	if s.Spec.Size < 0 || s.Spec.Size == ev.Size {
+		return nil
+	}
+	code := errcode.SizeShort
+	if ev.Size > s.Spec.Size {
+		code = errcode.SizeExceeded
+	}
+	return errcode.Errorf(code, "the file exists and has %d bytes, but %d were expected", ev.Size, s.Spec.Size)
+}
