@@ -13,6 +13,11 @@ import (
 // Waits reports whether the transfer is paused and will resume automatically when it may run.
 func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != "" }
 
+// IsStopped reports whether the transfer is paused for another reason than a wait that ends by itself.
+func (s *State) IsStopped() bool {
+	return s.Phase == PhasePaused && (!s.Waits() || slices.Contains(s.Pauses, PauseApplication))
+}
+
 // interruptible returns why a running transfer cannot be paused, or nil.
 func (m *machine) interruptible() *errcode.Error {
 	switch {

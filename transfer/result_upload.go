@@ -20,6 +20,14 @@ func (s *State) WritesFile() bool {
 	return s.Spec.Destination.Scheme().ServesFiles() || (s.Session.Protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method))
 }
 
+// MayWriteFile is like [State.WritesFile], but also holds for an upload that has not yet chosen its protocol and may
+// choose one that writes a file.
+func (s *State) MayWriteFile() bool {
+	protocol := cmp.Or(s.Session.Protocol, s.Spec.Outgoing.Protocol)
+	puts := protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method)
+	return s.Spec.Destination.Scheme().ServesFiles() || puts || protocol == outgoing.ProtocolAuto
+}
+
 // StrictnessFor returns how strictly to check whether spec, which repeats the completed upload s, has
 // anything to do.
 func (s *State) StrictnessFor(spec *request.Spec) current.Strictness {

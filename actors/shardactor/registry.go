@@ -214,7 +214,7 @@ func (r *registry) onCreate(ctx actor.Context, msg *message.Create) {
 		ctx.Respond(&message.Result{Err: record.NotHere(msg.ID)})
 		return
 	}
-	destination := index.DestinationKey(&msg.State.Spec)
+	destination := index.DestinationKey(&msg.State)
 	isNew := r.index.Entry(msg.ID) == nil && !msg.State.Phase.Terminal()
 	if isNew && r.askWriter(ctx, "create transfer", destination, msg) {
 		return

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
+	"godwit/transfer/request"
 )
 
 // A node that runs for one command should not have to read thousands of old records first. The
@@ -66,7 +67,7 @@ func (r *registry) unreadFor(q *index.Query) (shards []int) {
 	if q.Destination != "" {
 		destinations = []string{q.Destination}
 	}
-	if len(destinations) > 0 {
+	if len(destinations) > 0 && q.Direction != request.Upload { // the destination of an upload is sealed
 		r.unreadEnded.EachTo(destinations, func(key string) { shards = append(shards, record.ShardOfKey(key)) })
 		return shards
 	}

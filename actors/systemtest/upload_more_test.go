@@ -20,8 +20,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestUploadPriorities checks that urgent uploads run first, and that two uploads may have the same
-// URL.
+// TestUploadPriorities checks that urgent uploads run first.
 func TestUploadPriorities(t *testing.T) {
 	t.Parallel()
 	inUpload(t, outgoing.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
@@ -47,9 +46,9 @@ func TestUploadPriorities(t *testing.T) {
 			}), true)
 			settle(time.Millisecond)
 		}
-		b.create(sys, uploadSpec("same", putAs("low"), func(s *request.Spec) { s.Priority = request.PriorityLow }), true)
-		b.await(sys, "same")
-		if got := strings.Join(order, " "); got != "first high second low low" {
+		b.create(sys, uploadSpec("last", putAs("last"), func(s *request.Spec) { s.Priority = request.PriorityLow }), true)
+		b.await(sys, "last")
+		if got := strings.Join(order, " "); got != "first high second low last" {
 			b.Errorf("sent in the order %s", got)
 		}
 	})

@@ -135,7 +135,6 @@ type acquirer struct {
 	// lastUploads holds the number of the newest upload of each series, or is nil if the server
 	// must be queried for each series.
 	lastUploads map[string]int
-	rivals      *rivals
 }
 
 // acquire creates the transfer, or finds the transfer that the same command created before, and
@@ -164,9 +163,6 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			err = addDigest(ctx, q.session, found.transfer, want)
 		}
 		return found, err
-	}
-	if err := q.rivals.check(ctx, q.session, want); err != nil {
-		return acquired{}, err
 	}
 	want = proto.CloneOf(want)
 	base := want.GetId()
@@ -310,7 +306,11 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (acqu
 	case stepResume:
 		t, err = q.session.Resume(ctx, t.GetId())
 	case stepRetry:
+		isUpload := t.GetDirection() == pb.Transfer_UPLOAD
 		t, err = q.session.Retry(ctx, t.GetId())
+		if isUpload && q.derivedID && client.CodeOf(err) == string(errcode.State) {
+			return acquired{}, nil // another upload has written the file meanwhile, and this command is newer still
+		}
 	case stepCheckResult:
 		inPlace, err := resultInPlace(ctx, q.session, t)
 		return doneIf(inPlace, t), err

@@ -53,7 +53,6 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 			onlyNewer:    r.OnlyNewer,
 			asksServers:  r.AsksServers,
 			continueFile: r.ContinueFile,
-			rivals:       &rivals{},
 		},
 		wait:      !r.Detached() && !r.NoStart,
 		piped:     r.PipedList,

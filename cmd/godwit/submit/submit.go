@@ -91,7 +91,6 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		onlyNewer:    r.OnlyNewer,
 		asksServers:  r.AsksServers,
 		continueFile: r.ContinueFile,
-		rivals:       &rivals{},
 	}
 	started := time.Now()
 	found, err := q.acquire(ctx, want)

@@ -9,11 +9,13 @@ import (
 	"github.com/minio/crc64nvme"
 
 	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
 	"godwit/storage/filemove"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
+	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -51,6 +53,28 @@ func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last
 	}
 	c, err := e.compare(last.Remembered(), policy)
 	return c.Unchanged, err
+}
+
+// Probe asks the destination of an upload for its protocol, and returns the session with which the upload begins.
+// It applies no access rules.
+func (in *Inspector) Probe(ctx context.Context, spec *request.Spec) (outgoing.Session, error) {
+	to := &spec.Destination
+	server, e := in.Stores.For(ctx).UploadsOf(spec, to.URL())
+	if e != nil {
+		return outgoing.Session{}, e
+	}
+	choice, f := server.Probe(ctx, &upload.Upload{
+		URL:      to.URL(),
+		Method:   spec.Method,
+		Headers:  to.Headers,
+		Network:  to.Network,
+		Outgoing: spec.Outgoing,
+		Size:     spec.ContentSize(),
+	})
+	if f != nil {
+		return outgoing.Session{}, f.Err
+	}
+	return outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}, nil
 }
 
 // uploadedFile returns the file that an upload has written, with the login of spec.

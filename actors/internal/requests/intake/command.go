@@ -5,9 +5,12 @@ import (
 
 	"godwit/actors/internal/requests/access"
 	"godwit/actors/internal/requests/groups"
+	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // Command applies a command event. If etag is set, the command is rejected unless etag is the
@@ -16,12 +19,43 @@ func (in *Intake) Command(ctx context.Context, id string, ev transfer.Event, eta
 	switch ev := ev.(type) {
 	case transfer.Purge:
 		return in.purge(ctx, id, ev, etag)
+	case transfer.Retry:
+		if err := in.checkNotSuperseded(ctx, id); err != nil {
+			return nil, err
+		}
 	case transfer.Update:
 		if e := access.CheckNewURL(in.Access.Of(id), ev.Source); e != nil {
 			return nil, e
 		}
 	}
 	return in.Router.Command(ctx, id, ev, etag)
+}
+
+// checkNotSuperseded refuses to retry an upload whose file another upload has written since the failure. A failed
+// transfer holds no destination, and background work retries it without being asked.
+func (in *Intake) checkNotSuperseded(ctx context.Context, id string) error {
+	rec, unread := in.Records.Read(ctx, id)
+	if unread != nil {
+		return nil // the command reports it
+	}
+	failed := rec.State()
+	q := sameDestination(failed)
+	if q.Direction != request.Upload || q.Destination == "" || failed.Phase != transfer.PhaseFailed {
+		return nil
+	}
+	q.Order = index.ByEnd
+	q.After = index.CursorOf(failed, index.ByEnd)
+	q.Statuses = []string{transfer.PhaseCompleted.Status()}
+	newer, err := in.first(ctx, q, hasWritten)
+	if newer == nil {
+		return err
+	}
+	return errcode.Errorf(errcode.State, "transfer %s has uploaded a newer file to this destination; to replace it, start a new upload", newer.State.Spec.ID)
+}
+
+// hasWritten reports whether a completed transfer has done more than keep the file that it found.
+func hasWritten(s *transfer.State) bool {
+	return !s.Skipped || s.Spec.IfExists != request.IfExistsSkip
 }
 
 func (in *Intake) purge(ctx context.Context, id string, ev transfer.Purge, etag string) (*record.Snapshot, error) {

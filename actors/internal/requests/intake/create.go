@@ -90,7 +90,7 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 		return nil, false, err
 	}
 	res, err := in.Router.Request(ctx, msg)
-	if errcode.Has(err, errcode.DestBusy) && in.displaceStream(ctx, &t.Spec) {
+	if errcode.Has(err, errcode.DestBusy) && in.freeDestination(ctx, t) {
 		res, err = in.Router.Request(ctx, msg)
 	}
 	if err != nil {

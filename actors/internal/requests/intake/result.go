@@ -207,10 +207,6 @@ func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.S
 // onlyReads reports whether the request of a download can be repeated just to compare its response.
 func onlyReads(spec *request.Spec) bool { return spec.Method == "" || spec.Method == http.MethodGet }
 
-// lastDownloadsPage is how many transfers lastDownload lists at a time. The first is nearly always
-// the match.
-const lastDownloadsPage = 4
-
 // lastDownload returns the newest completed download that has the destination of spec and a
 // recorded version, or nil.
 func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
@@ -221,15 +217,23 @@ func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record
 		Destination: spec.Destination.Qualified(),
 		Order:       index.ByEnd,
 		Descending:  true,
-		Limit:       lastDownloadsPage,
 	}
+	return in.first(ctx, q, func(s *transfer.State) bool { return s.Remembered() != nil })
+}
+
+// firstPage is how many transfers first lists at a time. The first is nearly always the match.
+const firstPage = 4
+
+// first returns the first transfer of a list that matches, or nil.
+func (in *Intake) first(ctx context.Context, q index.Query, matches func(*transfer.State) bool) (*record.Snapshot, error) {
+	q.Limit = firstPage
 	for {
 		page, err := in.Lister.List(ctx, q)
 		if err != nil {
 			return nil, err
 		}
 		for _, snap := range page.Transfers {
-			if snap.State.Remembered() != nil {
+			if matches(&snap.State) {
 				return snap, nil
 			}
 		}

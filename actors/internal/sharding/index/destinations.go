@@ -1,9 +1,36 @@
 package index
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"iter"
 	"slices"
+
+	"godwit/transfer"
+	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
+
+// DestinationKey returns the key of a destination, to which only one live transfer may write. It is "" for an
+// upload to a URL that takes many files, as with POST or tus.
+//
+// The key of an upload includes the login, because a URL may name another file for another user. It is a hash,
+// because the query may be secret.
+func DestinationKey(s *transfer.State) string {
+	to := &s.Spec.Destination
+	if s.Spec.Direction != request.Upload {
+		return to.Qualified()
+	}
+	file := place.BelowURL(to.URL(), s.Spec.Outgoing.Name)
+	if !s.MayWriteFile() || place.NamesFolder(file) {
+		return ""
+	}
+	identity := []string{namespace.Of(s.Spec.ID), to.Account.Remote, to.UserKey(), place.WithoutSignature(file)}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))
+	return hex.EncodeToString(sum[:16])
+}
 
 // destinations has entries by their destination. Nearly every destination has only one, which needs no slice.
 type destinations struct {

@@ -95,7 +95,7 @@ func EntryOf(s *transfer.State) Entry {
 		created:      nanoseconds(s.Created),
 		finished:     nanoseconds(s.Finished),
 		size:         s.Size(),
-		Destination:  DestinationKey(&s.Spec),
+		Destination:  DestinationKey(s),
 		urls:         searchable(&s.Spec),
 		delay:        newDelay(s.NotBefore, s.WakeAt()),
 		Waits:        s.Waits(),
@@ -129,15 +129,6 @@ func timeOf(nanoseconds int64) time.Time {
 		return time.Time{}
 	}
 	return time.Unix(0, nanoseconds)
-}
-
-// DestinationKey returns the key of a download's destination, to which only one live transfer may
-// write. It is "" for an upload: two may go to the same URL.
-func DestinationKey(s *request.Spec) string {
-	if s.Direction == request.Upload {
-		return ""
-	}
-	return s.Destination.Qualified()
 }
 
 // Kind returns status, direction and namespace of the transfer.

@@ -65,7 +65,10 @@ func (e *Entry) Matches(q *Query) bool {
 			return false
 		}
 	}
-	return q.Search == "" || containsFold(namespace.Plain(e.ID), q.Search) || containsFold(e.urls, q.Search) || containsFold(e.Destination, q.Search)
+	if q.Search == "" || containsFold(namespace.Plain(e.ID), q.Search) || containsFold(e.urls, q.Search) {
+		return true
+	}
+	return e.Kind().Direction != request.Upload && containsFold(e.Destination, q.Search)
 }
 
 // containsFold is a case-insensitive strings.Contains without a copy.

@@ -27,7 +27,7 @@ type Query struct {
 	TopLevel bool
 	// TakenFrom is a result of [transfer.State.TakenFrom], "" for any.
 	TakenFrom string
-	// Destination is canonical, "" for any.
+	// Destination is a [DestinationKey], "" for any. That of an upload needs Direction.
 	Destination string
 	// Destinations are canonical, and select transfers that have any of them. An empty list selects
 	// all.
