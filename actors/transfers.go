@@ -29,6 +29,16 @@ func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*r
 	return s.intake.Replace(ctx, spec, start)
 }
 
+// AskName returns the name that the server of the source gives to its file, or "" if there is none.
+func (s *System) AskName(ctx context.Context, spec request.Spec) (string, error) {
+	return s.intake.AskName(ctx, spec)
+}
+
+// CheckName fails with name.collision if the destination of spec is the file of another source.
+func (s *System) CheckName(ctx context.Context, spec request.Spec) error {
+	return s.intake.CheckName(ctx, spec)
+}
+
 // FindResult finds the completed transfer whose result is what spec would copy now. See
 // [intake.Intake.FindResult].
 func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) (FoundResult, error) {

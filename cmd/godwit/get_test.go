@@ -45,6 +45,35 @@ func TestGetTakesTheNameFromTheServer(t *testing.T) {
 	}
 }
 
+func TestNameFromTheServerKeepsTheFileOfAnotherURL(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Disposition", "attachment; filename=report.csv")
+		http.ServeContent(w, r, "", time.Unix(1e9, 0), strings.NewReader(r.FormValue("doc")))
+	}))
+	defer server.Close()
+	for _, step := range []struct {
+		args    string
+		code    int
+		content string
+	}{
+		{"doc=1&sig=a", 0, "1"},
+		{"doc=2&sig=a", 5, "1"},
+		{"doc=2&sig=a --if-newer", 5, "1"},
+		{"doc=22&sig=a --if-exists overwrite", 5, "1"},
+		{"doc=22&sig=a --if-exists skip", 5, "1"},
+		{"doc=1&sig=b --if-newer", 0, "1"},
+		{"doc=22&sig=a report.csv --if-exists overwrite", 0, "22"},
+	} {
+		code, out := get(t, strings.Fields(server.URL+"/download?"+step.args)...)
+		got, _ := os.ReadFile("report.csv")
+		if code != step.code || string(got) != step.content || strings.Contains(out, "name.collision") != (code != 0) {
+			t.Errorf("%s: exit %d and the content %q, want %d and %q: %s", step.args, code, got, step.code, step.content, out)
+		}
+	}
+}
+
 // --if-newer replaces a file of another program unless it has the size of the source and is not older.
 func TestGetIfNewerThroughLink(t *testing.T) {
 	t.Chdir(t.TempDir())

@@ -26,6 +26,9 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 	if e != nil {
 		return nil, e
 	}
+	if e := s.chooseName(ctx, w); e != nil {
+		return nil, translate.WithField(e, "transfer.")
+	}
 	start := req.Msg.Start == nil || req.Msg.GetStart()
 	snap, err := s.create(ctx, w, start, req.Msg.GetReplace())
 	if errors.As(err, &e) {
@@ -39,6 +42,13 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 
 // create creates a transfer, or returns the one with its id unless the result of that one is gone.
 func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
+	if w.autoName {
+		unlock := s.nameLocks.lock(w.Destination.Qualified())
+		defer unlock()
+		if err := s.checkName(ctx, w, replace); err != nil {
+			return nil, err
+		}
+	}
 	if replace {
 		snap, err = s.engine.Replace(ctx, w.Spec, start)
 	} else {
@@ -80,6 +90,9 @@ type wanted struct {
 	brief bool
 	// firstSent is when the client first sent the request.
 	firstSent time.Time
+	// autoName means that the name of the file comes from its source. folder is zero unless the node chooses that name.
+	autoName bool
+	folder   place.Place
 }
 
 // wanted validates a requested transfer and fills in its defaults.
@@ -108,7 +121,8 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		}
 		spec.Source.Place = place.Of(url)
 	}
-	w := &wanted{firstSent: firstSent(header)}
+	w := &wanted{firstSent: firstSent(header), autoName: t.GetAutoName()}
+	w.nameAfterSource(&spec)
 	id := caller.Qualify(ctx, spec.ID)
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
 		w.generated.Resolver = s.secrets.generate("resolver of transfer "+id, func() string { return s.secrets.ofTransfer(ctx, id).Resolver })

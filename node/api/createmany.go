@@ -29,6 +29,8 @@ const (
 	// disk syncs. Each takes a large stack, and a local disk has less latency to hide.
 	parallelCreates      = 256
 	parallelLocalCreates = 64
+	// parallelNames is how many names of files are requested at a time.
+	parallelNames = 16
 )
 
 func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.CreateTransfersRequest]) (*connect.Response[pb.CreateTransfersResponse], error) {
@@ -95,14 +97,25 @@ func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
 	return &pb.CreateTransferResult{Error: translate.ErrorIn(caller.Namespace(ctx), e)}
 }
 
-// allWanted validates all transfers. Each invalid transfer gets a result with its error.
+// allWanted validates and names all transfers. Each invalid transfer gets a result with its error.
 func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest, header http.Header) ([]*wanted, []*pb.CreateTransferResult, error) {
 	asked := req.GetTransfers()
 	all := make([]*wanted, len(asked))
-	results := make([]*pb.CreateTransferResult, len(asked))
+	errs := make([]*errcode.Error, len(asked))
+	var unnamed []int
 	for i, t := range asked {
-		var e *errcode.Error
-		if all[i], e = s.wanted(ctx, t, header); e != nil {
+		if all[i], errs[i] = s.wanted(ctx, t, header); errs[i] == nil && !all[i].folder.IsZero() {
+			unnamed = append(unnamed, i)
+		}
+	}
+	panics.ForEach(ctx, parallelNames, unnamed, func(_, i int) {
+		if e := s.chooseName(ctx, all[i]); e != nil {
+			errs[i] = translate.WithField(e, "transfer.")
+		}
+	})
+	results := make([]*pb.CreateTransferResult, len(asked))
+	for i, e := range errs {
+		if e != nil {
 			if needsOtherNode(e) {
 				return nil, nil, e
 			}

@@ -32,6 +32,10 @@ type Engine interface {
 	Summary(ctx context.Context) (actors.Summary, error)
 	// Inspect requests information about the source of a download.
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
+	// AskName returns the name that the server of the source gives to its file, or "" if there is none.
+	AskName(ctx context.Context, spec request.Spec) (string, error)
+	// CheckName fails with name.collision if the destination of spec is the file of another source.
+	CheckName(ctx context.Context, spec request.Spec) error
 	// FindResult finds the completed transfer whose result is current.
 	FindResult(ctx context.Context, spec request.Spec, adopt bool) (actors.FoundResult, error)
 	// CheckResult fails with id.conflict if the result of a completed transfer, which spec repeats, is gone.

@@ -76,6 +76,10 @@ func (f *fakeEngine) Inspect(_ context.Context, _ request.Spec, known content.Va
 	return actors.Inspected{Name: "x.iso", Size: 10, Unchanged: known.ETag == `"v1"`, Content: content[:min(read, 10)]}, f.err
 }
 
+func (f *fakeEngine) AskName(context.Context, request.Spec) (string, error) { return "x.iso", f.err }
+
+func (f *fakeEngine) CheckName(context.Context, request.Spec) error { return f.err }
+
 func (f *fakeEngine) FindResult(context.Context, request.Spec, bool) (actors.FoundResult, error) {
 	return actors.FoundResult{}, f.err
 }

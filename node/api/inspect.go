@@ -77,7 +77,15 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	if e != nil {
 		return nil, e
 	}
+	if e := s.chooseName(ctx, w); e != nil {
+		return nil, translate.WithField(e, "transfer.")
+	}
 	found, err := s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
+	// The files of two URLs may have the same name, size and date.
+	lacksTag := found.Current != nil && found.Current.State.Gen.Validator.ETag == ""
+	if lacksTag && w.autoName && s.engine.CheckName(ctx, w.Spec) != nil {
+		found.Current = nil
+	}
 	if errors.As(err, &e) {
 		err = translate.WithField(e, "transfer.")
 	}

@@ -34,6 +34,7 @@ type service struct {
 	localState bool
 	closing    <-chan struct{}
 	log        *slog.Logger
+	nameLocks  nameLocks
 
 	serviceRuns func() bool
 }

@@ -7134,6 +7134,10 @@ components:
           description: How long a transfer that is paused by a recoverable status waits for attention before it fails; 7 days when absent. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
+        autoName:
+          description: 'Input only: the name in the destination was taken from the source, so the call fails with name.collision if another URL has that file. A destination that is a folder implies it, except on a web server, whose URL gets a name only with this field. Servers up to 0.6.0 ignore it.'
+          type: boolean
+          writeOnly: true
         body:
           description: Input only, at most 1 MiB.
           format: byte
@@ -7181,6 +7185,7 @@ components:
           type: string
         destination:
           $ref: '#/components/schemas/Endpoint'
+          description: A URL that ends in a slash is a folder, unless it is that of a web server. The file is then named after the source or by its server, and the response has the whole URL.
         destinationFile:
           description: 'Output only: the URL of the file, if destination is a folder to which upload.name is appended.'
           readOnly: true

@@ -38,6 +38,19 @@ func FileName(rawURL string) string {
 	return SafeName(segment)
 }
 
+// NameInFolder returns the name that the copy of a file gets in a folder, or "" if the file has none. Only a
+// file of a web server gets a [FileName] instead of its exact name.
+func (p Place) NameInFolder() string {
+	if p.Scheme().TakesHTTPOptions() {
+		return FileName(p.url)
+	}
+	name := p.path[strings.LastIndexByte(p.path, '/')+1:]
+	if name == "." || name == ".." {
+		return ""
+	}
+	return name
+}
+
 // SafeName converts an untrusted name to a valid file name: one component of at most 255 bytes,
 // never hidden. Everything before a separator is removed, as are leading dots. Bytes that are not
 // UTF-8 are percent-encoded.

@@ -55,6 +55,7 @@ class Client:
     ) -> Object:
         """Start a transfer between any two places that the service can reach. Only wait() tells its outcome.
 
+        In a destination that ends in a slash, the service names the file.
         If the transfer with this id has failed, retry_failed runs it again.
         """
         transfer = {"source": _endpoint(source), "destination": _endpoint(destination), **fields}

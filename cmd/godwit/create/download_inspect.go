@@ -148,6 +148,7 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 		case a.Name != "":
 			f.note().Err = dl.setName(f.request, a.Name)
 		}
+		f.request.AutoName = a.Name != "" || place.Nameless(f.request.Source)
 		f.nameless = f.failed()
 	}
 }

@@ -214,11 +214,9 @@ func (op operand) fileName() (string, error) {
 		return "", invalid
 	case at.IsFolder():
 		return "", cli.Usagef("the source has no file name; name the file in DST")
-	case op.Scheme().TakesHTTPOptions():
-		return place.FileName(url), nil
 	}
-	name := at.Path()[strings.LastIndexByte(at.Path(), '/')+1:]
-	if name == "" || name == "." || name == ".." {
+	name := at.NameInFolder()
+	if name == "" {
 		return "", cli.Usagef("the name of the source is not safe as a file name; name the file in DST")
 	}
 	return name, nil

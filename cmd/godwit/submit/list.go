@@ -289,7 +289,9 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 	var asked []*outcome
 	for _, o := range chunk {
 		if o.want.Options.GetDirection() != pb.Transfer_UPLOAD {
-			req.Transfers = append(req.Transfers, o.want.Message())
+			want := o.want.Message()
+			want.AutoName = nil // a new destination needs no check of its name
+			req.Transfers = append(req.Transfers, want)
 			asked = append(asked, o)
 		}
 	}

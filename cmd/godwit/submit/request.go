@@ -19,6 +19,8 @@ type Request struct {
 	Options *pb.Transfer
 	// Line is the line in the input file of get, or 0.
 	Line int
+	// AutoName means that the name in Destination was left to the server.
+	AutoName bool
 	// Notes may be nil.
 	Notes *Notes
 
@@ -62,6 +64,9 @@ func (r *Request) Message() *pb.Transfer {
 	}
 	if r.ExpectedSize != nil {
 		t.ExpectedSize = new(*r.ExpectedSize)
+	}
+	if r.AutoName {
+		t.AutoName = new(true)
 	}
 	t.Checksums = proto.CloneOf(r.checksums)
 	t.Body = r.body

@@ -471,7 +471,7 @@ func TestAddOffersPlacesAndRecognizesAFolder(t *testing.T) {
 	p.fill("destination", name+":all")
 	p.press("Copy now")
 	p.shows(".summary", "Completed")
-	s.wantFiles(t, "", map[string]string{"a_" + name: name, name + "-remote/a_" + name: name, name + "-remote/all/" + name: name})
+	s.wantFiles(t, "", map[string]string{name: name, name + "-remote/" + name: name, name + "-remote/all/" + name: name})
 }
 
 func TestPreviewKeepsSpacesInNames(t *testing.T) {

@@ -105,7 +105,7 @@ func TestNewShowsEachErrorAtItsField(t *testing.T) {
 	p.do(chromedp.EmulateViewport(1366, 500))
 	p.press("Download")
 	p.blames("urls", "Enter a URL")
-	p.fill("urls", nowhere+"file")
+	p.fill("urls", nowhere+"file.iso")
 	p.fill("destination", s.files+"/"+unique("errors")+"/")
 	for _, c := range []struct{ then, field, wrong string }{
 		{"", "sha256", "abc"},

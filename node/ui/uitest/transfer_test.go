@@ -2,6 +2,7 @@ package uitest
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -55,10 +56,27 @@ func TestAddAsksBeforeItOverwrites(t *testing.T) {
 	p.fill("destination", s.place("").GetUrl())
 	p.fill("ifExists", "OVERWRITE")
 	p.press("Download")
-	p.shows("dialog.ask", "/"+name)
+	p.shows("dialog.ask", s.files)
 	p.press("Overwrite")
 	p.shows(".badge", "Completed")
 	verify(t, origin, filepath.Join(s.files, name))
+}
+
+func TestAddLeavesNamesToTheServer(t *testing.T) {
+	t.Parallel()
+	name := unique("report")
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Disposition", "attachment; filename="+name+r.FormValue("id"))
+	}))
+	t.Cleanup(origin.Close)
+	s := sharedServer(t)
+	p := visit(t, s, "#/add")
+	link := origin.URL + "/download?id="
+	p.fill("urls", link+"1\n"+link+"2\n"+link+"2&year=1999")
+	p.fill("destination", s.place("").GetUrl())
+	p.press("Download")
+	p.blames("destination", "Added 2 downloads.")
+	p.blames("destination", name+"2 is the file of another URL")
 }
 
 // An error is shown beside its field, and accepted URLs are not added twice.

@@ -497,7 +497,9 @@ type Transfer struct {
 	// Output only; the transfer runs only when this is empty.
 	PauseReasons []Transfer_PauseReason `protobuf:"varint,4,rep,packed,name=pause_reasons,json=pauseReasons,proto3,enum=godwit.v1.Transfer_PauseReason" json:"pause_reasons,omitempty"`
 	Source       *Endpoint              `protobuf:"bytes,5,opt,name=source,proto3" json:"source,omitempty"`
-	Destination  *Endpoint              `protobuf:"bytes,6,opt,name=destination,proto3" json:"destination,omitempty"`
+	// A URL that ends in a slash is a folder, unless it is that of a web server. The file is then
+	// named after the source or by its server, and the response has the whole URL.
+	Destination *Endpoint `protobuf:"bytes,6,opt,name=destination,proto3" json:"destination,omitempty"`
 	// Further URLs of the same content, tried in order.
 	Mirrors []*Endpoint `protobuf:"bytes,7,rep,name=mirrors,proto3" json:"mirrors,omitempty"`
 	// The HTTP method. The default is GET for a download and PUT for an upload, or POST for a form
@@ -653,7 +655,11 @@ type Transfer struct {
 	Line *int32 `protobuf:"varint,163,opt,name=line,proto3,oneof" json:"line,omitempty"`
 	// Output only: why a person should look at the transfer. It has failed, does not continue until
 	// somebody acts, or has completed with a doubt. AcknowledgeTransfer clears the field of an ended transfer.
-	Attention     *Error `protobuf:"bytes,164,opt,name=attention,proto3" json:"attention,omitempty"`
+	Attention *Error `protobuf:"bytes,164,opt,name=attention,proto3" json:"attention,omitempty"`
+	// Input only: the name in the destination was taken from the source, so the call fails with
+	// name.collision if another URL has that file. A destination that is a folder implies it, except
+	// on a web server, whose URL gets a name only with this field. Servers up to 0.6.0 ignore it.
+	AutoName      *bool `protobuf:"varint,190,opt,name=auto_name,json=autoName,proto3,oneof" json:"auto_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1197,6 +1203,13 @@ func (x *Transfer) GetAttention() *Error {
 		return x.Attention
 	}
 	return nil
+}
+
+func (x *Transfer) GetAutoName() bool {
+	if x != nil && x.AutoName != nil {
+		return *x.AutoName
+	}
+	return false
 }
 
 // Network specifies how the server is reached.
@@ -5310,7 +5323,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9b\x1d\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcc\x1d\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5401,7 +5414,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vrefuse_page\x18\xa2\x01 \x01(\bH\bR\n" +
 	"refusePage\x88\x01\x01\x12\x18\n" +
 	"\x04line\x18\xa3\x01 \x01(\x05H\tR\x04line\x88\x01\x01\x12/\n" +
-	"\tattention\x18\xa4\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x1a9\n" +
+	"\tattention\x18\xa4\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12!\n" +
+	"\tauto_name\x18\xbe\x01 \x01(\bH\n" +
+	"R\bautoName\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5441,7 +5456,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"_namespaceB\v\n" +
 	"\t_max_sizeB\x0e\n" +
 	"\f_refuse_pageB\a\n" +
-	"\x05_line\"\xb8\x04\n" +
+	"\x05_lineB\f\n" +
+	"\n" +
+	"_auto_name\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +

@@ -38,3 +38,14 @@ func (in *Inspector) resultFile(ctx context.Context, spec *request.Spec, done *t
 	}
 	return filemove.File{Backend: in.Stores.For(ctx).DestinationStore(spec), At: backend.At(spec.Destination.URL())}, nil
 }
+
+// ResultMissing reports whether the file of the completed transfer done is known to be gone. spec has the same
+// destination, and the login.
+func (in *Inspector) ResultMissing(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
+	result, err := in.resultFile(ctx, spec, done)
+	if err != nil {
+		return false
+	}
+	there, err := describeResult(ctx, result)
+	return err == nil && there.Missing
+}

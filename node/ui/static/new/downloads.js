@@ -5,7 +5,7 @@ import { listView } from '../files/upload.js';
 import { Failure, call, listAll } from '../lib/api.js';
 import { ask } from '../lib/dialog.js';
 import { count, secondsBetween } from '../lib/format.js';
-import { asFolder, below, endpoint, isFolder, nameOf, parent } from '../lib/places.js';
+import { asFolder, endpoint, isFolder, parent } from '../lib/places.js';
 import { address } from '../lib/widgets.js';
 import { trustServer } from '../remotes/hostkey.js';
 import { pageOrigin } from '../syncs/describe.js';
@@ -27,20 +27,20 @@ export async function startDownloads(job, values, signal) {
 
   const typed = values.destination.trim();
   const intoFolder = urls.length > 1 || typed === asFolder(typed) || await isFolder(typed);
-  const placeFor = (url) => (intoFolder ? below(typed, nameOf(url) || 'index.html') : typed);
-  if (values.ifExists === 'OVERWRITE' && !await confirmOverwrite(urls.map(placeFor))) return undefined;
+  const place = intoFolder ? asFolder(typed) : typed;
+  if (values.ifExists === 'OVERWRITE' && !await confirmOverwrite(place, intoFolder, urls.length)) return undefined;
 
-  const settings = settingsOf(values);
+  const settings = { ...settingsOf(values), autoName: intoFolder };
   if (values.order === 'strict') settings.group = await createQueue(job, settings.group);
   const group = task && await call('CompletionService/CreateCompletionGroup', {
     completionGroup: { id: groupName(draft), autoEnableAfter: enableAfter, ...task },
   });
   if (group) settings.completionGroup = group.id;
-  const { ids, rejected, problem } = await createAll(job, urls, (url) => transferOf(url, placeFor(url), settings), signal);
+  const { ids, rejected, problem } = await createAll(job, urls, (url) => transferOf(url, place, settings), signal);
   if (group) await call(`CompletionService/${ids.length > 0 ? 'Enable' : 'Delete'}CompletionGroup`, { id: group.id });
 
   if (ids.length > 0) {
-    remember(intoFolder ? asFolder(typed) : parent(typed));
+    remember(intoFolder ? place : parent(place));
     noticeAtEnd(values, ids.length > 1 ? `${ids.length} downloads have ended` : 'A download has ended', () => outcomeOf(ids));
     if (group) await showSecret(group);
   }
@@ -51,9 +51,10 @@ export async function startDownloads(job, values, signal) {
   throw problem;
 }
 
-const confirmOverwrite = (places) => ask({
-  title: `Overwrite ${count(places.length, 'file')}?`, text: 'Whatever these files hold now is replaced.',
-  content: listView(places), action: 'Overwrite', danger: true,
+const confirmOverwrite = (place, intoFolder, files) => ask({
+  title: `Overwrite ${count(files, 'file')}?`,
+  text: intoFolder ? 'A file in this folder is replaced if a download has its name.' : 'Whatever this file holds now is replaced.',
+  content: listView([place]), action: 'Overwrite', danger: true,
 });
 
 function settingsOf(values) {

@@ -1,0 +1,64 @@
+package intake
+
+import (
+	"context"
+
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// A user who has not typed the name of a file cannot know that another URL has the same name. The policy for
+// existing files therefore does not apply to the file of that URL.
+
+// AskName returns the name that the server of the source gives to its file, or "" if there is none.
+func (in *Intake) AskName(ctx context.Context, spec request.Spec) (string, error) {
+	// The link may work only once, so it is not spent on a request that will be refused.
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+		return "", e
+	}
+	if spec.Direction == request.Upload {
+		spec = request.Spec{ID: spec.ID, Direction: request.Download, Source: spec.Source}
+	}
+	found, err := in.Inspector.Inspect(ctx, spec, content.Validator{}, 0)
+	return found.Name, err
+}
+
+// CheckName fails with name.collision if a transfer of another source writes to the destination of spec, or if the
+// result of such a transfer is still there.
+func (in *Intake) CheckName(ctx context.Context, spec request.Spec) error {
+	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
+		return e
+	}
+	q := sameDestination(&transfer.State{Spec: spec})
+	if q.Destination == "" {
+		return nil
+	}
+	q.Descending = true
+	last, err := in.first(ctx, q, func(s *transfer.State) bool {
+		return s.Spec.ID != spec.ID && (!s.Phase.Terminal() || (s.Phase == transfer.PhaseCompleted && hasWritten(s)))
+	})
+	if last == nil {
+		return err
+	}
+	rec, unread := in.Records.Read(ctx, last.State.Spec.ID) // in a list, the URLs from other nodes have no query
+	if unread != nil {
+		return unread
+	}
+	other := rec.State()
+	spec.Site = other.Spec.Site
+	if sameSource(other.Spec, &spec) || (other.Phase == transfer.PhaseCompleted && in.Inspector.ResultMissing(ctx, &spec, other)) {
+		return nil
+	}
+	return errcode.Invalid(errcode.NameCollision, "destination.url",
+		"%s is the file of another URL, from transfer %s; give this one a name of its own, or choose another folder",
+		spec.Destination.NameInFolder(), other.Spec.ID)
+}
+
+// sameSource reports whether two transfers ask for the same file, although it may have changed between them.
+func sameSource(earlier request.Spec, spec *request.Spec) bool {
+	earlier.BodyPin = spec.BodyPin
+	return place.IsRenewal(earlier.Source.URL(), spec.Source.URL()) && transfer.SameRequest(&earlier, spec)
+}
