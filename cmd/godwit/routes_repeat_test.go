@@ -128,7 +128,7 @@ var repeatedCalls = difference{page: "client.md", heading: "Repeated calls"}
 //
 // Only the command knows that it is repeated. A request of the API is refused instead; see [repeatedCalls].
 func (c *change) outcomeOf(r repetition) outcome {
-	if r.way == byAPI && c.unfinished && (r.destination == "" || slices.Contains(bucketBackends, r.destination)) {
+	if r.way == byAPI && c.unfinished {
 		return outcome{errcode.DestBusy, "nothing"}
 	}
 	recognized := c.copied == c.source && (r.way != byAPI || r.command == "mv")
