@@ -13,7 +13,7 @@ import (
 
 // Concerns are the results of runs that nobody has acknowledged. Each may be nil.
 type Concerns struct {
-	// Failure is about a run that has not completed, and Doubt about one that has.
+	// Failure is why a run has not completed, and Doubt is what else it may have left out.
 	Failure, Doubt *errcode.Error
 }
 
@@ -40,10 +40,7 @@ func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 		return errcode.Errorf(errcode.WorkNotStarted, "the sync has not run yet, and has no schedule")
 	}
 	own := s.concernsOf(run)
-	var earlier Concerns
-	if run != nil && !run.replacesEarlierResults() {
-		earlier = s.Inherited
-	}
+	earlier := s.concernsBefore(run)
 	return cmp.Or(own.Failure, earlier.Failure, s.delay(now), own.Doubt, earlier.Doubt)
 }
 
@@ -64,6 +61,26 @@ func (r *Run) replacesEarlierResults() bool {
 	return !r.Partial && !r.DryRun && r.Status != StatusCanceled
 }
 
+// isIdle reports whether a run of a move or a feed has delivered nothing, and so says nothing about the doubts of
+// the files that have arrived before.
+func (s *State) isIdle(run *Run) bool { return s.Spec.DeliversOnce() && run.Counts.Arrived == 0 }
+
+// concernsBefore returns the concerns of earlier runs that outlast a run, which may be nil.
+func (s *State) concernsBefore(run *Run) (c Concerns) {
+	if run == nil {
+		return c
+	}
+	outlasts := !run.replacesEarlierResults()
+	if outlasts {
+		c.Failure = s.Inherited.Failure
+	}
+	// Without the second condition, the next poll of an inbox would end a doubt within seconds.
+	if doubt := s.Inherited.Doubt; (outlasts || s.isIdle(run)) && doubt != nil && !slices.Contains(s.Acknowledged.Doubts, doubt.Code) {
+		c.Doubt = doubt
+	}
+	return c
+}
+
 // concernsOf returns the concerns of one run, which may be nil.
 func (s *State) concernsOf(run *Run) (c Concerns) {
 	if run == nil || !run.Acknowledged.IsZero() {
@@ -74,6 +91,8 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 		c.Failure = run.Err
 	case run.Status == StatusHeld:
 		c.Failure = errcode.Errorf(errcode.NeedsApproval, "deletions wait for approval: %s", run.Reason)
+	case run.Status == StatusCanceled && run.Retry && !run.DryRun: // it has taken the place of a failure
+		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "the run that repeats the failed files was canceled")
 	case run.Status == StatusIncomplete && run.Reason == NoListedPath:
 		c.Failure = errcode.Errorf(errcode.SourceMissing, "%s", run.Reason)
 	case run.Status == StatusIncomplete:
@@ -88,9 +107,10 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 	return c
 }
 
-// doubts returns the reasons why the destination may lack something although a run has completed.
+// doubts returns the reasons why the destination may lack something besides the files that have failed. Those of an
+// incomplete run ask when its failed files have been repeated.
 func (s *State) doubts(run *Run) (doubts []*errcode.Error) {
-	if run.Status != StatusSucceeded || run.DryRun {
+	if (run.Status != StatusSucceeded && run.Status != StatusIncomplete) || run.DryRun {
 		return nil
 	}
 	// This doubt is first because it is not among the warnings, and a command prints only the first doubt besides
@@ -111,9 +131,7 @@ func (s *State) doubts(run *Run) (doubts []*errcode.Error) {
 
 // inheritConcerns keeps what needs attention after the last run, for the case that the next does not replace it.
 func (s *State) inheritConcerns(last, next *Run) {
-	if last.replacesEarlierResults() {
-		s.Inherited = Concerns{}
-	}
+	s.Inherited = s.concernsBefore(last)
 	own := s.concernsOf(last)
 	onlyFilesFailed := last.Counts.Deletable.Files == 0 && !last.leavesUnstable() && s.shortfall(&s.Spec, last) == ""
 	if next.Retry && !next.DryRun && onlyFilesFailed {
@@ -129,18 +147,16 @@ func ofEarlierRun(concern *errcode.Error, run *Run) *errcode.Error {
 		return nil
 	}
 	earlier := *concern
-	earlier.Message = fmt.Sprintf("run %d, and no whole run has followed: %s", run.Number, concern.Message)
+	earlier.Message = fmt.Sprintf("earlier, in run %d, %s", run.Number, concern.Message)
 	if concern.Code == errcode.NeedsApproval { // only the last run can be approved
 		earlier.Code = errcode.SyncIncomplete
 	}
 	return &earlier
 }
 
-// forgetEndedDoubts lets a doubt need attention again if it returns after a run without it. An idle run of a move or
-// a feed says nothing about the doubts of its files.
+// forgetEndedDoubts lets a doubt need attention again if it returns after a run without it.
 func (s *State) forgetEndedDoubts(run *Run) {
-	idle := s.Spec.DeliversOnce() && run.Counts.Arrived == 0
-	if run.Status != StatusSucceeded || !run.replacesEarlierResults() || idle {
+	if run.Status != StatusSucceeded || !run.replacesEarlierResults() || s.isIdle(run) {
 		return
 	}
 	var recurring []errcode.Code

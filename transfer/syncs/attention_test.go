@@ -45,6 +45,10 @@ func TestAttentionAcrossRuns(t *testing.T) {
 			{whole, failure, errcode.SyncIncomplete},
 			{syncs.RequestRun{Files: []string{"a"}, Retry: true}, page{}, ""},
 		},
+		"a retry does not end a doubt": {
+			{whole, page{folderErr: true, skippedLinks: 1}, errcode.SyncIncomplete},
+			{syncs.RequestRun{Files: []string{"a"}, Retry: true}, page{}, errcode.LinksSkipped},
+		},
 		"each failure asks": {{whole, failure, errcode.SyncIncomplete}, {ack, page{}, ""}, {whole, failure, errcode.SyncIncomplete}},
 		"a late acknowledgment": {
 			{whole, failure, errcode.SyncIncomplete},
@@ -90,6 +94,22 @@ func TestAttentionAcrossRuns(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestIdlePollKeepsADoubt(t *testing.T) {
+	w := newSimulation(t)
+	spec := settings()
+	spec.Outbox = true
+	spec.Delete = ""
+	w.apply(syncs.Create{Spec: &spec})
+	for _, finds := range []page{{hidesDotFiles: true}, {}, {}} {
+		w.list = func() []page { return []page{finds} }
+		w.apply(syncs.RequestRun{})
+		w.runUntilIdle()
+		if got := w.attention(); got != errcode.HiddenFiles {
+			t.Fatalf("after a run that finds %+v, the attention is %q, want the doubt of the first run", finds, got)
+		}
 	}
 }
 

@@ -49,7 +49,7 @@ type Notices struct {
 	state  State
 	run    Run
 	notice request.Notice
-	// doubt is nil unless the run has completed and needs attention.
+	// doubt is nil unless the run has one that needs attention.
 	doubt *errcode.Error
 }
 
@@ -60,7 +60,7 @@ func (n *Notices) Tasks(cause Failure) []task.State {
 	}
 	notice := n.notice
 	notice.Error = namespace.PlainText(namespace.Of(n.state.Spec.Name), n.run.explanation(cause))
-	if n.doubt != nil {
+	if n.doubt != nil && n.run.Status == StatusSucceeded {
 		notice.Doubt = n.doubt.Text()
 	}
 	idOf := func(purpose string) string { return n.state.taskID(&n.run, purpose) }
