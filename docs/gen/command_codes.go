@@ -18,7 +18,6 @@ var commandCodes = codeList{
 	{Code: "state.in_use", Exit: 5, Advice: "A node is using the state store."},
 	{Code: "state.not_empty", Exit: 5, Advice: "A restore needs an empty state store; nothing was written."},
 	{Code: "state.not_found", Exit: 4, Advice: "The state store is empty, or a restore was interrupted."},
-	{Code: "sync.needs_approval", Exit: 5, Advice: "Deletions wait for `godwit sync approve`."},
 	{Code: "transfer.canceled", Exit: 1, Advice: "The transfer was canceled."},
 	{Code: "transfer.some_failed", Exit: 7, Advice: "Part of the work failed or was canceled, or files differ."},
 	{Code: "usage.invalid", Exit: 2, Advice: "The command line, a variable or the configuration is wrong."},

@@ -17,9 +17,6 @@ const (
 	CodeTimedOut    = "wait.timeout"
 	CodeInterrupted = "wait.interrupted"
 
-	// CodeNeedsApproval says that the deletions of a sync wait for approval.
-	CodeNeedsApproval = "sync.needs_approval"
-
 	// CodeNotAsked is the warning that a download was complete already, and that its source may have changed since.
 	CodeNotAsked = "source.not_asked"
 

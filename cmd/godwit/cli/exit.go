@@ -27,7 +27,6 @@ var outcomes = map[string]outcome{
 	CodeFileExists:          {exit: 5},
 	CodeUnwritable:          {exit: 1},
 	CodeSomeFailed:          {exit: 7},
-	CodeNeedsApproval:       {exit: 5},
 	CodeTimedOut:            {exit: 10},
 	CodeInterrupted:         {exit: 130},
 	CodeStateDamaged:        {exit: 1},

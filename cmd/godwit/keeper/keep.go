@@ -211,6 +211,7 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 	if failure != "" {
 		text += "; " + failure
 	}
+	submit.SettleDoubts(ctx, k.session, r.mayHaveWritten)
 	k.log("%s", text)
 	if t.Notify {
 		k.notify(ctx, text)

@@ -36,6 +36,13 @@ func (r *result) paused() bool {
 		slices.ContainsFunc(r.syncs, func(m *pb.Sync) bool { return m.GetStatus() == pb.Sync_PAUSED && m.GetPaused() })
 }
 
+// mayHaveWritten reports whether a transfer has a destination, or is too brief to tell.
+func (r *result) mayHaveWritten(destination string) bool {
+	return slices.ContainsFunc(r.transfers, func(t *pb.Transfer) bool {
+		return t.GetDestination() == nil || t.GetDestination().GetUrl() == destination
+	})
+}
+
 // verdicts judges each transfer and run as a waiting command would.
 func (r *result) verdicts() (all []submit.Verdict) {
 	for _, t := range r.transfers {

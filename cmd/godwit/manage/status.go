@@ -106,7 +106,7 @@ func printStatus(a *cli.App, w io.Writer, report *pb.StatusReport) {
 			fmt.Fprintf(w, "    next: %s\n", cli.Printable(step))
 		}
 		if step := row.GetDismissStep(); step != "" {
-			fmt.Fprintf(w, "    dismiss: %s\n", cli.Printable(step))
+			fmt.Fprintf(w, "    %s: %s\n", dismissLabel(step), cli.Printable(step))
 		}
 		lastOfSection := i == len(rows)-1 || rows[i+1].GetSection() != section
 		if lastOfSection && slices.Contains(report.GetTruncatedSections(), section) {

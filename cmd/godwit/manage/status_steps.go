@@ -2,6 +2,7 @@ package manage
 
 import (
 	"cmp"
+	"strings"
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
@@ -20,6 +21,14 @@ func (s steps) advise(a *cli.App, row *pb.StatusRow) {
 	row.Section = pb.StatusRow_NEEDS_ATTENTION
 	row.NextStep = a.CommandLine(row.GetKind(), s.next, row.GetId())
 	row.DismissStep = a.CommandLine(row.GetKind(), s.dismiss, row.GetId())
+}
+
+// dismissLabel returns the words before a step that dismisses a row. Only ack is harmless.
+func dismissLabel(step string) string {
+	if words := strings.Fields(step); len(words) > 2 && words[2] == "ack" {
+		return "dismiss"
+	}
+	return "dismiss by giving up"
 }
 
 // notForRetry are the failures that a retry would only repeat, or in which it could make a server execute a request twice.

@@ -99,8 +99,6 @@ type acquired struct {
 	unchanged bool
 	// restarts is how often the transfer had restarted before this command.
 	restarts int32
-	// seenDoubt is the code of the doubt that a user has acknowledged in the download that this one replaces, or "".
-	seenDoubt string
 }
 
 // doneIf returns a completed transfer if its result is still the right one, and otherwise the zero value.

@@ -46,8 +46,8 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	}
 	q.continueExistingFile(ctx, want)
 	found, err = q.create(ctx, last, want)
-	if err == nil && want.GetIfExists() != pb.ExistsPolicy_SKIP { // a file that is kept keeps its doubt
-		found.seenDoubt = q.supersede(ctx, last)
+	if err == nil {
+		q.supersede(ctx, last)
 	}
 	if err != nil || !found.done {
 		return found, err

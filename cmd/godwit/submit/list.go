@@ -246,7 +246,6 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 			found, err := q.acquire(ctx, o.want.Message())
 			o.done = found.done
 			o.unchanged = found.unchanged
-			o.seenDoubt = found.seenDoubt
 			o.err = err
 			if found.transfer != nil {
 				l.begin(o, found.transfer)

@@ -36,8 +36,6 @@ type outcome struct {
 	// last is the last state. It is nil if the other fields have all that the command needs.
 	last *pb.Transfer
 	err  error
-	// seenDoubt is that of [acquired].
-	seenDoubt string
 	// why describes what the transfer waits for; see [lastReason].
 	why string
 }

@@ -35,10 +35,9 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	}
 	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
-		for _, o := range all {
-			markRecurring(ctx, s, o.last, o.seenDoubt)
-		}
-		MarkSeen(ctx, r.App, s, list.GetTransfers()...)
+		// The list has released its uneventful transfers, so any destination may be one of theirs.
+		SettleDoubts(ctx, s, func(string) bool { return true })
+		r.markListSeen(ctx, s, all)
 	}
 	sum := results.summary()
 	err := r.App.Print(list, func(w io.Writer) {

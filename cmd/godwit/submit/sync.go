@@ -88,15 +88,29 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	}
 	// An earlier command may have left its sync for the sake of the result. As a finished move, that sync would excuse
 	// a missing source, and as a copy it would take a removed destination for a missing disk. See sync_attention.txtar.
+	var earlier *pb.Sync
 	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
+		earlier = m
 		return r.Detached() || m.GetAttention() != nil || m.GetAcknowledgeTime() != nil
 	})
 	if !r.Detached() {
 		defer r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
+			if repeatsSeenDoubt(m, earlier) { // the sync stays, so that the next command learns this too
+				_, _ = s.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // if it is refused, the doubt asks again
+			}
 			return m.GetStatus() == pb.Sync_FAILED || (m.GetStatus() == pb.Sync_COMPLETED && m.GetAttention() == nil)
 		})
 	}
 	return runSync(ctx, r, s, want, true)
+}
+
+// repeatsSeenDoubt reports whether a single run has only the doubt that a user has acknowledged in the sync of an
+// earlier command, which may be nil. The node cannot know, because that sync was removed.
+func repeatsSeenDoubt(m, earlier *pb.Sync) bool {
+	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
+	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
+	same := sameLinks && slices.Equal(m.GetWarnings(), earlier.GetWarnings()) && m.GetCounts().GetVanished() == 0
+	return bothCompleted && same && m.GetAttention() != nil && earlier.GetAcknowledgeTime() != nil
 }
 
 // removeFinishedSync removes the sync of a single run if it has nothing to resume, and if unwanted accepts it.
@@ -176,7 +190,7 @@ func SyncResult(err error) error {
 		return nil
 	}
 	code := cli.Describe(err).GetCode()
-	if code != cli.CodeNeedsApproval && cli.ExitOf(code) == cli.ExitOf(cli.CodeNeedsApproval) {
+	if approval := string(errcode.NeedsApproval); code != approval && cli.ExitOf(code) == cli.ExitOf(approval) {
 		return cli.WithExit(err, cli.ExitOf(client.CodeCanceled))
 	}
 	return err
@@ -264,6 +278,9 @@ func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
 	// These causes still need a person who has seen them, or have kept a doubt from being printed.
 	lasting := []errcode.Code{errcode.NeedsApproval, errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
 	code := errcode.Code(m.GetAttention().GetCode())
+	if m.GetStatus() == pb.Sync_COMPLETED && f.session.InBackground().Syncs[m.GetName()] {
+		return // the command of --then has yet to read the doubt
+	}
 	if code != "" && !slices.Contains(lasting, code) && !client.SyncActive(m) && cli.IsTerminal(f.App.Stderr) {
 		_, _ = f.session.AcknowledgeSync(ctx, m.GetName(), m.GetRun()) // if it is refused, the sync still needs attention
 	}
@@ -441,7 +458,7 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 		}
 	case pb.Sync_NEEDS_APPROVAL:
 		return &cli.Error{
-			Code:    cli.CodeNeedsApproval,
+			Code:    string(errcode.NeedsApproval),
 			Message: "deletions wait for approval: " + m.GetReason(),
 			Advice:  "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
 		}

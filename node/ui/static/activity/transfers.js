@@ -12,8 +12,8 @@ import { amount, destination, done, ended, hidesProblem, name, percent, statusTe
 import { downloadButton } from '../transfers/download.js';
 import { end, isSetAside, meter, remark, remedy, route, share } from './cells.js';
 
-// A retry would meet the same file or page, or could make a server execute a request twice.
-const notForRetry = ['checksum.mismatch', 'dest.exists', 'source.web_page', 'upload.maybe_duplicate'];
+// A retry would only repeat these failures, or could make a server execute a request twice.
+const notForRetry = ['checksum.mismatch', 'dest.exists', 'source.not_found', 'source.web_page', 'upload.maybe_duplicate'];
 
 function sectionOf(t) {
   if (t.attention) return 'attention';
