@@ -13,8 +13,17 @@ const AnyEncoding = "*"
 
 // encodingsByExtension has the content codings that file names announce.
 var encodingsByExtension = map[string]string{
-	".gz": "gzip", ".gzip": "gzip", ".tgz": "gzip", ".bgz": "gzip", ".svgz": "gzip",
-	".br": "br", ".zst": "zstd", ".zstd": "zstd", ".tzst": "zstd", ".zz": "deflate", ".z": "compress",
+	".gz":   "gzip",
+	".gzip": "gzip",
+	".tgz":  "gzip",
+	".bgz":  "gzip",
+	".svgz": "gzip",
+	".br":   "br",
+	".zst":  "zstd",
+	".zstd": "zstd",
+	".tzst": "zstd",
+	".zz":   "deflate",
+	".z":    "compress",
 }
 
 // EncodingOfName returns the content coding that the extension of a file name announces, or "".
