@@ -35,7 +35,7 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (refusal *
 	if err != nil {
 		return nil, err
 	}
-	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Shown: resp.Shown}
+	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Encoded: encoding != "", Shown: resp.Shown}
 	verdict, refusal := webpage.Judge(c.Spec, response, nil)
 	if verdict != webpage.NeedsPrevious {
 		return refusal, nil

@@ -22,7 +22,10 @@ var complaint = regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori
 func judgeText(spec *request.Spec, response *Content) (Verdict, *errcode.Error) {
 	extension := strings.ToLower(path.Ext(spec.Destination.URL()))
 	contradictsListing := response.Listing == ListedOtherwise && response.Size >= 0
-	if (!strings.Contains(neverText, " "+extension+" ") && !contradictsListing) || !isMessage(response) {
+	// A table is text too, so only an API's complaint in another format tells.
+	replacesTable := (extension == ".csv" || extension == ".tsv") && isDataType(response.Type) && isComplaint(response.Head)
+	unexpected := strings.Contains(neverText, " "+extension+" ") || contradictsListing || replacesTable
+	if !unexpected || !isMessage(response) {
 		return Accept, nil
 	}
 	return Refuse, errcode.Errorf(errcode.WebPage, "the server sent a short text in place of the file; nothing was saved. "+
@@ -38,7 +41,16 @@ func isMessage(response *Content) bool {
 		return false
 	}
 	isStored := response.Shown.Header("Last-Modified") != ""
-	return !isStored && (isHTMLType(response.Type) || isDataType(response.Type) || complaint.Match(head))
+	// An API generates a.json.gz with the type of its content, and compresses it or sends it without a size.
+	// See TestGeneratedArchiveIsNoMessage.
+	isShortData := isDataType(response.Type) && response.Size >= 0 && !response.Encoded
+	return !isStored && (isHTMLType(response.Type) || isShortData || isComplaint(head))
+}
+
+// isComplaint reports whether the first bytes of a response are few, and have the words of an error message.
+func isComplaint(head []byte) bool {
+	const longestComplaint = 1 << 10
+	return len(head) <= longestComplaint && complaint.Match(head)
 }
 
 // isDataType reports whether a Content-Type is one in which APIs report errors.

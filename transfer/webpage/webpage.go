@@ -28,6 +28,8 @@ type Content struct {
 	Listing Listing
 	// Size is the size of the whole response in bytes, or content.UnknownSize.
 	Size int64
+	// Encoded means that the response is compressed. Head is then decompressed, and Size is not.
+	Encoded bool
 	// Shown has the final URL and the headers of a response, as far as they are known.
 	Shown content.Response
 }

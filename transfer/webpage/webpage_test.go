@@ -76,6 +76,31 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestGeneratedArchiveIsNoMessage(t *testing.T) {
+	const expired = `{"error": "token expired"}`
+	rows := []byte("[" + strings.Repeat(`{"id": 1, "error": null},`, 100))
+	for name, c := range map[string]struct {
+		dest     string
+		response Content
+		want     Verdict
+	}{
+		"without a size":           {"a.json.gz", Content{Head: rows, Size: -1}, Accept},
+		"first chunk":              {"a.json.gz", Content{Head: []byte(`[{"id": 1},`), Size: -1}, Accept},
+		"compressed":               {"a.json.gz", Content{Head: rows, Size: 90, Encoded: true}, Accept},
+		"JSON named as a table":    {"a.csv", Content{Head: []byte(`[{"id": 1}]`), Size: 11}, Accept},
+		"JSON about errors":        {"a.json", Content{Head: []byte(expired), Size: 26}, Accept},
+		"complaint without a size": {"a.json.gz", Content{Head: []byte(expired), Size: -1}, Refuse},
+		"compressed complaint":     {"a.tar.gz", Content{Head: []byte(expired), Size: 40, Encoded: true}, Refuse},
+		"complaint for a table":    {"a.csv", Content{Head: []byte(expired), Size: 26}, Refuse},
+	} {
+		spec := &request.Spec{Source: place.EndAt("https://example.com/export"), Destination: place.EndAt("file:///" + c.dest)}
+		c.response.Type = "application/json"
+		if got, err := Judge(spec, c.response, &Previous{}); got != c.want {
+			t.Errorf("%s: verdict %d, %v; want %d", name, got, err, c.want)
+		}
+	}
+}
+
 // Whether content is a document does not depend on how its first bytes are split into reads.
 func FuzzDecided(f *testing.F) {
 	for _, seed := range []string{page, archive, table, "\xef\xbb\xbf <!-- <a> --> <html>", "\xfe\xff\x00<\x00b\x00o\x00d\x00y\x00>", "<!doctype\n                html>"} {
