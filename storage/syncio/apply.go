@@ -7,7 +7,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/filemove"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
@@ -51,24 +50,26 @@ type applier struct {
 	attempt *attempt
 	shown   syncs.Shown
 	learned *learned
+	// archive is the archive folder, or nil.
+	archive *side
 	// resumed is [Hooks.Resumed].
 	resumed bool
 
 	attributes attributeKeeper
-	remover    sourceRemover
+	prover     prover
 	preparer   preparer
 	reader     reader
 	verifier   verifier
 	recovery   recovery
 	stability  stability
 	copier     copier
-	mover      mover
+	arrivals   arrivalVerifier
 }
 
 func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister) *applier {
-	a := &applier{page: p, attempt: at, shown: s.Shown, learned: &s.learned, resumed: hooks.Resumed}
+	a := &applier{page: p, attempt: at, shown: s.Shown, learned: &s.learned, archive: s.archive, resumed: hooks.Resumed}
 	a.attributes = attributeKeeper{p}
-	a.remover = sourceRemover{page: p, archive: s.archive}
+	a.prover = prover{p}
 	a.preparer = preparer{page: p, backups: backupMaker{pair: s.pair, backup: s.backup}}
 	a.reader = reader{page: p, attempt: at, preparer: &a.preparer, relister: again, transferred: hooks.Transferred}
 	a.verifier = verifier{page: p, attempt: at, reader: &a.reader, attributes: &a.attributes}
@@ -84,7 +85,7 @@ func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister)
 		memory:    hooks.Memory,
 		learned:   &s.learned,
 	}
-	a.mover = mover{page: p, attempt: at, preparer: &a.preparer, reader: &a.reader, verifier: &a.verifier, recovery: &a.recovery, stability: &a.stability}
+	a.arrivals = arrivalVerifier{page: p, attempt: at, reader: &a.reader, verifier: &a.verifier, stability: &a.stability}
 	return a
 }
 
@@ -114,8 +115,8 @@ func (a *applier) apply(ctx context.Context, e *syncs.Entry) error {
 	return a.policy.apply(ctx, a, e)
 }
 
-// deliver executes the actions Stat, Verify and Copy.
-func (a *applier) deliver(ctx context.Context, e *syncs.Entry) error {
+// deliver executes the actions Stat, Verify and Copy. It calls write for the last of them.
+func (a *applier) deliver(ctx context.Context, e *syncs.Entry, write func(context.Context, *syncs.Entry) error) error {
 	if a.resumed && !a.source.Scheme.IsStore() {
 		e.Opened = true // perhaps by the interrupted attempt
 	}
@@ -150,7 +151,7 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry) error {
 	}
 	pending := *e
 	a.copier.verified = false
-	err := a.renameOrCopy(ctx, e)
+	err := write(ctx, e)
 	if err == nil {
 		return a.proveArrival(ctx, e, pending, a.copier.verified)
 	}
@@ -160,22 +161,17 @@ func (a *applier) deliver(ctx context.Context, e *syncs.Entry) error {
 	return err
 }
 
-// proveArrival is [sourceRemover.proveArrival]. After a damaged copy, the file of the listing is gone.
+// proveArrival is [prover.proveArrival]. After a damaged copy, the file of the listing is gone.
 func (a *applier) proveArrival(ctx context.Context, e *syncs.Entry, pending syncs.Entry, verified bool) error {
-	err := a.remover.proveArrival(ctx, e, pending, verified)
+	err := a.prover.proveArrival(ctx, e, pending, verified)
 	if errors.Is(err, filemove.ErrDamaged) {
 		a.attempt.listedDestination = nil
 	}
 	return err
 }
 
-// renameOrCopy executes the action Copy.
-func (a *applier) renameOrCopy(ctx context.Context, e *syncs.Entry) error {
-	if a.rules.Renames {
-		if err := a.mover.rename(ctx, e); !errcode.Has(err, errcode.NotRenamed) {
-			return a.preparer.explainObstacle(ctx, e, err)
-		}
-	}
+// copy executes the action Copy.
+func (a *applier) copy(ctx context.Context, e *syncs.Entry) error {
 	if e.Source.Kind == content.Link && a.rules.Links != syncs.LinksKeep {
 		e.Skip()
 		return nil

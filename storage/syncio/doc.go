@@ -14,7 +14,7 @@
 //
 //	backupMaker      keeps a file that is replaced or deleted
 //	deleter          deletes a file of the destination
-//	sourceRemover    proves the copy of a move, and removes its source
+//	prover           proves the copy of a move or a feed
 //	preparer         makes room for a copy
 //	attributeKeeper  sets the time and the mode of a copy
 //
@@ -25,8 +25,13 @@
 //	recovery         finds what an interrupted attempt has written
 //	stability        postpones a source that is changing
 //	copier           copies the file
-//	mover            compares and renames the file of a move
+//	arrivalVerifier  compares the file of a move or a feed
 //	applier          chooses the steps for the action of the entry
+//
+// Only a move has the two steps that take a file from the source:
+//
+//	sourceRemover    removes or archives the source
+//	renamer          renames the source to the destination
 //
 // An error that concerns one file fails its entry. An error that would fail every file stops the
 // page and leaves its entries pending; see [filetree.StopsRun].

@@ -22,7 +22,7 @@ func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]sync
 	return l.policy.checkDoneFiles(ctx, l, found)
 }
 
-func (move) checkDoneFiles(ctx context.Context, l *Lister, found map[string]syncs.File) error {
+func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string]syncs.File) error {
 	if l.rules.MayReplace() {
 		return nil
 	}

@@ -8,9 +8,8 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// feed is the [policy] of an outbox that keeps its source. No later run repairs a copy, so a feed checks its
-// copies as a [move] does. It only ever reads the source.
-type feed struct{ move }
+// feed is the [policy] of an outbox that keeps its source.
+type feed struct{ deliverer }
 
 // listOptions allows ranges, because the source of a feed is not emptied.
 func (feed) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
@@ -23,7 +22,7 @@ func (feed) markSources(_ *filetree.Tree, yield func(syncs.File) bool) func(sync
 
 func (feed) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
 	if e.Action != syncs.RecoverCopy {
-		return a.deliver(ctx, e)
+		return a.deliver(ctx, e, a.copy)
 	}
 	delivered := e.Synced
 	err := a.recovery.recoverCopy(ctx, e)
@@ -34,7 +33,7 @@ func (feed) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
 }
 
 func (f feed) verify(ctx context.Context, a *applier, e *syncs.Entry) error {
-	err := f.move.verify(ctx, a, e)
+	err := f.deliverer.verify(ctx, a, e)
 	if e.Outcome == syncs.New && e.Synced != nil {
 		e.Outcome = syncs.Changed
 	}

@@ -41,7 +41,9 @@ func (mirror) watch(destination *side) FolderWatch {
 
 func (mirror) suggestDelete(advice string) string { return advice }
 
-func (mirror) apply(ctx context.Context, a *applier, e *syncs.Entry) error { return a.deliver(ctx, e) }
+func (mirror) apply(ctx context.Context, a *applier, e *syncs.Entry) error {
+	return a.deliver(ctx, e, a.copy)
+}
 
 func (mirror) findPublished(ctx context.Context, r *recovery, e *syncs.Entry) error {
 	return r.findByToken(ctx, e)

@@ -3,7 +3,6 @@ package syncio
 import (
 	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -49,11 +48,11 @@ func (p *pair) pathInSource(x *side) string {
 	return folder
 }
 
-func (move) isEmptied(l *Lister, err *errcode.Error) bool {
+func (m move) isEmptied(l *Lister, err *errcode.Error) bool {
 	if l.rules.RemoveSourceDirs {
 		return l.emptied && err.Code == errcode.SourceMissing
 	}
-	return errors.Is(err, backend.ErrNoKeys)
+	return m.deliverer.isEmptied(l, err)
 }
 
 // RemoveSource removes the empty folders of the source, if the sync is set to do that. With a filter it

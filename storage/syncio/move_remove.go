@@ -6,14 +6,13 @@ import (
 	"path"
 
 	"godwit/storage/filemove"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
-// sourceRemover proves the copy of a moved file, and removes or archives its source.
+// sourceRemover removes or archives the source of a moved file.
 type sourceRemover struct {
-	*page
+	*prover
 	// archive is the archive folder, or nil.
 	archive *side
 }
@@ -60,46 +59,6 @@ func (r *sourceRemover) keepSource(ctx context.Context, e *syncs.Entry) error {
 	}
 	e.LoseCopy()
 	return nil
-}
-
-// checkCopy reports whether the source may be removed as far as its copy is concerned: the copy is there and
-// proven, or the recipient was allowed to take it (see [syncs.Rules.CopyMayBeGone]).
-func (r *sourceRemover) checkCopy(ctx context.Context, e *syncs.Entry, path string) (intact bool, err error) {
-	if !r.rules.MustLookAtCopy(e) {
-		return true, nil
-	}
-	mayBeGone := r.rules.CopyMayBeGone(e)
-	now, err := r.destination.Stat(ctx, path)
-	if err != nil || now == nil {
-		return mayBeGone, err
-	}
-	if e.Outcome == syncs.Adopted && now.Kind == content.Regular {
-		if err := r.flushCopy(ctx, e.Path); err != nil {
-			return false, err
-		}
-	}
-	if now.Kind != content.Regular || e.Synced.Source.Kind != content.Regular {
-		return e.Synced.Destination.Compare(now) != content.Unequal, nil
-	}
-	if !r.rules.MustProveCopy(e, now) {
-		return true, nil
-	}
-	switch err := r.prove(ctx, e, path, false); {
-	// The recipient may have taken the copy during the proof. That is fine if the name is free now. If a file
-	// is still there, it has other content, and the source is kept.
-	case errors.Is(err, filemove.ErrCopyLost) && mayBeGone:
-		now, err := r.destination.Stat(ctx, path)
-		return now == nil, err
-	case errors.Is(err, filemove.ErrCopyLost), errors.Is(err, filemove.ErrDamaged):
-		return false, nil
-	default:
-		return err == nil, err
-	}
-}
-
-// flushCopy makes a copy durable that this attempt has not written.
-func (p *pair) flushCopy(ctx context.Context, path string) error {
-	return filemove.Flush(ctx, p.destination.movable(path))
 }
 
 // take removes or archives the source at a path, if it has the content in the field Synced.

@@ -43,26 +43,39 @@ func (x *side) fromAbove(path string) filemove.File {
 	return f
 }
 
+// renamer moves a file by renaming it.
+type renamer struct{ *applier }
+
+// renameOrCopy executes the action Copy for a move.
+func (r renamer) renameOrCopy(ctx context.Context, e *syncs.Entry) error {
+	if r.rules.Renames {
+		if err := r.rename(ctx, e); !errcode.Has(err, errcode.NotRenamed) {
+			return r.preparer.explainObstacle(ctx, e, err)
+		}
+	}
+	return r.copy(ctx, e)
+}
+
 // rename ends the entry, or fails with source.not_renamed if the file is left to a copy.
-func (m *mover) rename(ctx context.Context, e *syncs.Entry) error {
-	verified, err := m.examineSource(ctx, e)
+func (r renamer) rename(ctx context.Context, e *syncs.Entry) error {
+	verified, err := r.examineSource(ctx, e)
 	if err != nil || e.Action != syncs.Copy {
 		return err
 	}
-	if err := m.source.CheckDispensable(e.Path); err != nil {
+	if err := r.source.CheckDispensable(e.Path); err != nil {
 		return err
 	}
-	if err := m.preparer.makeRoom(ctx, e, m.attempt.maybeWritten); err != nil {
+	if err := r.preparer.makeRoom(ctx, e, r.attempt.maybeWritten); err != nil {
 		return err
 	}
-	if m.destination.Local != nil {
-		m.attempt.item.AwaitDisk(ctx) // many files share a flush
+	if r.destination.Local != nil {
+		r.attempt.item.AwaitDisk(ctx) // many files share a flush
 	}
 	replace := e.Destination != nil && e.Source.Kind == content.Regular
-	if err := filemove.Rename(ctx, m.source.movable(e.Path), m.destination.movable(e.Path), replace); err != nil {
-		return m.renameFailed(ctx, e, err)
+	if err := filemove.Rename(ctx, r.source.movable(e.Path), r.destination.movable(e.Path), replace); err != nil {
+		return r.renameFailed(ctx, e, err)
 	}
-	m.rules.EndRenamed(e, *e.Source)
+	r.rules.EndRenamed(e, *e.Source)
 	if verified != nil {
 		e.Synced.CRC64 = verified.CRC64
 		e.Synced.HasCRC64 = true
@@ -71,14 +84,14 @@ func (m *mover) rename(ctx context.Context, e *syncs.Entry) error {
 }
 
 // renameFailed returns the error of a rename, unless that has succeeded in spite of a refusal.
-func (m *mover) renameFailed(ctx context.Context, e *syncs.Entry, cause error) error {
+func (r renamer) renameFailed(ctx context.Context, e *syncs.Entry, cause error) error {
 	if !errcode.Has(cause, errcode.NotRenamed) {
 		return cause
 	}
-	if err := m.attempt.item.Connect(ctx); err != nil {
+	if err := r.attempt.item.Connect(ctx); err != nil {
 		return err
 	}
-	if err := m.recovery.findRenamed(ctx, e); err != nil || e.Renamed {
+	if err := r.recovery.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
 	}
 	return cause
@@ -86,29 +99,29 @@ func (m *mover) renameFailed(ctx context.Context, e *syncs.Entry, cause error) e
 
 // examineSource ends the entry unless its source has the planned version. It reads the source, and returns its
 // digest, if a checksum is declared, or for the event that names a small local file.
-func (m *mover) examineSource(ctx context.Context, e *syncs.Entry) (*filetree.Digest, error) {
+func (r renamer) examineSource(ctx context.Context, e *syncs.Entry) (*filetree.Digest, error) {
 	if e.Source.Kind != content.Regular {
 		return nil, nil
 	}
-	now, err := m.source.Stat(ctx, e.Path)
+	now, err := r.source.Stat(ctx, e.Path)
 	switch {
 	case err != nil && !filetree.IsRefused(err):
 		return nil, err
 	case now == nil:
 		return nil, errcode.Errorf(errcode.NotRenamed, "the source cannot be found")
 	case !e.Source.SurvivesAs(now):
-		return nil, m.stability.leaveUnstable(ctx, e, *now)
+		return nil, r.stability.leaveUnstable(ctx, e, *now)
 	}
-	announced := m.spec.Task != nil && m.source.Local != nil && e.Source.Size <= syncs.LargeFile
-	if !announced && m.spec.Checksums[e.Path].Algorithm == "" {
+	announced := r.spec.Task != nil && r.source.Local != nil && e.Source.Size <= syncs.LargeFile
+	if !announced && r.spec.Checksums[e.Path].Algorithm == "" {
 		return nil, nil
 	}
-	read, err := m.reader.readSource(ctx, e)
+	read, err := r.reader.readSource(ctx, e)
 	if err != nil {
-		return nil, m.reader.sourceFailed(ctx, e, err)
+		return nil, r.reader.sourceFailed(ctx, e, err)
 	}
 	if !e.Source.SurvivesAs(&read.Version) {
-		return nil, m.stability.leaveUnstable(ctx, e, read.Version)
+		return nil, r.stability.leaveUnstable(ctx, e, read.Version)
 	}
 	return &read, nil
 }

@@ -62,7 +62,7 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 }
 
 // leaveToNextRun drops the record of an arrival, and makes the entry look like an interrupted copy. The next
-// run finds that copy and announces it; see [planner.resumeMove].
+// run finds that copy and announces it; see [deliverer.resume].
 func (e *Entry) leaveToNextRun() {
 	e.Source = clone(&e.Synced.Source)
 	e.Destination = nil

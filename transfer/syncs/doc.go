@@ -14,7 +14,7 @@
 // A sync is one of three kinds. A mirror keeps the destination equal to the source. A move removes each source
 // file after it has been copied. A feed keeps its source, and delivers each version of a file once, even if
 // the copy is taken away. The decisions in which they differ are listed in policy.go, and made in mirror.go,
-// move.go and feed.go.
+// move.go and feed.go. Those that the last two share are in deliverer.go.
 //
 // A file that a move or a feed has delivered is an arrival. The webhook or command of the sync gets an event
 // that names the arrivals of a run, and the program that handles it is the recipient. An inbox is a move with

@@ -11,10 +11,9 @@ import (
 // deliver everything again after one empty listing, and never forgetting it would let the index grow without bound.
 const feedMemory = 30 * 24 * time.Hour
 
-// feed is the [policy] of an outbox that keeps its source. It makes and announces copies as a [move] does, and has no
-// step that removes a source. Its index has the last delivered version of each path, whether or not the copy is
-// still there.
-type feed struct{ move }
+// feed is the [policy] of an outbox that keeps its source. Its index has the last delivered version of each path,
+// whether or not the copy is still there.
+type feed struct{ deliverer }
 
 // inherit also accepts the records of a mirror. When a mirror becomes a feed, the copies that were already
 // collected are then not delivered again.
@@ -98,7 +97,7 @@ func (feed) errDiffers() *errcode.Error {
 // mayBeLaterDelivery is false for a delivered file that is only read again to confirm its version. Such a file
 // would otherwise wait forever for a new done file.
 func (f feed) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
-	return f.move.mayBeLaterDelivery(e, doneFile) && !e.hasSyncedSource()
+	return f.deliverer.mayBeLaterDelivery(e, doneFile) && !e.hasSyncedSource()
 }
 
 func (feed) checkSourceShown(_, _ *Entry) *errcode.Error { return nil }

@@ -6,13 +6,11 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
-	"godwit/transfer/place"
-	"godwit/transfer/request"
 )
 
 // move is the [policy] of a sync that removes its source files. Its index has only unfinished work. The file
 // move_states.go says when a source may be removed.
-type move struct{}
+type move struct{ deliverer }
 
 // inherit drops a record that a mirror has made before the sync became a move. A mirror also adopts a file by
 // its size and time, which is not enough to remove the source.
@@ -23,12 +21,15 @@ func (move) inherit(was *Synced) *Synced {
 	return was
 }
 
-func (move) arrival(run int64) int64 { return run }
-
-func (move) attempted(_ *Rules, e *Entry) bool { return e.isUnfinished() && !e.foundOtherFile() }
-
-func (move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
-	return last, p.resumeMove(last, from, to)
+func (m move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
+	_, planned = m.deliverer.resume(p, last, from, to)
+	switch {
+	case last.Synced.AllowsRemoval():
+		p.noteUnremoved(last)
+	case planned:
+		p.noteUnremoved(&Entry{Path: last.Path})
+	}
+	return last, planned
 }
 
 // decideAbsent keeps the entry of a delivered file whose source is missing, so that the removal is repeated.
@@ -64,37 +65,10 @@ func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 }
 
-// decideArrival chooses the action for a source whose content has not been delivered.
-func (r *Rules) decideArrival(e *Entry) {
-	s := e.Source
-	d := e.Destination
-	switch {
-	case d == nil:
-		e.Action = Copy
-		e.Outcome = New
-	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
-		r.replace(e, Changed)
-	case s.Kind == content.Link:
-		e.Succeed(Adopted, r.InSync(*s, *d))
-	default:
-		e.Action = Verify
-		e.Outcome = Adopted
-	}
-}
-
 // MayHaveGrown reports whether the destination is the move's own copy of a source that was not removed and
 // is larger now. If the source begins with that content, replacing the copy loses nothing.
 func (e *Entry) MayHaveGrown() bool {
 	return e.hasSyncedDestination() && e.Source.Size > e.Destination.Size
-}
-
-func (e *Entry) hasSyncedSource() bool {
-	was := e.Synced
-	return was != nil && !was.Superseded && (was.Source.Same(e.Source) || was.Source.SameListing(e.Source))
-}
-
-func (e *Entry) hasSyncedDestination() bool {
-	return e.Synced != nil && e.Destination != nil && e.Synced.Destination.Same(e.Destination)
 }
 
 func (move) keepsEntry(_, _ *Entry) bool { return false }
@@ -102,24 +76,6 @@ func (move) keepsEntry(_, _ *Entry) bool { return false }
 func (move) errDiffers() *errcode.Error {
 	return errcode.Errorf(errcode.DestExists, "the destination has another file with this name, so the source was kept; "+
 		"move that file away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
-}
-
-// mayHaveConsumed is false for local folders and buckets. Reading does not remove a file there, so a missing
-// file has probably been taken by another move.
-func (move) mayHaveConsumed(e *Entry, source place.Scheme) bool { return e.Opened && !source.IsStore() }
-
-func (move) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
-	return e.mayBeCopied() && modifiedAfter(e.Source, &doneFile.Version)
-}
-
-func (move) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
-	switch {
-	case e.Outcome == Skipped:
-		return fileLeft
-	case !e.IsInSync() || e.Synced == nil, r.SourceChanged(*listed, e.Synced.Source):
-		return fileLate
-	}
-	return fileArrived | fileUnremoved
 }
 
 func (move) checkSourceShown(e, shown *Entry) *errcode.Error {
@@ -154,29 +110,6 @@ func (move) finalSteps(s *Spec) []Step {
 		return []Step{StepCopyDone, StepRemove, StepRemoveDone}
 	}
 	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
-}
-
-// resumeMove plans the action RecoverCopy if an earlier run may have written a copy without recording it, and
-// reports whether it did. The destination is not looked up for a path that the source has lost.
-func (p *planner) resumeMove(last *Entry, from, to side) bool {
-	if last.Synced.AllowsRemoval() {
-		p.noteUnremoved(last)
-	}
-	if !from.known || !to.known || !p.rules.policy().attempted(p.rules, last) || last.Source.Kind != content.Regular {
-		return false
-	}
-	if (from.version != nil && !last.MayHaveWritten(to.version)) || p.rules.Excludes(last.Path, from.version) || p.rules.CheckPath(last.Path) != nil {
-		return false
-	}
-	e, _ := p.rules.carry(last)
-	e.Action = RecoverCopy
-	e.Outcome = New
-	e.Run = p.rules.Run
-	if !last.Synced.AllowsRemoval() {
-		p.noteUnremoved(&Entry{Path: e.Path})
-	}
-	p.add(e)
-	return true
 }
 
 // planRestore plans the action Restore for a source that an interrupted removal has left under a temporary

@@ -12,29 +12,27 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// mover executes the steps in which a move differs from a sync: it compares by content, and renames.
-type mover struct {
+// arrivalVerifier compares the files of a move or a feed by their content.
+type arrivalVerifier struct {
 	*page
 	attempt   *attempt
-	preparer  *preparer
 	reader    *reader
 	verifier  *verifier
-	recovery  *recovery
 	stability *stability
 }
 
-// verifyMove executes the action Verify for a move.
-func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
+// verify executes the action Verify.
+func (v *arrivalVerifier) verify(ctx context.Context, e *syncs.Entry) error {
 	// The recipient may have taken the file since the listing, so the destination is looked up again.
 	if e.Destination != nil && e.Destination.Kind == content.Regular {
-		now, err := m.destination.Stat(ctx, e.Path)
+		now, err := v.destination.Stat(ctx, e.Path)
 		if err != nil {
 			return err
 		}
 		e.Destination = now
 	}
-	if m.rules.Delivered(e) && e.Synced.HasCRC64 {
-		if err := m.compareWithDelivered(ctx, e); err != nil || e.Action != syncs.Verify {
+	if v.rules.Delivered(e) && e.Synced.HasCRC64 {
+		if err := v.compareWithDelivered(ctx, e); err != nil || e.Action != syncs.Verify {
 			return err
 		}
 	}
@@ -44,53 +42,53 @@ func (m *mover) verifyMove(ctx context.Context, e *syncs.Entry) error {
 	// get the same size and time as that file. If the run were interrupted after the write, the next run
 	// would take the copy for the listed file, and no event would announce it. So the source waits for the
 	// next run, whose plan records that the name is free.
-	case e.Destination == nil && m.copyMayLookListed(e):
+	case e.Destination == nil && v.copyMayLookListed(e):
 		e.Action = syncs.NoAction
 		e.Outcome = syncs.Unstable
 	case e.Destination == nil:
 		e.Action = syncs.Copy
 		e.Outcome = syncs.New
 	case e.Destination.Kind != content.Regular:
-		m.rules.Differs(e)
+		v.rules.Differs(e)
 	default:
-		return m.adopt(ctx, e)
+		return v.adopt(ctx, e)
 	}
 	return nil
 }
 
 // adopt ends the entry if the file at its destination is a copy, and otherwise chooses its next action.
-func (m *mover) adopt(ctx context.Context, e *syncs.Entry) error {
-	switch err := filemove.CheckAdoptable(m.source.movable(e.Path), m.destination.movable(e.Path)); {
-	case err != nil && m.rules.MayReplace():
-		m.rules.Differs(e)
+func (v *arrivalVerifier) adopt(ctx context.Context, e *syncs.Entry) error {
+	switch err := filemove.CheckAdoptable(v.source.movable(e.Path), v.destination.movable(e.Path)); {
+	case err != nil && v.rules.MayReplace():
+		v.rules.Differs(e)
 		return nil
 	case err != nil:
 		return err
-	case m.rules.Compare == syncs.CompareChecksum, m.spec.Checksums[e.Path].Algorithm != "":
-		return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Bytes))
+	case v.rules.Compare == syncs.CompareChecksum, v.spec.Checksums[e.Path].Algorithm != "":
+		return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Bytes))
 	}
-	return m.verifier.compare(ctx, e, m.verifier.newComparison(e, evidence.Proof))
+	return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Proof))
 }
 
 // copyMayLookListed reports whether a new copy could get the size and the time of the file that the plan has
 // listed at the destination.
-func (m *mover) copyMayLookListed(e *syncs.Entry) bool {
-	listed := m.attempt.listedDestination
-	if listed == nil || listed.Size != e.Source.Size || m.destination.Scheme.HasBuckets() {
+func (v *arrivalVerifier) copyMayLookListed(e *syncs.Entry) bool {
+	listed := v.attempt.listedDestination
+	if listed == nil || listed.Size != e.Source.Size || v.destination.Scheme.HasBuckets() {
 		return false
 	}
-	return listed.SameTime(e.Source) || m.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
+	return listed.SameTime(e.Source) || v.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
 }
 
 // compareWithDelivered ends the entry if the source has the content that has arrived before, and chooses
 // the action Copy if the source was only appended to and may replace its copy.
-func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error {
+func (v *arrivalVerifier) compareWithDelivered(ctx context.Context, e *syncs.Entry) error {
 	was := *e.Synced
-	f, err := m.reader.openSource(ctx, e)
+	f, err := v.reader.openSource(ctx, e)
 	if err != nil {
-		return m.reader.sourceFailed(ctx, e, err)
+		return v.reader.sourceFailed(ctx, e, err)
 	}
-	unplanned := m.isUnplanned(e, f.Version)
+	unplanned := v.isUnplanned(e, f.Version)
 	longer := e.Source.Size > was.Size()
 	var body io.Reader = f
 	if longer {
@@ -103,17 +101,17 @@ func (m *mover) compareWithDelivered(ctx context.Context, e *syncs.Entry) error 
 	f.Close()
 	switch {
 	case unplanned:
-		return m.stability.leaveUnstable(ctx, e, f.Version)
+		return v.stability.leaveUnstable(ctx, e, f.Version)
 	case err != nil:
-		return m.reader.sourceFailed(ctx, e, err)
+		return v.reader.sourceFailed(ctx, e, err)
 	case start.Len() != was.Size() || start.CRC64() != was.CRC64:
 	case !longer:
-		confirmed := m.rules.InSync(filetree.Recorded(e.Source, f.Version), was.Destination)
+		confirmed := v.rules.InSync(filetree.Recorded(e.Source, f.Version), was.Destination)
 		was.Source = confirmed.Source
 		was.Recent = confirmed.Recent
 		was.Superseded = false
 		e.Succeed(syncs.Unchanged, &was)
-	case m.policy.mayExtend(e):
+	case v.policy.mayExtend(e):
 		e.Action = syncs.Copy
 		e.Outcome = syncs.Changed
 	}

@@ -14,13 +14,13 @@ func (s *Syncer) LookAtCopies(ctx context.Context, entries []syncs.Entry, select
 	// The work is done on copies of the entries, so that a failed lookup does not mark the entry itself as
 	// failed.
 	scratch := append([]syncs.Entry{}, entries...)
-	remover := sourceRemover{page: &page{pair: s.pair}}
+	proofs := prover{&page{pair: s.pair}}
 	look := func(ctx context.Context, i int, e *syncs.Entry, item *filework.Item) error {
 		ctx = item.Share(ctx, e)
 		if err := item.Connect(ctx); err != nil {
 			return err
 		}
-		present, err := remover.hasCopy(ctx, e)
+		present, err := proofs.hasCopy(ctx, e)
 		if err != nil {
 			return err
 		}
@@ -39,10 +39,10 @@ func (s *Syncer) LookAtCopies(ctx context.Context, entries []syncs.Entry, select
 
 // hasCopy reports whether an event may name the entry. If the source has been removed, there is nothing to
 // compare with or to copy again, so any file at the destination counts.
-func (r *sourceRemover) hasCopy(ctx context.Context, e *syncs.Entry) (bool, error) {
+func (p *prover) hasCopy(ctx context.Context, e *syncs.Entry) (bool, error) {
 	if !e.Removed {
-		return r.checkCopy(ctx, e, e.Path)
+		return p.checkCopy(ctx, e, e.Path)
 	}
-	now, err := r.destination.Stat(ctx, e.Path)
+	now, err := p.destination.Stat(ctx, e.Path)
 	return now != nil, err
 }
