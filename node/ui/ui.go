@@ -2,7 +2,8 @@
 // data and need no token.
 //
 // static/app.js maps addresses to screens, static/lib has the code that the screens share, and
-// every other folder has the screens of one section. There is no build step.
+// every other folder has the screens of one section. There is no build step: the files are served as
+// they are written.
 //
 // This package is not a supported API, and may change in any release.
 package ui
@@ -51,7 +52,6 @@ var files = sync.OnceValue(func() map[string]file {
 		if err != nil {
 			return err
 		}
-		plain = withoutComments(plain)
 		var gzipped bytes.Buffer
 		w := gzip.NewWriter(&gzipped)
 		_, err = w.Write(plain)
@@ -64,20 +64,6 @@ var files = sync.OnceValue(func() map[string]file {
 	}
 	return all
 })
-
-// withoutComments removes the indentation and the comments that fill a line, which are a sixth of the
-// compressed size. It keeps all line breaks, so that the line numbers in a browser are those of the source.
-func withoutComments(source []byte) []byte {
-	var lines []string
-	for line := range strings.SplitSeq(string(source), "\n") {
-		line = strings.TrimSpace(line)
-		if strings.HasPrefix(line, "//") || (strings.HasPrefix(line, "/*") && strings.Index(line, "*/") == len(line)-len("*/")) {
-			line = ""
-		}
-		lines = append(lines, line)
-	}
-	return []byte(strings.Join(lines, "\n"))
-}
 
 // Handler serves the page below [Path].
 func Handler() http.Handler {

@@ -15,9 +15,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxFirstLoad bounds the bytes that a browser loads before it shows a screen: half a second at
+// maxFirstLoad bounds the compressed bytes that a browser loads before it shows a screen: 0.8 s at
 // 1 Mbit/s. Any screen can be the first, because its address can be a bookmark.
-const maxFirstLoad = 60_000
+const maxFirstLoad = 100_000
 
 var (
 	staticImport = regexp.MustCompile(`(?m)^import .* from '(.+)';$`)
@@ -91,17 +91,14 @@ func TestEachScreenLoadsFastOverASlowLink(t *testing.T) {
 	}
 }
 
-func TestOnlyCommentsAreLeftOut(t *testing.T) {
-	const source = "// A comment.\n  f('a//b'); // stays\n/* A comment. */\n/* a */ b { } /* c */\n"
-	const want = "\nf('a//b'); // stays\n\n/* a */ b { } /* c */\n"
-	if got := string(withoutComments([]byte(source))); got != want {
-		t.Errorf("%q is served as %q, want %q", source, got, want)
-	}
-	for name, f := range files() {
-		for line := range strings.Lines(string(f.plain)) {
-			if strings.Count(line, "`")%2 == 1 {
-				t.Errorf("%s has a string of several lines, which would lose its indentation: %s", name, line)
-			}
+func TestFilesAreServedAsWritten(t *testing.T) {
+	for name := range files() {
+		written, err := static.ReadFile("static/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if served, _ := fetch(t, name); served != string(written) {
+			t.Errorf("%s is not served as it is written", name)
 		}
 	}
 }
