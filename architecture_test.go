@@ -214,7 +214,7 @@ var owners = map[string][]string{
 	"connectrpc.com/connect":              {"node", "client", "protos", "cmd"},
 	"github.com/standard-webhooks":        {"internal/webhook"},
 	"github.com/dunglas/httpsfv":          {"storage/backend/web/httpupload"},
-	"github.com/chromedp":                 {}, // of tests alone
+	"github.com/chromedp":                 {"bench"},
 	"connectrpc.com/grpcreflect":          {}, // of tests alone: it slows every start
 	"github.com/pkg/sftp":                 {"storage/backend/sftp/sftptest"},
 	"go.opentelemetry.io/otel":            {"actors", "node/telemetry"},

@@ -66,7 +66,12 @@ func createTransfers(ctx context.Context, c *client.Client, transfers []*pb.Tran
 		_, err := c.Create(ctx, transfers[0], true)
 		return err
 	}
-	results, err := c.CreateMany(ctx, &pb.CreateTransfersRequest{Transfers: transfers})
+	return createMany(ctx, c, &pb.CreateTransfersRequest{Transfers: transfers})
+}
+
+// createMany calls CreateTransfers, and fails if a transfer is refused.
+func createMany(ctx context.Context, c *client.Client, req *pb.CreateTransfersRequest) error {
+	results, err := c.CreateMany(ctx, req)
 	for _, result := range results {
 		if refusal := result.GetError(); refusal != nil {
 			return fmt.Errorf("create a transfer: %s", refusal.GetMessage())

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,8 +19,6 @@ const (
 	manyNodes = 3
 	// manyList is how many transfers one command creates.
 	manyList = 10_000
-	// ticks is the number of kernel CPU time units per second.
-	ticks = 100
 )
 
 // cluster is several nodes that share a state folder.
@@ -174,13 +171,7 @@ func (c *cluster) known(ctx context.Context) (n int) {
 // cpu returns the CPU time of each node in seconds, or 0 for a node that has exited.
 func (c *cluster) cpu() (used [manyNodes]float64) {
 	for i, node := range c.nodes {
-		if fields := strings.Fields(c.proc(node, "stat")); len(fields) > 14 {
-			user, err := strconv.Atoi(fields[13])
-			system, err2 := strconv.Atoi(fields[14])
-			if errors.Join(err, err2) == nil {
-				used[i] = float64(user+system) / ticks
-			}
-		}
+		used[i] = node.cpu().Seconds()
 	}
 	return used
 }
@@ -188,7 +179,7 @@ func (c *cluster) cpu() (used [manyNodes]float64) {
 // memory returns the total memory of all nodes, in MiB.
 func (c *cluster) memory() (total int) {
 	for _, node := range c.nodes {
-		if _, rest, found := strings.Cut(c.proc(node, "status"), "VmRSS:"); found {
+		if _, rest, found := strings.Cut(node.proc("status"), "VmRSS:"); found {
 			kib, err := strconv.Atoi(strings.Fields(rest)[0])
 			if err == nil {
 				total += kib >> 10
@@ -196,16 +187,4 @@ func (c *cluster) memory() (total int) {
 		}
 	}
 	return total
-}
-
-// proc reads a /proc file of a node. It returns "" if the node has exited.
-func (c *cluster) proc(node *server, name string) string {
-	if node == nil {
-		return ""
-	}
-	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", node.cmd.Process.Pid, name))
-	if err != nil {
-		return ""
-	}
-	return string(content)
 }

@@ -19,6 +19,9 @@ func (r row) report(w io.Writer, source tree, entrants []*entrant) {
 		t.head[2] = "files/s"
 		t.head[3] = "CPU s"
 	}
+	if r.direct != nil {
+		t.head = []string{"tool", "wall s", "CPU s", "heap MiB", "runs"}
+	}
 	if r.gauge != nil {
 		t.head = append(t.head, r.gauge.title)
 	}
@@ -47,6 +50,9 @@ func (r row) cells(source tree, e *entrant) []string {
 		cpu = seconds(m.cpu)
 	}
 	cells := []string{e.name, seconds(m.wall), fmt.Sprintf("%.0f", rate), cpu, mebibytes(m.rss), strconv.Itoa(len(e.samples))}
+	if r.direct != nil {
+		cells = []string{e.name, seconds(m.wall), seconds(m.cpu), mebibytes(m.rss), strconv.Itoa(len(e.samples))}
+	}
 	if r.gauge != nil {
 		cells = append(cells, r.gauge.cell(m.counted, source))
 	}

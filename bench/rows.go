@@ -1,6 +1,9 @@
 package main
 
-import "slices"
+import (
+	"context"
+	"slices"
+)
 
 // row is one comparison: a workload that several tools run.
 type row struct {
@@ -15,10 +18,14 @@ type row struct {
 	unchanged bool
 	// onRequest rows run only when -row names them.
 	onRequest bool
+	// direct, if not nil, measures a row that copies no files. Its tool has no command.
+	direct func(ctx context.Context, p programs, work workload, scale float64) (sample, error)
 }
 
 // rows returns the rows of the speed scenario, in the order of the report.
-func rows() []row { return slices.Concat(fileRows(), batchRows(), treeRows(), listRows(), cloudRows()) }
+func rows() []row {
+	return slices.Concat(fileRows(), batchRows(), treeRows(), listRows(), cloudRows(), pageRows())
+}
 
 func rowNames() []string {
 	var names []string

@@ -2,11 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -16,6 +19,8 @@ const (
 	startTimeout = 20 * time.Second
 	// stopTimeout is how long a server may take to exit before it is killed.
 	stopTimeout = 5 * time.Second
+	// tick is the unit in which the kernel reports CPU time.
+	tick = 10 * time.Millisecond
 )
 
 // server is a process that others talk to.
@@ -80,6 +85,32 @@ func (s *server) stop() {
 		<-s.ended
 	}
 	s.log.Close() //nolint:errcheck // a log only
+}
+
+// cpu returns the CPU time that the process has used, or 0 if it has exited.
+func (s *server) cpu() time.Duration {
+	fields := strings.Fields(s.proc("stat"))
+	if len(fields) <= 14 {
+		return 0
+	}
+	user, err := strconv.Atoi(fields[13])
+	system, err2 := strconv.Atoi(fields[14])
+	if errors.Join(err, err2) != nil {
+		return 0
+	}
+	return time.Duration(user+system) * tick
+}
+
+// proc reads a /proc file of the process. It returns "" if s is nil or has exited.
+func (s *server) proc(name string) string {
+	if s == nil {
+		return ""
+	}
+	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", s.cmd.Process.Pid, name))
+	if err != nil {
+		return ""
+	}
+	return string(content)
 }
 
 // freeAddr returns a loopback address that was free a moment ago.

@@ -126,6 +126,11 @@ func (r row) once(ctx context.Context, o options, e *entrant, work workload) (sa
 	if err := work.reset(); err != nil {
 		return sample{}, err
 	}
+	if r.direct != nil {
+		ctx, cancel := context.WithTimeout(ctx, o.timeout)
+		defer cancel()
+		return r.direct(ctx, e.programs, work, o.scale)
+	}
 	c := command{argv: e.command(e.programs, work), env: environment(work), dir: work.state}
 	took, err := r.measure(ctx, o, c, work)
 	if r.unchanged && err == nil {

@@ -59,6 +59,8 @@ func readTree(root string) (tree, error) {
 // String describes the size of the tree.
 func (t tree) String() string {
 	switch {
+	case len(t.files) == 0:
+		return "no files"
 	case t.folders > 0:
 		return fmt.Sprintf("%d files in %d folders, %d KiB", len(t.files), t.folders, t.bytes/kib)
 	case len(t.files) > 1:

@@ -5,18 +5,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/performance"
 	"github.com/chromedp/chromedp"
 
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
 )
-
-// firstPaint bounds the processor time that the page takes until it shows data.
-const firstPaint = 300 * time.Millisecond
 
 // idleMany creates downloads named PREFIX-0, PREFIX-1 and so on, without starting them.
 func (s *server) idleMany(t *testing.T, prefix string, count int) {
@@ -36,10 +30,11 @@ func (s *server) idleMany(t *testing.T, prefix string, count int) {
 const apiCalls = `performance.getEntriesByType('resource').filter((e) => e.initiatorType === 'fetch')
 	.map((e) => new URL(e.name).pathname.split('/').pop())`
 
-// The page draws the same number of rows and makes the same calls however much work there is, and takes little time for it.
+// The page draws the same number of rows and makes the same calls however much work there is. The row "page"
+// of the benchmark measures its CPU time.
 func TestManyTransfers(t *testing.T) {
 	if speedtest.Current() < speedtest.TierLong {
-		t.Skip("creates 100,000 transfers and measures processor time; set GODWIT_TEST_LONG=1")
+		t.Skip("creates 100,000 transfers; set GODWIT_TEST_LONG=1")
 	}
 	const many = 100_000
 	s := newServer(t, "n1")
@@ -47,24 +42,13 @@ func TestManyTransfers(t *testing.T) {
 	for n := range 200 {
 		s.createSync(t, &pb.Sync{Name: fmt.Sprint("sync-", n), Cron: "0 3 29 2 *"}, &pb.Endpoint{Url: nowhere})
 	}
-	p := visit(t, s, "", command(performance.Enable, performance.EnableParams{TimeDomain: performance.EnableTimeDomainThreadTicks}))
-	defer p.do(command(performance.Disable, cdp.Empty{}))
+	p := visit(t, s, "")
 	p.until(`document.querySelectorAll('tbody tr').length === 20`)
-	for _, m := range call(p, performance.GetMetrics, cdp.Empty{}).Metrics {
-		if m.Name != "TaskDuration" {
-			continue
-		}
-		t.Logf("the page took %.3f s of processor time until it showed data", m.Value)
-		if m.Value > firstPaint.Seconds() {
-			t.Errorf("that is more than %v", firstPaint)
-		}
-	}
 	calls := value[[]string](p, apiCalls+`.filter((name) => name !== 'ListNodes')`)
 	t.Logf("the page has made %d calls", len(calls))
 	if len(calls) > 11 {
 		t.Errorf("the page has made the calls %q, want the caller, six lists of transfers and four of other work", calls)
 	}
-	p.wantCheapLoad(`document.querySelectorAll('tbody tr').length === 20`)
 	p.goTo("#/transfers")
 	p.until(`document.querySelectorAll('tbody tr').length === 100`)
 	p.until(`document.querySelector('[name=status]').value.replace(/\D/g, '') === '%d'`, many)
