@@ -1,5 +1,5 @@
 // Package filemove removes or archives a source file that has been copied. No other code removes a source.
-// The design is in docs/adr/moves.md.
+// The reasons for the design are in docs/adr/moves.md.
 //
 // A move must never remove the only copy of a file, although other programs may change both places at any
 // time. The package therefore keeps three rules:
@@ -17,7 +17,8 @@
 //
 // A source is thus in one of three states: under its own name, set aside, or gone. The package keeps no other
 // state, and repeating an interrupted call finishes it. A file that was set aside appears in listings, where
-// [Original] recognizes it for [Restore]. The backends check the node's lease before each change.
+// [Original] recognizes it for [Restore]. The backends check the node's lease before each change. Once a move
+// has been reported as done, a repeated command fails, because the source is missing.
 //
 // [Rename] moves a source within one place (a disk or a server), which needs no copy.
 //

@@ -60,7 +60,7 @@ func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	return refusal("the file was copied, but the source cannot be removed", err)
 }
 
-// leavingMarker returns the marker that exists while a move removes an object.
+// leavingMarker returns the marker, .godwit-probe-leaving-HASH, that exists while a move removes an object.
 func (f File) leavingMarker() File {
 	sum := sha256.Sum256([]byte(f.name()))
 	return f.sibling(fmt.Sprintf("%sleaving-%x", markerPrefix, sum[:8]))

@@ -78,7 +78,8 @@ func Prove(ctx context.Context, src Copied) error {
 
 // hasWritten reports whether the file at the destination is known to be the one that this move has written.
 // Only a bucket names the version in its response to the write. Elsewhere, c.Written may describe the file
-// of another writer, so the file must have the content that was received, or the time of the source.
+// of another writer, so the file must have the content that was received, or the time of the source. That
+// time counts only if it is over a minute old.
 func (c *Copied) hasWritten(dst *filecompare.File, now *content.Version) bool {
 	if c.Copy.At.Scheme().HasBuckets() {
 		return c.Written.ETag != "" && c.Written.ETag == now.ETag

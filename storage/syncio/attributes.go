@@ -14,7 +14,8 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// attributeKeeper gives a copy the time and the mode of its source.
+// attributeKeeper gives a copy the time and the mode of its source. An adopted file gets that time too, so that
+// later comparisons need not read it.
 type attributeKeeper struct{ *page }
 
 // keep gives a file that has the right content the modification time unless that is zero, and

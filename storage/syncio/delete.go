@@ -245,6 +245,7 @@ func (d *deleter) isExcluded(ctx context.Context, path string) bool {
 //
 // A snapshot of hard links, chmod -R and the backup of an earlier attempt change only the status time. So does a
 // writer that restores the modification time, and only the content tells the two apart; see TestDeleteAfterStatusChange.
+// A copy that was adopted without being read has no checksum, and is judged by its size and modification time.
 func (d *deleter) unchanged(ctx context.Context, e *syncs.Entry, now *content.Version) (bool, error) {
 	listed := *e.Destination
 	own := d.rules.Delete == syncs.DeleteOwn && e.Synced != nil

@@ -1,6 +1,6 @@
 // Package syncio does the input and output of a sync or a move, for every pair of backends. Package syncs
 // makes the decisions, package filecopy copies each small file, and package filework runs many at once.
-// The design is in docs/adr/syncs.md and docs/adr/moves.md.
+// The comment of package syncs has the algorithm.
 //
 // A [Syncer] connects the two folders for one run. Before the run, [Mounts] and [OverlapCheck] check them, and a
 // [Lister] feeds the plan. [Syncer.Apply] and [Syncer.Delete] execute the entries of one page, and leave a large
@@ -32,6 +32,9 @@
 //
 //	sourceRemover    removes or archives the source
 //	renamer          renames the source to the destination
+//
+// In S3, deletions and writes of one request carry If-Match, so that a delayed request cannot undo a later run. If the
+// object has changed since the listing, the deletion is skipped or the write is tried again.
 //
 // An error that concerns one file fails its entry. An error that would fail every file stops the
 // page and leaves its entries pending; see [filetree.StopsRun].

@@ -12,7 +12,8 @@ import (
 )
 
 // FolderWatch notices that a local destination folder was renamed or removed. The next copy creates the folder
-// again, so no file fails. The zero value watches nothing.
+// again, so no file fails. It does not notice that for a subfolder, or across a restart or a takeover; the next run
+// then finds that the copies are missing. The zero value watches nothing.
 type FolderWatch struct {
 	destination *side
 	// first is the folder as it was first seen, or nil.

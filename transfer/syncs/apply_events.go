@@ -11,7 +11,8 @@ import (
 
 // This file orders the work of a move and its events. The recipient of an event may clear the whole
 // destination. A move therefore neither copies nor removes while one of its events is open, and removes
-// only as many sources as one event can name.
+// only as many sources as one event can name. A run that ends while it waits sends no event of its own, unless files
+// have arrived. A run that has not begun to copy also waits for the event of a silence.
 
 const (
 	// The wait between two looks at an open event grows from the first time to the second.

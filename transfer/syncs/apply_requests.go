@@ -9,6 +9,10 @@ import (
 	"godwit/transfer/schedule"
 )
 
+// A request that starts, resumes or approves a run also queues one, and its caller gets the number of the queued run.
+// The counts and the report of that run include what the unfinished run before it has copied and deleted; see
+// [EarlierRun]. If that earlier run has waited for a user, it is outdated; see [Work.Outdated].
+
 // onRequest handles the request of a user.
 func (m *machine) onRequest(ev Event) *errcode.Error {
 	_, creates := ev.(Create)

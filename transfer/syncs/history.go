@@ -7,8 +7,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file keeps the history of a sync. A run enters it when the next run starts, with the pages that have
-// its changes. If they are mostly about other files, the end of that next run rewrites them.
+// This file keeps the history of a sync: its earlier runs, each with a report of the files that it has changed.
+//
+// A run enters the history when the next run starts. Its report then refers to those of its pages that have a
+// change, which costs no request. Such a page may have one changed file among a thousand unchanged ones. If that
+// wastes much space, the changes are copied into new pages when the next run ends, and the old pages are removed.
 
 // Limits of the history.
 const (

@@ -8,8 +8,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// move is the [policy] of a sync that removes its source files. Its index has only unfinished work. The file
-// move_states.go says when a source may be removed.
+// move is the [policy] of a sync that removes its source files. Its index has only unfinished work: an entry
+// stays until its source is gone, and the next run drops it. The file move_states.go says when a source may be
+// removed.
 type move struct{ deliverer }
 
 // inherit drops a record that a mirror has made before the sync became a move. A mirror also adopts a file by

@@ -12,6 +12,9 @@ import (
 //     that no writer can replace it in between. A source that differs is kept; see [Entry.Supersede].
 //   - A marker of --done-file waits until all its files have left the source; see [Release].
 //
+// What was sent, a size, a time, a token, the index of a mirror or an error proves nothing about a copy. A proof that
+// has failed, or is from an earlier run, is repeated before the removal.
+//
 // A rename within one place is copy, proof and removal in one request; see [Rules.EndRenamed]. TestMoveModel in
 // package systemtest checks these rules against crashes and other programs.
 

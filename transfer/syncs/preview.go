@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// DraftLifetime is how long the report of a dry run is kept if its sync does not exist.
+// DraftLifetime is how long the report of a dry run is kept if its sync does not exist. The record that
+// holds it is a draft, which is in no list and cannot run.
 const DraftLifetime = time.Hour
 
 // Preview is a dry run on request. It is kept beside the runs of its sync, with settings of its own,

@@ -13,7 +13,8 @@ const coarsestTime = 2 * time.Second
 
 // recoverCopy returns the entry with which the plan continues for a file that an earlier run has tried to copy
 // without recording a copy. If found, the file at the destination, may be the result of that attempt, the
-// entry records it as the sync's own file. Any other file does not become the sync's own.
+// entry records it as the sync's own file. Any other file does not become the sync's own. A file server keeps
+// no token, so there a file that has appeared with the planned size counts as that result.
 func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	if !r.policy().attempted(r, last) || !last.MayHaveWritten(found) {
 		return last

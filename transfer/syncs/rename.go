@@ -9,6 +9,12 @@ import (
 )
 
 // This file has the rules of a move within one place, which renames its files in place of copying them.
+//
+// The record or the page has the source before it is renamed, so that the next owner recognizes it at the destination.
+// Whole folders are renamed before the plan, and are counted in place of their files. If a folder is moved file by
+// file, its new folder gets the owner and mode of the source, on a disk and on SFTP. What cannot be renamed is copied,
+// with a warning. An outbox renames too, so its event may have the earlier size and checksum of a file that was
+// rewritten just before.
 
 // mayRename reports whether the sync renames where its place allows that. An archive needs a second copy.
 func (s *Spec) mayRename() bool {

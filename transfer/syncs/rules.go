@@ -158,7 +158,8 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.FailedEarlier
 }
 
-// Writes reports whether a run would write a file of the source to an empty destination.
+// Writes reports whether a run would write a file of the source to an empty destination. A command with
+// several sources uses it to find the names that clash.
 func (r *Rules) Writes(path string, source *content.Version) bool {
 	e, _ := r.Decide(path, source, nil, nil)
 	return e.Action != NoAction || e.Outcome == Unstable

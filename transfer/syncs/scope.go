@@ -7,6 +7,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
+// A partial run covers only named paths. It asks both ends for those paths instead of listing them, and keeps the other
+// pages of the index by reference. It deletes nothing, and does not count as the last success.
+
 // maxScope limits the paths of a [Scope] in bytes, because they are stored in a record.
 const maxScope = 512 << 10
 

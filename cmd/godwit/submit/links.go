@@ -13,7 +13,8 @@ import (
 const maxLinks = 40
 
 // linksFirst divides transfers into rounds, so that a local symbolic link is moved before the link or the
-// file to which it points. Without such links there is one round.
+// file to which it points. Without such links there is one round. With --detach and a server, nothing waits
+// between the rounds.
 func linksFirst(all []*outcome) [][]*outcome {
 	byLength := map[int][]*outcome{}
 	for _, o := range all {

@@ -21,7 +21,8 @@ const VerboseUsage = "print a line for each file that is copied, deleted or remo
 // changesPoll is the shortest time between two requests for the files of an unfinished run.
 const changesPoll = 250 * time.Millisecond
 
-// maxEarlyRemovals is how many removed sources are printed before the end of their run.
+// maxEarlyRemovals is how many removed sources are printed before the end of their run. Removed markers
+// may also be printed only at the end.
 const maxEarlyRemovals = 100_000
 
 // fileOutput returns where --verbose writes. Standard output may be needed for one JSON or YAML document.
