@@ -33,7 +33,8 @@ type recovery struct {
 	began atomic.Pointer[time.Time]
 }
 
-// newRecovery returns the recovery of a node. The records of cfg must be unguarded.
+// newRecovery returns the recovery of a node. cfg.Records must not be wrapped in the [ownership.Guard] yet: the
+// recovery writes while the node is fenced, when that guard refuses all writes.
 func (s *System) newRecovery(cfg *Config) *recovery {
 	found := func(key string) { s.actors.Lease.Send(&ownership.RolledBack{Key: key}) }
 	r := &recovery{Detector: &rollback.Detector{RecordStore: cfg.Records, Found: found}, report: cfg.OnRollback}

@@ -76,10 +76,10 @@ func (m *machine) publish() {
 // complete publishes the object. If check is true, the parts are verified first, which is needed
 // after a change of owner or an interrupted publication.
 func (m *machine) complete(check bool) {
-	m.do(m.completion(check))
+	m.do(m.completeEffect(check))
 }
 
-func (m *machine) completion(check bool) Complete {
+func (m *machine) completeEffect(check bool) Complete {
 	return Complete{
 		Upload:  m.Gen.Upload,
 		Token:   m.Gen.Token,
@@ -363,5 +363,5 @@ func (m *machine) retrySearch(err *errcode.Error) {
 func (m *machine) completeLater(err *errcode.Error) {
 	m.Err = err
 	m.Outages++
-	m.do(After{Delay: m.storeBackoff(err), Effect: m.completion(true)})
+	m.do(After{Delay: m.storeBackoff(err), Effect: m.completeEffect(true)})
 }

@@ -34,7 +34,7 @@ func (r *registry) list(q *index.Query) (out []*index.Entry, next *index.Cursor)
 		examined++
 		if e.Matches(q) && r.isLoaded(record.ShardOf(e.ID)) {
 			if len(out) == q.Limit {
-				next = new(index.PlaceOf(out[len(out)-1], q.Order))
+				next = new(index.PositionOf(out[len(out)-1], q.Order))
 				return false
 			}
 			out = append(out, e)
@@ -43,7 +43,7 @@ func (r *registry) list(q *index.Query) (out []*index.Entry, next *index.Cursor)
 		return examined < maxExamined
 	})
 	if next == nil && examined == maxExamined {
-		next = new(index.PlaceOf(last, q.Order))
+		next = new(index.PositionOf(last, q.Order))
 	}
 	return out, next
 }

@@ -286,7 +286,7 @@ func TestListOfLostNodeUsesSummaries(t *testing.T) {
 			c.Fatalf("%d transfers after %d reads, %v", len(page.Transfers), counts.reads.Load(), err)
 		}
 		var got []string
-		for next := new(index.Place); next != nil; next = page.Next {
+		for next := new(index.Cursor); next != nil; next = page.Next {
 			if page, err = c.any(0).List(c.Context(), actors.Query{Order: index.ByID, After: *next, Limit: 40}); err != nil {
 				c.Fatal(err)
 			}

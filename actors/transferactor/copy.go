@@ -163,5 +163,5 @@ func (t *transferActor) copySource(run *fetch.Run) send.Source {
 	req := t.sourceRequest()
 	req.Size = s.Spec.ContentSize()
 	req.Validator = s.Gen.Validator
-	return &send.Remote{Backend: t.cfg.Stores.Source(&s.Spec), Request: req, Run: run, Received: t.received()}
+	return &send.ServerFile{Backend: t.cfg.Stores.Source(&s.Spec), Request: req, Run: run, Received: t.received()}
 }

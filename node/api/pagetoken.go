@@ -63,28 +63,28 @@ func pageSize(req listRequest) (int, *errcode.Error) {
 // encode returns the token for the page after c: 8 bytes of its key, big endian, and
 // the id.
 func (p pageTokens) encode(c actors.Cursor, req *pb.ListTransfersRequest) string {
-	place := binary.BigEndian.AppendUint64(nil, uint64(c.Key))
-	return p.seal(append(place, c.ID...), req)
+	position := binary.BigEndian.AppendUint64(nil, uint64(c.Key))
+	return p.seal(append(position, c.ID...), req)
 }
 
 // decode returns the cursor of the request's token, or the zero Cursor if the token is empty. It
 // fails with page.token if this cluster did not issue the token for this list.
 func (p pageTokens) decode(req *pb.ListTransfersRequest) (actors.Cursor, error) {
-	place, e := p.open(req)
+	position, e := p.open(req)
 	switch {
 	case e != nil:
 		return actors.Cursor{}, e
-	case place == nil:
+	case position == nil:
 		return actors.Cursor{}, nil
-	case len(place) <= keySize:
+	case len(position) <= keySize:
 		return actors.Cursor{}, badToken()
 	}
-	return actors.Cursor{Key: int64(binary.BigEndian.Uint64(place)), ID: string(place[keySize:])}, nil
+	return actors.Cursor{Key: int64(binary.BigEndian.Uint64(position)), ID: string(position[keySize:])}, nil
 }
 
 // seal returns the token for the position where a page of a list ended.
-func (p pageTokens) seal(place []byte, req listRequest) string {
-	return base64.RawURLEncoding.EncodeToString(append(place, p.mac(p.keys()[0], place, req)...))
+func (p pageTokens) seal(position []byte, req listRequest) string {
+	return base64.RawURLEncoding.EncodeToString(append(position, p.mac(p.keys()[0], position, req)...))
 }
 
 // open returns the position in the request's token, or nil if the token is empty.
@@ -102,12 +102,12 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 	if err != nil || len(raw) <= macSize || base64.RawURLEncoding.EncodeToString(raw) != token {
 		return nil, badToken()
 	}
-	place := raw[:len(raw)-macSize]
+	position := raw[:len(raw)-macSize]
 	mac := raw[len(raw)-macSize:]
-	if !slices.ContainsFunc(p.keys(), func(key []byte) bool { return hmac.Equal(mac, p.mac(key, place, req)) }) {
+	if !slices.ContainsFunc(p.keys(), func(key []byte) bool { return hmac.Equal(mac, p.mac(key, position, req)) }) {
 		return nil, badToken()
 	}
-	return place, nil
+	return position, nil
 }
 
 func badToken() *errcode.Error {
@@ -120,7 +120,7 @@ func badToken() *errcode.Error {
 
 // mac authenticates a position together with its list, which is identified by the type of the
 // request and all fields that stay the same from page to page.
-func (p pageTokens) mac(key, place []byte, req listRequest) []byte {
+func (p pageTokens) mac(key, position []byte, req listRequest) []byte {
 	filters := proto.Clone(req).ProtoReflect()
 	for _, name := range []protoreflect.Name{"page_size", "page_token"} {
 		filters.Clear(filters.Descriptor().Fields().ByName(name))
@@ -128,8 +128,8 @@ func (p pageTokens) mac(key, place []byte, req listRequest) []byte {
 	// Marshalling a message that was decoded from the wire cannot fail.
 	canonical, _ := proto.MarshalOptions{Deterministic: true}.Marshal(filters.Interface())
 	m := hmac.New(sha256.New, slices.Concat(key, []byte(p.scope)))
-	m.Write(binary.BigEndian.AppendUint32(nil, uint32(len(place))))
-	m.Write(place)
+	m.Write(binary.BigEndian.AppendUint32(nil, uint32(len(position))))
+	m.Write(position)
 	m.Write([]byte(filters.Descriptor().FullName()))
 	m.Write([]byte{0})
 	m.Write(canonical)

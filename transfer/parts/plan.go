@@ -153,7 +153,7 @@ func (p Plan) Part(n int) (offset, size int64) {
 	if n < 1 {
 		return 0, 0
 	}
-	offset, size = p.place(n)
+	offset, size = p.uncut(n)
 	if p.Size == content.UnknownSize {
 		return offset, size
 	}
@@ -167,8 +167,8 @@ func (p Plan) End(n int) int64 {
 	return offset + size
 }
 
-// place is like Part, for content of unknown size.
-func (p Plan) place(n int) (offset, size int64) {
+// uncut is like Part, but does not cut the part off at the end of the content.
+func (p Plan) uncut(n int) (offset, size int64) {
 	if !p.Growing && p.Size != content.UnknownSize {
 		return p.steps(int64(n-1), p.PartSize), p.PartSize
 	}

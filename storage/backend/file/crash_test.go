@@ -85,7 +85,7 @@ func die(t *testing.T, o *Backend, up backend.Upload, parts []backend.Part, opts
 		t.Fatal(err)
 	}
 	defer p.Close()
-	c := &completion{o: o, objectFolder: p, op: "complete", up: up, opts: opts}
+	c := &publisher{o: o, objectFolder: p, op: "complete", up: up, opts: opts}
 	defer c.close()
 	c.file, err = p.openFile(up.ID, os.O_RDWR, 0)
 	if err == nil {

@@ -40,7 +40,7 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if err := checkToken(op, up.Name, opts.Token); err != nil {
 		return backend.Info{}, err
 	}
-	c := &completion{o: o, objectFolder: p, op: op, up: up, opts: opts}
+	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
 	c.file, err = p.openFile(up.ID, os.O_RDWR, 0)
 	switch {
@@ -59,8 +59,8 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	return c.finish()
 }
 
-// completion is one run of Complete.
-type completion struct {
+// publisher gives one file its final name. It lasts for one call of Complete or Put.
+type publisher struct {
 	o *Backend
 	*objectFolder
 	op   string
@@ -74,14 +74,14 @@ type completion struct {
 	labeled bool
 }
 
-func (c *completion) close() {
+func (c *publisher) close() {
 	if c.file != nil {
 		_ = c.file.Close()
 	}
 }
 
 // checkCompleted returns ErrNoUpload unless this upload has already published the object.
-func (c *completion) checkCompleted(ctx context.Context) error {
+func (c *publisher) checkCompleted(ctx context.Context) error {
 	info, err := c.lstat(c.base)
 	if err != nil {
 		return c.o.fail(c.op, c.up.Name, err)
@@ -101,7 +101,7 @@ func (c *completion) checkCompleted(ctx context.Context) error {
 // isOurs reports whether the published file is the result of this upload. It compares the token, if
 // the file system has extended attributes. It also compares the content, which may have been
 // changed after publishing.
-func (c *completion) isOurs(ctx context.Context) (bool, error) {
+func (c *publisher) isOurs(ctx context.Context) (bool, error) {
 	var err error
 	if c.file, err = c.openFile(c.base, os.O_RDONLY|nonBlock, 0); err != nil {
 		return false, err
@@ -121,7 +121,7 @@ func (c *completion) isOurs(ctx context.Context) (bool, error) {
 
 // prepare verifies the partial file, gives it the size, times and mode of the object, and syncs
 // it.
-func (c *completion) prepare(ctx context.Context, parts []backend.Part) error {
+func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	partial, err := c.file.Stat()
 	if err != nil {
 		return c.o.fail(c.op, c.up.Name, err)
@@ -163,7 +163,7 @@ func (c *completion) prepare(ctx context.Context, parts []backend.Part) error {
 }
 
 // check reads parts again and verifies their checksums.
-func (c *completion) check(ctx context.Context, parts []backend.Part) error {
+func (c *publisher) check(ctx context.Context, parts []backend.Part) error {
 	if len(parts) == 0 {
 		return nil
 	}
@@ -187,7 +187,7 @@ func (c *completion) check(ctx context.Context, parts []backend.Part) error {
 
 // trim truncates the file to the size of the object. The file may be longer because of reserved
 // space or parts from an earlier plan.
-func (c *completion) trim(size int64) error {
+func (c *publisher) trim(size int64) error {
 	if size < c.opts.Size {
 		return &storage.Error{
 			Op:   c.op,
@@ -209,7 +209,7 @@ const ownerReadWrite fs.FileMode = 0o600
 
 // mode returns the mode of the new file. It grants no permissions that the source did not grant,
 // and grants group and others none that a replaced file did not grant.
-func (c *completion) mode(replaced fs.FileInfo) fs.FileMode {
+func (c *publisher) mode(replaced fs.FileInfo) fs.FileMode {
 	const owner = 0o700
 	mode := newFileMode
 	if c.opts.Metadata.HasMode {
@@ -226,7 +226,7 @@ func (c *completion) mode(replaced fs.FileInfo) fs.FileMode {
 
 // setMetadata sets the token and times of the finished object. It leaves the attribute with the
 // journal entry in place, because that entry is needed until the file is published.
-func (c *completion) setMetadata() error {
+func (c *publisher) setMetadata() error {
 	err := c.o.setToken(c.file, c.opts.Token, c.opts.Size)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return err
@@ -240,7 +240,7 @@ func (c *completion) setMetadata() error {
 }
 
 // publish renames the file to the object's name, if the precondition of ctx holds.
-func (c *completion) publish(ctx context.Context) error {
+func (c *publisher) publish(ctx context.Context) error {
 	if err := storage.CheckPrecondition(ctx); err != nil {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnavailable, Err: err}
 	}
@@ -263,7 +263,7 @@ func (c *completion) publish(ctx context.Context) error {
 }
 
 // isLinked reports whether object and partial file are the same file.
-func (c *completion) isLinked() bool {
+func (c *publisher) isLinked() bool {
 	partial, err1 := c.Lstat(c.up.ID)
 	published, err2 := c.Lstat(c.base)
 	return err1 == nil && err2 == nil && os.SameFile(partial, published)
@@ -272,7 +272,7 @@ func (c *completion) isLinked() bool {
 // replace renames the partial file to the object's name, which must be free or belong to a regular
 // file. If both names already refer to the same file, a rename would do nothing, so replace removes
 // the partial name instead.
-func (c *completion) replace() error {
+func (c *publisher) replace() error {
 	info, err := c.lstat(c.base)
 	switch {
 	case err != nil:
@@ -291,7 +291,7 @@ func (c *completion) replace() error {
 
 // finish syncs the folder and only then removes the journal. Before the sync, a power loss may
 // bring back the partial file, which is useless without the journal.
-func (c *completion) finish() (backend.Info, error) {
+func (c *publisher) finish() (backend.Info, error) {
 	if err := c.syncFolder(); err != nil {
 		return backend.Info{}, err
 	}
@@ -307,7 +307,7 @@ func (c *completion) finish() (backend.Info, error) {
 
 // seal removes the labels of the upload from the published file, and then the permissions that the
 // owner has only for that purpose.
-func (c *completion) seal() error {
+func (c *publisher) seal() error {
 	info, err := c.file.Stat()
 	if err != nil {
 		return err
@@ -330,11 +330,11 @@ func (c *completion) seal() error {
 }
 
 // syncFolder makes the object's name durable.
-func (c *completion) syncFolder() error { return c.outcome(c.o.syncs.Sync(c.path)) }
+func (c *publisher) syncFolder() error { return c.outcome(c.o.syncs.Sync(c.path)) }
 
 // outcome converts the error of a folder sync, after which it is unknown whether the object has its
 // name.
-func (c *completion) outcome(err error) error {
+func (c *publisher) outcome(err error) error {
 	if err != nil {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnknown, Err: err}
 	}
@@ -342,7 +342,7 @@ func (c *completion) outcome(err error) error {
 }
 
 // describe returns the description of the published object.
-func (c *completion) describe() (backend.Info, error) {
+func (c *publisher) describe() (backend.Info, error) {
 	stat, err := c.file.Stat()
 	if err != nil {
 		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)

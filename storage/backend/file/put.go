@@ -31,7 +31,7 @@ func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	defer p.Close()
 	p.expectPut()
 	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
-	c := &completion{o: o, objectFolder: p, op: op, up: up, opts: opts}
+	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
 	if err := c.put(ctx, content); err != nil {
 		return backend.Info{}, err
@@ -40,7 +40,7 @@ func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 }
 
 // put publishes the content, unless an earlier Put with this token has already done so.
-func (c *completion) put(ctx context.Context, content []byte) error {
+func (c *publisher) put(ctx context.Context, content []byte) error {
 	existing, err := c.lstat(c.base)
 	switch {
 	case err != nil:
@@ -52,7 +52,7 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 	case content == nil || (existing != nil && !c.opts.Replace):
 		return c.confirm(ctx, content != nil)
 	}
-	f := &wholeFile{completion: c, ctx: ctx}
+	f := &wholeFile{publisher: c, ctx: ctx}
 	var folderErr error
 	f.fail(c.writeWhole(content, c.mode(existing)))
 	if f.err == nil {
@@ -67,7 +67,7 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 
 // removeOwnPartial removes the partial file, unless the name now belongs to the file of a node that
 // has taken over. The next attempt removes a file that stays.
-func (c *completion) removeOwnPartial() {
+func (c *publisher) removeOwnPartial() {
 	if c.file == nil {
 		return
 	}
@@ -81,7 +81,7 @@ func (c *completion) removeOwnPartial() {
 }
 
 // confirm succeeds if an earlier Put has published the object.
-func (c *completion) confirm(ctx context.Context, hasContent bool) error {
+func (c *publisher) confirm(ctx context.Context, hasContent bool) error {
 	err := c.checkCompleted(ctx)
 	if hasContent && errors.Is(err, backend.ErrNoUpload) {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
@@ -95,7 +95,7 @@ func (c *completion) confirm(ctx context.Context, hasContent bool) error {
 
 // wholeFile is the [newFile] of a Put. err is the reason why the file was not renamed.
 type wholeFile struct {
-	*completion
+	*publisher
 	ctx context.Context
 	err error
 }
@@ -115,7 +115,7 @@ func (f *wholeFile) fail(err error) {
 }
 
 // writeWhole writes the partial file.
-func (c *completion) writeWhole(content []byte, mode fs.FileMode) error {
+func (c *publisher) writeWhole(content []byte, mode fs.FileMode) error {
 	const create = os.O_RDWR | os.O_CREATE | os.O_EXCL
 	first := mode | ownerReadWrite
 	file, err := c.openFile(c.up.ID, create, first)

@@ -85,7 +85,7 @@ func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend,
 	return &bound, nil
 }
 
-// statFile implements [backend.Backend]. Some servers send files that they refuse to describe. Stat
+// statFile is Stat without the guard. Some servers send files that they refuse to describe. Stat
 // reports such a file as missing, although Open would succeed.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	req := at.Request()

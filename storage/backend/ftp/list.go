@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// listFolder implements [backend.Lister] with MLSD, or with LIST where a server lacks MLSD.
+// listFolder is List without the guard. It sends MLSD, or LIST where a server lacks MLSD.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := c.parse(at.URL())
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// removeFile implements [backend.Remover].
+// removeFile is Remove without the guard.
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	u, err := c.parse(at.URL())
 	if err != nil {
@@ -41,7 +41,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the file now: %v", err)
 }
 
-// removeFolder implements [backend.FolderRemover].
+// removeFolder is RemoveFolder without the guard.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	u, err := c.parse(at.URL())
 	if err != nil {

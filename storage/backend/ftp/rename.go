@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// renameFile implements [backend.Renamer]. It looks first, because most servers replace a file.
+// renameFile is Rename without the guard. It looks first, because most servers replace a file.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
 	to.Place = place.Of(strings.TrimSuffix(to.URL(), "/"))
 	target, err := c.parse(to.URL())

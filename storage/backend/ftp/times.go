@@ -15,7 +15,7 @@ func (c *Client) SetModTime(ctx context.Context, at backend.Location, change bac
 	return c.Guard.SetModTime(ctx, at, change, c.setModTime)
 }
 
-// setModTime implements [backend.TimeSetter] with MFMT.
+// setModTime is SetModTime without the guard. It sends MFMT.
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	u, err := c.parse(at.URL())
 	if err != nil {

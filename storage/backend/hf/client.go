@@ -48,12 +48,12 @@ func New(routes *network.Routes, config Config) *Client {
 // Close closes the idle connections.
 func (c *Client) Close() { c.web.Close() }
 
-// statFile implements [backend.Backend].
+// statFile is [Client.Stat] without the guard.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	return backend.StatByHead(ctx, c.openFile, at)
 }
 
-// openFile implements [backend.Backend]. Every response has the checksum of the whole file.
+// openFile is [Client.Open] without the guard. Every response has the checksum of the whole file.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	file, e := place.ParseRepoPath(req.URL, "url")
 	if e != nil {

@@ -31,7 +31,7 @@ const (
 	maxWait = 5 * time.Minute
 )
 
-// pinRevision implements [backend.Pinner].
+// pinRevision is [Client.Pin] without the guard.
 func (c *Client) pinRevision(ctx context.Context, at backend.Location) (string, error) {
 	p, e := place.ParseRepoPath(at.URL(), "url")
 	if e == nil {
@@ -61,7 +61,7 @@ func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath)
 	return p, nil
 }
 
-// listFolder implements [backend.Lister]. All pages are those of one commit. The hub lists folders before
+// listFolder is [Client.List] without the guard. All pages are those of one commit. The hub lists folders before
 // files, so the whole listing is sorted before its first entry.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	opts.SortFirst = true

@@ -103,7 +103,7 @@ func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend,
 	return &bound, nil
 }
 
-// statFile implements [backend.Backend].
+// statFile is Stat without the guard.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	return backend.StatByHead(ctx, c.openRange, at)
 }

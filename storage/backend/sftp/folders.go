@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// createFolders implements [backend.FolderCreator].
+// createFolders is CreateFolders without the guard.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {

@@ -28,7 +28,7 @@ const (
 	maxReaddirs = 8
 )
 
-// listFolder implements [backend.Lister].
+// listFolder is List without the guard.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := url.Parse(at.URL())
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// removeFile implements [backend.Remover].
+// removeFile is Remove without the guard.
 func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
@@ -53,7 +53,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 	return nil
 }
 
-// removeFolder implements [backend.FolderRemover].
+// removeFolder is RemoveFolder without the guard.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {

@@ -15,7 +15,7 @@ func (c *Client) SetModTime(ctx context.Context, at backend.Location, change bac
 	return c.Guard.SetModTime(ctx, at, change, c.setModTime)
 }
 
-// setModTime implements [backend.TimeSetter] with SETSTAT.
+// setModTime is SetModTime without the guard. It sends SETSTAT.
 func (c *Client) setModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	u, err := url.Parse(at.URL())
 	if err != nil {

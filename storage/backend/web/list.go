@@ -18,7 +18,7 @@ import (
 // acceptIndex prefers the JSON that Caddy sends on request, which has exact sizes and times.
 var acceptIndex = place.Header{Name: "Accept", Value: "application/json, text/html;q=0.9, */*;q=0.1"}
 
-// listFolder implements [backend.Lister] with the index pages that servers generate for folders.
+// listFolder is [Client.List] without the guard. It reads the index pages that servers generate for folders.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {

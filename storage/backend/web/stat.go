@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// statFile implements [backend.Backend]. It sends HEAD first, because some links are valid for only one
+// statFile is [Client.Stat] without the guard. It sends HEAD first, because some links are valid for only one
 // GET. If the server refuses HEAD, as it does for a presigned URL, or reports no size, Stat sends GET
 // and discards the body.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {

@@ -83,7 +83,7 @@ func httpURL(url string) string {
 	return place.BelowURL(scheme.Over+"://"+host+"/", place.DecodeEscapes(path))
 }
 
-// statFile implements [backend.Backend]. It sends HEAD, which returns the same validator as GET.
+// statFile is Stat without the guard. It sends HEAD, which returns the same validator as GET.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (info backend.Info, err error) {
 	err = repeatIfBusy(ctx, func() error {
 		info, err = c.statOnce(ctx, at)
@@ -106,7 +106,7 @@ func (c *Client) statOnce(ctx context.Context, at backend.Location) (backend.Inf
 	return info, nil
 }
 
-// openFile implements [backend.Backend].
+// openFile is Open without the guard.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	at := req.Location()
 	home := cmp.Or(req.Home, req.URL)
@@ -157,12 +157,12 @@ func (c *Client) RemoveVersion(ctx context.Context, at backend.Location, etag st
 	})
 }
 
-// removeAnyVersion implements [backend.Remover].
+// removeAnyVersion is Remove without the guard.
 func (c *Client) removeAnyVersion(ctx context.Context, at backend.Location) error {
 	return c.removeFile(ctx, at, "")
 }
 
-// removeFile implements [backend.VersionRemover]. It checks the type first, because DELETE of a folder removes
+// removeFile is RemoveVersion without the guard. It checks the type first, because DELETE of a folder removes
 // everything in it.
 func (c *Client) removeFile(ctx context.Context, at backend.Location, etag string) error {
 	info, e := c.describe(ctx, at)

@@ -6,7 +6,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// createFolders implements [backend.FolderCreator].
+// createFolders is CreateFolders without the guard.
 func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	return c.connTo(ctx, at).makeFolder(at.URL())
 }

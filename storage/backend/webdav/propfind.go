@@ -107,7 +107,7 @@ func (c *Client) find(ctx context.Context, at backend.Location, home string) (*r
 	return first, nil
 }
 
-// listFolder implements [backend.Lister]. It sends a request for each folder, because most servers refuse
+// listFolder is List without the guard. It sends a request for each folder, because most servers refuse
 // "Depth: infinity".
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top, e := place.ParseFolder(at.URL(), "url")

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// renameFile implements [backend.Renamer]. It looks first, because some servers ignore the header
+// renameFile is Rename without the guard. It looks first, because some servers ignore the header
 // Overwrite.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
 	conn := c.connTo(ctx, to)

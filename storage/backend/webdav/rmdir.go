@@ -20,7 +20,7 @@ const probeName = ".godwit-probe-listed"
 // probeRetries is how often the removal of that folder is repeated at a busy server.
 const probeRetries = 6
 
-// removeFolder implements [backend.FolderRemover]. DELETE removes a folder with everything in it, so a
+// removeFolder is RemoveFolder without the guard. DELETE removes a folder with everything in it, so a
 // listing must prove that the folder is empty. An empty listing is no proof, because nginx omits the
 // names that begin with a dot. So the folder gets such an entry, and must then have no other.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {

@@ -25,9 +25,9 @@ const pieceSize = 1 << 20
 type Content struct {
 	segments []segment
 	size     int64
-	// remote is the source if it is on a server.
-	remote    *Remote
-	pieceSize int64
+	// serverFile is the source if it is on a server.
+	serverFile *ServerFile
+	pieceSize  int64
 	// verify, if not nil, must succeed before the last bytes are sent.
 	verify func(context.Context) error
 	// run counts and limits the sent bytes; onSent is called with their number too.
@@ -48,7 +48,7 @@ type segment struct {
 	source       Source // nil for text
 }
 
-// Source is one version of a file that is sent: a [Pinned] or a [Remote].
+// Source is one version of a file that is sent: a [Pinned] or a [ServerFile].
 type Source interface {
 	// OpenRange returns length bytes from offset on. The reader's errors are of type
 	// *errcode.Error. If the file has changed, the reader withholds its last bytes, so that no
@@ -71,9 +71,9 @@ func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(reques
 		if !s.Source.IsZero() {
 			at.source = sourceOf(s)
 		}
-		if remote, ok := at.source.(*Remote); ok {
+		if serverFile, ok := at.source.(*ServerFile); ok {
 			// reading again would cost a request
-			c.remote = remote
+			c.serverFile = serverFile
 			c.pieceSize = 1
 		}
 		c.segments = append(c.segments, at)

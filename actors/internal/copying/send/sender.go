@@ -124,7 +124,7 @@ func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event
 	digester := content.NewDigester(algorithms...)
 	crc := crc64nvme.New()
 	sinks := []io.Writer{digester, crc}
-	if s.content.remote != nil {
+	if s.content.serverFile != nil {
 		sinks = append(sinks, limiter{s.run})
 		defer func() { s.run.RemoveInFlight(s.run.InFlight()) }()
 	}
@@ -132,7 +132,7 @@ func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event
 	switch lost := s.content.Lost(); {
 	case lost != nil:
 		return transfer.BodyLost{Err: lost}
-	case err != nil && s.content.remote != nil:
+	case err != nil && s.content.serverFile != nil:
 		return s.failed(ctx, &upload.Failure{Err: asError(err)})
 	case err != nil:
 		return transfer.StoreFailed{Err: asError(err)}
@@ -190,7 +190,7 @@ func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
 		return nil
 	}
 	ev := transfer.SendFailed{Err: f.Err, Unknown: f.Unknown, Lost: f.Lost, Sent: f.Sent}
-	if from := s.content.remote; from != nil && f.Answer == nil && f.Err.Code.Class() == errcode.Transient {
+	if from := s.content.serverFile; from != nil && f.Answer == nil && f.Err.Code.Class() == errcode.Transient {
 		ev.Err = cmp.Or(from.failure.Load(), f.Err) // a writer may report a failed source as a lost connection
 	}
 	if a := f.Answer; a != nil {

@@ -93,7 +93,7 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 		l.cfg.Records.EachShard(ctx, shards, func(found map[int][]storage.Listed) { listings <- found })
 		return nil
 	})
-	var places []index.Cursor
+	var cursors []index.Cursor
 	for found := range listings {
 		for n, keys := range found {
 			contents := contentsOf(n, keys)
@@ -103,7 +103,7 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 				if s.Unverified {
 					ids = append(ids, s.At.ID)
 				} else if e := s.Entry; e != nil && e.Follows(q) && e.Matches(q) {
-					places = append(places, index.PlaceOf(e, q.Order))
+					cursors = append(cursors, index.PositionOf(e, q.Order))
 				}
 			}
 		}
@@ -115,9 +115,9 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 		return nil, nil, backend.StoreError(context.Cause(ctx))
 	}
 	ids = slices.DeleteFunc(ids, func(id string) bool { return !q.Includes(namespace.Of(id)) })
-	slices.SortFunc(places, q.Compare)
-	for _, p := range places {
-		ended = append(ended, p.ID)
+	slices.SortFunc(cursors, q.Compare)
+	for _, c := range cursors {
+		ended = append(ended, c.ID)
 	}
 	return ids, ended, nil
 }

@@ -25,19 +25,20 @@ type CatalogEntry interface {
 	Key(by Order) int64
 }
 
-// Place is the position of an entry in an order.
-type Place struct {
+// Cursor is a position in a list. Depending on the order, it holds a size or a time in nanoseconds
+// since 1970, followed by the id.
+type Cursor struct {
 	Key int64
 	ID  string
 }
 
-// Compare orders places.
-func (p Place) Compare(other Place) int {
-	return cmp.Or(cmp.Compare(p.Key, other.Key), cmp.Compare(p.ID, other.ID))
+// Compare orders cursors.
+func (c Cursor) Compare(other Cursor) int {
+	return cmp.Or(cmp.Compare(c.Key, other.Key), cmp.Compare(c.ID, other.ID))
 }
 
-// PlaceOf returns the position of an entry in an order.
-func PlaceOf(e CatalogEntry, by Order) Place { return Place{Key: e.Key(by), ID: e.Name()} }
+// PositionOf returns the position of an entry in an order.
+func PositionOf(e CatalogEntry, by Order) Cursor { return Cursor{Key: e.Key(by), ID: e.Name()} }
 
 // catalog stores entries separately by kind, such as their status, so that listing a few kinds does
 // not scan the others. A kind is always sorted by creation. The tree of another order is nil until a

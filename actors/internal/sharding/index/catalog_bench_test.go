@@ -13,7 +13,7 @@ func BenchmarkPage(b *testing.B) {
 	}
 	for b.Loop() {
 		n := 0
-		c.each(walk{Descending: true, After: &Place{500_000, ""}}, func(int) bool { return true }, func(*thing) bool {
+		c.each(walk{Descending: true, After: &Cursor{500_000, ""}}, func(int) bool { return true }, func(*thing) bool {
 			n++
 			return n < 100
 		})

@@ -93,8 +93,8 @@ func compareWalks(t *testing.T, c *catalog[int, *thing], w walk, want []*thing) 
 	t.Helper()
 	for i := -1; i < len(want); i += 13 {
 		if i >= 0 {
-			place := PlaceOf(want[i], w.By)
-			w.After = &place
+			cursor := PositionOf(want[i], w.By)
+			w.After = &cursor
 		}
 		var got []*thing
 		c.each(w, func(kind int) bool { return kind != 1 }, func(e *thing) bool {

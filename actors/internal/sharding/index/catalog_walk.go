@@ -7,7 +7,7 @@ type walk struct {
 	By         Order
 	Descending bool
 	// After is the position after which the walk begins, or nil to begin at the first entry.
-	After *Place
+	After *Cursor
 }
 
 // each visits the entries of the kinds wanted, in order, until visit returns false.

@@ -283,7 +283,7 @@ func (x *Index) Each(q *Query, visit func(*Entry) bool) {
 		}
 	}
 	slices.SortFunc(found, func(a, b *Entry) int {
-		return q.Compare(PlaceOf(a, q.Order), PlaceOf(b, q.Order))
+		return q.Compare(PositionOf(a, q.Order), PositionOf(b, q.Order))
 	})
 	for _, e := range found {
 		if !visit(e) {

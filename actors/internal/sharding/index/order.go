@@ -85,7 +85,7 @@ func containsFold(s, part string) bool {
 
 // Follows reports whether an entry comes after the previous page.
 func (e *Entry) Follows(q *Query) bool {
-	return q.After == (Cursor{}) || q.Compare(PlaceOf(e, q.Order), q.After) > 0
+	return q.After == (Cursor{}) || q.Compare(PositionOf(e, q.Order), q.After) > 0
 }
 
 // Name implements [CatalogEntry].

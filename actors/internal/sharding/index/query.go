@@ -54,10 +54,6 @@ func (q *Query) Includes(ns string) bool {
 	return namespace.Selects(cmp.Or(q.Namespace, namespace.Default), ns)
 }
 
-// Cursor is a position in a list. Depending on the order, it holds a size or a time in nanoseconds
-// since 1970, followed by the id.
-type Cursor = Place
-
 // ShardSet is a set of shards, with one bit per shard.
 type ShardSet []byte
 

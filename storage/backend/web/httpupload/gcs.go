@@ -36,11 +36,11 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 		header.Set("X-Upload-Content-Type", kind)
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method:  http.MethodPost,
-		URL:     d.URL,
-		Header:  header,
-		Keyless: true,
-		Body:    d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
+		Method:           http.MethodPost,
+		URL:              d.URL,
+		Header:           header,
+		NoIdempotencyKey: true,
+		Body:             d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
 	})
 	if f != nil {
 		return upload.Opened{}, f
@@ -141,7 +141,7 @@ func (gcs) discard(ctx context.Context, c *Client, d *upload.Upload, url string)
 
 // abandon deletes the upload at url, if that upload is still waiting for content.
 func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, header http.Header, waits func(http.Header) bool) *upload.Failure {
-	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: url, Header: header, Named: true})
+	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: url, Header: header, URLFromUser: true})
 	switch {
 	case f != nil:
 		return f
@@ -157,7 +157,7 @@ func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, head
 // resource may be at an origin that the upload used before the user changed its URL; the user's
 // headers are not sent there.
 func (c *Client) erase(ctx context.Context, d *upload.Upload, m Message) *upload.Failure {
-	m.Named = true
+	m.URLFromUser = true
 	r, f := c.sender.Deliver(ctx, d, m)
 	if f != nil {
 		return f

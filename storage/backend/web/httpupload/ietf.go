@@ -96,13 +96,13 @@ func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.O
 	}
 	said := &resumption{limit: noLimit()}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method:      d.Method,
-		URL:         d.URL,
-		Header:      header,
-		ContentType: d.ContentType,
-		Body:        d.Body(ctx, 0, 0),
-		Keyless:     true,
-		Informed:    said.informed,
+		Method:           d.Method,
+		URL:              d.URL,
+		Header:           header,
+		ContentType:      d.ContentType,
+		Body:             d.Body(ctx, 0, 0),
+		NoIdempotencyKey: true,
+		Informed:         said.informed,
 	})
 	said.mu.Lock()
 	defer said.mu.Unlock()
@@ -255,14 +255,14 @@ func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64,
 		report.end() // what has a digest counts whole or not at all
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method:   http.MethodPatch,
-		URL:      d.Session.URL,
-		Header:   header,
-		Body:     d.Body(ctx, at, n),
-		Size:     n,
-		Expect:   d.Outgoing.Expect,
-		Keyless:  true,
-		Informed: report.informed,
+		Method:           http.MethodPatch,
+		URL:              d.Session.URL,
+		Header:           header,
+		Body:             d.Body(ctx, at, n),
+		Size:             n,
+		Expect:           d.Outgoing.Expect,
+		NoIdempotencyKey: true,
+		Informed:         report.informed,
 	})
 	report.end()
 	if f != nil {

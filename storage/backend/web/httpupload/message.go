@@ -39,9 +39,9 @@ type Message struct {
 	Size        int64
 	ContentType string
 	Expect      bool
-	// Named means that the user has specified the request's URL, so its origin may differ from the
+	// URLFromUser means that the user has specified the request's URL, so its origin may differ from the
 	// upload's.
-	Named bool
+	URLFromUser bool
 	// Fresh requests a new connection. If an idle connection were reused, the server might close it
 	// at that moment, and the outcome of the request would be unknown.
 	Fresh bool
@@ -54,9 +54,9 @@ type Message struct {
 	// StillSafe, if not nil, allows repeating such a request after a 403 and a pause. It reports whether what was
 	// checked before the request still holds.
 	StillSafe func() bool
-	// Keyless omits the Idempotency-Key, because the request is one of several that must not share
+	// NoIdempotencyKey omits the Idempotency-Key, because the request is one of several that must not share
 	// a key.
-	Keyless bool
+	NoIdempotencyKey bool
 	// Informed, if not nil, is called for each informational response. It must not block.
 	Informed func(status int, header http.Header)
 }
@@ -140,7 +140,7 @@ func (m *Message) endpoints(d *upload.Upload) (home, target *url.URL, e *errcode
 	if target, e = network.ParseURL(m.URL); e != nil {
 		return home, nil, e
 	}
-	if !m.Named && !trusts(d, home, target) {
+	if !m.URLFromUser && !trusts(d, home, target) {
 		return home, nil, elsewhere(target)
 	}
 	return home, target, nil
@@ -260,7 +260,7 @@ func (m *Message) request(ctx context.Context, d *upload.Upload, home, target *u
 func (m *Message) setHeaders(r *http.Request, d *upload.Upload, trusted bool, agent string) {
 	if trusted {
 		network.SetUserHeaders(r.Header, d.Headers, true)
-		if key := d.Outgoing.IdempotencyKey; key != "" && m.Body != nil && !m.Keyless {
+		if key := d.Outgoing.IdempotencyKey; key != "" && m.Body != nil && !m.NoIdempotencyKey {
 			r.Header.Set("Idempotency-Key", key)
 		}
 	}

@@ -165,14 +165,14 @@ func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, en
 		return nil, upload.Stopping()
 	}
 	return c.sender.Deliver(ctx, d, Message{
-		Method:      http.MethodPut,
-		URL:         url,
-		Size:        end - at,
-		ContentType: d.ContentType,
-		Partial:     true,
-		Keyless:     true,
-		Header:      http.Header{"Content-Range": {fmt.Sprintf("bytes %d-%d/%d", at, end-1, d.Size)}},
-		Body:        d.Body(ctx, at, end-at),
+		Method:           http.MethodPut,
+		URL:              url,
+		Size:             end - at,
+		ContentType:      d.ContentType,
+		Partial:          true,
+		NoIdempotencyKey: true,
+		Header:           http.Header{"Content-Range": {fmt.Sprintf("bytes %d-%d/%d", at, end-1, d.Size)}},
+		Body:             d.Body(ctx, at, end-at),
 	})
 }
 

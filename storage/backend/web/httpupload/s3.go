@@ -66,12 +66,12 @@ func checkS3Parts(d *upload.Upload) *errcode.Error {
 // type is sent unless the user sets one.
 func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part *outgoing.SessionPart) *upload.Failure {
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method:  http.MethodPut,
-		URL:     d.Outgoing.Presigned.PartURL(d.URL, part.Number),
-		Named:   true,
-		Keyless: true,
-		Size:    part.Size,
-		Body:    d.Body(ctx, part.Offset, part.Size),
+		Method:           http.MethodPut,
+		URL:              d.Outgoing.Presigned.PartURL(d.URL, part.Number),
+		URLFromUser:      true,
+		NoIdempotencyKey: true,
+		Size:             part.Size,
+		Body:             d.Body(ctx, part.Offset, part.Size),
 	})
 	if f != nil {
 		return f

@@ -16,13 +16,13 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// completion is the body of CompleteMultipartUpload.
-type completion struct {
-	XMLName xml.Name         `xml:"http://s3.amazonaws.com/doc/2006-03-01/ CompleteMultipartUpload"`
-	Parts   []completionPart `xml:"Part"`
+// partList is the body of CompleteMultipartUpload.
+type partList struct {
+	XMLName xml.Name     `xml:"http://s3.amazonaws.com/doc/2006-03-01/ CompleteMultipartUpload"`
+	Parts   []listedPart `xml:"Part"`
 }
 
-type completionPart struct {
+type listedPart struct {
 	PartNumber int
 	ETag       string
 }
@@ -30,22 +30,22 @@ type completionPart struct {
 // complete assembles the object from the parts. sent reports whether some parts were sent in this
 // attempt.
 func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool) (*upload.Answer, *upload.Failure) {
-	var list completion
+	var list partList
 	for _, part := range parts {
-		list.Parts = append(list.Parts, completionPart{part.Number, `"` + strings.Trim(part.Ref, `"`) + `"`})
+		list.Parts = append(list.Parts, listedPart{part.Number, `"` + strings.Trim(part.Ref, `"`) + `"`})
 	}
 	body, err := xml.Marshal(list)
 	if err != nil {
 		return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "the list of parts cannot be written")}
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
-		Method:      http.MethodPost,
-		URL:         d.Outgoing.Presigned.CompleteURL,
-		Named:       true,
-		Keyless:     true,
-		Size:        int64(len(body)),
-		ContentType: "application/xml",
-		Body:        func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
+		Method:           http.MethodPost,
+		URL:              d.Outgoing.Presigned.CompleteURL,
+		URLFromUser:      true,
+		NoIdempotencyKey: true,
+		Size:             int64(len(body)),
+		ContentType:      "application/xml",
+		Body:             func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
 	})
 	if f != nil {
 		return nil, f
@@ -133,9 +133,9 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 // failure that is passed as the argument otherwise.
 func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
 	object, f := c.sender.Deliver(ctx, d, Message{
-		Method: http.MethodHead,
-		URL:    d.Outgoing.Presigned.ObjectURL,
-		Named:  true,
+		Method:      http.MethodHead,
+		URL:         d.Outgoing.Presigned.ObjectURL,
+		URLFromUser: true,
 	})
 	switch {
 	case f != nil:

@@ -269,13 +269,13 @@ func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, 
 		return chunkResult{}, f
 	}
 	r, f := u.deliver(ctx, c, d, Message{
-		Method:  http.MethodPatch,
-		URL:     u.url,
-		Header:  header,
-		Body:    d.Body(ctx, u.base+at, n),
-		Size:    n,
-		Expect:  d.Outgoing.Expect,
-		Keyless: true,
+		Method:           http.MethodPatch,
+		URL:              u.url,
+		Header:           header,
+		Body:             d.Body(ctx, u.base+at, n),
+		Size:             n,
+		Expect:           d.Outgoing.Expect,
+		NoIdempotencyKey: true,
 	})
 	switch {
 	case f != nil:

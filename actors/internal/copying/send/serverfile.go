@@ -21,8 +21,8 @@ const (
 	minRechecked = 256 << 10
 )
 
-// Remote reads one version of a file on a server. It is safe for concurrent use.
-type Remote struct {
+// ServerFile reads one version of a file on a server. It is safe for concurrent use.
+type ServerFile struct {
 	Backend backend.Opener
 	// Request has the URL, the credentials, and the size and validator of the version.
 	Request backend.Request
@@ -44,10 +44,10 @@ func SourceError(err error) *errcode.Error {
 }
 
 // Lost implements [Source].
-func (s *Remote) Lost() *errcode.Error { return s.lost.Load() }
+func (s *ServerFile) Lost() *errcode.Error { return s.lost.Load() }
 
 // fail records an error of the server, unless the bytes are no longer needed.
-func (s *Remote) fail(ctx context.Context, err error) *errcode.Error {
+func (s *ServerFile) fail(ctx context.Context, err error) *errcode.Error {
 	e := SourceError(err)
 	switch {
 	case ctx.Err() != nil:
@@ -61,8 +61,8 @@ func (s *Remote) fail(ctx context.Context, err error) *errcode.Error {
 }
 
 // OpenRange implements [Source].
-func (s *Remote) OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
-	r := &remoteRange{ctx: ctx, source: s, at: offset, end: offset + length}
+func (s *ServerFile) OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	r := &serverRange{ctx: ctx, source: s, at: offset, end: offset + length}
 	if length == 0 {
 		return r, nil
 	}
@@ -73,7 +73,7 @@ func (s *Remote) OpenRange(ctx context.Context, offset, length int64) (io.ReadCl
 }
 
 // open requests a range of the recorded version.
-func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Response, error) {
+func (s *ServerFile) open(ctx context.Context, offset, length int64) (*backend.Response, error) {
 	req := s.Request
 	req.Offset = offset
 	req.Length = length
@@ -101,19 +101,27 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 	return nil, err
 }
 
-// recheck fails if the file was rewritten while the range up to end was read. SFTP and FTP backends
-// check that themselves at the end of a file, and HTTP servers at the start of each response. A
-// refusal of the request, as for a single-use link, does not invalidate the bytes.
-func (s *Remote) recheck(ctx context.Context, end int64) error {
+// recheck fails if the file was rewritten while the range up to end was read. A refusal of the request,
+// as for a single-use link, does not invalidate the bytes.
+func (s *ServerFile) recheck(ctx context.Context, end int64) error {
 	last := end == s.Request.Size
-	length := int64(1)
 	if place.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
-		length = 0
+		if last {
+			return nil // SFTP and FTP backends check the version themselves at the end of a file
+		}
+		return s.checkVersion(ctx, end-1, 0)
 	}
-	if (length == 0 && last) || (length > 0 && (!last || end < minRechecked)) {
+	// Each response of an HTTP server names its version, so the next range reveals a change. Only the last range
+	// has no such successor.
+	if !last || end < minRechecked {
 		return nil
 	}
-	resp, err := s.open(ctx, end-1, length)
+	return s.checkVersion(ctx, end-1, 1)
+}
+
+// checkVersion requests a range, and fails only if the response shows that the file has changed.
+func (s *ServerFile) checkVersion(ctx context.Context, offset, length int64) error {
+	resp, err := s.open(ctx, offset, length)
 	if err == nil {
 		_, _ = io.Copy(io.Discard, resp.Body) // so that the connection is kept
 		_ = resp.Body.Close()
@@ -127,10 +135,10 @@ func (s *Remote) recheck(ctx context.Context, end int64) error {
 	return nil
 }
 
-// remoteRange reads the bytes from at up to end.
-type remoteRange struct {
+// serverRange reads the bytes from at up to end.
+type serverRange struct {
 	ctx     context.Context
-	source  *Remote
+	source  *ServerFile
 	at, end int64
 	// body is nil between two responses; opened is the offset of its first byte.
 	body   io.ReadCloser
@@ -138,7 +146,7 @@ type remoteRange struct {
 	err    error
 }
 
-func (r *remoteRange) open() error {
+func (r *serverRange) open() error {
 	r.opened = r.at
 	if r.at == 0 {
 		if kept := r.source.Run.Take(); kept != nil {
@@ -153,7 +161,7 @@ func (r *remoteRange) open() error {
 	return err
 }
 
-func (r *remoteRange) Read(p []byte) (n int, err error) {
+func (r *serverRange) Read(p []byte) (n int, err error) {
 	for n == 0 && len(p) > 0 && r.err == nil {
 		if r.at == r.end {
 			return 0, io.EOF
@@ -167,7 +175,7 @@ func (r *remoteRange) Read(p []byte) (n int, err error) {
 }
 
 // read reads from the open response, or else from a new one.
-func (r *remoteRange) read(p []byte) (int, error) {
+func (r *serverRange) read(p []byte) (int, error) {
 	if r.body == nil {
 		if err := r.open(); err != nil {
 			return 0, err
@@ -200,7 +208,7 @@ func (r *remoteRange) read(p []byte) (int, error) {
 }
 
 // Close implements io.Closer.
-func (r *remoteRange) Close() error {
+func (r *serverRange) Close() error {
 	if r.body != nil {
 		_ = r.body.Close() // nothing was written
 		r.body = nil
