@@ -310,7 +310,7 @@ func TestConnectionsOfANode(t *testing.T) {
 			s.add(newRequest("job "+host, func(r *Request) { r.Host = host }))
 		}
 		s.admit(at(0))
-		if got := s.limit(test.hosts[0], at(0)); got != test.want {
+		if got := s.limit(s.host(test.hosts[0]), at(0)); got != test.want {
 			t.Errorf("%+v: one of four nodes may open %d connections", test, got)
 		}
 	}

@@ -261,7 +261,7 @@ func (s *scheduler) reviewDelayed(now time.Time) {
 	heap.Init(s.delayed)
 	for host, o := range s.outages.of {
 		o.wakes = s.outages.stage(host, now)
-		if !s.needs(host) && now.Sub(o.used) >= forgetAfter && now.Sub(o.unrouted) >= unroutedPause {
+		if !s.needs(s.host(host)) && now.Sub(o.used) >= forgetAfter && now.Sub(o.unrouted) >= unroutedPause {
 			delete(s.outages.of, host)
 		}
 	}

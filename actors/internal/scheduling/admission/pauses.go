@@ -69,38 +69,38 @@ func (s *scheduler) hostBusy(msg *HostBusy, now time.Time) {
 	if msg.Status != statusUnavailable {
 		login = pseudonym(s.loginKey, msg.Login)
 	}
-	s.expirePauses(msg.Host, now)
-	s.pause(msg.Host, pauses{login: msg.Until})
+	h := s.host(msg.Host)
+	h.pauses.expire(now)
+	s.pause(h, pauses{login: msg.Until})
 }
 
 // pause applies pauses of a host.
-func (s *scheduler) pause(host string, p pauses) {
-	if len(p) > 0 {
-		s.busy[host] = s.busy[host].with(p)
-	}
+func (s *scheduler) pause(h *hostState, p pauses) {
+	h.pauses = h.pauses.with(p)
+	s.update(h)
 }
 
 // expirePauses removes the pauses of a host that have ended.
-func (s *scheduler) expirePauses(host string, now time.Time) {
-	s.busy[host].expire(now)
-	if len(s.busy[host]) == 0 {
-		delete(s.busy, host)
+func (s *scheduler) expirePauses(h *hostState, now time.Time) {
+	if len(h.pauses) > 0 {
+		h.pauses.expire(now)
+		s.update(h)
 	}
 }
 
 // pausedUntil returns the time until which the host of a job asked for no requests with its login.
-func (s *scheduler) pausedUntil(e *waiter) time.Time {
-	p := s.busy[e.request.Host]
-	if p[e.login].After(p[everyone]) {
-		return p[e.login]
+func (w *waiter) pausedUntil() time.Time {
+	p := w.host.pauses
+	if p[w.login].After(p[everyone]) {
+		return p[w.login]
 	}
 	return p[everyone]
 }
 
 // unstartedJobs counts the jobs of a namespace for a host, including those that a pause has postponed.
-func (s *scheduler) unstartedJobs(namespace, host string) (jobs int) {
+func (s *scheduler) unstartedJobs(namespace string, h *hostState) (jobs int) {
 	for _, e := range s.byID {
-		if e.request.Host == host && e.tenant.name == namespace {
+		if e.host == h && e.tenant.name == namespace {
 			jobs++
 		}
 	}

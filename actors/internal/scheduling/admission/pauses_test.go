@@ -51,8 +51,8 @@ func TestWhomAPauseHoldsOnAllNodes(t *testing.T) {
 			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(2))))); !slices.Equal(got, test.free) {
 				t.Errorf("%s gets %d, and node %d admits %v", test.refused, test.status, i, got)
 			}
-			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(30))))); !slices.Equal(got, test.held) || len(node.busy) > 0 {
-				t.Errorf("after the pause node %d admits %v, and keeps %v", i, got, node.busy)
+			if got := slices.Sorted(slices.Values(idsOf(node.admit(at(30))))); !slices.Equal(got, test.held) || len(node.host("h").pauses) > 0 {
+				t.Errorf("after the pause node %d admits %v, and keeps %v", i, got, node.host("h").pauses)
 			}
 		}
 		if c.expire(at(30)) {
@@ -82,7 +82,7 @@ func TestPauseReachesTheGateOfAnotherNode(t *testing.T) {
 		result := encodeLeases(c.lease("second", []demand{{host: "h", jobs: 1}}, time.Now()))
 		second.leased(decodeLeases(result)[0], time.Now())
 		second.add(newRequest("postponed", func(r *Request) { r.NotBefore = time.Now().Add(time.Minute) }))
-		if got := second.hosts("second", time.Now())[0]; got.Cause() != hostlimit.ByRefusals {
+		if got := second.describeHosts("second", time.Now())[0]; got.Cause() != hostlimit.ByRefusals {
 			t.Errorf("during the pause the host is %+v, want it limited by refusals", got)
 		}
 		if got := send(second, 0); got != 50*time.Second {

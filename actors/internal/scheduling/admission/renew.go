@@ -96,7 +96,7 @@ func (s *slots) onAnswered(ctx actor.Context, msg *answered) {
 	s.take(ctx, msg.leases)
 	for i, d := range next {
 		if _, isQuota := quotaOf(d.host); !isQuota {
-			next[i] = s.scheduler.demand(d.host, time.Now()) // the node may hold more by now
+			next[i] = s.scheduler.demand(s.scheduler.host(d.host), time.Now()) // the node may hold more by now
 		}
 	}
 	s.demand(ctx, next)

@@ -25,55 +25,40 @@ type scheduler struct {
 	tenants    map[string]*tenant
 	// refreshed is the time of the last call of refreshTenants.
 	refreshed time.Time
-	// leases are the connections to hosts that coordinators granted to this node.
-	leases map[string]hostLease
-	// In a cluster, a host's coordinator is asked before the host's first job runs. asked has the time
-	// of each such request, and toAsk has the hosts whose requests are still to be sent.
-	asked map[string]time.Time
+	// hosts has every host with a job, a lease or a pause. A list may name 100,000 hosts, so the frequent
+	// steps use these subsets: the hosts with running jobs, those with slots, and those that are held back.
+	// Only [scheduler.update] changes the four sets.
+	hosts, inUse, withSlots, heldBack hostSet
+	// toAsk has the hosts whose demands are to be sent now.
 	toAsk []string
-	// gates enforce the leases. enforced has what each gate was given, and examined is the time of the last
-	// call of examineGates.
+	// gates enforce the leases. examined is the time of the last call of examineGates.
 	gates    *hostgate.Gates
-	enforced map[string]allowance
 	examined time.Time
 	// unneeded are hosts for which this node may have a lease that no job needs.
 	unneeded []string
 	// quotaDemands are the demands for quotas to send now.
 	quotaDemands []demand
-	// Jobs that are not running are in one of four places: waiting if they need a slot, blocked if
-	// they wait for their host, delayed if their start time is in the future, and held if their
+	// Jobs that are not running are in one of four places: waiting if they need a slot, [hostState.blocked]
+	// if they wait for their host, delayed if their start time is in the future, and held if their
 	// shard is moving.
 	waiting *queue
-	blocked map[string]*queue
 	delayed *waiters
 	held    map[int]*waiters
 	byID    map[string]*waiter
 	running map[string]*grant
 	// sharing has the running jobs that are not narrow.
 	sharing map[string]*grant
-	// These maps are keyed by host. perHost counts the running jobs, queued counts the jobs that
-	// wait for a slot or a connection, and connections counts the connections that running jobs may
-	// have open.
-	perHost, queued, connections map[string]int
 	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
 	// queuedSizes has the queued jobs whose requests have a size.
 	queuedSizes map[*waiter]int
-	// busy has the pauses that each host has asked for, and loginKey is the key of their pseudonyms.
-	busy     map[string]pauses
+	// loginKey is the key of the pseudonyms in pauses.
 	loginKey func() []byte
 	outages  outages
 	// inClass counts the running jobs, and lightLimit is the current limit for the light ones.
 	inClass    [classes]int
 	lightLimit int
-	// These maps are keyed by host too. slotsOf counts the jobs with a slot, pending those without a response, and
-	// large the large transfers. quick is the credit for the small transfers that have ended lately.
-	slotsOf, pending, large, quick map[string]int
-	// noRoom has the hosts whose jobs are blocked by [scheduler.mayStart], each with the first such job.
-	noRoom map[string]*Request
-	freed  freedSlots
-	// ceilings counts, by host, the running jobs that cannot use any number of connections.
-	ceilings map[string]map[ceiling]int
+	freed      freedSlots
 	// meanSize is the average size of recent jobs in bytes, and sized is the number of those jobs.
 	meanSize, sized int64
 }
@@ -86,6 +71,7 @@ type freedSlots struct{ high, other int }
 type waiter struct {
 	request Request
 	tenant  *tenant
+	host    *hostState
 	shard   int
 	// login is the pseudonym of the request's login.
 	login string
@@ -117,28 +103,18 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		slots:       slots,
 		policy:      policy{hostConnections: hostConnections, nodeConnections: hostlimit.MaxConnections, nodes: 1, members: 1},
 		gates:       hostgate.New(),
-		enforced:    map[string]allowance{},
 		namespaces:  namespace.Fixed{},
 		tenants:     map[string]*tenant{},
+		hosts:       hostSet{},
+		inUse:       hostSet{},
+		withSlots:   hostSet{},
+		heldBack:    hostSet{},
 		byID:        map[string]*waiter{},
 		running:     map[string]*grant{},
-		busy:        map[string]pauses{},
-		perHost:     map[string]int{},
-		queued:      map[string]int{},
-		connections: map[string]int{},
+		sharing:     map[string]*grant{},
 		queuedIn:    map[int]int{},
 		queuedSizes: map[*waiter]int{},
-		pending:     map[string]int{},
-		quick:       map[string]int{},
-		large:       map[string]int{},
-		slotsOf:     map[string]int{},
-		sharing:     map[string]*grant{},
-		ceilings:    map[string]map[ceiling]int{},
-		noRoom:      map[string]*Request{},
-		leases:      map[string]hostLease{},
-		asked:       map[string]time.Time{},
 		waiting:     newQueue(),
-		blocked:     map[string]*queue{},
 		delayed:     &waiters{before: byTime},
 		held:        map[int]*waiters{},
 	}
@@ -151,8 +127,11 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
-	e := &waiter{request: w, tenant: s.join(w.ID), shard: record.ShardOf(w.ID), login: pseudonym(s.loginKey, w.Login)}
+	e := &waiter{request: w, tenant: s.join(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
+	e.login = pseudonym(s.loginKey, w.Login)
 	e.retryAt = w.NotBefore
+	e.host.jobs++
+	s.update(e.host)
 	s.byID[w.ID] = e
 	s.postpone(e)
 }
@@ -171,9 +150,9 @@ func (s *scheduler) remove(id string) bool {
 	if e, ok := s.byID[id]; ok {
 		s.drop(e)
 		// This job was unblocked to use a free connection. Offer that connection to another job.
-		s.unblock(e.request.Host, time.Now())
+		s.unblock(e.host, time.Now())
 		s.unneeded = append(s.unneeded, e.request.Host)
-		s.forgetIfUnused(e.request.Host)
+		s.forgetJob(e.host)
 		s.leave(e.tenant)
 	}
 	w, ok := s.running[id]
@@ -185,6 +164,7 @@ func (s *scheduler) remove(id string) bool {
 	s.countSlot(w, -1)
 	s.leaveHost(w)
 	s.noteEnd(w, time.Now())
+	s.forgetJob(w.host)
 	s.unblockAll(time.Now())
 	s.leave(w.tenant)
 	if w.high() {
@@ -193,6 +173,15 @@ func (s *scheduler) remove(id string) bool {
 		s.freed.other++
 	}
 	return true
+}
+
+// forgetJob counts a job of a host that was removed.
+func (s *scheduler) forgetJob(h *hostState) {
+	h.jobs--
+	if h.running == 0 && h.queued == 0 {
+		h.quick = 0
+	}
+	s.update(h)
 }
 
 // countSlot counts a slot that a job takes (1) or frees (-1).
@@ -205,8 +194,10 @@ func (s *scheduler) countSlot(g *grant, n int) {
 	}
 	t.usage.add(g.path(), n)
 	s.waiting.reorder(g, n > 0)
-	for _, q := range s.blocked {
-		q.reorder(g, n > 0)
+	for _, h := range s.heldBack {
+		if h.blocked != nil {
+			h.blocked.reorder(g, n > 0)
+		}
 	}
 }
 
@@ -221,9 +212,7 @@ func (s *scheduler) drop(e *waiter) {
 		return
 	}
 	e.queue.remove(e)
-	if q := s.blocked[e.request.Host]; q != nil && q.Len() == 0 {
-		delete(s.blocked, e.request.Host)
-	}
+	s.dropEmptyQueue(e.host)
 }
 
 // postpone delays a job until its NotBefore time.
@@ -231,7 +220,7 @@ func (s *scheduler) postpone(e *waiter) { heap.Push(s.delayed, e) }
 
 // countQueued counts a job that begins (1) or ceases (-1) to wait for a slot or a connection.
 func (s *scheduler) countQueued(e *waiter, n int) {
-	addCount(s.queued, e.request.Host, n)
+	e.host.queued += n
 	addCount(s.queuedIn, e.shard, n)
 	if e.request.Size > 0 {
 		addCount(s.queuedSizes, e, n)
@@ -241,28 +230,31 @@ func (s *scheduler) countQueued(e *waiter, n int) {
 
 // block makes a job wait for its host.
 func (s *scheduler) block(e *waiter) {
-	q := s.blocked[e.request.Host]
-	if q == nil {
-		q = newQueue()
-		s.blocked[e.request.Host] = q
+	if e.host.blocked == nil {
+		e.host.blocked = newQueue()
+		s.update(e.host)
 	}
-	q.push(e)
+	e.host.blocked.push(e)
 }
 
 // unblock lets the first blocked job of a host wait for a slot again, if the host has a free
 // connection. The other jobs stay blocked, because their order depends on the slots in use.
-func (s *scheduler) unblock(host string, now time.Time) {
-	q := s.blocked[host]
-	if q == nil || s.noRoom[host] != nil || s.connections[host] >= s.limit(host, now) {
+func (s *scheduler) unblock(h *hostState, now time.Time) {
+	if h.blocked == nil || h.noRoom != nil || h.connections >= s.limit(h, now) {
 		return
 	}
-	t := q.choose(func(t *tenant) (int, bool) { return t.hosts[host].open, !t.capped() && s.hasConnection(t, host, now) })
+	t := h.blocked.choose(func(t *tenant) (int, bool) { return t.hosts[h.name].open, !t.capped() && s.hasConnection(t, h, now) })
 	if t == nil {
 		return
 	}
-	s.waiting.push(q.pop(t, s.highDominates(t)))
-	if q.Len() == 0 {
-		delete(s.blocked, host)
+	s.waiting.push(h.blocked.pop(t, s.highDominates(t)))
+	s.dropEmptyQueue(h)
+}
+
+func (s *scheduler) dropEmptyQueue(h *hostState) {
+	if h.blocked != nil && h.blocked.Len() == 0 {
+		h.blocked = nil
+		s.update(h)
 	}
 }
 
@@ -275,14 +267,14 @@ func (s *scheduler) highDominates(t *tenant) bool {
 // unblockAll calls unblock for every host. Leases may have expired, or a slot was taken or freed, which
 // can make another blocked job the first of its host.
 func (s *scheduler) unblockAll(now time.Time) {
-	for host := range s.blocked {
-		s.unblock(host, now)
+	for _, h := range s.heldBack {
+		s.unblock(h, now)
 	}
 }
 
 // limit returns how many connections this node may open to a host.
-func (s *scheduler) limit(host string, now time.Time) int {
-	return min(s.allowance(host, now).connections, s.affordable(len(s.perHost)))
+func (s *scheduler) limit(h *hostState, now time.Time) int {
+	return min(s.allowance(h, now).connections, s.affordable(len(s.inUse)))
 }
 
 // admit removes the jobs that may run now from the queue and returns them, best first.
@@ -293,10 +285,9 @@ func (s *scheduler) admit(now time.Time) []Request {
 		s.countQueued(e, 1)
 		s.waiting.push(e)
 	}
-	for host, r := range s.noRoom {
-		if s.mayStart(r) {
-			delete(s.noRoom, host)
-			s.unblock(host, now)
+	for _, h := range s.heldBack {
+		if h.noRoom != nil && s.mayStart(h.noRoom) {
+			s.clearNoRoom(h, now)
 		}
 	}
 	s.refreshTenants(now)
@@ -308,23 +299,23 @@ func (s *scheduler) admit(now time.Time) []Request {
 			break
 		}
 		e := s.waiting.of[t].next(s.highDominates(t))
-		if !s.hasSlot() && !s.hasLightRoom() && !s.deservesSlot(e.request.Host) {
+		if !s.hasSlot() && !s.hasLightRoom() && !s.deservesSlot(e.host) {
 			break
 		}
 		s.waiting.remove(e)
-		switch host := e.request.Host; {
+		switch h := e.host; {
 		case s.held[e.shard] != nil:
 			heap.Push(s.held[e.shard], e)
 		case s.notBefore(e).After(now):
 			e.request.NotBefore = s.notBefore(e)
 			s.countQueued(e, -1)
-			s.unneeded = append(s.unneeded, host)
+			s.unneeded = append(s.unneeded, h.name)
 			s.postpone(e)
-		case !s.mayStart(&e.request):
-			s.noRoom[host] = cmp.Or(s.noRoom[host], &e.request)
+		case !s.mayStart(e):
+			h.noRoom = cmp.Or(h.noRoom, e)
 			s.block(e)
 			continue
-		case s.mustAsk(host, now) || !s.hasConnection(t, host, now):
+		case s.mustAsk(h, now) || !s.hasConnection(t, h, now):
 			s.block(e)
 			continue
 		default:
@@ -334,14 +325,14 @@ func (s *scheduler) admit(now time.Time) []Request {
 			s.unblockAll(now)
 			continue
 		}
-		s.unblock(e.request.Host, now)
+		s.unblock(e.host, now)
 	}
 	return out
 }
 
 // notBefore returns the time until which a job must leave its host alone.
 func (s *scheduler) notBefore(e *waiter) time.Time {
-	paused := s.pausedUntil(e)
+	paused := e.pausedUntil()
 	if held := s.outages.heldUntil(e); held.After(paused) {
 		return held
 	}
@@ -351,18 +342,19 @@ func (s *scheduler) notBefore(e *waiter) time.Time {
 // start runs a job that has left the queue.
 func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
-	s.expirePauses(e.request.Host, now)
+	s.expirePauses(e.host, now)
 	s.countQueued(e, -1)
 	g := &grant{
 		Request:   e.request,
 		tenant:    e.tenant,
+		host:      e.host,
 		shard:     e.shard,
 		since:     now,
 		announced: &ConnectionsChanged{},
 		wanted:    1,
-		narrow:    s.crowded() && s.mayBeLight(&e.request),
+		narrow:    s.crowded() && s.mayBeLight(&e.request, e.host),
 	}
-	if !s.hasSlot() && s.mayStartLight(&g.Request) {
+	if !s.hasSlot() && s.mayStartLight(e) {
 		g.class = light
 	}
 	if !g.narrow {
@@ -371,7 +363,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	s.outages.started(g.Host, now)
 	s.running[g.ID] = g
 	s.countHost(g, 1)
-	s.pending[g.Host]++
+	g.host.pending++
 	s.setOpen(g, 1)
 	s.countSlot(g, 1)
 	s.serve(g.tenant)
@@ -391,9 +383,9 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	switch {
 	case !ok:
 		return ""
-	case s.pausedUntil(e).After(now):
-		why := "the origin " + e.request.Host + " asked for no requests until " + s.pausedUntil(e).UTC().Format(time.RFC3339)
-		if e.login != anonymous && s.pausedUntil(e).After(s.busy[e.request.Host][everyone]) {
+	case e.pausedUntil().After(now):
+		why := "the origin " + e.request.Host + " asked for no requests until " + e.pausedUntil().UTC().Format(time.RFC3339)
+		if e.login != anonymous && e.pausedUntil().After(e.host.pauses[everyone]) {
 			why += " from this login or remote"
 		}
 		return why
@@ -405,10 +397,10 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return "the transfer is moving to another node"
 	case e.tenant.capped():
 		return e.tenant.whyCapped()
-	case !s.mayStart(&e.request):
+	case !s.mayStart(e):
 		return "all slots of this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
-	case !s.hasConnection(e.tenant, e.request.Host, now):
-		return s.whyNoConnection(e.tenant, e.request.Host, now)
+	case !s.hasConnection(e.tenant, e.host, now):
+		return s.whyNoConnection(e.tenant, e.host, now)
 	}
 	return AboutToRun
 }

@@ -25,8 +25,8 @@ func (s *scheduler) stated(host string) hostlimit.Limits {
 }
 
 // needs reports whether this node needs a lease of a host.
-func (s *scheduler) needs(host string) bool {
-	return s.perHost[host] > 0 || s.queued[host] > 0 || (s.clustered && isActive(s.gate(host)))
+func (s *scheduler) needs(h *hostState) bool {
+	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.gate(h.name)))
 }
 
 // examineGates makes the demands urgent whose gates lack a lease, or have a new warning since the last
@@ -36,7 +36,7 @@ func (s *scheduler) examineGates(now time.Time) bool {
 	for _, gate := range gates {
 		host := string(gate.Host)
 		if isActive(gate) {
-			s.mustAsk(host, now)
+			s.mustAsk(s.host(host), now)
 		}
 		if slices.ContainsFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Alarmed.After(s.examined) }) {
 			s.toAsk = append(s.toAsk, host)
@@ -46,39 +46,40 @@ func (s *scheduler) examineGates(now time.Time) bool {
 	return len(gates) > 0
 }
 
-// updateGate passes this node's part of a host's limits to the gate.
-func (s *scheduler) updateGate(host string, now time.Time) {
-	_, leased := s.leases[host]
-	_, asked := s.asked[host]
-	if !s.clustered || (!leased && !asked) {
-		delete(s.enforced, host)
-		s.gates.ClearShare(hostlimit.Key(host))
-		return
+// updateGate passes this node's part of a host's limits to the gate, and returns that part. The result is zero
+// if the gate keeps to its default.
+func (s *scheduler) updateGate(h *hostState, now time.Time) allowance {
+	if !s.clustered || !h.leasedOrAsked() {
+		s.gates.ClearShare(hostlimit.Key(h.name))
+		return allowance{}
 	}
-	s.enforced[host] = s.allowance(host, now)
-	s.gates.SetShare(hostlimit.Key(host), s.gateShare(s.enforced[host], s.stated(host)))
+	enforced := s.allowance(h, now)
+	s.gates.SetShare(hostlimit.Key(h.name), s.gateShare(enforced, s.stated(h.name)))
+	return enforced
 }
 
 // clearGates takes back the shares of all gates, before the leases are forgotten.
 func (s *scheduler) clearGates() {
-	for host := range s.enforced {
-		s.gates.ClearShare(hostlimit.Key(host))
+	for _, h := range s.hosts {
+		if h.leasedOrAsked() {
+			s.gates.ClearShare(hostlimit.Key(h.name))
+		}
 	}
 }
 
-// addGate completes a demand with what the host's gate holds and needs.
-func (s *scheduler) addGate(d *demand, now time.Time) {
+// addGate completes a demand with what the host's gate holds and needs. enforced is the result of updateGate.
+func (s *scheduler) addGate(d *demand, enforced allowance, now time.Time) {
 	gate := s.gate(d.host)
 	if d.stated.Connections > 0 && gate.Host != "" {
 		// The jobs cannot open more than the gate allows. A job that waits there must not keep a connection
 		// from the other nodes, which may hold the one that it needs for its other end.
 		// The same goes for stalled requests.
-		d.connections = s.enforced[d.host].connections
+		d.connections = enforced.connections
 		if !gate.Stalled {
 			d.connections = max(d.connections, gate.InUse, gate.Open)
 		}
 	}
-	d.rate = s.enforced[d.host].rate
+	d.rate = enforced.rate
 	d.wantedRate = 2*gate.RequestRate + float64(gate.Waiting) // a node that uses all of its rate gets more
 	d.warnings = warningsOf(gate, now.Add(-renewInterval), now)
 	for _, login := range gate.Logins {

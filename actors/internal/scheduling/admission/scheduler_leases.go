@@ -19,17 +19,17 @@ const askTimeout = time.Second
 const cutOffAfter = 8 * time.Second
 
 // allowance returns this node's part of the limits of a host.
-func (s *scheduler) allowance(host string, now time.Time) allowance {
-	stated := s.stated(host)
-	l := s.leases[host]
+func (s *scheduler) allowance(h *hostState, now time.Time) allowance {
+	stated := s.stated(h.name)
+	l := h.lease
 	switch {
 	case !s.clustered && (isStated(stated) || isStated(l.stated)):
-		return s.equalPart(host, stated)
+		return s.equalPart(h.name, stated)
 	case l.expires.After(now):
-		return s.leasedPart(host, l, stated)
+		return s.leasedPart(h.name, l, stated)
 	}
-	part := s.reserve(host, stated)
-	if since, asked := s.asked[host]; asked && now.Sub(since) >= cutOffAfter {
+	part := s.reserve(h.name, stated)
+	if !h.asked.IsZero() && now.Sub(h.asked) >= cutOffAfter {
 		return part
 	}
 	part.rate = min(part.rate, l.rate)
@@ -60,24 +60,28 @@ func (s *scheduler) leasedPart(host string, l hostLease, stated hostlimit.Limits
 }
 
 // mustAsk reports whether to wait for the answer of a host's coordinator.
-func (s *scheduler) mustAsk(host string, now time.Time) bool {
-	if l, ok := s.leases[host]; !s.clustered || host == localDisks || (ok && l.expires.After(now)) {
+func (s *scheduler) mustAsk(h *hostState, now time.Time) bool {
+	if !s.clustered || h.name == localDisks || h.lease.expires.After(now) {
 		return false
 	}
-	since, ok := s.asked[host]
-	if !ok {
-		s.asked[host] = now
-		s.toAsk = append(s.toAsk, host)
-		return true
+	if h.asked.IsZero() {
+		h.asked = now
+		s.update(h)
+		s.toAsk = append(s.toAsk, h.name)
 	}
-	return now.Sub(since) < askTimeout
+	return h.awaitsAnswer(now)
+}
+
+// awaitsAnswer reports whether the host's coordinator was asked, and may still answer in time.
+func (h *hostState) awaitsAnswer(now time.Time) bool {
+	return !h.asked.IsZero() && now.Sub(h.asked) < askTimeout
 }
 
 // unanswered returns the number of hosts whose coordinators may still answer in time.
 func (s *scheduler) unanswered(now time.Time) int {
 	n := 0
-	for _, since := range s.asked {
-		if now.Sub(since) < askTimeout {
+	for _, h := range s.heldBack {
+		if h.awaitsAnswer(now) {
 			n++
 		}
 	}
@@ -87,9 +91,9 @@ func (s *scheduler) unanswered(now time.Time) int {
 // refused reports whether the first demand for a host got nothing. The node that holds all
 // the connections may be about to release them, for example because a job moved here.
 func (s *scheduler) refused(l lease) bool {
-	_, first := s.asked[l.host]
+	h := s.host(l.host)
 	gotNothing := l.connections == 0 || (l.stated.RequestRate > 0 && l.rate == 0)
-	return first && gotNothing && s.needs(l.host)
+	return !h.asked.IsZero() && gotNothing && s.needs(h)
 }
 
 // leased applies a lease from a coordinator.
@@ -98,94 +102,78 @@ func (s *scheduler) leased(l lease, now time.Time) {
 		s.leasedQuota(name, l.connections, now)
 		return
 	}
-	delete(s.asked, l.host)
+	h := s.host(l.host)
+	s.pause(h, l.busy)
 	if isPerNode(l.host, s.stated(l.host)) { // the connections of the lease do not apply
 		l.connections = hostlimit.BucketConnections
 		l.surplus = nil
 	}
-	if l.connections == 0 && l.rate == 0 && !s.needs(l.host) {
-		delete(s.leases, l.host)
-		s.updateGate(l.host, now)
-		s.pause(l.host, l.busy)
+	if l.connections == 0 && l.rate == 0 && !s.needs(h) {
+		s.setLease(h, hostLease{})
+		s.updateGate(h, now)
 		return // nothing to give back
 	}
 	next := hostLease{connections: l.connections, rate: l.rate, stated: l.stated, expires: now.Add(leaseTTL), surplus: l.surplus}
-	if len(l.surplus) > 0 && s.perHost[l.host] > l.connections {
-		next.exceededSince = cmp.Or(s.leases[l.host].exceededSince, now)
+	if len(l.surplus) > 0 && h.running > l.connections {
+		next.exceededSince = cmp.Or(h.lease.exceededSince, now)
 	}
-	if l.rate < s.leases[l.host].rate {
+	if l.rate < h.lease.rate {
 		s.toAsk = append(s.toAsk, l.host) // other nodes wait for the confirmation
 	}
-	s.leases[l.host] = next
+	s.setLease(h, next)
 	for _, w := range l.warnings {
 		s.gates.Warn(hostlimit.Key(l.host), w.login, w.learned, w.pause)
 	}
-	s.updateGate(l.host, now)
-	s.unblock(l.host, now)
-	s.pause(l.host, l.busy)
+	s.updateGate(h, now)
+	s.unblock(h, now)
 	s.unneeded = append(s.unneeded, l.host)
+}
+
+// setLease replaces the lease of a host, and ends the wait for its coordinator.
+func (s *scheduler) setLease(h *hostState, l hostLease) {
+	h.lease = l
+	h.asked = time.Time{}
+	s.update(h)
 }
 
 // demands returns the demands for hosts to which this node has or needs connections. It includes
 // busy hosts, so that their coordinators inform the other nodes.
 func (s *scheduler) demands(now time.Time) []demand {
 	out := s.quotaRenewals(now)
-	for host := range s.perHost {
-		out = append(out, s.demand(host, now))
-	}
-	for host := range s.asked {
-		s.addWaiting(&out, host, now)
-	}
-	for host := range s.leases {
-		s.addWaiting(&out, host, now)
-	}
-	for host := range s.busy {
-		s.expirePauses(host, now)
-		if s.busy[host] != nil && s.perHost[host] == 0 && s.queued[host] == 0 {
-			out = append(out, s.demand(host, now))
+	for _, h := range s.hosts {
+		s.expirePauses(h, now)
+		dropped := s.dropUnneededLease(h)
+		isBusy := len(h.pauses) > 0 && h.queued == 0
+		if dropped || h.leasedOrAsked() || h.running > 0 || isBusy {
+			out = append(out, s.demand(h, now))
 		}
 	}
 	return out
 }
 
-// addWaiting adds the demand for a host without running jobs. If nothing else needs it either, its
-// lease is returned.
-func (s *scheduler) addWaiting(out *[]demand, host string, now time.Time) {
-	switch {
-	case s.perHost[host] > 0:
-	case s.needs(host):
-		*out = append(*out, s.demand(host, now))
-	default:
-		s.returnLease(out, host, now)
+// dropUnneededLease drops a lease that no job needs, and reports whether there was one. The caller then sends
+// the host's demand, which is for zero connections. Other nodes may be waiting for those connections.
+func (s *scheduler) dropUnneededLease(h *hostState) bool {
+	if !h.leasedOrAsked() || s.needs(h) {
+		return false
 	}
-}
-
-// returnLease gives back a lease that no job needs, by adding a demand for zero connections. Other
-// nodes may be waiting for those connections.
-func (s *scheduler) returnLease(out *[]demand, host string, now time.Time) {
-	_, leased := s.leases[host]
-	_, asked := s.asked[host]
-	if (!leased && !asked) || s.needs(host) {
-		return
-	}
-	delete(s.asked, host)
-	delete(s.leases, host)
-	*out = append(*out, s.demand(host, now))
+	s.setLease(h, hostLease{})
+	return true
 }
 
 // demand returns what this node holds and needs of a host. It first updates the gate, so that no request passes
 // that the demand does not cover.
-func (s *scheduler) demand(host string, now time.Time) demand {
-	s.updateGate(host, now)
-	d := demand{host: host, connections: s.connections[host], jobs: s.perHost[host] + s.queued[host], stated: s.stated(host)}
-	if l := s.leases[host]; l.expires.After(now) {
-		d.connections = max(d.connections, l.connections)
+func (s *scheduler) demand(h *hostState, now time.Time) demand {
+	enforced := s.updateGate(h, now)
+	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, stated: s.stated(h.name)}
+	if h.lease.expires.After(now) {
+		d.connections = max(d.connections, h.lease.connections)
 	}
-	d.busy = maps.Clone(s.busy[host])
+	d.busy = maps.Clone(h.pauses)
 	d.busy.expire(now)
-	d.claims = s.hostClaims(host, func(t *tenant) int { return t.hosts[host].queued })
+	d.claims = s.hostClaims(h, func(t *tenant) int { return t.hosts[h.name].queued })
 	if s.clustered {
-		s.addGate(&d, now)
+		s.addGate(&d, enforced, now)
 	}
 	if len(d.claims) == 1 && d.claims[0].name == namespace.Default && d.claims[0].weight == 1 {
 		d.claims = nil
@@ -197,10 +185,12 @@ func (s *scheduler) demand(host string, now time.Time) demand {
 func (s *scheduler) takeUrgent(now time.Time) []demand {
 	out := s.quotaDemands
 	for _, host := range s.toAsk {
-		out = append(out, s.demand(host, now))
+		out = append(out, s.demand(s.host(host), now))
 	}
 	for _, host := range s.unneeded {
-		s.returnLease(&out, host, now)
+		if h := s.hosts[host]; h != nil && s.dropUnneededLease(h) {
+			out = append(out, s.demand(h, now))
+		}
 	}
 	s.toAsk = nil
 	s.unneeded = nil

@@ -27,8 +27,8 @@ const (
 func (r *Request) isRemoteTransfer() bool { return r.MaxConnections == 0 && r.Host != localDisks }
 
 // mayBeLight reports whether nothing suggests that a job is large.
-func (s *scheduler) mayBeLight(r *Request) bool {
-	return s.elastic && r.isRemoteTransfer() && !r.Started && s.large[r.Host] <= s.quick[r.Host]
+func (s *scheduler) mayBeLight(r *Request, h *hostState) bool {
+	return s.elastic && r.isRemoteTransfer() && !r.Started && h.large <= h.quick
 }
 
 // hasLightRoom reports whether one more light job may run. A light job that turns out to be large takes a slot
@@ -37,7 +37,9 @@ func (s *scheduler) hasLightRoom() bool {
 	return s.inClass[light] < s.lightLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
 }
 
-func (s *scheduler) mayStartLight(r *Request) bool { return s.hasLightRoom() && s.mayBeLight(r) }
+func (s *scheduler) mayStartLight(e *waiter) bool {
+	return s.hasLightRoom() && s.mayBeLight(&e.request, e.host)
+}
 
 // noteSize reports whether a transfer has just turned out to be large, and gives it a slot in that case.
 func (s *scheduler) noteSize(g *grant, now time.Time) bool {
@@ -46,36 +48,29 @@ func (s *scheduler) noteSize(g *grant, now time.Time) bool {
 		return false
 	}
 	g.large = true
-	addCount(s.large, g.Host, 1)
+	g.host.large++
 	s.lightLimit = max(0, s.lightLimit-2)
-	s.distrust(g.Host)
+	g.host.distrust()
 	s.setClass(g, slotted)
 	s.widen(g)
 	return true
 }
 
 // distrust halves the credit that a host has for its small files.
-func (s *scheduler) distrust(host string) { addCount(s.quick, host, s.quick[host]/2-s.quick[host]) }
+func (h *hostState) distrust() { h.quick /= 2 }
 
 // noteEnd learns from a job that has left its host.
 func (s *scheduler) noteEnd(g *grant, now time.Time) {
 	switch took := now.Sub(g.since); {
 	case !g.hasResponse():
-		addCount(s.pending, g.Host, -1)
+		g.host.pending--
 	case g.large:
-		addCount(s.large, g.Host, -1)
+		g.host.large--
 	case s.elastic && g.isRemoteTransfer() && took < silentAfter:
-		s.quick[g.Host] = min(s.quick[g.Host]+1, maxLight)
+		g.host.quick = min(g.host.quick+1, maxLight)
 		if took >= minLightTime {
 			s.lightLimit = min(s.lightLimit+1, maxLight)
 		}
-	}
-	s.forgetIfUnused(g.Host)
-}
-
-func (s *scheduler) forgetIfUnused(host string) {
-	if s.perHost[host] == 0 && s.queued[host] == 0 {
-		delete(s.quick, host)
 	}
 }
 

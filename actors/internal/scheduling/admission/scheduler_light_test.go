@@ -74,8 +74,13 @@ func TestSmallFilesOfDistantHostsNeedNoSlots(t *testing.T) {
 			for _, g := range s.surplus(time.Now()) {
 				s.remove(g.ID)
 			}
-			if got := len(runRound(s, 1<<30, tc.took)); got != s.slots || len(s.ceilings) > 0 {
-				t.Errorf("%s: after large files %d jobs run with the ceilings %v, want %d without any", name, got, s.ceilings, s.slots)
+			if got := len(runRound(s, 1<<30, tc.took)); got != s.slots {
+				t.Errorf("%s: after large files %d jobs run, want %d", name, got, s.slots)
+			}
+			for _, h := range s.hosts {
+				if len(h.ceilings) > 0 {
+					t.Errorf("%s: after large files the host %s has the ceilings %v, want none", name, h.name, h.ceilings)
+				}
 			}
 		})
 	}
@@ -97,8 +102,8 @@ func TestSlowHostLeavesASlotToAnother(t *testing.T) {
 					s.remove(g.ID)
 				}
 			}
-			if s.perHost["fast"] != 1 || s.perHost["h0"] < 31 {
-				t.Errorf("elastic %v: the running jobs are %v, want one of the fast host and at least 31 others", elastic, s.perHost)
+			if s.host("fast").running != 1 || s.host("h0").running < 31 {
+				t.Errorf("elastic %v: %d jobs of the fast host run and %d others, want 1 and at least 31", elastic, s.host("fast").running, s.host("h0").running)
 			}
 		})
 	}

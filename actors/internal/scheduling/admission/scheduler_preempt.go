@@ -69,7 +69,7 @@ func (g *grant) urgency() int {
 func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 	overdue := func(q *groupQueue) bool {
 		e := q.high.first
-		return e != nil && now.Sub(e.since) >= preemptAfter && !s.pausedUntil(e).After(now) && s.held[e.shard] == nil
+		return e != nil && now.Sub(e.since) >= preemptAfter && !e.pausedUntil().After(now) && s.held[e.shard] == nil
 	}
 	add := func(t *tenant, host string) {
 		victims = append(victims, s.victim(now, func(g *grant) bool {
@@ -81,12 +81,15 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 			add(t, s.fullHost(q.high.first, now))
 		}
 	}
-	for host, blocked := range s.blocked {
-		for t, q := range blocked.of {
+	for _, h := range s.heldBack {
+		if h.blocked == nil {
+			continue
+		}
+		for t, q := range h.blocked.of {
 			// Preempt only if the number of jobs alone reaches the host's limit. Otherwise jobs
 			// with several connections can close some without being stopped.
-			if overdue(q) && s.perHost[host] >= s.limit(host, now) {
-				add(t, host)
+			if overdue(q) && h.running >= s.limit(h, now) {
+				add(t, h.name)
 			}
 		}
 	}
@@ -102,7 +105,7 @@ func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 	for t, q := range s.waiting.of {
 		e := q.next(false)
 		r := &e.request
-		if now.Sub(e.since) < shareAfter || s.perHost[r.Host] > 0 || s.notBefore(e).After(now) || !s.hasConnection(t, r.Host, now) {
+		if now.Sub(e.since) < shareAfter || e.host.running > 0 || s.notBefore(e).After(now) || !s.hasConnection(t, e.host, now) {
 			continue
 		}
 		found := s.victim(now, func(g *grant) bool {
@@ -118,8 +121,8 @@ func (s *scheduler) shareAmongHosts(now time.Time) []*grant {
 
 // fullHost returns the host of a job if that host has no free connection, and "" otherwise.
 func (s *scheduler) fullHost(e *waiter, now time.Time) string {
-	if host := e.request.Host; s.connections[host] >= s.limit(host, now) {
-		return host
+	if h := e.host; h.connections >= s.limit(h, now) {
+		return h.name
 	}
 	return ""
 }
@@ -153,11 +156,11 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 	}
 	// If this node runs more jobs than its lease allows, stop a job, so that a namespace that waits
 	// on another node gets the connection.
-	for host, jobs := range s.perHost {
-		l := s.leases[host]
-		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && jobs > l.connections && !s.stopping(host, now) {
+	for _, h := range s.inUse {
+		l := h.lease
+		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.stopping(h.name, now) {
 			victims = append(victims, s.victim(now, func(g *grant) bool {
-				return g.Host == host && g.interruptible() && slices.Contains(l.surplus, g.tenant.name)
+				return g.host == h && g.interruptible() && slices.Contains(l.surplus, g.tenant.name)
 			})...)
 		}
 	}
@@ -206,7 +209,7 @@ func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
 		t := s.tenants[c.name]
 		if c.below() {
 			next := s.waiting.of[t].next(false)
-			if s.pausedUntil(next).After(now) {
+			if next.pausedUntil().After(now) {
 				continue
 			}
 			out = append(out, shortfall{t, s.fullHost(next, now), slices.Clone(claims)})
@@ -219,25 +222,25 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 	if len(s.tenants) < 2 {
 		return nil
 	}
-	for host := range s.perHost {
+	for _, h := range s.inUse {
 		blocked := func(t *tenant) int {
-			q := s.blocked[host]
-			if q == nil || q.of[t].Len() == 0 || s.pausedUntil(q.of[t].next(false)).After(now) {
+			q := h.blocked
+			if q == nil || q.of[t].Len() == 0 || q.of[t].next(false).pausedUntil().After(now) {
 				return 0
 			}
 			return min(q.of[t].Len(), t.room())
 		}
-		claims := s.hostClaims(host, blocked)
-		divide(s.limit(host, now), claims)
+		claims := s.hostClaims(h, blocked)
+		divide(s.limit(h, now), claims)
 		// Jobs with several connections close some without being stopped, so only the number of
 		// jobs matters.
 		jobs := slices.Clone(claims)
 		for i := range jobs {
-			jobs[i].inUse = s.tenants[jobs[i].name].hosts[host].jobs
+			jobs[i].inUse = s.tenants[jobs[i].name].hosts[h.name].jobs
 		}
 		for _, c := range claims {
-			if t := s.tenants[c.name]; c.below() && (blocked(t) > 0 || s.owed(t, host, now) > 0) {
-				out = append(out, shortfall{t, host, jobs})
+			if t := s.tenants[c.name]; c.below() && (blocked(t) > 0 || s.owed(t, h, now) > 0) {
+				out = append(out, shortfall{t, h.name, jobs})
 			}
 		}
 	}

@@ -31,7 +31,8 @@ const (
 func (s *scheduler) countClass(g *grant, n int) {
 	s.inClass[g.class] += n
 	if g.class == slotted {
-		addCount(s.slotsOf, g.Host, n)
+		g.host.slotted += n
+		s.update(g.host)
 	}
 }
 
@@ -56,17 +57,17 @@ func (s *scheduler) crowded() bool { return len(s.running) >= s.slots }
 
 // deservesSlot reports whether a host gets a slot although none is free. That is the case if the host has no running
 // job while another host has several slots. Otherwise the large files of one slow host would stop all other hosts.
-func (s *scheduler) deservesSlot(host string) bool {
-	unserved := s.perHost[host] == 0 && s.slotsOf[host] == 0
-	return s.elastic && unserved && len(s.slotsOf) < s.slots && len(s.running) < s.maxJobs()
+func (s *scheduler) deservesSlot(h *hostState) bool {
+	unserved := h.running == 0 && h.slotted == 0
+	return s.elastic && unserved && len(s.withSlots) < s.slots && len(s.running) < s.maxJobs()
 }
 
 // mayStart reports whether the node has room for a job. The job also needs a connection to its host.
-func (s *scheduler) mayStart(r *Request) bool {
-	if s.crowded() && s.pending[r.Host] >= min(maxPending, s.slots)+s.quick[r.Host] {
+func (s *scheduler) mayStart(e *waiter) bool {
+	if s.crowded() && e.host.pending >= min(maxPending, s.slots)+e.host.quick {
 		return false
 	}
-	return s.hasSlot() || s.mayStartLight(r) || s.deservesSlot(r.Host)
+	return s.hasSlot() || s.mayStartLight(e) || s.deservesSlot(e.host)
 }
 
 // lendSlots frees the slots of jobs that have waited too long for a response.
@@ -76,10 +77,10 @@ func (s *scheduler) lendSlots(now time.Time) {
 		case g.hasResponse():
 		case waited >= silentAfter:
 			if g.class != silent {
-				s.distrust(g.Host)
+				g.host.distrust()
 			}
 			s.setClass(g, silent)
-		case waited >= lightAfter && s.mayBeLight(&g.Request) && s.inClass[light] < maxLight:
+		case waited >= lightAfter && s.mayBeLight(&g.Request, g.host) && s.inClass[light] < maxLight:
 			s.setClass(g, light)
 		}
 	}
@@ -104,19 +105,26 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	first := !g.hasResponse()
 	if first {
 		g.responded = now
-		addCount(s.pending, g.Host, -1)
+		g.host.pending--
 		s.outages.responded(g.Host, now)
 	}
 	if g.class == silent {
 		s.setClass(g, slotted)
 	}
-	return s.noteSize(g, now) || (first && s.noRoom[g.Host] != nil)
+	return s.noteSize(g, now) || (first && g.host.noRoom != nil)
 }
 
 // reconsider lets the hosts for which the node had no room wait for a slot again, so that preemption sees their jobs.
 func (s *scheduler) reconsider(now time.Time) {
-	for host := range s.noRoom {
-		delete(s.noRoom, host)
-		s.unblock(host, now)
+	for _, h := range s.heldBack {
+		if h.noRoom != nil {
+			s.clearNoRoom(h, now)
+		}
 	}
+}
+
+func (s *scheduler) clearNoRoom(h *hostState, now time.Time) {
+	h.noRoom = nil
+	s.update(h)
+	s.unblock(h, now)
 }

@@ -12,6 +12,7 @@ import (
 type grant struct {
 	Request
 	tenant *tenant
+	host   *hostState
 	shard  int
 	// since is when the job got its slot.
 	since time.Time
@@ -89,21 +90,16 @@ func (s *scheduler) setMaxConnections(id string, n int) {
 
 // countHost counts a running job that begins (1) or ceases (-1) to need its host.
 func (s *scheduler) countHost(g *grant, n int) {
-	addCount(s.perHost, g.Host, n)
+	h := g.host
+	h.running += n
+	s.update(h)
 	if most := g.maxConnections(); most > 0 {
-		s.countCeiling(g.Host, ceiling{g.tenant, most}, n)
+		if h.ceilings == nil {
+			h.ceilings = map[ceiling]int{}
+		}
+		addCount(h.ceilings, ceiling{g.tenant, most}, n)
 	}
 	g.tenant.countHost(g.Host, hostUse{jobs: n, wanted: n * g.wanted})
-}
-
-func (s *scheduler) countCeiling(host string, c ceiling, n int) {
-	if s.ceilings[host] == nil {
-		s.ceilings[host] = map[ceiling]int{}
-	}
-	addCount(s.ceilings[host], c, n)
-	if len(s.ceilings[host]) == 0 {
-		delete(s.ceilings, host)
-	}
 }
 
 // setWanted sets how many connections a running job could use.
@@ -122,16 +118,16 @@ func (s *scheduler) leaveHost(g *grant) {
 	}
 	s.setOpen(g, 0)
 	s.countHost(g, -1)
-	s.unblock(g.Host, time.Now())
+	s.unblock(g.host, time.Now())
 	s.unneeded = append(s.unneeded, g.Host)
 }
 
 // usable returns how many connections to a host its running jobs may divide among themselves. One
 // connection is kept free if the host has jobs that wait for a slot and a job of a different host
 // may free one. Without a free connection, that slot would always go to other hosts.
-func (s *scheduler) usable(host string, now time.Time) int {
-	limit := s.limit(host, now)
-	if !s.hasSlot() && s.queued[host] > 0 && s.perHost[host] < len(s.running) {
+func (s *scheduler) usable(h *hostState, now time.Time) int {
+	limit := s.limit(h, now)
+	if !s.hasSlot() && h.queued > 0 && h.running < len(s.running) {
 		limit--
 	}
 	return limit
@@ -140,33 +136,33 @@ func (s *scheduler) usable(host string, now time.Time) int {
 // share returns how many connections each job of a namespace may open to a host. The namespace's
 // part of the connections is divided among its running jobs and its jobs that wait only for a
 // connection.
-func (s *scheduler) share(t *tenant, host string, now time.Time) int {
-	jobs := t.hosts[host].jobs
-	part := s.usable(host, now)
-	if q := s.blocked[host]; q != nil {
-		jobs += min(q.of[t].Len(), s.vacancies(host), t.room())
+func (s *scheduler) share(t *tenant, h *hostState, now time.Time) int {
+	jobs := t.hosts[h.name].jobs
+	part := s.usable(h, now)
+	if h.blocked != nil {
+		jobs += min(h.blocked.of[t].Len(), s.vacancies(h), t.room())
 	}
-	if s.contested(t, host) {
-		part = s.partOf(t, host, part)
+	if s.contested(t, h) {
+		part = s.partOf(t, h, part)
 	}
-	return s.level(t, host, part, jobs)
+	return s.level(t, h, part, jobs)
 }
 
 // vacancies returns how many more jobs of a host the node has room for.
-func (s *scheduler) vacancies(host string) int {
-	if s.large[host] > s.quick[host] {
+func (s *scheduler) vacancies(h *hostState) int {
+	if h.large > h.quick {
 		return s.freeSlots()
 	}
 	return s.freeSlots() + max(0, s.lightLimit-s.inClass[light])
 }
 
 // level divides connections equally among a number of jobs, and gives what some cannot use to the others.
-func (s *scheduler) level(t *tenant, host string, connections, jobs int) int {
+func (s *scheduler) level(t *tenant, h *hostState, connections, jobs int) int {
 	level := max(1, connections/max(1, jobs))
 	for {
 		rest := connections
 		others := jobs
-		for c, n := range s.ceilings[host] {
+		for c, n := range h.ceilings {
 			if c.tenant == t && c.connections <= level {
 				rest -= n * c.connections
 				others -= n
@@ -180,15 +176,15 @@ func (s *scheduler) level(t *tenant, host string, connections, jobs int) int {
 }
 
 // contested reports whether a host has jobs of namespaces other than t.
-func (s *scheduler) contested(t *tenant, host string) bool {
-	use := t.hosts[host]
-	return use.jobs+use.queued < s.perHost[host]+s.queued[host]
+func (s *scheduler) contested(t *tenant, h *hostState) bool {
+	use := t.hosts[h.name]
+	return use.jobs+use.queued < h.running+h.queued
 }
 
 // partOf returns a namespace's part of the connections to a host. Unclaimed connections are also
 // divided by weight, because jobs must try more connections to learn whether they help.
-func (s *scheduler) partOf(t *tenant, host string, connections int) int {
-	claims := s.hostClaims(host, func(t *tenant) int { return min(t.hosts[host].queued, s.freeSlots()) })
+func (s *scheduler) partOf(t *tenant, h *hostState, connections int) int {
+	claims := s.hostClaims(h, func(t *tenant) int { return min(t.hosts[h.name].queued, s.freeSlots()) })
 	spare := divide(connections, claims)
 	weights := 0
 	for _, c := range claims {
@@ -204,9 +200,9 @@ func (s *scheduler) partOf(t *tenant, host string, connections int) int {
 
 // hostClaims returns each namespace's claim to the connections to a host. The function waiting
 // returns how many of a namespace's waiting jobs to include in its demand.
-func (s *scheduler) hostClaims(host string, waiting func(*tenant) int) (claims []claim) {
+func (s *scheduler) hostClaims(h *hostState, waiting func(*tenant) int) (claims []claim) {
 	for _, t := range s.tenants {
-		if use, ok := t.hosts[host]; ok {
+		if use, ok := t.hosts[h.name]; ok {
 			if demand := use.wanted + min(waiting(t), t.room()); demand > 0 {
 				claims = append(claims, claim{name: t.name, weight: t.weight, demand: demand, inUse: use.open})
 			}
@@ -217,21 +213,21 @@ func (s *scheduler) hostClaims(host string, waiting func(*tenant) int) (claims [
 
 // owed returns how many more connections to a host the running jobs of a namespace want and are
 // entitled to.
-func (s *scheduler) owed(t *tenant, host string, now time.Time) int {
-	use := t.hosts[host]
+func (s *scheduler) owed(t *tenant, h *hostState, now time.Time) int {
+	use := t.hosts[h.name]
 	if use.wanted <= use.open {
 		return 0
 	}
-	return max(0, min(use.wanted, use.jobs*s.share(t, host, now))-use.open)
+	return max(0, min(use.wanted, use.jobs*s.share(t, h, now))-use.open)
 }
 
 // hasConnection reports whether a connection to a host is free, and not owed to a namespace other
 // than t.
-func (s *scheduler) hasConnection(t *tenant, host string, now time.Time) bool {
-	free := s.limit(host, now) - s.connections[host]
+func (s *scheduler) hasConnection(t *tenant, h *hostState, now time.Time) bool {
+	free := s.limit(h, now) - h.connections
 	for _, other := range s.tenants {
 		if other != t && free > 0 {
-			free -= s.owed(other, host, now)
+			free -= s.owed(other, h, now)
 		}
 	}
 	return free > 0
@@ -244,8 +240,8 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 	if g.idle {
 		return nil
 	}
-	free := max(0, s.limit(g.Host, now)-s.connections[g.Host])
-	n := min(s.share(g.tenant, g.Host, now), g.open+free)
+	free := max(0, s.limit(g.host, now)-g.host.connections)
+	n := min(s.share(g.tenant, g.host, now), g.open+free)
 	n = min(n, cmp.Or(g.maxConnections(), n))
 	if n == g.announced.Connections {
 		return nil
@@ -257,7 +253,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 
 // sharesLike reports whether two jobs are equal in all that [scheduler.connectionsChanged] looks at.
 func (g *grant) sharesLike(o *grant) bool {
-	return g.tenant == o.tenant && g.Host == o.Host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
+	return g.tenant == o.tenant && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
 		g.open == o.open && g.announced.Connections == o.announced.Connections
 }
 
@@ -268,12 +264,12 @@ func (s *scheduler) closed(change *ConnectionsChanged, now time.Time) bool {
 		return false
 	}
 	s.setOpen(g, change.Connections)
-	s.unblock(g.Host, now)
+	s.unblock(g.host, now)
 	return true
 }
 
 func (s *scheduler) setOpen(g *grant, n int) {
-	addCount(s.connections, g.Host, n-g.open)
+	g.host.connections += n - g.open
 	g.tenant.countHost(g.Host, hostUse{open: n - g.open})
 	g.open = n
 }

@@ -54,7 +54,7 @@ func TestDemandCoversTheLease(t *testing.T) {
 	s.add(newRequest("b"))
 	s.admit(now)
 	for at, want := range map[time.Time]int{now: 5, now.Add(leaseTTL): 2} {
-		if got := s.demand("h", at); got.jobs != 2 || got.connections != want {
+		if got := s.demand(s.host("h"), at); got.jobs != 2 || got.connections != want {
 			t.Errorf("%+v, want %d connections", got, want)
 		}
 	}
@@ -77,9 +77,10 @@ func TestIdleJobsNeedNoConnection(t *testing.T) {
 		t.Fatalf("a is told %+v, want 3 again", told)
 	}
 	s.setIdle("b", true)
+	h := s.host("h")
 	s.remove("b")
 	s.remove("a")
-	if len(s.connections) != 0 || len(s.perHost) != 0 {
-		t.Errorf("connections %v of jobs %v are left", s.connections, s.perHost)
+	if h.hostCounts != (hostCounts{}) || len(s.hosts) != 0 {
+		t.Errorf("the counts %+v and the hosts %v are left", h.hostCounts, s.hosts)
 	}
 }

@@ -2,7 +2,6 @@ package admission
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -10,10 +9,14 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// hosts describes the hosts that this node uses, in order.
-func (s *scheduler) hosts(node string, now time.Time) (all []hostlimit.Status) {
-	names := slices.Collect(maps.Keys(s.perHost))
-	names = slices.AppendSeq(names, maps.Keys(s.queued))
+// describeHosts describes the hosts that this node uses, in order.
+func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.Status) {
+	var names []string
+	for _, h := range s.hosts {
+		if h.running > 0 || h.queued > 0 {
+			names = append(names, h.name)
+		}
+	}
 	works := map[string][]hostgate.Usage{}
 	for _, gate := range s.gates.Usage() {
 		host, work := gate.Host.Split()
@@ -27,12 +30,13 @@ func (s *scheduler) hosts(node string, now time.Time) (all []hostlimit.Status) {
 		if host == localDisks {
 			continue
 		}
+		h := s.host(host)
 		gate := s.gate(host)
-		part := s.allowance(host, now)
-		share := hostlimit.Limits{Connections: s.limit(host, now), RequestRate: part.rate}
-		status := statusOf(gate, s.stated(host), share)
+		part := s.allowance(h, now)
+		share := hostlimit.Limits{Connections: s.limit(h, now), RequestRate: part.rate}
+		status := statusOf(gate, s.stated(h.name), share)
 		status.Host = hostlimit.Key(host)
-		status.Waiting = s.waitingFor(node, host, gate, now)
+		status.Waiting = s.waitingFor(node, h, gate, now)
 		all = append(all, withWorks(status, works[host])...)
 	}
 	return all
@@ -84,10 +88,10 @@ func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Sta
 }
 
 // waitingFor counts the jobs and requests that wait for a host. Jobs that lack only a slot do not count.
-func (s *scheduler) waitingFor(node, host string, gate hostgate.Usage, now time.Time) (all []hostlimit.Waiting) {
+func (s *scheduler) waitingFor(node string, h *hostState, gate hostgate.Usage, now time.Time) (all []hostlimit.Waiting) {
 	byNamespace := map[string]hostlimit.Waiting{}
 	for name, t := range s.tenants {
-		if jobs := t.hosts[host].queued; jobs > 0 && !s.hasConnection(t, host, now) {
+		if jobs := t.hosts[h.name].queued; jobs > 0 && !s.hasConnection(t, h, now) {
 			byNamespace[name] = hostlimit.Waiting{Jobs: jobs}
 		}
 	}
@@ -95,7 +99,7 @@ func (s *scheduler) waitingFor(node, host string, gate hostgate.Usage, now time.
 		w := byNamespace[login.Namespace]
 		w.Requests += login.Waiting
 		if !login.PausedUntil.IsZero() {
-			w.Jobs = s.unstartedJobs(login.Namespace, host)
+			w.Jobs = s.unstartedJobs(login.Namespace, h)
 		}
 		byNamespace[login.Namespace] = w
 	}
@@ -111,17 +115,17 @@ func (s *scheduler) waitingFor(node, host string, gate hostgate.Usage, now time.
 }
 
 // whyNoConnection explains why a job of a namespace gets no connection to a host.
-func (s *scheduler) whyNoConnection(t *tenant, host string, now time.Time) string {
-	why := "all connections to " + cmp.Or(host, "local disks") + " are in use"
-	switch allowed := s.allowance(host, now).connections; {
-	case s.limit(host, now) < allowed:
+func (s *scheduler) whyNoConnection(t *tenant, h *hostState, now time.Time) string {
+	why := "all connections to " + cmp.Or(h.name, "local disks") + " are in use"
+	switch allowed := s.allowance(h, now).connections; {
+	case s.limit(h, now) < allowed:
 		why += ", as far as this node can afford them (--memory-budget and the limit on open files)"
-	case allowed < s.staticConnections(host, s.stated(host)):
+	case allowed < s.staticConnections(h.name, s.stated(h.name)):
 		why += ", by other nodes too (--host-connections)"
-	case host != localDisks:
+	case h.name != localDisks:
 		why += " (--host-connections)"
 	}
-	return why + t.whyBehind(t.hosts[host].open, s.connections[host])
+	return why + t.whyBehind(t.hosts[h.name].open, h.connections)
 }
 
 // DescribeGate names the limit for which the requests of a namespace wait at a host's gate, or returns "" if none

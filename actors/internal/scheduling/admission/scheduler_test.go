@@ -77,8 +77,8 @@ func TestSchedulerNotBefore(t *testing.T) {
 
 func TestSchedulerHold(t *testing.T) {
 	a := newScheduler(10, 10)
-	a.pause("h", pauses{anonymous: at(30)})
-	a.pause("h", pauses{anonymous: at(10)}) // an earlier end is ignored
+	a.pause(a.host("h"), pauses{anonymous: at(30)})
+	a.pause(a.host("h"), pauses{anonymous: at(10)}) // an earlier end is ignored
 	a.add(newRequest("held"))
 	a.add(newRequest("other", func(w *Request) { w.Host = "i" }))
 	if got := idsOf(a.admit(at(20))); !slices.Equal(got, []string{"other"}) {
@@ -128,7 +128,7 @@ func TestSchedulerPassesAConnectionOn(t *testing.T) {
 		"forgotten": func(a *scheduler) { a.remove("first") },
 		"later":     func(a *scheduler) { a.add(newRequest("first", func(w *Request) { w.NotBefore = at(50) })) },
 		"held and forgotten": func(a *scheduler) {
-			a.pause("h", pauses{anonymous: at(4)})
+			a.pause(a.host("h"), pauses{anonymous: at(4)})
 			a.admit(at(3))
 			a.remove("first")
 		},
@@ -298,7 +298,7 @@ func TestSchedulerProperties(t *testing.T) {
 			"hold": func(t *rapid.T) {
 				h := host.Draw(t, "host")
 				until := at(now + rapid.IntRange(0, 6).Draw(t, "for"))
-				a.pause(h, pauses{anonymous: until})
+				a.pause(a.host(h), pauses{anonymous: until})
 				if until.After(m.holds[h]) {
 					m.holds[h] = until
 				}
@@ -375,10 +375,10 @@ func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostC
 	for host, n := range running {
 		all := n + min(held[host], slots-len(m.running))
 		usable := hostConnections
-		if len(m.running) == slots && n < slots && a.queued[host] > 0 {
+		if len(m.running) == slots && n < slots && a.host(host).queued > 0 {
 			usable-- // for the job that gets the next slot
 		}
-		if share := a.share(a.tenants[namespace.Default], host, now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
+		if share := a.share(a.tenants[namespace.Default], a.host(host), now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
 			t.Fatalf("%d jobs have %d of %d connections to %s each, and %d are held", n, share, hostConnections, host, held[host])
 		}
 	}
@@ -387,8 +387,10 @@ func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostC
 // countBlocked returns the number of jobs that wait for a connection to their host.
 func (s *scheduler) countBlocked() int {
 	n := 0
-	for _, h := range s.blocked {
-		n += h.Len()
+	for _, h := range s.hosts {
+		if h.blocked != nil {
+			n += h.blocked.Len()
+		}
 	}
 	return n
 }

@@ -277,7 +277,7 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.onGatesChanged(ctx)
 	case *ListHosts:
 		s.refreshPolicy()
-		ctx.Respond(&HostList{Hosts: s.scheduler.hosts(s.cfg.Node, time.Now())})
+		ctx.Respond(&HostList{Hosts: s.scheduler.describeHosts(s.cfg.Node, time.Now())})
 	case *Reset:
 		s.scheduler.clearGates()
 		s.reset()
@@ -350,7 +350,7 @@ func (s *slots) onTick(ctx actor.Context) {
 
 // scheduleTick sets the timer for onTick. An idle node without peers needs none.
 func (s *slots) scheduleTick(ctx actor.Context) {
-	switch busy := len(s.scheduler.running)+len(s.scheduler.queued)+len(s.scheduler.outages.of) > 0; {
+	switch busy := len(s.scheduler.running)+len(s.scheduler.queuedIn)+len(s.scheduler.outages.of) > 0; {
 	case s.tickSoon:
 	case busy || s.balancer.active(time.Now()):
 		stop(&s.tick)

@@ -291,7 +291,7 @@ func TestNamespaceProperties(t *testing.T) {
 					}
 				}
 				for id, e := range s.byID {
-					if _, full := inUse(id); !full && len(s.running) < s.slots && s.perHost[e.request.Host] < s.hostConnections {
+					if _, full := inUse(id); !full && len(s.running) < s.slots && e.host.running < s.hostConnections {
 						t.Fatalf("%s waits needlessly: %s", id, s.explain(id, epoch))
 					}
 				}
@@ -300,7 +300,7 @@ func TestNamespaceProperties(t *testing.T) {
 		for _, id := range slices.Concat(slices.Collect(maps.Keys(s.byID)), slices.Collect(maps.Keys(s.running))) {
 			s.remove(id)
 		}
-		if len(s.tenants)+len(s.waiting.of)+len(s.blocked) > 0 {
+		if len(s.tenants)+len(s.waiting.of)+s.countBlocked() > 0 {
 			t.Fatalf("namespaces are left: %v", s.tenants)
 		}
 	})
