@@ -174,7 +174,7 @@ func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcod
 		if unable != nil {
 			return unable
 		}
-		c, cancel := context.WithTimeout(hostgate.Urgent(c), discardTimeout)
+		c, cancel := context.WithTimeout(hostgate.WithClass(c, hostgate.Urgent), discardTimeout)
 		defer cancel()
 		err := uploads.Discard(c, &u, e.Upload.ID)
 		if err != nil && ended && u.Session.Protocol.WritesFiles() {

@@ -14,8 +14,8 @@ import (
 // Such a request may become eligible for an overdraft in the meantime.
 const checkInterval = 100 * time.Millisecond
 
-// handoverTimeout is how long a request waits for the connection of a request with [Request.Spare] before it
-// opens a connection of its own.
+// handoverTimeout is how long a request waits for the connection of an [Ahead] request before it opens a
+// connection of its own.
 const handoverTimeout = 2 * time.Second
 
 // gate is the gate of one host. Its methods need the lock of its Gates, unless they say otherwise.
@@ -56,8 +56,8 @@ type login struct {
 	alarmed time.Time
 	// peak is the most connections that were in use at a time.
 	peak int
-	// spare has the admitted requests with [Request.Spare].
-	spare []*Pass
+	// ahead has the admitted [Ahead] requests.
+	ahead []*Pass
 }
 
 func (l *login) set(learner hostlimit.Learner) {
@@ -73,13 +73,13 @@ func (l *login) mayForget(now time.Time) bool {
 	return l.isUnused(now) && !l.spacing.AwaitsRetry(now) && now.Sub(l.pause.Until()) > hostlimit.Memory
 }
 
-// awaitsHandover reports whether p should wait for the connection of a request with [Request.Spare] instead
-// of opening another connection.
+// awaitsHandover reports whether p should wait for the connection of an [Ahead] request instead of opening
+// another connection.
 func (l *login) awaitsHandover(p *Pass, now time.Time) bool {
-	if len(l.spare) == 0 || len(l.holders) < l.spare[0].request.Spare {
+	if len(l.ahead) == 0 || len(l.holders) < l.ahead[0].request.Accepted {
 		return false
 	}
-	return p.request.Spare > 0 || now.Sub(p.arrived) < handoverTimeout
+	return p.class == Ahead || now.Sub(p.arrived) < handoverTimeout
 }
 
 func (g *gate) applyShare() {
@@ -137,7 +137,7 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 		p.rank = g.rank
 		outer.innerSince = now
 	}
-	if p.urgent {
+	if p.class >= Urgent || p.continues {
 		p.rank = 0
 	}
 	i := sort.Search(len(g.queue), func(i int) bool { return g.queue[i].rank > p.rank })
@@ -221,8 +221,8 @@ func (g *gate) admit(p *Pass, now time.Time) {
 		l.admit(p, now)
 	}
 	g.rank = max(g.rank, p.rank)
-	if p.request.Spare > 0 {
-		p.login.spare = append(p.login.spare, p)
+	if p.class == Ahead {
+		p.login.ahead = append(p.login.ahead, p)
 	}
 	p.connsAtStart = len(p.login.holders)
 	p.login.peak = max(p.login.peak, p.connsAtStart)

@@ -64,10 +64,10 @@ func TestRemovalAfterACheckBorrowsOneConnection(t *testing.T) {
 		gates := withShare(oneConnection)
 		enterAfter(gates.Context(t.Context(), read), t, 0)
 		removal := gates.Context(t.Context(), write)
-		borrowed := enterAfter(AfterCheck(removal), t, loanAfter)
-		enterAfter(AfterCheck(removal), t, never)
+		borrowed := enterAfter(WithClass(WithClass(removal, AfterCheck), Urgent), t, loanAfter)
+		enterAfter(WithClass(removal, AfterCheck), t, never)
 		borrowed.Leave()
-		enterAfter(Urgent(removal), t, never)
+		enterAfter(WithClass(removal, Urgent), t, never)
 	})
 }
 
@@ -232,7 +232,7 @@ func TestSpareRequestsTakeOnlySpareConnections(t *testing.T) {
 				enterAfter(ctx, t, 0)
 			}
 			for range 3 {
-				go func() { _, _ = Enter(ctx, Request{Spare: 3}) }()
+				go func() { _, _ = Enter(WithClass(ctx, Ahead), Request{Accepted: 3}) }()
 			}
 			time.Sleep(never)
 			if got := gates.UsageOf(host).InUse; got != want {
@@ -246,7 +246,7 @@ func TestRequestWaitsBrieflyForASpareConnection(t *testing.T) {
 	for held, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: handoverTimeout} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx := New().Context(t.Context(), read)
-			spare, _ := Enter(ctx, Request{Spare: 2})
+			spare, _ := Enter(WithClass(ctx, Ahead), Request{Accepted: 2})
 			defer time.AfterFunc(held, spare.Leave).Stop()
 			enterAfter(ctx, t, 0)
 			enterAfter(ctx, t, want)
@@ -258,12 +258,12 @@ func TestExtraRequestDoesNotWaitForAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := withShare(Share{Connections: 2, RequestRate: 1, Stated: true}).Context(t.Context(), read)
 		enterAfter(ctx, t, 0)
-		var kept context.Context
-		second := TryExtra(ctx, func(ctx context.Context) { enterAfter(ctx, t, time.Second) })
-		third := TryExtra(ctx, func(ctx context.Context) {
-			kept = ctx
-			enterAfter(ctx, t, 0)
-		})
+		extra := WithClass(ctx, Extra)
+		enterAfter(extra, t, time.Second)
+		second := EndClass(extra)
+		kept := WithClass(ctx, Extra)
+		enterAfter(kept, t, 0)
+		third := EndClass(kept)
 		if second || !third {
 			t.Errorf("declined: %v and %v, want only the third request", second, third)
 		}

@@ -26,7 +26,7 @@ func (g *gate) mayOverdraw(l *limiter, p *Pass, now time.Time) bool {
 		return false
 	}
 	isDefault := l == &g.shared && !l.Stated
-	mayBorrow := isDefault || p.afterCheck
+	mayBorrow := isDefault || p.class == AfterCheck
 	if mayBorrow && len(l.holders) <= l.Connections && now.Sub(l.heldSince()) >= loanAfter {
 		// Large downloads hold all connections for hours, and a short request arrives. Under a default limit
 		// it may borrow one connection, or a listing would wait for hours because of a limit that the user

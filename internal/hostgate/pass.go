@@ -21,11 +21,8 @@ type Request struct {
 	Subject string
 	// Multiplexed means that the request shares a connection. Only stated limits count it as one.
 	Multiplexed bool
-	// Spare, if not 0, marks an optional request, such as reading a folder ahead of a listing. The value is
-	// the number of connections that the server is assumed to accept. While such a request runs and the login
-	// has that many connections, further optional requests wait. Other requests wait briefly, to take over a
-	// connection instead of opening another.
-	Spare int
+	// Accepted is the number of connections that the server is assumed to accept. Only [Ahead] requests need it.
+	Accepted int
 	// Continues is nil, or a request that was ended with [Pass.Park] and whose connection this one takes
 	// over.
 	Continues *Pass
@@ -43,8 +40,9 @@ type Pass struct {
 	conn *Conn
 
 	state state
-	// urgent and afterCheck are set for the requests of [Urgent] and [AfterCheck].
-	urgent, afterCheck bool
+	class Class
+	// continues is set if the request takes over the connection of a parked one.
+	continues bool
 	// rank is the position in the queue. Lower ranks are admitted first.
 	rank float64
 	// isProbe is set if the request was sent during a ban, to find out whether the ban has ended.
@@ -79,7 +77,7 @@ const (
 // Enter waits until a request may be sent. The caller must call [Pass.Leave] when the request has ended. The
 // pass is nil if ctx has no gate.
 //
-// Enter fails if ctx ends, if [Call.Recheck] fails, or if the request belongs to [TryExtra] and gets no
+// Enter fails if ctx ends, if [Call.Recheck] fails, or if the request has the class [Extra] and gets no
 // connection. It returns a transient *errcode.Error if the request cannot wait for the end of a pause.
 func Enter(ctx context.Context, r Request) (*Pass, error) {
 	c := callOf(ctx)
@@ -89,7 +87,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	g := c.gates.gateFor(cmp.Or(r.Host, c.Host), work{})
 	parked := r.Continues
 	r.Continues = nil // otherwise each pass would keep all earlier ones in memory
-	p := &Pass{request: r, call: c, gate: g, urgent: isUrgent(ctx) || parked != nil, afterCheck: followsCheck(ctx)}
+	p := &Pass{request: r, call: c, gate: g, class: classOf(ctx), continues: parked != nil}
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)
@@ -104,7 +102,8 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		}
 		return p, nil
 	}
-	if p.declines(ctx) {
+	if p.declines() {
+		classValueOf(ctx).declined.Store(true)
 		p.Leave()
 		return nil, errNoRoom
 	}
@@ -246,7 +245,7 @@ func (p *Pass) Leave() {
 		if p.served {
 			p.login.pause.Freed(now)
 		}
-		p.login.spare = slices.DeleteFunc(p.login.spare, func(other *Pass) bool { return other == p })
+		p.login.ahead = slices.DeleteFunc(p.login.ahead, func(other *Pass) bool { return other == p })
 		for _, l := range p.limiters {
 			l.release(p, now)
 		}

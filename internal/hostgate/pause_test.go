@@ -18,7 +18,7 @@ func TestFirstNamedTimeHoldsItsLogin(t *testing.T) {
 			ctx := gates.Context(t.Context(), read)
 			enterAfter(ctx, t, 0).Respond(ctx, &http.Response{StatusCode: status, Body: http.NoBody}, 10*time.Minute)
 			enterAfter(gates.Context(t.Context(), Call{Host: host, Login: Login{Account: "other"}}), t, 0).Leave()
-			if _, err := Enter(AfterCheck(ctx), Request{}); !errcode.Has(err, errcode.StatusRetry) {
+			if _, err := Enter(WithClass(ctx, AfterCheck), Request{}); !errcode.Has(err, errcode.StatusRetry) {
 				t.Errorf("a removal after a check got %v, want a transient error instead of a long wait", err)
 			}
 			time.Sleep(10*time.Minute - time.Second)

@@ -352,7 +352,7 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 	// A server without conditional requests removes whichever file has the name, including one that is stored
 	// after the comparison above. AfterCheck keeps that interval short: the request does not queue behind
 	// other transfers.
-	return c.explainRace(ctx, dispose(hostgate.AfterCheck(ctx), c.File, now))
+	return c.explainRace(ctx, dispose(hostgate.WithClass(ctx, hostgate.AfterCheck), c.File, now))
 }
 
 // checkNoAlias fails if the copy of a source that cannot be set aside may be a link to that source.
@@ -455,7 +455,7 @@ func (f File) checkUnchanged(ctx context.Context, before *content.Version) error
 // remove is the disposal of [Remove].
 func remove(ctx context.Context, f File, now *content.Version) error {
 	// The request goes to the front of the server's queue, because the copy could disappear while it waits.
-	ctx = hostgate.Urgent(ctx)
+	ctx = hostgate.WithClass(ctx, hostgate.Urgent)
 	switch b := f.Backend.(type) {
 	case backend.FileSystem:
 		return b.Unlink(ctx, f.At)

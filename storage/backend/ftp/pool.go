@@ -65,8 +65,8 @@ func (c *Client) working(ctx context.Context, to account) (*conn, error) {
 func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, err error) {
 	request := hostgate.Request{Host: to.gate}
 	if walk.IsAhead(ctx) {
-		request.Spare = place.SchemeNamed(to.scheme).Connections
-		ctx = network.Optional(ctx)
+		request.Accepted = place.SchemeNamed(to.scheme).Connections
+		ctx = hostgate.WithClass(network.Optional(ctx), hostgate.Ahead)
 	}
 	pass, err := hostgate.Enter(ctx, request)
 	if err != nil {

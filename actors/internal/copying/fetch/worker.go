@@ -284,7 +284,9 @@ func (w *worker) openRun(offset int64) (resp *backend.Response, err *errcode.Err
 		return w.openAt(w.run.ctx, offset, length)
 	}
 	w.extra = false
-	declined := hostgate.TryExtra(w.run.ctx, func(ctx context.Context) { resp, err = w.openAt(ctx, offset, length) })
+	ctx := hostgate.WithClass(w.run.ctx, hostgate.Extra)
+	resp, err = w.openAt(ctx, offset, length)
+	declined := hostgate.EndClass(ctx)
 	w.declined = declined && err != nil
 	return resp, err
 }
