@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -22,11 +23,7 @@ const (
 // backoffBetween returns a delay that starts at first and doubles with each attempt up to most,
 // minus a jitter of up to a quarter.
 func backoffBetween(first, most time.Duration, tries int, random float64) time.Duration {
-	wait := first
-	for ; tries > 1 && wait < most; tries-- {
-		wait *= 2
-	}
-	wait = min(wait, most)
+	wait := doubling.Delay(first, most, tries)
 	return max(wait-time.Duration(random*float64(wait/4)), first)
 }
 

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 )
 
@@ -30,13 +31,7 @@ func Soon(retries int, retryable func(error) bool, random func() float64) Policy
 
 // Jitter returns a backoff with random delays below a limit that doubles from first to longest.
 func Jitter(first, longest time.Duration) func(failures int) time.Duration {
-	return func(failures int) time.Duration {
-		limit := first
-		for ; failures > 1 && limit < longest; failures-- {
-			limit *= 2
-		}
-		return rand.N(min(limit, longest))
-	}
+	return func(failures int) time.Duration { return rand.N(doubling.Delay(first, longest, failures)) }
 }
 
 // LikeTransfer is the backoff of a transfer; see [errcode.Backoff].

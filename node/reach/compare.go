@@ -8,6 +8,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
+	"godwit/transfer/doubling"
 )
 
 const (
@@ -23,9 +24,9 @@ const (
 	recheckInterval = 5 * time.Second
 	witnessRounds   = 12
 	// An impairment expires, because no work may need the server any more. Its lifetime doubles up to
-	// maxDoublings times if the node is impaired again.
+	// maxLifetime if the node is impaired again.
 	firstLifetime = 15 * time.Minute
-	maxDoublings  = 6
+	maxLifetime   = 16 * time.Hour
 )
 
 // Cluster is what [Servers] needs of the node and the other members.
@@ -99,7 +100,7 @@ func (ss *Servers) firstToConnect(witnesses []string, to Target) string {
 // impair impairs the node for as long as a server fails only here. It never runs twice at a time.
 func (ss *Servers) impair(to Target, cause string) {
 	ss.cluster.SetNoRoute(cause)
-	lifetime, cancel := context.WithTimeout(ss.ctx, firstLifetime<<min(ss.expiries, maxDoublings))
+	lifetime, cancel := context.WithTimeout(ss.ctx, doubling.Delay(firstLifetime, maxLifetime, ss.expiries+1))
 	defer cancel()
 	if ss.awaitRepair(lifetime, to) {
 		ss.expiries = 0

@@ -15,6 +15,8 @@ import (
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
+
+	"godwit/transfer/doubling"
 )
 
 // exporter sends spans to a collector. Of repeated failures only the first is logged.
@@ -42,14 +44,14 @@ func (e *exporter) UploadTraces(ctx context.Context, spans []*tracepb.ResourceSp
 	if err != nil {
 		return fmt.Errorf("encode spans: %w", err)
 	}
-	for pause := time.Second; ; pause *= 2 {
+	for attempt := 1; ; attempt++ {
 		retry, err := e.send(ctx, body)
 		e.report(ctx, err)
 		if err == nil || !retry {
 			return nil // the error was logged
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(doubling.Delay(time.Second, doubling.NoLimit, attempt)):
 		case <-ctx.Done():
 			return nil
 		case <-e.closing:

@@ -11,6 +11,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -85,12 +86,12 @@ func candidate(name, tag string, n int) string {
 // as soon as the file cannot be found.
 func AwaitRemoval(ctx context.Context, aside File) {
 	start := time.Now()
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	for attempt := 1; ; attempt++ {
 		now, _ := aside.stat(ctx, content.Regular)
 		if now == nil || time.Since(start) >= asideTimeout(now.Size) {
 			return
 		}
-		if retry.Sleep(ctx, pause) != nil {
+		if retry.Sleep(ctx, doubling.Delay(firstPause, lastPause, attempt)) != nil {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/internal/retry"
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 )
 
@@ -33,6 +34,6 @@ func isBusy(err error) bool {
 }
 
 func busyPause(failures int) time.Duration {
-	pause := firstPause << (failures - 1)
+	pause := doubling.Delay(firstPause, doubling.NoLimit, failures)
 	return pause + rand.N(pause)
 }

@@ -15,6 +15,7 @@ import (
 	"godwit/storage/backend/upload"
 	"godwit/storage/backend/web/httpupload"
 	"godwit/transfer/content"
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
@@ -87,7 +88,7 @@ func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
 		if !there.Missing || url != c.stored || looks == maxLooks {
 			return there, err
 		}
-		if retry.Sleep(c.ctx, firstLookPause<<looks) != nil {
+		if retry.Sleep(c.ctx, doubling.Delay(firstLookPause, doubling.NoLimit, looks+1)) != nil {
 			return there, nil // an error would allow the content to be sent again
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage/backend"
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 )
 
@@ -155,12 +156,12 @@ const (
 func (l *Lister) withRetry(ctx context.Context, try func(context.Context) *errcode.Error) error {
 	retryCtx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()
-	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+	for attempt := 1; ; attempt++ {
 		err := try(retryCtx)
 		switch {
 		case err == nil:
 			return nil
-		case !l.cfg.Cluster.IsTemporary(err) || retry.Sleep(retryCtx, pause) != nil:
+		case !l.cfg.Cluster.IsTemporary(err) || retry.Sleep(retryCtx, doubling.Delay(minBackoff, maxBackoff, attempt)) != nil:
 			return l.cfg.Cluster.ExplainOutage(err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"godwit/actors/internal/copying/fetch"
 	"godwit/internal/retry"
 	"godwit/storage/backend"
+	"godwit/transfer/doubling"
 	"godwit/transfer/parts"
 )
 
@@ -85,7 +86,7 @@ func (b *body) release() {
 // now. It retries, because during publishing the result is briefly at neither its unpublished nor
 // its final location.
 func (b *body) next() bool {
-	for began, wait := time.Now(), minPollInterval; b.ctx.Err() == nil; wait = min(2*wait, maxPollInterval) {
+	for began, attempt := time.Now(), 1; b.ctx.Err() == nil; attempt++ {
 		v := b.source.view.Load()
 		if v == nil || v.Spec.ID != b.leader {
 			break
@@ -97,7 +98,7 @@ func (b *body) next() bool {
 		if b.read(v, part) {
 			return true
 		}
-		_ = retry.Sleep(b.ctx, wait)
+		_ = retry.Sleep(b.ctx, doubling.Delay(minPollInterval, maxPollInterval, attempt))
 		if time.Since(began) > readTimeout || !b.source.readLeader(b.ctx, b.leader) {
 			b.source.dropLeader(b.leader)
 		}

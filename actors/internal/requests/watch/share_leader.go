@@ -8,6 +8,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 )
 
@@ -29,8 +30,8 @@ const (
 // Await implements [fetch.Follower].
 func (s *source) Await(ctx context.Context, offset int64) bool {
 	began := time.Now()
-	first := min(max(minPollInterval, s.cfg.Checkpoint/pollsPerCheckpoint), maxPollInterval)
-	for wait := first; ; wait = min(2*wait, maxPollInterval) {
+	first := max(minPollInterval, s.cfg.Checkpoint/pollsPerCheckpoint)
+	for attempt := 1; ; attempt++ {
 		leader := s.Leader()
 		if leader == "" || s.Has(offset) {
 			return true // there is no leader, or no need to wait
@@ -47,7 +48,7 @@ func (s *source) Await(ctx context.Context, offset int64) bool {
 		case was != nil && was.progress() != now.progress(), time.Since(began) >= awaitTimeout, ctx.Err() != nil:
 			return false
 		}
-		_ = retry.Sleep(ctx, wait)
+		_ = retry.Sleep(ctx, doubling.Delay(first, maxPollInterval, attempt))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"godwit/internal/retry"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 )
 
@@ -74,7 +75,7 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 	defer cancel()
 	began := time.Now()
 	mayBeDone := false // an earlier attempt may have been executed
-	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
+	for attempt := 1; ; attempt++ {
 		res := rt.requestOnce(retryCtx, msg)
 		switch {
 		case res.Err == nil:
@@ -88,6 +89,7 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 		case ctx.Err() != nil:
 			return nil, rt.ExplainOutage(res.Err)
 		}
+		pause := doubling.Delay(minBackoff, maxBackoff, attempt)
 		jittered := pause/2 + time.Duration(float64(pause)*rt.cfg.Random())
 		if retry.Sleep(retryCtx, jittered) != nil {
 			return nil, rt.ExplainOutage(res.Err)

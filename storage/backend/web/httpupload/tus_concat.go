@@ -9,6 +9,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/storage/backend/upload"
+	"godwit/transfer/doubling"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
@@ -155,7 +156,7 @@ func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload
 	answer := r.Answer()
 	answer.Shown.ActualURL = place.RedactURL(at)
 	until := time.Now().Add(j.c.sender.AnswerTime(j.d, http.MethodPost))
-	for pause, seen := joinPause, false; ; pause = min(2*pause, joinPauseMost) {
+	for attempt, seen := 1, false; ; attempt++ {
 		head, f := j.look(ctx, at)
 		switch {
 		case f == nil && head.OK():
@@ -171,7 +172,7 @@ func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload
 		case f == nil && !network.IsTemporaryStatus(head.Status):
 			return answer, nil // it was made, and is not shown, or lies elsewhere by now
 		}
-		if f = j.pause(ctx, pause, until); f != nil {
+		if f = j.pause(ctx, doubling.Delay(joinPause, joinPauseMost, attempt), until); f != nil {
 			f.Answer = answer
 			return nil, f
 		}
