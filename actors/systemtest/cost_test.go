@@ -11,6 +11,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/internal/costtest"
+	"godwit/internal/invariants/invariantstest"
 	"godwit/storage/storagetest"
 	"godwit/transfer/syncs"
 )
@@ -18,6 +19,7 @@ import (
 // TestCostOfSmallDownload bounds what the engine spends on each small file, from its creation to its
 // end. The allocations include those of the stores and the source in memory.
 func TestCostOfSmallDownload(t *testing.T) {
+	invariantstest.TurnOff(t)
 	inBubble(t, 1, func(b *bubble) {
 		const files = 100
 		counts := countRequests(b)

@@ -10,6 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/sharding/index"
+	"godwit/internal/invariants/invariantstest"
 	"godwit/storage/backend"
 	"godwit/storage/recordlog"
 	"godwit/transfer/place"
@@ -19,6 +20,7 @@ import (
 // BenchmarkList reads pages of 100 from 1,000 and 100,000 idle transfers. The cost of a page must
 // not depend on the total.
 func BenchmarkList(b *testing.B) {
+	invariantstest.TurnOff(b)
 	for _, many := range []int{1000, 100_000} {
 		sys := startWithIdleTransfers(b, many)
 		for name, query := range map[string]actors.Query{
@@ -91,6 +93,7 @@ func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 
 // BenchmarkMemory reports the bytes of memory per idle transfer.
 func BenchmarkMemory(b *testing.B) {
+	invariantstest.TurnOff(b)
 	const many = 50_000
 	for b.Loop() {
 		before := inUse()

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"godwit/internal/costtest"
+	"godwit/internal/invariants/invariantstest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -60,6 +61,7 @@ func TestSmallFileOfListTakesOneRequestAndThreeWrites(t *testing.T) {
 // TestCostOfCreatingList bounds the allocations for a line of a list, from parsing it to its record. The
 // transfers do not start, because reports of progress depend on time; package actors bounds the rest.
 func TestCostOfCreatingList(t *testing.T) {
+	invariantstest.TurnOff(t)
 	const files = 200
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()

@@ -150,7 +150,8 @@ func (g *gate) dequeue(i int) {
 	g.queue = slices.Delete(g.queue, i, i+1)
 }
 
-// dispatch admits the requests that may begin, and sets the timer for the others.
+// dispatch admits the requests that may begin, and sets the timer for the others. It follows each change
+// of the queue or of the holders.
 func (g *gate) dispatch(now time.Time) {
 	next := now.Add(time.Hour)
 	for i := 0; i < len(g.queue); {
@@ -174,6 +175,7 @@ func (g *gate) dispatch(now time.Time) {
 		i++
 	}
 	g.setTimer(next.Sub(now))
+	g.all.checker.Step(g.all.recount)
 }
 
 // due returns when a request may begin, or when the gate should check it again.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/invariants"
 	"godwit/transfer/hostlimit"
 )
 
@@ -41,6 +42,7 @@ type Gates struct {
 	defaultShare DefaultFunc
 	weight       func(namespace string) int
 	swept        time.Time
+	checker      invariants.Checker
 }
 
 // New returns gates with the default limits.

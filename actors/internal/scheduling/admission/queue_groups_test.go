@@ -25,6 +25,7 @@ func addMany(s *scheduler, n int, group, host string, priority request.Priority,
 func wantAdmitted(t *testing.T, s *scheduler, now time.Time, want map[string]int) []Request {
 	t.Helper()
 	admitted := s.admit(now)
+	s.checker.Step(s.recount)
 	got := map[string]int{}
 	for _, r := range admitted {
 		got[r.Group+"/"+r.Host]++

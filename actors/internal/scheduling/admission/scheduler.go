@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/hostgate"
+	"godwit/internal/invariants"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 )
@@ -61,6 +62,7 @@ type scheduler struct {
 	freed      freedSlots
 	// meanSize is the average size of recent jobs in bytes, and sized is the number of those jobs.
 	meanSize, sized int64
+	checker         invariants.Checker
 }
 
 // freedSlots counts the slots that jobs of high and of other priority have freed.

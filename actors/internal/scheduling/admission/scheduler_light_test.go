@@ -21,6 +21,7 @@ func runRound(s *scheduler, size int64, took time.Duration) []string {
 	for _, id := range ids {
 		s.setProgress(&Progress{ID: id, Size: size})
 	}
+	s.checker.Step(s.recount)
 	return ids
 }
 

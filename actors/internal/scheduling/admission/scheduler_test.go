@@ -308,6 +308,9 @@ func TestSchedulerProperties(t *testing.T) {
 				checkAdmit(t, a, m, at(now), slots, hostConnections)
 			},
 			"": func(t *rapid.T) {
+				if _, err := a.recount(); err != nil {
+					t.Fatal(err)
+				}
 				if len(a.running) != len(m.running) || len(a.byID) != len(m.waiting) || a.waiting.Len()+a.delayed.Len()+a.countBlocked() != len(m.waiting) {
 					t.Fatalf("%d run and %d wait, want %d and %d", len(a.running), len(a.byID), len(m.running), len(m.waiting))
 				}

@@ -295,6 +295,7 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.scheduleRenewal(ctx)
 		ctx.Respond(encodeLeases(s.coordinator.lease(msg.From, decodeDemands(msg.Call), time.Now())))
 	}
+	s.scheduler.checker.Step(s.scheduler.recount)
 }
 
 func (s *slots) onRelease(ctx actor.Context, msg *Release) {

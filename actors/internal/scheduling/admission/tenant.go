@@ -17,9 +17,7 @@ type tenant struct {
 	// weight is at least 1.
 	weight int
 	quota
-	// jobs counts all jobs, and queued counts those that wait for a slot, a connection or the
-	// quota.
-	jobs, queued, running, runningHigh int
+	tenantCounts
 	// queuedIn counts the queued jobs by shard; queuedHighIn counts only high-priority jobs.
 	queuedIn, queuedHighIn map[int]int
 	usage                  usage
@@ -34,6 +32,21 @@ type tenant struct {
 	// at least reclaimAfter ago.
 	belowSince time.Time
 	overdue    bool
+}
+
+// tenantCounts counts the jobs of a namespace: all of them, those that wait for a slot, a connection or the quota,
+// those that run, and those that run with high priority.
+type tenantCounts struct{ jobs, queued, running, runningHigh int }
+
+func newTenant(name string) *tenant {
+	return &tenant{
+		name:         name,
+		weight:       1,
+		queuedIn:     map[int]int{},
+		queuedHighIn: map[int]int{},
+		usage:        usage{slots: map[account]int{}},
+		hosts:        map[string]hostUse{},
+	}
 }
 
 // hostUse counts a namespace's jobs for one host.
@@ -55,14 +68,7 @@ func (s *scheduler) join(id string) *tenant {
 	name := namespace.Of(id)
 	t := s.tenants[name]
 	if t == nil {
-		t = &tenant{
-			name:         name,
-			weight:       1,
-			queuedIn:     map[int]int{},
-			queuedHighIn: map[int]int{},
-			usage:        usage{slots: map[account]int{}},
-			hosts:        map[string]hostUse{},
-		}
+		t = newTenant(name)
 		s.tenants[name] = t
 	}
 	t.jobs++

@@ -72,6 +72,7 @@ func (s *simulation) settle() {
 			}
 		}
 	}
+	s.checker.Step(s.recount)
 }
 
 // run lets time pass in ticks. Jobs end one at a time, as they do on a node.
@@ -278,6 +279,7 @@ func TestNamespaceProperties(t *testing.T) {
 			"request": func(t *rapid.T) {
 				s.add(Request{ID: id.Draw(t, "id"), ReplyTo: shardPID(1), Host: rapid.SampledFrom([]string{"x", "y", "z"}).Draw(t, "host")})
 			},
+			"":        func(*rapid.T) { s.checker.Step(s.recount) },
 			"release": func(t *rapid.T) { s.remove(id.Draw(t, "id")) },
 			"set": func(t *rapid.T) {
 				one := &settings[rapid.IntRange(0, 2).Draw(t, "namespace")]

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"godwit/actors/record"
+	"godwit/internal/invariants"
 )
 
 // Meter receives the number of transfers in a state. Implementations must be safe for concurrent
@@ -37,6 +38,7 @@ type Index struct {
 	byTerm    termIndex
 	attention map[attentionKey]int32
 	totals    map[Kind]int
+	checker   invariants.Checker
 }
 
 type attentionKey struct{ namespace, code string }
@@ -86,6 +88,7 @@ func (x *Index) Put(e *Entry) {
 	x.ordered.add(e.Kind(), e)
 	x.byTerm.add(e)
 	x.count(e, 1)
+	x.checker.Step(x.recount)
 }
 
 // Remove implements shard.Index.
@@ -98,6 +101,7 @@ func (x *Index) Remove(e *Entry) {
 		x.forget(known)
 		delete(entries, e.ID)
 	}
+	x.checker.Step(x.recount)
 }
 
 // forget removes an entry from all maps.
@@ -151,6 +155,7 @@ func (x *Index) RemoveShard(shard int) {
 		x.forget(e)
 	}
 	delete(x.shards, shard)
+	x.checker.Step(x.recount)
 }
 
 // Close resets the meter and stops counting.

@@ -1,0 +1,142 @@
+package admission
+
+import (
+	"errors"
+	"fmt"
+
+	"godwit/internal/invariants"
+)
+
+// recount compares all counters and sets of the scheduler with what follows from its jobs. Only tests run it; see
+// package invariants.
+func (s *scheduler) recount() (items int, err error) {
+	return len(s.byID) + len(s.running) + len(s.hosts), errors.Join(s.recountNode(), s.recountHosts(), s.recountTenants())
+}
+
+func (s *scheduler) recountNode() error {
+	var inClass [classes]int
+	sharing := map[string]*grant{}
+	for id, g := range s.running {
+		inClass[g.class]++
+		if !g.narrow {
+			sharing[id] = g
+		}
+	}
+	queuedIn := map[int]int{}
+	queuedSizes := map[*waiter]int{}
+	for _, e := range s.byID {
+		if e.in == s.delayed {
+			continue
+		}
+		queuedIn[e.shard]++
+		if e.request.Size > 0 {
+			queuedSizes[e]++
+		}
+	}
+	inQueues := s.waiting.Len() + s.delayed.Len()
+	for _, held := range s.held {
+		inQueues += held.Len()
+	}
+	sets := scheduler{hosts: hostSet{}, inUse: hostSet{}, withSlots: hostSet{}, heldBack: hostSet{}}
+	for _, h := range s.hosts {
+		sets.update(h)
+		if h.blocked != nil {
+			inQueues += h.blocked.Len()
+		}
+	}
+	return errors.Join(
+		invariants.Equal("jobs in all queues", inQueues, len(s.byID)),
+		invariants.Equal("running jobs by class", s.inClass, inClass),
+		invariants.EqualMaps("jobs that share connections", s.sharing, sharing),
+		invariants.EqualMaps("queued jobs by shard", s.queuedIn, queuedIn),
+		invariants.EqualMaps("queued jobs with a size", s.queuedSizes, queuedSizes),
+		invariants.EqualMaps("hosts", s.hosts, sets.hosts),
+		invariants.EqualMaps("hosts in use", s.inUse, sets.inUse),
+		invariants.EqualMaps("hosts with slots", s.withSlots, sets.withSlots),
+		invariants.EqualMaps("hosts that are held back", s.heldBack, sets.heldBack),
+	)
+}
+
+func (s *scheduler) recountHosts() error {
+	recounted := hostSet{}
+	of := func(name string) *hostState {
+		if recounted[name] == nil {
+			recounted[name] = &hostState{ceilings: map[ceiling]int{}}
+		}
+		return recounted[name]
+	}
+	for name := range s.hosts {
+		of(name)
+	}
+	for _, e := range s.byID {
+		h := of(e.request.Host)
+		h.jobs++
+		h.queued += oneIf(e.in != s.delayed)
+	}
+	for _, g := range s.running {
+		h := of(g.Host)
+		h.jobs++
+		h.running += oneIf(!g.idle)
+		h.connections += g.open
+		h.slotted += oneIf(g.class == slotted)
+		h.pending += oneIf(!g.hasResponse())
+		h.large += oneIf(g.large)
+		if most := g.maxConnections(); most > 0 && !g.idle {
+			h.ceilings[ceiling{g.tenant, most}]++
+		}
+	}
+	for name, want := range recounted {
+		h := s.host(name)
+		err := errors.Join(invariants.Equal("jobs", h.hostCounts, want.hostCounts), invariants.EqualMaps("ceilings", h.ceilings, want.ceilings))
+		if err != nil {
+			return fmt.Errorf("host %q: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (s *scheduler) recountTenants() error {
+	recounted := map[*tenant]*tenant{}
+	join := func(t *tenant) *tenant {
+		if recounted[t] == nil {
+			recounted[t] = newTenant(t.name)
+		}
+		recounted[t].jobs++
+		return recounted[t]
+	}
+	for _, e := range s.byID {
+		t := join(e.tenant)
+		if e.in != s.delayed {
+			t.countQueued(e, 1)
+		}
+	}
+	for _, g := range s.running {
+		t := join(g.tenant)
+		t.running++
+		t.runningHigh += oneIf(g.high())
+		t.usage.add(g.path(), 1)
+		if !g.idle {
+			t.countHost(g.Host, hostUse{jobs: 1, open: g.open, wanted: g.wanted})
+		}
+	}
+	for t, want := range recounted {
+		err := errors.Join(
+			invariants.Equal("jobs", t.tenantCounts, want.tenantCounts),
+			invariants.EqualMaps("queued jobs by shard", t.queuedIn, want.queuedIn),
+			invariants.EqualMaps("queued jobs of high priority by shard", t.queuedHighIn, want.queuedHighIn),
+			invariants.EqualMaps("slots by group and host", t.usage.slots, want.usage.slots),
+			invariants.EqualMaps("use of hosts", t.hosts, want.hosts),
+		)
+		if err != nil {
+			return fmt.Errorf("namespace %q: %w", t.name, err)
+		}
+	}
+	return invariants.Equal("namespaces", len(s.tenants), len(recounted))
+}
+
+func oneIf(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
+}

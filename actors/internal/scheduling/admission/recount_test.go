@@ -1,0 +1,36 @@
+package admission
+
+import (
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/internal/invariants/invariantstest"
+	"godwit/transfer/namespace"
+)
+
+// delivery is the context of a message that needs no actor system.
+type delivery struct {
+	actor.Context
+	message any
+}
+
+func (d delivery) Message() any { return d.message }
+
+func TestWrongCountIsFound(t *testing.T) {
+	for want, seed := range map[string]func(*scheduler){
+		`host "h": jobs`:            func(s *scheduler) { s.host("h").connections++ },
+		`namespace "default": jobs`: func(s *scheduler) { s.tenants[namespace.Default].queued-- },
+		"running jobs by class":     func(s *scheduler) { s.inClass[silent]++ },
+		"hosts that are held back":  func(s *scheduler) { clear(s.heldBack) },
+	} {
+		node := &slots{scheduler: newScheduler(2, 1)}
+		node.scheduler.add(newRequest("running"))
+		node.scheduler.add(newRequest("blocked"))
+		node.scheduler.admit(at(0))
+		step := func() { node.Receive(delivery{message: &Release{ID: "unknown"}}) }
+		step()
+		seed(node.scheduler)
+		invariantstest.WantViolation(t, want, step)
+	}
+}

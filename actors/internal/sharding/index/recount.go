@@ -1,0 +1,85 @@
+package index
+
+import (
+	"errors"
+	"maps"
+
+	"godwit/internal/invariants"
+)
+
+// recount compares the counters and the catalogs with what follows from the entries of the shards. Only tests run it;
+// see package invariants. It needs the lock.
+func (x *Index) recount() (items int, err error) {
+	running := map[string]struct{}{}
+	attention := map[attentionKey]int32{}
+	kinds := map[Kind]int{}
+	totals := map[Kind]int{}
+	buckets := map[uint64]int{}
+	withDestination := 0
+	for _, entries := range x.shards {
+		for id, e := range entries {
+			items++
+			k := e.Kind()
+			kinds[k]++
+			totals[Kind{Status: k.Status, Direction: k.Direction}]++
+			if e.Runs() {
+				running[id] = struct{}{}
+			}
+			if code := e.common.Value().attention; code != "" {
+				attention[attentionKey{k.Namespace, string(code)}]++
+			}
+			if e.Destination != "" {
+				withDestination++
+			}
+			for bucket := range e.buckets() {
+				buckets[bucket]++
+			}
+		}
+	}
+	return items + len(x.shards) + len(x.byTerm), errors.Join(
+		invariants.EqualMaps("running transfers", x.running, running),
+		invariants.EqualMaps("transfers that need attention", x.attention, attention),
+		invariants.EqualMaps("totals", withoutZeros(maps.Clone(x.totals)), totals),
+		invariants.EqualMaps("entries by kind", x.ordered.sizes(), kinds),
+		invariants.EqualMaps("entries by term", x.byTerm.sizes(), buckets),
+		invariants.Equal("entries by destination", x.byDestination.size(), withDestination),
+	)
+}
+
+// buckets returns the buckets of the terms of an entry, some of which may share one.
+func (e *Entry) buckets() map[uint64]bool {
+	buckets := map[uint64]bool{}
+	for _, t := range e.terms() {
+		buckets[t.bucket()] = true
+	}
+	return buckets
+}
+
+func (c *catalog[K, E]) sizes() map[K]int {
+	sizes := map[K]int{}
+	for kind := range c.kinds {
+		sizes[kind] = c.count(kind)
+	}
+	return withoutZeros(sizes)
+}
+
+func (x termIndex) sizes() map[uint64]int {
+	sizes := map[uint64]int{}
+	for bucket, c := range x {
+		sizes[bucket] = c.Len()
+	}
+	return withoutZeros(sizes)
+}
+
+func (d destinations) size() int {
+	n := len(d.latest)
+	for _, entries := range d.earlier {
+		n += len(entries)
+	}
+	return n
+}
+
+func withoutZeros[K comparable](counts map[K]int) map[K]int {
+	maps.DeleteFunc(counts, func(_ K, n int) bool { return n == 0 })
+	return counts
+}

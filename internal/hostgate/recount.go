@@ -1,0 +1,69 @@
+package hostgate
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"godwit/internal/invariants"
+)
+
+// recount compares the counters of all limiters with the requests that are queued and admitted. Only tests run it;
+// see package invariants. It needs the lock.
+func (gs *Gates) recount() (items int, err error) {
+	waiting := map[*limiter]int{}
+	// A request with a connection of its own is a holder of all its limiters, so those of the host stand for all.
+	exclusive := map[*limiter]int{}
+	var inUse int64
+	for _, g := range gs.gates {
+		items += 1 + len(g.logins) + len(g.queue) + len(g.shared.holders) + len(g.shared.conns)
+		for _, p := range g.queue {
+			err = errors.Join(err, invariants.Equal("state of a queued request", p.state, queued))
+			for _, l := range p.limiters {
+				waiting[l]++
+			}
+		}
+		for _, p := range g.shared.holders {
+			if p.gate != g || p.request.Multiplexed {
+				continue
+			}
+			inUse++
+			for _, l := range p.limiters {
+				exclusive[l]++
+			}
+		}
+	}
+	for _, g := range gs.gates {
+		wrong := g.shared.recount(waiting, exclusive)
+		for _, l := range g.logins {
+			wrong = errors.Join(wrong, l.recount(waiting, exclusive))
+		}
+		if wrong != nil {
+			return items, fmt.Errorf("gate %q: %w", g.key, wrong)
+		}
+	}
+	return items, errors.Join(err, invariants.Equal("connections in use", gs.inUse.Load(), inUse))
+}
+
+// recount compares a limiter with the numbers of its requests that wait, and that have a connection of their own.
+func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
+	var bySide [sides]int
+	holders := 0
+	for _, p := range l.holders {
+		if p.state != admitted {
+			return errors.New("a holder is not admitted")
+		}
+		bySide[p.call.Side]++
+		if !p.request.Multiplexed {
+			holders++
+		}
+	}
+	if slices.ContainsFunc(l.conns, func(c *Conn) bool { return !slices.Contains(c.limiters, l) }) {
+		return errors.New("a connection counts against a limiter that it has left")
+	}
+	return errors.Join(
+		invariants.Equal("waiting requests", l.waiting, waiting[l]),
+		invariants.Equal("holders", holders, exclusive[l]),
+		invariants.Equal("holders by side", l.bySide, bySide),
+	)
+}

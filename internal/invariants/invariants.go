@@ -1,0 +1,62 @@
+// Package invariants lets a data structure recount what it keeps in counters and indexes, after each step of a test.
+//
+// The structure has a [Checker], and calls [Checker.Step] whenever it has finished a change. In the program that
+// call returns at once. Package invariantstest turns the recounts on.
+package invariants
+
+import (
+	"fmt"
+	"sync/atomic"
+)
+
+// Report receives the error of a recount. While it is nil, nothing is recounted. Only tests set it.
+var Report atomic.Pointer[func(error)]
+
+// A structure with up to small items is recounted after every step. A larger one leaves out steps, so that a step
+// costs about itemsPerStep items. Otherwise a test with many items would take quadratic time. A wrong count stays
+// wrong, so the next recount finds it.
+const (
+	small        = 32
+	itemsPerStep = 4
+)
+
+// Checker decides after which steps a structure is recounted. The lock of that structure guards it. The zero value is
+// ready to use.
+type Checker struct{ skip int }
+
+// Step calls recount if that is due. recount returns how many items it has visited, and what it has found wrong.
+func (c *Checker) Step(recount func() (items int, err error)) {
+	report := Report.Load()
+	if report == nil {
+		return
+	}
+	if c.skip > 0 {
+		c.skip--
+		return
+	}
+	items, err := recount()
+	if err != nil {
+		(*report)(err)
+	}
+	if items > small {
+		c.skip = items / itemsPerStep
+	}
+}
+
+// Equal returns an error if the value that a structure has kept differs from the recounted one.
+func Equal[V comparable](what string, kept, recounted V) error {
+	if kept == recounted {
+		return nil
+	}
+	return fmt.Errorf("%s: kept %+v, recounted %+v", what, kept, recounted)
+}
+
+// EqualMaps is [Equal] for maps.
+func EqualMaps[K, V comparable](what string, kept, recounted map[K]V) error {
+	for key, value := range recounted {
+		if has, ok := kept[key]; !ok || has != value {
+			return fmt.Errorf("%s, for %+v: kept %+v, recounted %+v", what, key, has, value)
+		}
+	}
+	return Equal(what, len(kept), len(recounted))
+}
