@@ -84,6 +84,7 @@ func TestCopyAsCurl(t *testing.T) {
 		{firefox, []string{url, "-H", "Proxy-Authorization: Basic sesame"}, 2, "--proxy"},
 		{nil, []string{url, "-X", "PUT", "-H", "If-None-Match: *"}, 2, "cannot be overridden"},
 		{nil, []string{url, "-b", "sesame"}, 2, "--load-cookies FILE"},
+		{nil, []string{"-b", url + "?token=sesame", url}, 2, "--detach"},
 		{nil, []string{url, "--data-binary", "@file"}, 2, "--body FILE"},
 		{nil, []string{url, "--data-raw", "a", "--body", "file"}, 2, "give the body once"},
 	} {

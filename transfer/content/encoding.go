@@ -16,6 +16,7 @@ var encodingsByExtension = map[string]string{
 	".gz":   "gzip",
 	".gzip": "gzip",
 	".tgz":  "gzip",
+	".bam":  "gzip",
 	".bgz":  "gzip",
 	".svgz": "gzip",
 	".br":   "br",
@@ -47,7 +48,11 @@ func (r *Response) ExtraEncoding(encoding, asked, kept string) string {
 		}
 	}
 	extra := strings.Join(codings, ", ")
-	ofFile := []string{kept, EncodingOfName(place.FileName(asked)), EncodingOfName(AnswerName(*r, asked))}
+	ofFile := []string{kept, EncodingOfName(place.FileName(asked))}
+	// A redirect from a.csv to a.csv.gz does not make the file an archive, which would be saved as a.csv.
+	if place.Nameless(asked) || path.Ext(place.FileName(asked)) == "" {
+		ofFile = append(ofFile, EncodingOfName(AnswerName(*r, asked)))
+	}
 	if slices.Contains(ofFile, extra) {
 		return ""
 	}

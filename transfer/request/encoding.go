@@ -18,16 +18,19 @@ func (s *Spec) DeclaredEncoding() string {
 	return cmp.Or(header, content.EncodingOfName(name))
 }
 
-// KeptEncoding is [Spec.DeclaredEncoding], or [content.AnyEncoding] if nothing tells whether the user wants a compressed
-// file: the file gets another name, as on standard output, and neither name has an extension. The bytes are
-// then kept as sent, as curl keeps them, and the transfer has a warning.
+// KeptEncoding is [Spec.DeclaredEncoding], or [content.AnyEncoding] if the bytes are kept as they are sent.
+//
+// That is the case with a checksum, which an archive publishes for the bytes that it stores. It is also the case if
+// nothing tells whether the user wants a compressed file: the file gets another name, as on standard output, and neither
+// name has an extension. Such a transfer has a warning. Neither applies if the user has sent Accept-Encoding.
 func (s *Spec) KeptEncoding() string {
-	url := s.Destination.URL()
-	if declared := s.DeclaredEncoding(); declared != "" || url == "" || path.Ext(url) != "" {
+	if declared := s.DeclaredEncoding(); declared != "" || headerValue(s.Source.Headers, "Accept-Encoding") != "" {
 		return declared
 	}
+	url := s.Destination.URL()
 	from := place.FileName(s.Source.URL())
-	if path.Ext(from) == "" && from != place.FileName(url) && headerValue(s.Source.Headers, "Accept-Encoding") == "" {
+	isUnclear := url != "" && path.Ext(url) == "" && path.Ext(from) == "" && from != place.FileName(url)
+	if isUnclear || s.HasChecksum() {
 		return content.AnyEncoding
 	}
 	return ""

@@ -28,6 +28,8 @@ func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 	f := &c.curl
 	data := f.data()
 	switch {
+	case slices.ContainsFunc(f.cookies, place.Where(place.Scheme.HasHost)): // wget's -b, which would send a URL to another server
+		return nil, cli.Usagef("-b is short for --cookie; to download in the background, use --detach")
 	case slices.ContainsFunc(f.cookies, func(cookie string) bool { return !strings.Contains(cookie, "=") }):
 		return nil, cli.Usagef("--cookie takes NAME=VALUE; for a file, use --load-cookies FILE")
 	case slices.ContainsFunc(f.binary, func(text string) bool { return strings.HasPrefix(text, "@") }):
@@ -39,7 +41,8 @@ func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 	}
 	args = slices.Concat(f.urls, args)
 	for i, arg := range args {
-		if place.SchemeOf(arg).OverHTTP() {
+		isWildcard := strings.Contains(arg, "*") && !strings.ContainsAny(arg, "?#") // its escapes are godwit's own
+		if place.SchemeOf(arg).OverHTTP() && !isWildcard {
 			args[i] = unescapeGlobs.Replace(arg)
 		}
 	}
