@@ -1,5 +1,8 @@
 // Package keeper has the command "godwit background": the process that follows background work, and the one that
-// starts such processes at a login. Package godwit/node/background explains keepers and tickets.
+// starts such processes at a login. The comment of package godwit/node/background tells the whole algorithm.
+//
+// Read keep.go first, which has the loop of a keeper. follow.go keeps the work of one ticket going, outage.go repeats
+// it after an outage, and result.go describes how it has ended. This file has the command for a login.
 //
 // docs/adr/background.md has the reasons for this design.
 //
