@@ -148,9 +148,16 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 		case a.Name != "":
 			f.note().Err = dl.setName(f.request, a.Name)
 		}
-		f.request.AutoName = a.Name != "" || place.Nameless(f.request.Source)
+		f.request.AutoName = (a.Name != "" || place.Nameless(f.request.Source)) && !dl.replacesAnyFile()
 		f.nameless = f.failed()
 	}
+}
+
+// replacesAnyFile reports whether the user has asked to overwrite whatever has the name of a URL on the command
+// line. A nightly script does so with export?date=…, whose file always has the same name.
+// See TestNameFromTheServerKeepsTheFileOfAnotherURL.
+func (dl *downloader) replacesAnyFile() bool {
+	return dl.ifExists == "overwrite" && !dl.OnlyNewer && dl.input == ""
 }
 
 // scriptOf returns the URL of a download up to the first value of its query.

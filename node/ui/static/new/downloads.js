@@ -53,7 +53,7 @@ export async function startDownloads(job, values, signal) {
 
 const confirmOverwrite = (place, intoFolder, files) => ask({
   title: `Overwrite ${count(files, 'file')}?`,
-  text: intoFolder ? 'A file in this folder is replaced if a download has its name.' : 'Whatever this file holds now is replaced.',
+  text: intoFolder ? 'A file in this folder is replaced if a download has its name, unless it came from another URL.' : 'Whatever this file holds now is replaced.',
   content: listView([place]), action: 'Overwrite', danger: true,
 });
 
