@@ -61,9 +61,12 @@
 //   - If a checksum is wrong, nothing is published. The download starts over if its bytes may have come from different
 //     versions. Otherwise it drops the bytes and that source, and fails unless it has a mirror.
 //   - Without a network, the transfer is paused and checks again at least once per minute, for ever. While the
-//     destination of a download is full or unavailable, it waits for about a day. Neither uses up retries.
+//     destination of a download is full or unavailable, it waits for about a day. Neither uses up retries. In
+//     COMPLETING, publishing is repeated without a limit after a temporary error, because the last attempt may have
+//     succeeded.
 //
-// A failed transfer keeps resumable bytes for [Retry], and a canceled one removes them. [State.Attention] says why a
+// A failed transfer usually keeps resumable bytes for [Retry], but drops them after some errors, such as a wrong
+// checksum, a wrong size or a destination that exists. A canceled transfer removes them. [State.Attention] says why a
 // person should look at a transfer: it has failed, has completed with a doubt, or continues only if somebody acts.
 //
 // # Crashes

@@ -26,8 +26,10 @@
 //  1. The registry refuses a new transfer, or the retry of a failed one, if another unfinished transfer of this node
 //     writes to the same file; see [index.DestinationKey]. It does not know the transfers of other nodes.
 //  2. The shard writes the record. If the transfer names a completion group, the shard then asks the group to
-//     accept it. The creator gets its response only after both. If the group refuses, the record is deleted. If the
-//     group does not respond, the creator is told to repeat the request, and the shard keeps asking.
+//     accept it. The creator gets its response only after both. If the group refuses while the creator waits, the
+//     record is deleted. If the group does not respond, the creator is told to repeat the request, and the shard keeps
+//     asking. A later refusal cancels the transfer. If the group does not exist, or the transfer was being added to it
+//     after its creation, the transfer only leaves the group.
 //  3. The shard requests a turn from the transfer group, if there is one, and then a slot from package admission.
 //     A transfer that waits for them has no actor. A request to show it is answered from its record.
 //  4. A slot or a command starts the actor, which reports each change. The shard updates the entry, and tells the

@@ -25,7 +25,8 @@
 //     it. A request whose context has no gate, such as that of a webhook, never waits.
 //  2. The request joins the queue of its host. Namespaces take turns there in proportion to their weights, and the
 //     requests of one namespace keep the order of their arrival. A request within a call that already holds a
-//     connection, such as an upload that opens its source, skips the queue.
+//     connection, such as an upload that opens its source, goes ahead of the queue, but still waits for limits and
+//     pauses.
 //  3. After each change, the gate goes through the queue from the front. It admits every request whose login is not
 //     paused, and whose limiters all have a free connection and a turn in their rate. A request that must wait does not
 //     hold up those behind it. The timeouts of [WithTimeout] and [AfterFunc] stop while their request waits.

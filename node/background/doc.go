@@ -23,7 +23,9 @@
 //
 // A keeper reads its settings once. Its key is therefore a hash of the program, the settings, and the variables that
 // select credentials; with --then, of nearly all variables. Commands with the same key share a keeper. Another
-// profile or a new version of godwit gets another keeper, which joins the same node. None is killed for being old.
+// profile or a new version of godwit gets another keeper, which joins the same node. None is killed for being old. A
+// keeper that is started for revived tickets has a random key instead, because it may lack secrets that a new command
+// would count on.
 //
 // # Handing over
 //
@@ -51,6 +53,7 @@
 //     fails is not repeated; its ticket is parked as [Failed] for a day, so that the user can see the failure.
 //
 // A keeper exits a second after its last ticket, unless other commands use its node or are about to give it a ticket.
+// It also stays while a task has not finished its first attempt.
 //
 // # Crashes and signals
 //
@@ -78,7 +81,7 @@
 //   - A keeper retires only under the start lock, and only if it has neither a ticket nor a user.
 //   - A ticket has one owner, which changes by a rename.
 //   - A ticket is removed only after its shell command has ended, or when a repeated command replaces it.
-//   - A ticket holds no readable secret.
+//   - A ticket holds no readable credentials. The text of --then is stored as it is, however, with any secret in it.
 //
 // # Order of reading
 //

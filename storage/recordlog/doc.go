@@ -24,9 +24,10 @@
 //  3. It appends the accepted entries, and releases the lock, so that others can append during the next step.
 //  4. It syncs the log, notes that in the lock file, and returns the outcomes.
 //
-// A read takes no lock. It first adds the new entries of other processes to the view. If the entry that it
-// finds is not known to be synced, the read waits for a sync, so that no caller acts on a record that a power
-// loss could take back. A refused write waits in the same way. Only a listing does not wait.
+// A read first adds the new entries of other processes to the view. If the entry that it finds is known to be synced,
+// the read takes no lock. Otherwise it joins the queue of the writes, which needs the lock, and waits for a sync, so
+// that no caller acts on a record that a power loss could take back. A refused write waits in the same way. Only a
+// listing does not wait.
 //
 // # Crashes and failures
 //
@@ -58,11 +59,11 @@
 // # Compaction
 //
 // An entry that is not the newest of its key is garbage. When the garbage exceeds both 2 MiB and the size of the
-// current entries, a goroutine copies the current entries to a new file while writers continue. [Log.Tidy] does
-// so at a quarter of that size. The goroutine then takes the lock, copies what was appended meanwhile, syncs the
-// file, and renames it to records.log. A crash leaves either the old log or the new one. Other processes notice
-// the new file at their next call, and read it from its beginning. Versions do not change. A damaged key stays
-// damaged, and the log with the damage is kept under another name.
+// current entries, a goroutine copies the current entries to a new file while writers continue. [Log.Tidy] compacts
+// earlier, when the garbage exceeds both 2 MiB and a quarter of that size. A compaction then takes the lock, copies
+// what was appended meanwhile, syncs the file, and renames it to records.log. A crash leaves either the old log or the
+// new one. Other processes notice the new file at their next call, and read it from its beginning. Versions do not
+// change. A damaged key stays damaged, and the log with the damage is kept under another name.
 //
 // # Invariants
 //

@@ -16,7 +16,8 @@
 //
 //   - The size is the one that the destination prefers: 4 MiB for a file, and 5 MiB for S3.
 //   - If the destination has no minimum, content of 2 to 255 such parts gets parts of half that size, so that
-//     the connections finish closer together. A file below 1 GiB therefore has parts of 2 MiB.
+//     the connections finish closer together. A file above 4 MiB and below 1 GiB therefore has parts of 2 MiB. A file
+//     of up to 4 MiB is one part.
 //   - If there would be more parts than the destination allows, such as 10,000 in S3, the size grows until the
 //     content fits.
 //   - A size that the user has chosen is not adjusted. The plan fails if the destination does not accept that
@@ -61,7 +62,8 @@
 //     many connections as the rate justifies, and at least as many as before the step. It tries again after 1 s.
 //     Both times double with each failure in a row, up to 4 s and 2 minutes.
 //  4. If the server refuses or closes a connection while others work, the number falls to those that work. Unless
-//     the tuner is waiting already, it waits for 30 s. From then on, each step adds only one connection.
+//     the tuner is waiting already, it waits for 30 s. From then on, each step adds only one connection. After a
+//     refusal that is not temporary, the number that work becomes the limit, so the attempt never uses more again.
 //
 // # Invariants
 //

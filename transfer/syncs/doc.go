@@ -14,8 +14,9 @@
 // that both ends had when a file was last in sync, and only such a file counts as the sync's own.
 //
 // One run is active at a time. A request queues another run, because the active one may have listed the source too
-// early, and all requests share that run until it starts. Another source, selection or kind cancels the active run,
-// and another schedule or webhook does not.
+// early, and all requests share that run until it starts. A change of nearly any option cancels the active run. A
+// change of the schedule, the webhook, the notifications or the settings of the transfers, such as their rate, does
+// not.
 //
 // A run passes over its pages once for each [Step] that has work. Each page with work goes to a batch on any node,
 // which replaces the actions in the page with their outcomes. [Next] chooses the steps, in this order:
@@ -24,7 +25,8 @@
 //     each path. Copying begins with the first page. A file above 16 MiB gets a transfer of its own, which can resume.
 //  2. STABLE. With --stable-for, a file is copied only after it has kept one version for that time. A requested run
 //     waits once, and is incomplete if a file still changes. A scheduled run leaves such files to the next run.
-//  3. RETRY. Failed files are tried once more. A temporary error has already been retried at once in the first step.
+//  3. RETRY. Failed files are tried once more, unless that cannot help, as with an invalid path, a collision of names
+//     or a destination that exists. A temporary error has already been retried at once in the first step.
 //  4. REMOVE, COPY_DONE and REMOVE_DONE. A move removes its sources. A done file is a marker of --done-file, with which
 //     a writer declares other files complete. It is copied after those files, and is removed after them.
 //  5. DELETE, and then UNBLOCK, which copies the files for which the deletions have made room.
@@ -50,22 +52,26 @@
 // With --delete, a mirror deletes its own unchanged copies of files that the source has lost; --delete=all deletes other
 // files too. Without --ignore-errors, nothing is deleted if a listing was incomplete, or if a file has failed that does
 // not itself wait for a deletion. If the source is empty, or the deletions exceed the limit (by default both 100 files
-// and 10 %), the run copies everything, deletes nothing, and ends as held. An approval continues that run, and so covers
+// and 10 %), the run copies everything, deletes nothing, and ends as held. If a file has failed or a folder could not
+// be listed, it ends as incomplete instead, and cannot be approved. An approval continues a held run, and so covers
 // exactly its report. After a later run has started, or a change that cancels runs, it can no longer be approved.
 //
 // # Moves
 //
 // A file that a move or a feed has delivered is an arrival. Each copy is proven as soon as it is written: it is read
-// back, or compared by a checksum that the destination has computed. A damaged copy is made again. An existing file is
-// adopted only by its content, never by size and time. By default, other content under the name fails the file, and both
-// stay. The exception is a source that has grown and begins with its own copy, which it replaces as a new arrival.
+// back, or compared by a checksum that the destination has computed. A damaged copy is made again. With --outbox, a
+// copy that a recipient collects before its proof counts as delivered, because the destination has confirmed the write.
+// An existing file is adopted only by its content, never by size and time. By default, other content under the name
+// fails the file, and both stay. The exception is a source that has grown and begins with its own copy, which it
+// replaces as a new arrival.
 //
-// REMOVE takes the source of every proven copy, even if other files have failed, and also if a full destination fails
-// the run. A source that has changed since it was copied stays. So does one whose copy is gone, and the next run copies
-// it again, unless an event has named the copy or --outbox says that a recipient collects copies at any time. The index
-// holds only unfinished work, so after a refused removal the next run repeats the removal and not the copy. A move asks
-// the destination only for the paths of the source, instead of listing it. With --archive-dir, it moves each source
-// into that folder instead of removing it. Otherwise a rename replaces copy and removal within one disk or server.
+// REMOVE takes the source of every copy that is proven or counts as delivered, even if other files have failed, and
+// also if a full destination fails the run. A source that has changed since it was copied stays. So does one whose copy
+// is gone, and the next run copies it again, unless an event has named the copy or --outbox says that a recipient
+// collects copies at any time. The index holds only unfinished work, so after a refused removal the next run repeats
+// the removal and not the copy. A move asks the destination only for the paths of the source, instead of listing it.
+// With --archive-dir, it moves each source into that folder instead of removing it. Otherwise a rename replaces copy
+// and removal within one disk or server.
 //
 // Each run names its own arrivals in events of up to 1,000 files, however it ends. A run without arrivals creates an
 // event only for new trouble. An inbox is a move with events and without --outbox. Its recipient may clear the whole

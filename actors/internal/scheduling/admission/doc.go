@@ -43,8 +43,9 @@
 // # Preemption
 //
 // Five times per second the scheduler looks for jobs to send [Preempt]. Such a job releases its slot and requests one
-// again. Only a job that can resume without loss, and that needs at least another second, is chosen, and only in these
-// cases:
+// again. A transfer is chosen only if it can resume, and a batch only if it has finished a file and so can estimate its
+// remaining time. A batch loses the small files that it has in flight, and copies them again. The job must also need at
+// least another second, and one of these cases must apply:
 //
 //   - A job of high priority has waited for 1 s. It displaces a job of low priority in its own namespace, and no other
 //     job.
@@ -78,11 +79,13 @@
 //     nothing if it had none, and no more than its reserve. The reserve is an equal part, rounded down, which the
 //     coordinator keeps free for an unreachable node. After 8 s the node uses its whole reserve.
 //   - If a node dies, its leases expire, or end as soon as the cluster knows that the node is gone.
-//   - A new coordinator does not know the earlier leases. For 4 s it gives no node more than an equal part. Of a stated
-//     limit it gives no node more than that node has, until all nodes have reported or 5 s have passed.
+//   - A new coordinator does not know the earlier leases. Every coordinator, new or not, therefore gives no node more
+//     than an equal part for 4 s after the first demand for a host. Of a stated limit a new one gives no node more than
+//     that node has, until all nodes have reported or 5 s have passed.
 //   - With [Config.GivesUpHosts], a host is down after 12 failures in a row without a response, and its jobs then try
 //     one at a time. It is dead after 10 minutes, or after 210 s if it has never responded while other hosts have. Its
-//     downloads then fail without a request. Failures that a lost network may have caused do not count.
+//     downloads then fail without a request, except those that have stored bytes, have mirrors, or have their own
+//     number of retries or timeout for the first byte. Failures that a lost network may have caused do not count.
 //
 // # Invariants
 //
