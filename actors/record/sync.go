@@ -12,7 +12,6 @@ import (
 	"godwit/storage/pages"
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
@@ -168,9 +167,7 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.InheritedFailure = EncodeError(s.Inherited.Failure)
 	b.InheritedDoubt = EncodeError(s.Inherited.Doubt)
 	b.Acknowledged = Timestamp(s.Acknowledged.At)
-	for _, code := range s.Acknowledged.Doubts {
-		b.AcknowledgedDoubts = append(b.AcknowledgedDoubts, string(code))
-	}
+	b.AcknowledgedDoubts = s.Acknowledged.Doubts
 	b.ListedFrom = s.ListedFrom
 	b.NextRun = Timestamp(s.NextRun)
 	b.Queued = s.Queued
@@ -234,9 +231,7 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 		ConfiguredBy: b.GetConfiguredBy(),
 		Acknowledged: syncs.Acknowledged{At: FromTimestamp(b.GetAcknowledged())},
 	}
-	for _, code := range b.GetAcknowledgedDoubts() {
-		s.Acknowledged.Doubts = append(s.Acknowledged.Doubts, errcode.Code(code))
-	}
+	s.Acknowledged.Doubts = b.GetAcknowledgedDoubts()
 	for _, r := range b.GetRuns() {
 		s.Runs = append(s.Runs, decodeRun(r))
 	}

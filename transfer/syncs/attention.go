@@ -22,7 +22,16 @@ type Acknowledged struct {
 	// At is when a user last acknowledged the sync as a whole.
 	At time.Time
 	// Doubts are the kinds of doubt that need no attention while they recur.
-	Doubts []errcode.Code
+	Doubts []string
+}
+
+// kindOfDoubt returns what a later doubt must share with this one to count as the same. The message about missing
+// paths has their number. Without it, acknowledging one obsolete line would hide the loss of all other listed files.
+func kindOfDoubt(doubt *errcode.Error) string {
+	if doubt.Code == errcode.ListedMissing {
+		return string(doubt.Code) + ": " + doubt.Message
+	}
+	return string(doubt.Code)
 }
 
 // Attention returns why a person should look at a sync, or nil. The run is the one that is shown with the sync,
@@ -75,7 +84,7 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 		c.Failure = s.Inherited.Failure
 	}
 	// Without the second condition, the next poll of an inbox would end a doubt within seconds.
-	if doubt := s.Inherited.Doubt; (outlasts || s.isIdle(run)) && doubt != nil && !slices.Contains(s.Acknowledged.Doubts, doubt.Code) {
+	if doubt := s.Inherited.Doubt; (outlasts || s.isIdle(run)) && doubt != nil && !slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
 		c.Doubt = doubt
 	}
 	return c
@@ -99,7 +108,7 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "%s", cmp.Or(run.explanation(Failure{}), "the run is incomplete"))
 	}
 	for _, doubt := range s.doubts(run) {
-		if !slices.Contains(s.Acknowledged.Doubts, doubt.Code) {
+		if !slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
 			c.Doubt = doubt
 			break
 		}
@@ -159,10 +168,10 @@ func (s *State) forgetEndedDoubts(run *Run) {
 	if run.Status != StatusSucceeded || !run.replacesEarlierResults() || s.isIdle(run) {
 		return
 	}
-	var recurring []errcode.Code
+	var recurring []string
 	for _, doubt := range s.doubts(run) {
-		if slices.Contains(s.Acknowledged.Doubts, doubt.Code) {
-			recurring = append(recurring, doubt.Code)
+		if slices.Contains(s.Acknowledged.Doubts, kindOfDoubt(doubt)) {
+			recurring = append(recurring, kindOfDoubt(doubt))
 		}
 	}
 	s.Acknowledged.Doubts = recurring
@@ -182,8 +191,8 @@ func (m *machine) acknowledge(ev Acknowledge) {
 		m.Acknowledged.At = m.Now.UTC()
 	}
 	for _, doubt := range seen {
-		if doubt != nil && !slices.Contains(m.Acknowledged.Doubts, doubt.Code) {
-			m.Acknowledged.Doubts = append(slices.Clip(m.Acknowledged.Doubts), doubt.Code)
+		if doubt != nil && !slices.Contains(m.Acknowledged.Doubts, kindOfDoubt(doubt)) {
+			m.Acknowledged.Doubts = append(slices.Clip(m.Acknowledged.Doubts), kindOfDoubt(doubt))
 		}
 	}
 }

@@ -15,6 +15,9 @@ import (
 const neverText = " .zip .gz .tgz .bz2 .xz .zst .7z .rar .tar .iso .img .dmg .exe .msi .rpm .jar .whl .apk .pdf .epub .docx .xlsx" +
 	" .parquet .nc .h5 .h5ad .hdf .bam .npy .npz .safetensors .gguf .jpg .jpeg .png .gif .webp .tif .tiff .mp3 .mp4 .mkv "
 
+// mayBeText lists the extensions of data that is text or anything else, but is no report of an error.
+const mayBeText = " .csv .tsv .bin "
+
 // complaint matches the words of the usual error messages.
 var complaint = regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori[sz]ed|not found|invalid|exceeded|too many|try again|(log|sign) ?in`)
 
@@ -22,9 +25,10 @@ var complaint = regexp.MustCompile(`(?i)error|expired|denied|forbidden|unauthori
 func judgeText(spec *request.Spec, response *Content) (Verdict, *errcode.Error) {
 	extension := strings.ToLower(path.Ext(spec.Destination.URL()))
 	contradictsListing := response.Listing == ListedOtherwise && response.Size >= 0
-	// A table is text too, so only an API's complaint in another format tells.
-	replacesTable := (extension == ".csv" || extension == ".tsv") && isDataType(response.Type) && isComplaint(response.Head)
-	unexpected := strings.Contains(neverText, " "+extension+" ") || contradictsListing || replacesTable
+	// These formats may be text too, so only a complaint in the format of an API tells, or one that begins like a message.
+	isReport := isDataType(response.Type) || hasPrefixFold(response.Head, "error: ")
+	replacesData := strings.Contains(mayBeText, " "+extension+" ") && isReport && isComplaint(response.Head)
+	unexpected := strings.Contains(neverText, " "+extension+" ") || contradictsListing || replacesData
 	if !unexpected || !isMessage(response) {
 		return Accept, nil
 	}

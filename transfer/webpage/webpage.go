@@ -197,6 +197,9 @@ func asksForPage(url string) bool {
 	return nameKind(place.FileName(url)) == kindHTML || (strings.HasSuffix(url, "/") && !strings.Contains(url, "?"))
 }
 
+// fileParameters are parts of a query that ask for a file. Google Drive and Dropbox use the last two.
+var fileParameters = []string{"format=pdf", "format=csv", "format=zip", "export=download", "dl=1"}
+
 // asksForFile reports whether a URL is not that of a web page. Besides its extension, forms such as /pdf/2101.00001,
 // /download.php?id=7 and /export?format=csv show that.
 func asksForFile(url string) bool {
@@ -206,10 +209,10 @@ func asksForFile(url string) bool {
 	target, query, _ := strings.Cut(strings.ToLower(url), "?")
 	folder, name := path.Split(target)
 	stem, _, _ := strings.Cut(name, ".")
-	isFormat := func(format string) bool { return strings.Contains("&"+query+"&", "&format="+format+"&") }
+	hasParameter := func(parameter string) bool { return strings.Contains("&"+query+"&", "&"+parameter+"&") }
 	isNumbered := strings.HasSuffix(folder, "/pdf/") && strings.IndexAny(name, "0123456789") == 0
 	isScript := query != "" && (stem == "download" || stem == "pdf")
-	return isNumbered || isScript || slices.ContainsFunc([]string{"pdf", "csv", "zip"}, isFormat)
+	return isNumbered || isScript || slices.ContainsFunc(fileParameters, hasParameter)
 }
 
 // kind is the kind of content that a name or a declared type indicates.

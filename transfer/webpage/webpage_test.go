@@ -28,6 +28,7 @@ func TestJudge(t *testing.T) {
 		{name: "first download", source: "a.zip?sig=1", want: Refuse},
 		{name: "name of the destination", source: "get.php", dest: "a.CSV", want: Refuse},
 		{name: "name of the source", source: "a.tar.gz", dest: "out", want: Refuse},
+		{name: "query of a download", source: "uc?export=download&id=7", want: Refuse},
 		{name: "declared type", source: "api", accept: "application/json", want: Refuse},
 		{name: "Accept of a browser", source: "a.zip", accept: "text/html,application/xml;q=0.9,*/*;q=0.8", want: Refuse},
 		{name: "XHTML", source: "a.zip", contentType: "application/xhtml+xml", body: `<?xml version="1.0"?> <html xmlns="x">`, want: Refuse},
@@ -91,10 +92,12 @@ func TestGeneratedArchiveIsNoMessage(t *testing.T) {
 		"JSON about errors":        {"a.json", Content{Head: []byte(expired), Size: 26}, Accept},
 		"complaint without a size": {"a.json.gz", Content{Head: []byte(expired), Size: -1}, Refuse},
 		"compressed complaint":     {"a.tar.gz", Content{Head: []byte(expired), Size: 40, Encoded: true}, Refuse},
+		"message for a table":      {"a.csv", Content{Type: "text/plain", Head: []byte("Error: quota exceeded"), Size: 21}, Refuse},
+		"table of errors":          {"a.csv", Content{Type: "text/plain", Head: []byte("error,count\ndenied,3\n"), Size: 21}, Accept},
 		"complaint for a table":    {"a.csv", Content{Head: []byte(expired), Size: 26}, Refuse},
 	} {
 		spec := &request.Spec{Source: place.EndAt("https://example.com/export"), Destination: place.EndAt("file:///" + c.dest)}
-		c.response.Type = "application/json"
+		c.response.Type = cmp.Or(c.response.Type, "application/json")
 		if got, err := Judge(spec, c.response, &Previous{}); got != c.want {
 			t.Errorf("%s: verdict %d, %v; want %d", name, got, err, c.want)
 		}

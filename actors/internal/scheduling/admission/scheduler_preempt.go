@@ -22,7 +22,7 @@ const (
 	releaseTime = 2 * time.Second
 )
 
-// interruptible reports whether stopping the job loses nothing, and frees its slot sooner than waiting.
+// interruptible reports whether stopping the job keeps its progress, and frees its slot sooner than waiting.
 func (g *grant) interruptible() bool {
 	return g.progress.Resumable && g.progress.Left >= preemptAfter && !g.idle
 }
