@@ -243,9 +243,11 @@ func TestDetachOmitsNoStep(t *testing.T) {
 
 	l.writeText("kept", "damaged")
 	sum := fmt.Sprintf("%x", sha256.Sum256(heldContent("kept")))
-	l.exits(9, "godwit get --detach --if-exists skip --checksum sha256:"+sum+" $URL/kept")
+	l.run("godwit get --detach --if-exists skip --checksum sha256:" + sum + " $URL/kept")
+	l.exits(9, "godwit transfer watch kept")
 	l.writeText("list", l.URL+"/kept\n  checksum=sha-256="+sum+"\n"+l.URL+"/free\n")
-	l.says(l.exits(7, "godwit get --detach --if-exists skip -i list ./"), "expected checksum")
+	l.awaitQuiet()
+	l.run("godwit get --detach --if-exists skip -i list ./ --then 'echo $GODWIT_STATUS $GODWIT_ATTENTION >verified'")
 
 	l.run(`printf 'a\nabsent\n' | godwit cp -r --detach --files-from - tree/ copy/ --then 'echo $GODWIT_STATUS >ended; godwit transfer ls >listed'`)
 	l.says(l.run("godwit transfer retry --all --detach --then true"), "--then does not run")
@@ -254,6 +256,7 @@ func TestDetachOmitsNoStep(t *testing.T) {
 	if left := files(t, l.path("lib")); len(left) > 0 || !l.exists("moved/link") {
 		t.Errorf("the move has left %q, want that the link has arrived too", left)
 	}
+	l.reads("verified", "FAILED checksum.mismatch\n")
 	l.reads("ended", "INCOMPLETE\n")
 	l.says(l.run("cat listed"), "moved/target")
 }

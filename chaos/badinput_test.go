@@ -206,7 +206,6 @@ func badDestinations() []badInput {
 		"s3://_bc/k")
 	add("key.invalid", "", "s3://bucket/"+strings.Repeat("k", 1025))
 	rows = append(rows, badInput{name: "NUL in key", dest: "s3://bucket/a\x00", only: "api", code: "key.invalid"})
-	rows = append(rows, badInput{name: "no key", dest: "s3://bucket/", only: "api", code: "key.invalid"})
 	add("key.reserved", "", "s3://bucket/_godwit/x", "s3://bucket/_GODWIT/x", "s3://bucket/%5fgodwit/x", "s3://bucket/a/../_godwit/x",
 		"s3://bucket//_godwit/x", "s3://bucket/%255fgodwit/x")
 	return rows

@@ -112,7 +112,7 @@ func TestArgumentsAndEnvironmentOfACommand(t *testing.T) {
 			variables[name] = true
 		}
 	}
-	for _, known := range []string{"REGION", "PATH", "GODWIT_TASK_ID", "GODWIT_TASK_ATTEMPT", "PWD", "OLDPWD", "SHLVL", "_"} { // some are the shell's
+	for _, known := range []string{"REGION", "PATH", "GODWIT_TASK_ID", "GODWIT_TASK_ATTEMPT", "GODWIT_ATTENTION", "PWD", "OLDPWD", "SHLVL", "_"} { // some are the shell's
 		delete(variables, known)
 	}
 	if len(variables) > 0 || strings.Contains(out, "CANARY") {
