@@ -179,6 +179,7 @@ func TestCopyKeepsEmptyFolders(t *testing.T) {
 		check(t, os.MkdirAll(filepath.Join(s.files, name, folder), 0o700))
 	}
 	check(t, os.Symlink("other", filepath.Join(s.files, name, "a/link")))
+	s.write(t, name+"/a/file") // a copy that skips its only file is incomplete
 	for _, c := range []struct{ to, items, result string }{
 		{"all", "", "1 skipped"},
 		{"one", "&item=empty/", "0 files copied"},

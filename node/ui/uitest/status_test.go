@@ -42,7 +42,8 @@ func TestFindSyncsAndThoseThatNeedAttention(t *testing.T) {
 
 	p.goTo("#/syncs?show=attention")
 	p.until(listed, "broken")
-	p.do(amend("ListSyncs", "message.syncs.find((sync) => sync.name === 'late').overdue = true"))
+	p.do(amend("ListSyncs", `Object.assign(message.syncs.find((sync) => sync.name === 'late'),
+		{ overdue: true, attention: { code: 'sync.overdue', message: 'two runs were due' } })`))
 	p.press("Activity")
 	p.press("Attention 2")
 	p.until(listed, "broken,late")
