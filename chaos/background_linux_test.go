@@ -240,6 +240,7 @@ func TestDetachOmitsNoStep(t *testing.T) {
 	l := newLaptop(t)
 	l.write("lib/target", "tree/a")
 	l.run("ln -s target lib/link; godwit mv --detach lib/target lib/link moved/")
+	l.says(l.run("godwit transfer retry --all --detach --then true"), "--then does not run")
 
 	l.writeText("kept", "damaged")
 	sum := fmt.Sprintf("%x", sha256.Sum256(heldContent("kept")))
@@ -250,7 +251,6 @@ func TestDetachOmitsNoStep(t *testing.T) {
 	l.run("godwit get --detach --if-exists skip -i list ./ --then 'echo $GODWIT_STATUS $GODWIT_ATTENTION >verified'")
 
 	l.run(`printf 'a\nabsent\n' | godwit cp -r --detach --files-from - tree/ copy/ --then 'echo $GODWIT_STATUS >ended; godwit transfer ls >listed'`)
-	l.says(l.run("godwit transfer retry --all --detach --then true"), "--then does not run")
 	l.awaitQuiet()
 	l.has("moved/target", "copy/a", "free")
 	if left := files(t, l.path("lib")); len(left) > 0 || !l.exists("moved/link") {
