@@ -71,8 +71,8 @@ var newerOptions = map[protoreflect.Name][]protoreflect.Name{
 		"any_index", "archive_dir", "backup_suffix", "delete_excluded", "done_file", "empty_dirs", "ignore_errors", "outbox",
 		"expect_every", "keep_runs", "remove_source", "remove_source_dirs", "require_listed", "skip_archived", "sort_first", "stable_for", "update",
 	},
-	"Transfer":              {"ignore_size", "limit_rate_schedule", "max_size", "max_time", "no_metadata", "remove_source", "total_rate", "webhook"},
-	"UpdateTransferRequest": {"limit_rate_schedule"},
+	"Transfer":              {"ignore_size", "limit_rate_schedule", "max_size", "max_time", "no_metadata", "remove_source", "retry_for", "total_rate", "webhook"},
+	"UpdateTransferRequest": {"limit_rate_schedule", "retry_for"},
 	"Upload":                {"inplace", "stream"},
 
 	"CompletionGroup":             {"webhook_on_failure"},

@@ -53,6 +53,7 @@ func (n *Node) openAPI() error {
 		Metrics:       n.metrics.Handler(),
 		Called:        n.metrics.Called,
 		Traces:        n.traces != nil,
+		RetryFor:      n.cfg.RetryFor,
 		LocalState:    n.state.Dir != "",
 		Attach:        n.role.foreground,
 		Logger:        n.cfg.Logger,

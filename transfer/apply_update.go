@@ -54,6 +54,9 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if ev.WhileAttached != nil {
 		m.Spec.WhileAttached = *ev.WhileAttached
 	}
+	if ev.RetryFor != nil {
+		m.Spec.RetryFor = *ev.RetryFor
+	}
 	if ev.Group != nil {
 		m.Spec.Group = *ev.Group
 	}
@@ -66,6 +69,13 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.do(Queue{NotBefore: m.NotBefore})
 	}
 	return nil
+}
+
+// TakesPatienceOf reports whether a repeated request changes how long the transfer keeps trying. A request without
+// patience changes nothing, because a command that only joins background work must not make that work fail sooner.
+func (s *State) TakesPatienceOf(repeated *request.Spec) bool {
+	mayRun := !s.Purging && (!s.Phase.Terminal() || s.Phase == PhaseFailed)
+	return mayRun && repeated.RetryFor != 0 && repeated.RetryFor != s.Spec.RetryFor
 }
 
 // headersFor returns the headers that a transfer keeps with a new URL; url is nil if the URL does
@@ -98,7 +108,7 @@ func (m *machine) checkChange(url *string, headers *[]place.Header, network *pla
 // onlyJoins reports whether the update changes only the completion group, which even an ended
 // transfer may join.
 func (u *Update) onlyJoins() bool {
-	return u.CompletionGroup != nil && !u.changesRequest() &&
+	return u.CompletionGroup != nil && !u.changesRequest() && u.RetryFor == nil &&
 		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.RateSchedule == "" && u.Start == nil && u.WhileAttached == nil && u.Group == nil
 }
 

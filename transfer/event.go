@@ -68,8 +68,9 @@ type (
 		RateLimit    *int64
 		RateSchedule string
 		Start        *time.Time
-		// WhileAttached is as in Spec.
+		// WhileAttached and RetryFor are as in Spec.
 		WhileAttached *bool
+		RetryFor      *time.Duration
 		// Group is the new transfer group, CompletionGroup the new completion group; "" for none.
 		Group, CompletionGroup *string
 	}

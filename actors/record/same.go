@@ -21,6 +21,7 @@ func SameSpec(a, b *request.Spec) bool {
 	there.Start = a.Start
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare
+	there.RetryFor = a.RetryFor     // a command without --detach may join background work
 	there.CreatedBy = a.CreatedBy   // a colleague may repeat the request
 	there.Previous = a.Previous     // earlier versions do not set it
 	there.RefusePage = a.RefusePage // a list may join a download of another command or version

@@ -119,6 +119,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.Cost = string(s.Cost)
 	b.RateLimit = s.RateLimit
 	b.Retries = int32(s.Retries)
+	b.RetryForMs = s.RetryFor.Milliseconds()
 	b.Recoverable = b.Recoverable[:0]
 	for _, r := range s.Recoverable {
 		b.Recoverable = append(b.Recoverable, int32(r))
@@ -333,6 +334,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		Cost:          request.CostPolicy(b.GetCost()),
 		RateLimit:     b.GetRateLimit(),
 		Retries:       int(b.GetRetries()),
+		RetryFor:      time.Duration(b.GetRetryForMs()) * time.Millisecond,
 		Labels:        maps.Clone(b.GetLabels()),
 		Resolver:      request.Webhook{URL: secret.GetResolverUrl(), Secret: secret.GetResolverSecret()},
 		BodySource:    place.Of(decodeURL(b.GetBodySource())),

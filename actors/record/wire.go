@@ -3,6 +3,7 @@ package record
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -111,6 +112,9 @@ func wireUpdate(id string, ev *transfer.Update, sealer Sealer) (*clusterpb.Updat
 		CompletionGroup: ev.CompletionGroup,
 		WhileAttached:   ev.WhileAttached,
 	}
+	if ev.RetryFor != nil {
+		u.RetryForMs = new(ev.RetryFor.Milliseconds())
+	}
 	if ev.Start != nil {
 		u.StartTime = timestamppb.New(*ev.Start)
 	}
@@ -171,6 +175,9 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 		CompletionGroup: u.CompletionGroup,
 		WhileAttached:   u.WhileAttached,
 		RemoveHeaders:   u.GetRemoveHeaders(),
+	}
+	if u.RetryForMs != nil {
+		ev.RetryFor = new(time.Duration(u.GetRetryForMs()) * time.Millisecond)
 	}
 	if u.GetStartTime() != nil {
 		start := u.GetStartTime().AsTime()

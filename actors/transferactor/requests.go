@@ -109,6 +109,8 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)
 	case !same:
 		ctx.Send(sender, &message.Result{Err: record.IDConflict(t.ID)})
+	case t.state.TakesPatienceOf(&msg.State.Spec):
+		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Update{RetryFor: &msg.State.Spec.RetryFor}}, sender)
 	default:
 		ctx.Send(sender, &message.Result{Snapshot: t.snapshot()})
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/actors"
 	"godwit/actors/record"
@@ -100,6 +101,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	if e := s.resolveRemotes(ctx, t, "transfer."); e != nil {
 		return nil, e
 	}
+	s.defaultPatience(t)
 	spec, e := translate.ToSpec(t)
 	if e != nil {
 		return nil, e
@@ -136,6 +138,13 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	}
 	w.Spec = spec.In(caller.Namespace(ctx))
 	return w, nil
+}
+
+// defaultPatience gives the node's patience to a transfer or template that does not say how long to try.
+func (s *service) defaultPatience(t *pb.Transfer) {
+	if s.retryFor > 0 && t != nil && t.Retries == nil && t.GetRetryFor() == nil {
+		t.RetryFor = durationpb.New(s.retryFor)
+	}
 }
 
 // receiver validates the webhook of a transfer, which may be nil. It generates a missing secret.

@@ -82,6 +82,8 @@ type Config struct {
 	Called func(method, code string, took time.Duration)
 	// Traces makes the record of a transfer include the trace in which the transfer was created.
 	Traces bool
+	// RetryFor is the patience of transfers and syncs that specify neither their own nor their retries.
+	RetryFor time.Duration
 	// LocalState means that the state store is on a disk of this node.
 	LocalState bool
 	// Attach enables [AttachPath].
@@ -117,6 +119,7 @@ func New(cfg Config) http.Handler {
 
 		serviceRuns: cfg.ServiceRuns,
 		localState:  cfg.LocalState,
+		retryFor:    cfg.RetryFor,
 	}
 	guard := apigate.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
 	closed, services := routes(cfg, svc, guard)

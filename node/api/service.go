@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -37,6 +38,7 @@ type service struct {
 	nameLocks  nameLocks
 
 	serviceRuns func() bool
+	retryFor    time.Duration
 }
 
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)

@@ -22,6 +22,7 @@ import (
 	"godwit/node/subprocess"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 // Config has the settings of `godwit serve`. The YAML keys are the names of the flags, where there
@@ -59,6 +60,8 @@ type Config struct {
 	// Retention is how long a transfer that has ended is kept: 7 days by default,
 	// at least a minute.
 	Retention time.Duration `yaml:"retention"`
+	// RetryFor is the patience of transfers and syncs that specify neither their own nor their retries.
+	RetryFor time.Duration `yaml:"retry-for"`
 	// MemoryBudget bounds the buffers of parts in flight, 256M by default.
 	MemoryBudget ByteSize `yaml:"memory-budget"`
 	// FileRoots are the folders below which file:// destinations are allowed. Without roots,
@@ -303,6 +306,8 @@ func (c *Config) fillLimits() error {
 		return Errorf("log-level", "use debug, info, warn or error")
 	case c.Retention < minRetention:
 		return Errorf("retention", "must be at least %s", minRetention)
+	case c.RetryFor < 0 || c.RetryFor > request.MaxRetryFor:
+		return Errorf("retry-for", "use 0 to 365d")
 	case c.Slots < 0 || c.Slots > maxSlots:
 		return Errorf("slots", "use 1 to %d", maxSlots)
 	case c.GossipSuspicion < 0 || c.GossipSuspicion > maxSuspicion:

@@ -7360,6 +7360,10 @@ components:
           description: How many consecutive attempts may fail without progress; 10 when absent.
           format: int32
           type: integer
+        retryFor:
+          description: Failures that a network or a missing disk can cause end the transfer only after this long without progress. Once its retries are used up, the transfer stays queued and has attention. When absent, the default of the server applies, or 0 if retries is set. Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
         retryTime:
           description: 'Output only: when a queued transfer retries, or a paused transfer resumes automatically.'
           format: date-time
@@ -7649,6 +7653,10 @@ components:
           type: array
         replaceHeaders:
           type: boolean
+        retryFor:
+          description: Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
         startTime:
           description: The new start time. A time in the past lets the transfer run.
           format: date-time

@@ -75,6 +75,7 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	m.AcknowledgeTime = moment(st.Acknowledged)
 	retries := int32(spec.Retries)
 	m.Retries = &retries
+	m.RetryFor = span(spec.RetryFor)
 	m.MaxTime = span(spec.MaxTime)
 	if spec.MaxSize > 0 {
 		m.MaxSize = new(spec.MaxSize)

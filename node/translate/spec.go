@@ -52,6 +52,7 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		Cost:          request.CostPolicy(Word(m.GetCostPolicy(), string(request.CostDefault))),
 		RateLimit:     m.GetLimitRate(),
 		Retries:       request.DefaultRetries,
+		RetryFor:      m.GetRetryFor().AsDuration(),
 		Labels:        m.GetLabels(),
 		Resolver:      request.Webhook{URL: m.GetResolver().GetUrl(), Secret: m.GetResolver().GetSecret()},
 		MaxSize:       m.GetMaxSize(),

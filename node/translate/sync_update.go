@@ -77,6 +77,7 @@ var syncSetters = map[string]func(to, from *syncs.Spec){
 	"template.connections":    func(to, from *syncs.Spec) { to.Template.Connections = from.Template.Connections },
 	"template.part_size":      func(to, from *syncs.Spec) { to.Template.PartSize = from.Template.PartSize },
 	"template.retries":        func(to, from *syncs.Spec) { to.Template.Retries = from.Template.Retries },
+	"template.retry_for":      func(to, from *syncs.Spec) { to.Template.RetryFor = from.Template.RetryFor },
 	"template.labels":         func(to, from *syncs.Spec) { to.Template.Labels = from.Template.Labels },
 	"template.ignore_size":    func(to, from *syncs.Spec) { to.Template.IgnoreSize = from.Template.IgnoreSize },
 	"template.no_metadata":    func(to, from *syncs.Spec) { to.Template.NoMetadata = from.Template.NoMetadata },

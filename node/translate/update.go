@@ -39,6 +39,9 @@ func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 		start := m.GetStartTime().AsTime()
 		ev.Start = &start
 	}
+	if m.GetRetryFor() != nil {
+		ev.RetryFor = new(m.GetRetryFor().AsDuration())
+	}
 	ev, e := normalUpdate(ev)
 	if e != nil {
 		return ev, e
@@ -102,6 +105,9 @@ func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
 	}
 	if ev.RateLimit != nil {
 		like.RateLimit = *ev.RateLimit
+	}
+	if ev.RetryFor != nil {
+		like.RetryFor = *ev.RetryFor
 	}
 	like.RateSchedule = ev.RateSchedule
 	_, e := request.Normalize(like)

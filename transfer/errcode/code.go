@@ -184,6 +184,8 @@ const (
 	DestMissing   Code = "dest.missing"
 	DestChanged   Code = "dest.changed"
 	DestUnmounted Code = "dest.unmounted"
+	// SourceUnmounted is the counterpart of DestUnmounted.
+	SourceUnmounted Code = "source.unmounted"
 
 	StoreDenied      Code = "store.denied"
 	StoreArchived    Code = "store.archived"

@@ -175,6 +175,7 @@ var codeTable = [...]Info{
 	{DestMissing, Permanent, "CONFLICT", exitFailed, 409, "Run the sync to copy the file again."},
 	{DestChanged, Permanent, "CONFLICT", exitFailed, 409, "Run the sync with --compare checksum to replace the file."},
 	{DestUnmounted, Permanent, "CONFLICT", exitFailed, 409, "Mount the disk of the destination, and run the sync again."},
+	{SourceUnmounted, Permanent, "NOT_FOUND", exitNotFound, 404, "Mount the disk of the source, and try again."},
 	{NameCollision, Permanent, "CONFLICT", exitConflict, 409, "Rename or exclude one of the two paths at the source."},
 
 	{StoreDenied, Permanent, "FORBIDDEN", exitDenied, 502, "Check the permissions of the file or folder, or for an object store the credentials and the bucket policy."},

@@ -22,6 +22,7 @@ func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out.Start = o.Start
 	out.WhileAttached = o.WhileAttached
 	out.Retries = o.Retries
+	out.RetryFor = o.RetryFor
 	out.Recoverable = o.Recoverable
 	out.Resolver = o.Resolver
 	out.Webhook = o.Webhook

@@ -140,6 +140,8 @@ type Spec struct {
 	WhileAttached bool `option:"while_attached"`
 	// Retries is how many consecutive attempts may fail without progress.
 	Retries int
+	// RetryFor is how long the work keeps trying without progress, even if its retries are used up; see [Spec.Patience].
+	RetryFor time.Duration
 	// Recoverable are the HTTP statuses that pause the transfer instead of
 	// failing it.
 	Recoverable []int

@@ -186,6 +186,8 @@ func checkNumbers(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.SizeInvalid, "maxSize", "a size is 0 or more bytes, not %d", s.MaxSize)
 	case s.MaxTime != 0 && s.MaxTime < time.Millisecond:
 		return errcode.Invalid(errcode.Duration, "maxTime", "a time limit is 0 or at least 1ms, not %s", s.MaxTime)
+	case s.RetryFor < 0 || s.RetryFor > MaxRetryFor:
+		return errcode.Invalid(errcode.Duration, "retryFor", "the time to keep retrying must be 0 to 365 days, not %s", s.RetryFor)
 	case s.Direction == Upload && (s.MaxSize > 0 || s.MaxTime > 0):
 		return errcode.Invalid(errcode.Field, "direction", "only a download can have a maximum size or time")
 	case s.PartSize != 0 && (s.PartSize < least || s.PartSize > mostPartSize):

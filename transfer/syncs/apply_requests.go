@@ -154,6 +154,7 @@ func (m *machine) repeatsUntilStable() bool {
 func sameSettings(a, b *Spec) bool {
 	x := *a
 	x.Template.Settings = b.Template.Settings
+	x.Template.RetryFor = b.Template.RetryFor // a command may be repeated with or without --detach
 	return x.Equal(b)
 }
 

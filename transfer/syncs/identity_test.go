@@ -36,7 +36,7 @@ var optionFields = map[string]string{
 		RemoveSourceDirs Outbox RequireListed`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove Stream ObjectHeaders Size IfExists Priority Cost PartSize
-		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries Recoverable Labels Group
+		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime RefusePage AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy`,
 }
 

@@ -38,7 +38,7 @@ type Spec struct {
 	Name string
 	// Template has the settings that all files share. Its Source and Destination are folders. The
 	// only other fields that are set are ObjectHeaders, Site, Settings, Priority, Cost, Connections,
-	// PartSize, Retries, Labels, TotalRate and RateLimit. RateLimit and Connections apply to the
+	// PartSize, Retries, RetryFor, Labels, TotalRate and RateLimit. RateLimit and Connections apply to the
 	// whole run.
 	Template request.Spec
 
@@ -321,7 +321,7 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 || t.RemoveSource ||
 		t.MaxSize != 0 || t.MaxTime != 0 || !reflect.DeepEqual(t.Outgoing, request.Outgoing{InPlace: t.Outgoing.InPlace}):
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
-			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, noMetadata, upload.inplace, retries and labels")
+			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, noMetadata, upload.inplace, retries, retryFor and labels")
 	}
 	t.Source.Place = source
 	t.Destination.Place = destination

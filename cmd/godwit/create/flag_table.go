@@ -895,6 +895,13 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:    allCmds,
 				usage: "maximum number of consecutive retries without progress",
 			},
+			{
+				name:  "retry-for",
+				value: cli.DurationValue(&inv.retryFor),
+				in:    fileCmds | syncCmd,
+				usage: "keep retrying for this long without progress while a server, the network or a disk is away " +
+					"(default 14d with --detach, unless --server or --retries is given)",
+			},
 			{name: "timeout", in: fileCmds | syncCmd},
 			{
 				name:  "max-time",

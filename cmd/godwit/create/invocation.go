@@ -92,6 +92,7 @@ type options struct {
 	limitRate                cli.Rate
 	totalRate                totalRate
 	retries                  int32
+	retryFor                 time.Duration
 	start                    cli.StartTime
 	labels                   []string
 	sums                     string

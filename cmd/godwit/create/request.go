@@ -38,6 +38,7 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	if b.flagSet.Changed("retries") {
 		t.Retries = &b.retries
 	}
+	t.RetryFor = b.patience()
 	for _, url := range f.entry.Mirrors {
 		t.Mirrors = append(t.Mirrors, &pb.Endpoint{Url: url})
 	}
@@ -85,6 +86,17 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 		}
 	}
 	return t, nil
+}
+
+// patience returns how long the work keeps retrying, or nil to leave that to the node.
+func (b *requestBuilder) patience() *durationpb.Duration {
+	switch {
+	case b.flagSet.Changed("retry-for"):
+		return durationpb.New(b.retryFor)
+	case b.Detached() && b.local() && !b.flagSet.Changed("retries"):
+		return durationpb.New(request.BackgroundRetryFor)
+	}
+	return nil
 }
 
 // objectHeaders returns the headers of --s3-header and --storage-class.

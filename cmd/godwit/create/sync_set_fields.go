@@ -55,6 +55,7 @@ var settingFields = map[string]string{
 	"remove-source":       "remove_source",
 	"request-rate":        "*.host_limits.request_rate",
 	"retries":             "template.retries",
+	"retry-for":           "template.retry_for",
 	"s3-header":           "template.object_headers",
 	"skip-archived":       "skip_archived",
 	"sort-first":          "sort_first",

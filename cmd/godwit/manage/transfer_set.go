@@ -1,9 +1,12 @@
 package manage
 
 import (
+	"time"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
@@ -23,6 +26,7 @@ type transferSetFlags struct {
 	limitRate      cli.Rate
 	start          cli.StartTime
 	whileAttached  bool
+	retryFor       time.Duration
 	// group, if given and empty, removes the transfer from its group.
 	group, completionGroup string
 	etag                   string
@@ -71,6 +75,7 @@ has no completion group or that group has ended.`,
 	cli.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use", "default", "unrestricted-only", "always")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second, such as 10M or the schedule \"08:00,1M 19:00,off\"; 0 for no limit")
 	f.start.Add(fs)
+	fs.Var(cli.DurationValue(&f.retryFor), "retry-for", "keep retrying for this long without progress while a server, the network or a disk is away")
 	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client watches the transfer; =false turns this off")
 	fs.StringVar(&f.group, "group", "", "move to the transfer group with this `name`; empty for none")
 	fs.StringVar(&f.completionGroup, "completion-group", "", "join the completion group with this `ID`")
@@ -99,6 +104,9 @@ func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequ
 	if given.Changed("while-attached") {
 		r.WhileAttached = &f.whileAttached
 	}
+	if given.Changed("retry-for") {
+		r.RetryFor = durationpb.New(f.retryFor)
+	}
 	if given.Changed("group") {
 		r.Group = &f.group
 	}
@@ -116,7 +124,7 @@ func (f *transferSetFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequ
 	r.RemoveHeaders = f.remove
 	r.ReplaceHeaders = f.replace
 	if proto.Equal(r, &pb.UpdateTransferRequest{Etag: f.etag}) {
-		return nil, cli.Usagef("nothing to change; pass --url, -H, --priority, --cost-policy, --limit-rate, --start-at, --while-attached, --group or --completion-group")
+		return nil, cli.Usagef("nothing to change; pass --url, -H, --priority, --cost-policy, --limit-rate, --start-at, --retry-for, --while-attached, --group or --completion-group")
 	}
 	return r, nil
 }

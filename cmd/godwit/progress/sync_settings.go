@@ -101,6 +101,7 @@ func SyncOptions(m *pb.Sync) []string {
 	t := m.GetTemplate()
 	add(t.GetConnections() > 0, "connections", fmt.Sprint(t.GetConnections()))
 	add(t != nil && t.Retries != nil && t.GetRetries() != request.DefaultRetries, "retries", fmt.Sprint(t.GetRetries()))
+	add(t.GetRetryFor() != nil, "retry-for", t.GetRetryFor().AsDuration().String())
 	add(t.GetPriority() == pb.PriorityClass_LOW || t.GetPriority() == pb.PriorityClass_HIGH, "priority", cli.Lowered(t.GetPriority()))
 	add(t.GetIgnoreSize(), "ignore-size")
 	add(t.GetUpload().GetInplace(), "inplace")

@@ -42,6 +42,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.Var((*cli.Bytes)(&c.MinFreeMemory), "min-free-memory", "pause all transfers while the machine has less free memory than this, such as 512M")
 	c.Retention = config.DefaultRetention
 	fs.Var(cli.DurationValue(&c.Retention), "retention", "how long to keep the record of a finished transfer")
+	fs.Var(cli.DurationValue(&c.RetryFor), "retry-for", "how long transfers and syncs keep retrying without progress, unless they have --retries or --retry-for")
 	fs.Var((*cli.Bytes)(&c.MemoryBudget), "memory-budget", "memory for transfer buffers")
 	fs.StringArrayVar(&c.EgressAllow, "egress-allow", nil, "allow connections to this non-public network, in `CIDR` notation (repeatable)")
 	fs.StringVar(&c.Proxy, "proxy", "", "use the proxy at this `URL` for downloads, uploads and webhooks: http://, https:// or socks5://, with an optional USER:PASSWORD@")

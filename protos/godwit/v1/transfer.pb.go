@@ -557,6 +557,10 @@ type Transfer struct {
 	Connections int32 `protobuf:"varint,28,opt,name=connections,proto3" json:"connections,omitempty"`
 	// How many consecutive attempts may fail without progress; 10 when absent.
 	Retries *int32 `protobuf:"varint,29,opt,name=retries,proto3,oneof" json:"retries,omitempty"`
+	// Failures that a network or a missing disk can cause end the transfer only after this long without
+	// progress. Once its retries are used up, the transfer stays queued and has attention. When absent,
+	// the default of the server applies, or 0 if retries is set.
+	RetryFor *durationpb.Duration `protobuf:"bytes,200,opt,name=retry_for,json=retryFor,proto3" json:"retry_for,omitempty"`
 	// HTTP statuses (400 to 599) that pause the transfer instead of failing it.
 	RecoverableStatuses []int32 `protobuf:"varint,30,rep,packed,name=recoverable_statuses,json=recoverableStatuses,proto3" json:"recoverable_statuses,omitempty"`
 	// Gives priority to the ranges that clients are reading while the download runs; see
@@ -937,6 +941,13 @@ func (x *Transfer) GetRetries() int32 {
 		return *x.Retries
 	}
 	return 0
+}
+
+func (x *Transfer) GetRetryFor() *durationpb.Duration {
+	if x != nil {
+		return x.RetryFor
+	}
+	return nil
 }
 
 func (x *Transfer) GetRecoverableStatuses() []int32 {
@@ -3832,6 +3843,7 @@ type UpdateTransferRequest struct {
 	// The new start time. A time in the past lets the transfer run.
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	WhileAttached *bool                  `protobuf:"varint,15,opt,name=while_attached,json=whileAttached,proto3,oneof" json:"while_attached,omitempty"`
+	RetryFor      *durationpb.Duration   `protobuf:"bytes,200,opt,name=retry_for,json=retryFor,proto3" json:"retry_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3976,6 +3988,13 @@ func (x *UpdateTransferRequest) GetWhileAttached() bool {
 		return *x.WhileAttached
 	}
 	return false
+}
+
+func (x *UpdateTransferRequest) GetRetryFor() *durationpb.Duration {
+	if x != nil {
+		return x.RetryFor
+	}
+	return nil
 }
 
 type StartTransferRequest struct {
@@ -5323,7 +5342,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcc\x1d\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x85\x1e\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5365,7 +5384,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"total_rate\x18d \x01(\tR\ttotalRate\x12$\n" +
 	"\x0etotal_rate_key\x18e \x01(\tR\ftotalRateKey\x12 \n" +
 	"\vconnections\x18\x1c \x01(\x05R\vconnections\x12\x1d\n" +
-	"\aretries\x18\x1d \x01(\x05H\x03R\aretries\x88\x01\x01\x121\n" +
+	"\aretries\x18\x1d \x01(\x05H\x03R\aretries\x88\x01\x01\x127\n" +
+	"\tretry_for\x18\xc8\x01 \x01(\v2\x19.google.protobuf.DurationR\bretryFor\x121\n" +
 	"\x14recoverable_statuses\x18\x1e \x03(\x05R\x13recoverableStatuses\x12#\n" +
 	"\rrandom_access\x18\x1f \x01(\bR\frandomAccess\x12(\n" +
 	"\rexpected_size\x18  \x01(\x03H\x04R\fexpectedSize\x88\x01\x01\x12\x1b\n" +
@@ -5738,7 +5758,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vRateHistory\x125\n" +
 	"\bend_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x125\n" +
 	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12\x14\n" +
-	"\x05rates\x18\x03 \x03(\x03R\x05rates\"\x87\x06\n" +
+	"\x05rates\x18\x03 \x03(\x03R\x05rates\"\xc0\x06\n" +
 	"\x15UpdateTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12\x15\n" +
@@ -5759,7 +5779,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\anetwork\x18\r \x01(\v2\x12.godwit.v1.NetworkR\anetwork\x129\n" +
 	"\n" +
 	"start_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12*\n" +
-	"\x0ewhile_attached\x18\x0f \x01(\bH\x04R\rwhileAttached\x88\x01\x01B\x06\n" +
+	"\x0ewhile_attached\x18\x0f \x01(\bH\x04R\rwhileAttached\x88\x01\x01\x127\n" +
+	"\tretry_for\x18\xc8\x01 \x01(\v2\x19.google.protobuf.DurationR\bretryForB\x06\n" +
 	"\x04_urlB\r\n" +
 	"\v_limit_rateB\x13\n" +
 	"\x11_completion_groupB\b\n" +
@@ -5997,129 +6018,131 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	71,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
 	71,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
 	6,   // 17: godwit.v1.Transfer.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
-	71,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
-	71,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
-	14,  // 20: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
-	71,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
-	15,  // 22: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
-	72,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
-	71,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	20,  // 25: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
-	16,  // 26: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
-	10,  // 27: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
-	9,   // 28: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
-	20,  // 29: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
-	23,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
-	71,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
-	28,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
-	15,  // 33: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
-	72,  // 34: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
-	28,  // 35: godwit.v1.Transfer.attention:type_name -> godwit.v1.Error
-	72,  // 36: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	11,  // 37: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	13,  // 38: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	71,  // 39: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	71,  // 40: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	12,  // 41: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	23,  // 42: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	20,  // 43: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	71,  // 44: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	71,  // 45: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	28,  // 46: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	71,  // 47: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
-	23,  // 48: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,   // 49: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	72,  // 50: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	72,  // 51: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23,  // 52: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
-	9,   // 53: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	22,  // 54: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
-	21,  // 55: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
-	25,  // 56: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	23,  // 57: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	72,  // 58: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
-	8,   // 59: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 60: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	33,  // 61: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 62: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	28,  // 63: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 64: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	66,  // 65: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 66: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	22,  // 67: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
-	8,   // 68: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	67,  // 69: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	68,  // 70: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
-	69,  // 71: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	39,  // 72: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
-	71,  // 73: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
-	72,  // 74: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
-	23,  // 75: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 76: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 77: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	23,  // 78: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 79: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	71,  // 80: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 81: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	35,  // 82: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	70,  // 83: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 84: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	25,  // 85: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	72,  // 86: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	71,  // 87: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 88: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	27,  // 89: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 90: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 91: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 92: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	28,  // 93: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	30,  // 94: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	31,  // 95: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	34,  // 96: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	35,  // 97: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	37,  // 98: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	40,  // 99: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	41,  // 100: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	42,  // 101: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	43,  // 102: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	44,  // 103: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	45,  // 104: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	46,  // 105: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	49,  // 106: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	47,  // 107: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	51,  // 108: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	53,  // 109: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	55,  // 110: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	57,  // 111: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	59,  // 112: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	61,  // 113: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	63,  // 114: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 115: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	32,  // 116: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 117: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	36,  // 118: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	38,  // 119: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 120: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 121: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 122: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 123: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 124: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 125: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 126: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	50,  // 127: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	48,  // 128: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	52,  // 129: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	54,  // 130: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	56,  // 131: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	58,  // 132: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	60,  // 133: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	62,  // 134: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	64,  // 135: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	115, // [115:136] is the sub-list for method output_type
-	94,  // [94:115] is the sub-list for method input_type
-	94,  // [94:94] is the sub-list for extension type_name
-	94,  // [94:94] is the sub-list for extension extendee
-	0,   // [0:94] is the sub-list for field type_name
+	72,  // 18: godwit.v1.Transfer.retry_for:type_name -> google.protobuf.Duration
+	71,  // 19: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
+	71,  // 20: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
+	14,  // 21: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
+	71,  // 22: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
+	15,  // 23: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
+	72,  // 24: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
+	71,  // 25: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	20,  // 26: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
+	16,  // 27: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
+	10,  // 28: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
+	9,   // 29: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
+	20,  // 30: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
+	23,  // 31: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
+	71,  // 32: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
+	28,  // 33: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
+	15,  // 34: godwit.v1.Transfer.webhook:type_name -> godwit.v1.Webhook
+	72,  // 35: godwit.v1.Transfer.max_time:type_name -> google.protobuf.Duration
+	28,  // 36: godwit.v1.Transfer.attention:type_name -> godwit.v1.Error
+	72,  // 37: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	11,  // 38: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	13,  // 39: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	71,  // 40: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	71,  // 41: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	12,  // 42: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	23,  // 43: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	20,  // 44: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	71,  // 45: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	71,  // 46: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	28,  // 47: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	71,  // 48: godwit.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	23,  // 49: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,   // 50: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	72,  // 51: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	72,  // 52: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23,  // 53: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	9,   // 54: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	22,  // 55: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	21,  // 56: godwit.v1.Endpoint.host_limits:type_name -> godwit.v1.HostLimits
+	25,  // 57: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	23,  // 58: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	72,  // 59: godwit.v1.Error.retry_after:type_name -> google.protobuf.Duration
+	8,   // 60: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 61: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	33,  // 62: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 63: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	28,  // 64: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 65: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	66,  // 66: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 67: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	22,  // 68: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 69: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	67,  // 70: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	68,  // 71: godwit.v1.Summary.rates:type_name -> godwit.v1.Summary.RatesEntry
+	69,  // 72: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	39,  // 73: godwit.v1.Summary.rate_history:type_name -> godwit.v1.RateHistory
+	71,  // 74: godwit.v1.RateHistory.end_time:type_name -> google.protobuf.Timestamp
+	72,  // 75: godwit.v1.RateHistory.interval:type_name -> google.protobuf.Duration
+	23,  // 76: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 77: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 78: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	23,  // 79: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 80: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	71,  // 81: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	72,  // 82: godwit.v1.UpdateTransferRequest.retry_for:type_name -> google.protobuf.Duration
+	7,   // 83: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	35,  // 84: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	70,  // 85: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 86: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	25,  // 87: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	72,  // 88: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	71,  // 89: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 90: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	27,  // 91: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 92: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 93: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 94: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	28,  // 95: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	30,  // 96: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	31,  // 97: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	34,  // 98: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	35,  // 99: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	37,  // 100: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	40,  // 101: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	41,  // 102: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	42,  // 103: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	43,  // 104: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	44,  // 105: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	45,  // 106: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	46,  // 107: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	49,  // 108: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	47,  // 109: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	51,  // 110: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	53,  // 111: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	55,  // 112: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	57,  // 113: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	59,  // 114: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	61,  // 115: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	63,  // 116: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 117: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	32,  // 118: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 119: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	36,  // 120: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	38,  // 121: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 122: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 123: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 124: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 125: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 126: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 127: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 128: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	50,  // 129: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	48,  // 130: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	52,  // 131: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	54,  // 132: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	56,  // 133: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	58,  // 134: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	60,  // 135: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	62,  // 136: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	64,  // 137: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	117, // [117:138] is the sub-list for method output_type
+	96,  // [96:117] is the sub-list for method input_type
+	96,  // [96:96] is the sub-list for extension type_name
+	96,  // [96:96] is the sub-list for extension extendee
+	0,   // [0:96] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }

@@ -645,6 +645,7 @@ type Update struct {
 	HasNetwork    bool                   `protobuf:"varint,13,opt,name=has_network,json=hasNetwork,proto3" json:"has_network,omitempty"`
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	WhileAttached *bool                  `protobuf:"varint,15,opt,name=while_attached,json=whileAttached,proto3,oneof" json:"while_attached,omitempty"`
+	RetryForMs    *int64                 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3,oneof" json:"retry_for_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -789,6 +790,13 @@ func (x *Update) GetWhileAttached() bool {
 		return *x.WhileAttached
 	}
 	return false
+}
+
+func (x *Update) GetRetryForMs() int64 {
+	if x != nil && x.RetryForMs != nil {
+		return *x.RetryForMs
+	}
+	return 0
 }
 
 // GetCall requests a transfer. ExplainCall also requests the reasons why it is not running.
@@ -4260,7 +4268,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x03pin\x18\x02 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"0\n" +
 	"\x06Cancel\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa1\x05\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xda\x05\n" +
 	"\x06Update\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
@@ -4284,13 +4292,16 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"hasNetwork\x129\n" +
 	"\n" +
 	"start_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12*\n" +
-	"\x0ewhile_attached\x18\x0f \x01(\bH\x05R\rwhileAttached\x88\x01\x01B\v\n" +
+	"\x0ewhile_attached\x18\x0f \x01(\bH\x05R\rwhileAttached\x88\x01\x01\x12&\n" +
+	"\fretry_for_ms\x18\xc8\x01 \x01(\x03H\x06R\n" +
+	"retryForMs\x88\x01\x01B\v\n" +
 	"\t_priorityB\a\n" +
 	"\x05_costB\r\n" +
 	"\v_rate_limitB\b\n" +
 	"\x06_groupB\x13\n" +
 	"\x11_completion_groupB\x11\n" +
-	"\x0f_while_attached\"5\n" +
+	"\x0f_while_attachedB\x0f\n" +
+	"\r_retry_for_ms\"5\n" +
 	"\aGetCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\battached\x18\x02 \x01(\bR\battached\"\x1d\n" +

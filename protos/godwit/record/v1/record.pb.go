@@ -884,7 +884,11 @@ type Transfer struct {
 	Renames bool `protobuf:"varint,120,opt,name=renames,proto3" json:"renames,omitempty"`
 	// The transfer has ended, and has something left to remove or to announce. This is only a hint for
 	// a node that reads ended records on demand, because sessions and webhooks are encrypted.
-	WorkLeft      bool `protobuf:"varint,160,opt,name=work_left,json=workLeft,proto3" json:"work_left,omitempty"`
+	WorkLeft bool `protobuf:"varint,160,opt,name=work_left,json=workLeft,proto3" json:"work_left,omitempty"`
+	// When the first attempt since the last progress has failed.
+	FailingSince *timestamppb.Timestamp `protobuf:"bytes,200,opt,name=failing_since,json=failingSince,proto3" json:"failing_since,omitempty"`
+	// The transfer is past its retries, and continues only because of retry_for_ms.
+	Overdue       bool `protobuf:"varint,201,opt,name=overdue,proto3" json:"overdue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1290,6 +1294,20 @@ func (x *Transfer) GetWorkLeft() bool {
 	return false
 }
 
+func (x *Transfer) GetFailingSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FailingSince
+	}
+	return nil
+}
+
+func (x *Transfer) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
 // Suspicion is the evidence that a transfer crashes the nodes that run it.
 type Suspicion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1677,10 +1695,12 @@ type Spec struct {
 	SourceLimits       *HostLimits `protobuf:"bytes,120,opt,name=source_limits,json=sourceLimits,proto3" json:"source_limits,omitempty"`
 	DestinationLimits  *HostLimits `protobuf:"bytes,121,opt,name=destination_limits,json=destinationLimits,proto3" json:"destination_limits,omitempty"`
 	// A client sends the content after it has created the transfer.
-	Stream        bool  `protobuf:"varint,140,opt,name=stream,proto3" json:"stream,omitempty"`
-	MaxSize       int64 `protobuf:"varint,160,opt,name=max_size,json=maxSize,proto3" json:"max_size,omitempty"`
-	MaxTimeMs     int64 `protobuf:"varint,161,opt,name=max_time_ms,json=maxTimeMs,proto3" json:"max_time_ms,omitempty"`
-	RefusePage    bool  `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3" json:"refuse_page,omitempty"`
+	Stream     bool  `protobuf:"varint,140,opt,name=stream,proto3" json:"stream,omitempty"`
+	MaxSize    int64 `protobuf:"varint,160,opt,name=max_size,json=maxSize,proto3" json:"max_size,omitempty"`
+	MaxTimeMs  int64 `protobuf:"varint,161,opt,name=max_time_ms,json=maxTimeMs,proto3" json:"max_time_ms,omitempty"`
+	RefusePage bool  `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3" json:"refuse_page,omitempty"`
+	// A node that ignores this field fails the work sooner and keeps its bytes, so it needs no newer format.
+	RetryForMs    int64 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2084,6 +2104,13 @@ func (x *Spec) GetRefusePage() bool {
 		return x.RefusePage
 	}
 	return false
+}
+
+func (x *Spec) GetRetryForMs() int64 {
+	if x != nil {
+		return x.RetryForMs
+	}
+	return 0
 }
 
 // HostLimits are the limits that a user has set for the requests to a server or a bucket.
@@ -5829,7 +5856,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
 	"\x04next\x18\x04 \x03(\rR\x04next\x12\x12\n" +
-	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xf1\x0f\n" +
+	"\x04lent\x18\x05 \x03(\rR\x04lent\"\xce\x10\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -5893,7 +5920,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\tsuspicion\x18= \x01(\v2\x1b.godwit.record.v1.SuspicionR\tsuspicion\x12\x1c\n" +
 	"\tdelivered\x18n \x01(\bR\tdelivered\x12\x18\n" +
 	"\arenames\x18x \x01(\bR\arenames\x12\x1c\n" +
-	"\twork_left\x18\xa0\x01 \x01(\bR\bworkLeftB\b\n" +
+	"\twork_left\x18\xa0\x01 \x01(\bR\bworkLeft\x12@\n" +
+	"\rfailing_since\x18\xc8\x01 \x01(\v2\x1a.google.protobuf.TimestampR\ffailingSince\x12\x19\n" +
+	"\aoverdue\x18\xc9\x01 \x01(\bR\aoverdueB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"T\n" +
 	"\tSuspicion\x12\x16\n" +
@@ -5922,7 +5951,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
 	"\vlater_bytes\x18\n" +
 	" \x01(\x03R\n" +
-	"laterBytes\"\x94\x10\n" +
+	"laterBytes\"\xb7\x10\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5988,7 +6017,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bmax_size\x18\xa0\x01 \x01(\x03R\amaxSize\x12\x1f\n" +
 	"\vmax_time_ms\x18\xa1\x01 \x01(\x03R\tmaxTimeMs\x12 \n" +
 	"\vrefuse_page\x18\xa2\x01 \x01(\bR\n" +
-	"refusePage\x1a9\n" +
+	"refusePage\x12!\n" +
+	"\fretry_for_ms\x18\xc8\x01 \x01(\x03R\n" +
+	"retryForMs\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -6483,103 +6514,104 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	53,  // 23: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
 	11,  // 24: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
 	10,  // 25: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	53,  // 26: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	53,  // 27: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	33,  // 28: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	53,  // 29: godwit.record.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
-	48,  // 30: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	19,  // 31: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	20,  // 32: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	53,  // 33: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	16,  // 34: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	16,  // 35: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	15,  // 36: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
-	15,  // 37: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
-	16,  // 38: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	53,  // 39: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	53,  // 40: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	15,  // 41: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
-	53,  // 42: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	53,  // 43: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
-	28,  // 44: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	24,  // 45: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	26,  // 46: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	30,  // 47: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	23,  // 48: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	28,  // 49: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	28,  // 50: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	23,  // 51: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	22,  // 52: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
-	35,  // 53: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
-	53,  // 54: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
-	49,  // 55: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
-	19,  // 56: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	25,  // 57: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	28,  // 58: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	19,  // 59: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	27,  // 60: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	53,  // 61: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	53,  // 62: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	30,  // 63: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	31,  // 64: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	31,  // 65: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	33,  // 66: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	19,  // 67: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	28,  // 68: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	53,  // 69: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	53,  // 70: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	50,  // 71: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	20,  // 72: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	53,  // 73: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	53,  // 74: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	53,  // 75: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	33,  // 76: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	14,  // 77: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	21,  // 78: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	53,  // 79: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	28,  // 80: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	37,  // 81: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	53,  // 82: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	53,  // 83: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	53,  // 84: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	33,  // 85: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	53,  // 86: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	53,  // 87: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	53,  // 88: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	53,  // 89: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	33,  // 90: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	51,  // 91: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	52,  // 92: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	53,  // 93: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	53,  // 94: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	40,  // 95: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	41,  // 96: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	53,  // 97: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	53,  // 98: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	53,  // 99: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	14,  // 100: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	21,  // 101: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	34,  // 102: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	35,  // 103: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	53,  // 104: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	53,  // 105: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	53,  // 106: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	53,  // 107: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	53,  // 108: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	45,  // 109: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	33,  // 110: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	42,  // 111: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
-	33,  // 112: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	46,  // 113: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	53,  // 114: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	53,  // 115: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	33,  // 116: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	4,   // 117: godwit.record.v1.Cluster.RootsEntry.value:type_name -> godwit.record.v1.RootIdentity
-	118, // [118:118] is the sub-list for method output_type
-	118, // [118:118] is the sub-list for method input_type
-	118, // [118:118] is the sub-list for extension type_name
-	118, // [118:118] is the sub-list for extension extendee
-	0,   // [0:118] is the sub-list for field type_name
+	53,  // 26: godwit.record.v1.Transfer.failing_since:type_name -> google.protobuf.Timestamp
+	53,  // 27: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	53,  // 28: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	33,  // 29: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	53,  // 30: godwit.record.v1.Attempt.end_time:type_name -> google.protobuf.Timestamp
+	48,  // 31: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	19,  // 32: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	20,  // 33: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 34: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	16,  // 35: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	16,  // 36: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	15,  // 37: godwit.record.v1.Spec.source_limits:type_name -> godwit.record.v1.HostLimits
+	15,  // 38: godwit.record.v1.Spec.destination_limits:type_name -> godwit.record.v1.HostLimits
+	16,  // 39: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	53,  // 40: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	53,  // 41: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	15,  // 42: godwit.record.v1.Remote.host_limits:type_name -> godwit.record.v1.HostLimits
+	53,  // 43: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	53,  // 44: godwit.record.v1.Pin.original:type_name -> google.protobuf.Timestamp
+	28,  // 45: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	24,  // 46: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	26,  // 47: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	30,  // 48: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	23,  // 49: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	28,  // 50: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	28,  // 51: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	23,  // 52: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	22,  // 53: godwit.record.v1.Secret.metadata:type_name -> godwit.record.v1.Metadata
+	35,  // 54: godwit.record.v1.Secret.webhook:type_name -> godwit.record.v1.TaskSpec
+	53,  // 55: godwit.record.v1.Metadata.modified:type_name -> google.protobuf.Timestamp
+	49,  // 56: godwit.record.v1.Metadata.user:type_name -> godwit.record.v1.Metadata.UserEntry
+	19,  // 57: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	25,  // 58: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	28,  // 59: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	19,  // 60: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	27,  // 61: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	53,  // 62: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	53,  // 63: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	30,  // 64: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	31,  // 65: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	31,  // 66: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	33,  // 67: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	19,  // 68: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	28,  // 69: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	53,  // 70: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	53,  // 71: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	50,  // 72: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	20,  // 73: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	53,  // 74: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	53,  // 75: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	53,  // 76: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	33,  // 77: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	14,  // 78: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	21,  // 79: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	53,  // 80: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	28,  // 81: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	37,  // 82: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	53,  // 83: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	53,  // 84: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	53,  // 85: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	33,  // 86: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	53,  // 87: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	53,  // 88: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	53,  // 89: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	53,  // 90: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	33,  // 91: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	51,  // 92: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	52,  // 93: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	53,  // 94: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	53,  // 95: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	40,  // 96: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	41,  // 97: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	53,  // 98: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	53,  // 99: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	53,  // 100: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	14,  // 101: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	21,  // 102: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	34,  // 103: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	35,  // 104: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	53,  // 105: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	53,  // 106: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	53,  // 107: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	53,  // 108: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	53,  // 109: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	45,  // 110: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	33,  // 111: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	42,  // 112: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	33,  // 113: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	46,  // 114: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	53,  // 115: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	53,  // 116: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	33,  // 117: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	4,   // 118: godwit.record.v1.Cluster.RootsEntry.value:type_name -> godwit.record.v1.RootIdentity
+	119, // [119:119] is the sub-list for method output_type
+	119, // [119:119] is the sub-list for method input_type
+	119, // [119:119] is the sub-list for extension type_name
+	119, // [119:119] is the sub-list for extension extendee
+	0,   // [0:119] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }

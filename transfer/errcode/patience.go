@@ -1,0 +1,108 @@
+package errcode
+
+import (
+	"time"
+
+	"godwit/transfer/doubling"
+)
+
+// Patience is the rule that says how long a transfer or a sync keeps trying.
+type Patience struct {
+	// Retries is how many quick attempts may follow the first.
+	Retries int
+	// For is how long failures that [Patience.Outlasts] may go on without progress. With 0, only Retries counts.
+	For time.Duration
+	// Interceptable means that no certificate proves who responds, so a page or a redirect may be a portal's.
+	Interceptable bool
+}
+
+// Streak describes the failures of some work since its last progress.
+type Streak struct {
+	// Failures counts them. Since is the time of the first, and Err the error of the last.
+	Failures int
+	Since    time.Time
+	Err      *Error
+	// Reached means that the server has responded to this work before, so its name is no typing mistake.
+	Reached bool
+}
+
+// Step is what work does after a failure.
+type Step int
+
+// The steps.
+const (
+	// GiveUp fails the work.
+	GiveUp Step = iota
+	// TryAgain is one of the usual quick attempts.
+	TryAgain
+	// KeepWaiting is like TryAgain, but the work would have failed without patience, so it needs attention.
+	KeepWaiting
+)
+
+// Next returns the step after a failure at the time now, and the delay before the next attempt. The argument random
+// is uniform in [0,1).
+func (p Patience) Next(s Streak, now time.Time, random float64) (Step, time.Duration) {
+	away := now.Sub(s.Since)
+	quick := Retry(s.Err.Code.Class(), s.Failures, p.Retries)
+	delay := Backoff(s.Failures, random)
+	if away >= p.For || !p.Outlasts(s.Err, s.Reached) {
+		if !quick {
+			return GiveUp, 0
+		}
+		return TryAgain, max(delay, s.Err.RetryAfter)
+	}
+	if away >= firstHour {
+		delay = laterPause
+	}
+	delay = max(min(delay, LongestPause(away), p.For-away), s.Err.RetryAfter)
+	// Patient work has shorter delays, so it uses up its retries before other work would have failed.
+	if quick || (s.Err.Code.Retryable() && away < usualTime(p.Retries)) {
+		return TryAgain, delay
+	}
+	return KeepWaiting, delay
+}
+
+// The pauses leave some time for the attempt, so that work ends within one minute or ten minutes of a return.
+const (
+	firstHour  = time.Hour
+	earlyPause = 50 * time.Second
+	laterPause = 9 * time.Minute
+)
+
+// LongestPause returns the longest time between two attempts of patient work whose other side has been away so long.
+func LongestPause(away time.Duration) time.Duration {
+	if away < firstHour {
+		return earlyPause
+	}
+	return laterPause
+}
+
+// usualTime returns how long the delays of so many retries take on average without patience.
+func usualTime(retries int) (total time.Duration) {
+	for n := range retries {
+		total += doubling.Delay(firstBackoff, maxBackoff, n+1) / 2
+	}
+	return total
+}
+
+// Outlasts reports whether patient work waits for the end of an error. It does if a network, a portal, a server that
+// is away or a missing disk can cause the error. A refused login is not among these: repeating it can lock an account.
+// The argument reached is as in [Streak].
+func (p Patience) Outlasts(err *Error, reached bool) bool {
+	if p.For == 0 {
+		return false
+	}
+	const loginRequired = 511
+	switch err.Code {
+	case Offline, DNSTemporary, Connect, Reset, Timeout, Stall, Slow, TLSHandshake, TLSVerify, StatusRetry,
+		StoreUnavailable, StoreFull, DestUnmounted, SourceUnmounted:
+		return true
+	case DNS: // the names of a VPN vanish with it
+		return reached || err.NoNames
+	case WebPage, RedirectMany, RedirectBody, Downgrade:
+		return p.Interceptable
+	case Status: // a status below 400 is that of a page or a redirect in place of the expected response
+		return err.Status == loginRequired || (p.Interceptable && err.Status > 0 && err.Status < 400)
+	}
+	return err.Status == loginRequired
+}

@@ -1,0 +1,66 @@
+package errcode
+
+import (
+	"testing"
+	"time"
+)
+
+func TestPatienceNext(t *testing.T) {
+	const day = 24 * time.Hour
+	patient := Patience{Retries: 10, For: 14 * day}
+	refused := &Error{Code: Connect}
+	for name, c := range map[string]struct {
+		rule     Patience
+		err      *Error
+		failures int
+		away     time.Duration
+		step     Step
+		delay    time.Duration
+	}{
+		"no patience, last retry":    {Patience{Retries: 10}, refused, 10, time.Hour, TryAgain, 150 * time.Second},
+		"no patience, one more":      {Patience{Retries: 10}, refused, 11, 0, GiveUp, 0},
+		"no patience, certificate":   {Patience{Retries: 10}, &Error{Code: TLSVerify}, 1, 0, GiveUp, 0},
+		"quick attempts are closer":  {patient, refused, 10, time.Minute, TryAgain, 50 * time.Second},
+		"others would still try":     {patient, refused, 11, 4 * time.Minute, TryAgain, 50 * time.Second},
+		"first hour":                 {patient, refused, 20, 59 * time.Minute, KeepWaiting, 50 * time.Second},
+		"later":                      {patient, refused, 80, time.Hour, KeepWaiting, 9 * time.Minute},
+		"last attempt at the end":    {patient, refused, 2000, 14*day - time.Second, KeepWaiting, time.Second},
+		"deadline":                   {patient, refused, 2000, 14 * day, GiveUp, 0},
+		"retries outlast patience":   {Patience{Retries: 10, For: time.Second}, refused, 5, time.Minute, TryAgain, 8 * time.Second},
+		"certificate":                {patient, &Error{Code: TLSVerify}, 1, 0, KeepWaiting, 500 * time.Millisecond},
+		"the server names the delay": {patient, &Error{Code: StatusRetry, RetryAfter: time.Hour}, 20, 2 * time.Hour, KeepWaiting, time.Hour},
+		"not the network's doing":    {patient, &Error{Code: Range}, 11, time.Minute, GiveUp, 0},
+	} {
+		since := time.Unix(1e9, 0)
+		step, delay := c.rule.Next(Streak{Failures: c.failures, Since: since, Err: c.err}, since.Add(c.away), 0.5)
+		if step != c.step || delay != c.delay {
+			t.Errorf("%s: step %d after %s, want %d after %s", name, step, delay, c.step, c.delay)
+		}
+	}
+}
+
+func TestPatienceOutlasts(t *testing.T) {
+	for _, c := range []struct {
+		err                          Error
+		interceptable, reached, want bool
+	}{
+		{err: Error{Code: Status, Status: 511}, want: true},
+		{err: Error{Code: DestUnmounted}, want: true},
+		{err: Error{Code: SourceUnmounted}, want: true},
+		{err: Error{Code: DNS}},
+		{err: Error{Code: DNS, NoNames: true}, want: true},
+		{err: Error{Code: DNS}, reached: true, want: true},
+		{err: Error{Code: WebPage}},
+		{err: Error{Code: WebPage}, interceptable: true, want: true},
+		{err: Error{Code: Status, Status: 200}, interceptable: true, want: true},
+		{err: Error{Code: Status, Status: 401}, interceptable: true},
+		{err: Error{Code: Status, Status: 404}, interceptable: true},
+		{err: Error{Code: Login}, interceptable: true, reached: true},
+		{err: Error{Code: ProxyAuth, Status: 407}, interceptable: true},
+		{err: Error{Code: HostKey}, reached: true},
+	} {
+		if got := (Patience{For: time.Hour, Interceptable: c.interceptable}).Outlasts(&c.err, c.reached); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
