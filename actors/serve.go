@@ -17,7 +17,7 @@ import (
 // an unknown kind; other errors are part of the response.
 func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	switch kind {
-	case router.KindCreate, router.KindCreateWithAccount:
+	case router.KindCreate:
 		return serve(ctx, body, s.router.ServeCreate)
 	case router.KindCommand:
 		return serve(ctx, body, s.router.ServeCommand)

@@ -17,8 +17,7 @@ func (c *Client) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb
 	return call[*pb.Sync](ctx, c, operation{name: "create sync", id: req.GetSync().GetName()}, req)
 }
 
-// NameSync returns the name of the sync for a single copy or move of a folder, and changes nothing. A server
-// of release 0.5.0 fails with [CodeIncompatible].
+// NameSync returns the name of the sync for a single copy or move of a folder, and changes nothing.
 func (c *Client) NameSync(ctx context.Context, req *pb.NameSyncRequest) (string, error) {
 	response, err := call[*pb.NameSyncResponse](ctx, c, operation{name: "name sync"}, req)
 	return response.GetName(), err

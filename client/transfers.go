@@ -38,11 +38,7 @@ func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest)
 		part := &pb.CreateTransfersRequest{Start: req.Start, NewDestinations: req.GetNewDestinations(), Brief: req.GetBrief()}
 		for size := 0; len(rest) > 0 && len(part.Transfers) < maxCreate; rest = rest[1:] {
 			t := rest[0]
-			strict := strictSize(t)
-			if strict > 0 {
-				part.Brief = false // in JSON, an older server would refuse the field
-			}
-			size += max(proto.Size(t), strict)
+			size += max(proto.Size(t), strictSize(t))
 			if size > maxCreateBytes && len(part.Transfers) > 0 {
 				break
 			}

@@ -1,25 +1,18 @@
 package node
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
-	"slices"
 
 	"godwit/internal/network"
-	"godwit/node/apigate"
 	"godwit/node/attach"
-	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/hf"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/aws"
-	"godwit/transfer/errcode"
-	"godwit/transfer/place"
 )
 
 // Cookies are the cookies of a command.
@@ -139,33 +132,5 @@ type asCaller struct {
 func (t asCaller) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set(attach.Header, t.id)
-	return t.transport.RoundTrip(r)
-}
-
-// toEarlierVersion sends requests to a node of an earlier version. It refuses requests that name S3
-// or SFTP, because that node would use its own settings for them instead of the command's.
-type toEarlierVersion struct{ transport }
-
-// RoundTrip implements [http.RoundTripper].
-func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !slices.Contains([]string{
-		godwitv1connect.TransferServiceCreateTransferProcedure, godwitv1connect.TransferServiceCreateTransfersProcedure,
-		godwitv1connect.TransferServiceInspectSourceProcedure,
-	}, r.URL.Path) {
-		return t.transport.RoundTrip(r)
-	}
-	body, err := io.ReadAll(r.Body)
-	if err = errors.Join(err, r.Body.Close()); err != nil {
-		return nil, err
-	}
-	if slices.ContainsFunc(place.Schemes(), func(s place.Scheme) bool {
-		return s.UsesOwnIdentity() && bytes.Contains(body, []byte(s.Prefix()))
-	}) {
-		refusal := &recorder{header: http.Header{}}
-		apigate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", attach.OtherVersion))
-		return refusal.response(r), nil
-	}
-	r = r.Clone(r.Context())
-	r.Body = io.NopCloser(bytes.NewReader(body))
 	return t.transport.RoundTrip(r)
 }

@@ -23,6 +23,7 @@ import (
 	"godwit/storage/backend/s3/aws"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/backend/webtest"
+	"godwit/transfer/errcode"
 )
 
 // testCommand is a command with settings of its own.
@@ -216,7 +217,7 @@ func TestCommandsUseTheirOwnUmaskLoginAndCAs(t *testing.T) {
 }
 
 // A node of an earlier version would use its own settings.
-func TestEarlierVersionGetsNoTransfersThatNeedSettings(t *testing.T) {
+func TestNodeThatTakesNoSettingsIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	lock, err := tryLock(filepath.Join(dir, lockFile))
 	if err != nil {
@@ -240,11 +241,8 @@ func TestEarlierVersionGetsNoTransfersThatNeedSettings(t *testing.T) {
 	})}
 	go func() { _ = earlier.Serve(listener) }()
 	defer func() { _ = earlier.Close() }()
-	c := startCommand(t, dir, "new", attach.Settings{})
-	if err := c.create("a", "http://127.0.0.1:1/f", "file:///f"); err != nil {
-		t.Error(err)
-	}
-	if err := c.create("b", "http://127.0.0.1:1/f", "s3://bucket/key"); err == nil || !strings.Contains(err.Error(), "another version") {
-		t.Error(err)
+	_, err = attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)}, attach.Settings{}, attach.Secrets{})
+	if !errcode.Has(err, errcode.NodeOutdated) {
+		t.Errorf("attaching returned %v, want node.outdated", err)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"godwit/node/statestore"
 	"godwit/storage"
 	"godwit/storage/recordlog"
+	"godwit/transfer/errcode"
 )
 
 // lockFile and socketFile are in the data dir of an embedded node.
@@ -154,8 +155,9 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 			r := role{foreground: true, keeper: cfg.Keeper != "", fixedSlots: cfg.Slots > 0, lock: lock}
 			return host(ctx, full, r, settings, secrets, socket)
 		}
-		if a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets); err == nil {
-			return a, nil
+		a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets)
+		if err == nil || errors.Is(err, errOutdatedHolder) {
+			return a, err
 		}
 		if err := retry.Sleep(ctx, pause); err != nil {
 			return nil, context.Cause(ctx)
@@ -289,6 +291,10 @@ func join(ctx context.Context, socket string, settings attach.Settings, secrets 
 	return a, nil
 }
 
+// errOutdatedHolder refuses a node that cannot receive the settings of a command. That node would use its own.
+var errOutdatedHolder = errcode.Errorf(errcode.NodeOutdated,
+	"a much older version of godwit is using the data folder: wait until that command has ended, or choose another folder with --data-dir")
+
 // introduce opens a connection that stays open until ctx or the node ends, and sends the settings
 // of this process. The returned function serves the connection until it ends.
 func (a *Attachment) introduce(ctx context.Context, plain transport, settings attach.Settings, secrets attach.Secrets) (func(context.Context), error) {
@@ -299,8 +305,7 @@ func (a *Attachment) introduce(ctx context.Context, plain transport, settings at
 	context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = stream.Close() }))
 	conn, upgraded := stream.(io.ReadWriter)
 	if !upgraded {
-		a.client.Transport = toEarlierVersion{plain}
-		return func(context.Context) { _, _ = io.Copy(io.Discard, stream) }, nil
+		return nil, errOutdatedHolder
 	}
 	id, serve, err := attach.Introduce(conn, settings, secrets)
 	a.client.Transport = asCaller{plain, id}

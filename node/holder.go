@@ -38,7 +38,7 @@ func (a announced) Close() error {
 	return a.lock.Close()
 }
 
-// readHolder returns the zero value if the holder has not described itself, as version 0.5.0 does not.
+// readHolder returns the zero value if the holder has not described itself.
 func readHolder(dataDir string) (h holder) {
 	if text, err := os.ReadFile(filepath.Join(dataDir, lockFile)); err == nil {
 		_ = json.Unmarshal(text, &h) // a description that is still being written is read again

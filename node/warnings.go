@@ -119,11 +119,9 @@ func (n *Node) compareHostLimits() error {
 	same := 1
 	var different []string
 	for _, other := range n.member.others() {
-		switch other.HostLimits {
-		case 0: // version 0.5.0 announces no limits
-		case n.hostLimits.Load():
+		if other.HostLimits == n.hostLimits.Load() {
 			same++
-		default:
+		} else {
 			different = append(different, other.Name)
 		}
 	}

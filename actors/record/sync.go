@@ -146,10 +146,10 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b.Id = s.Spec.Name
 	b.MinFormat = SyncFormat(&s.Spec)
 	if s.HasPartialRun() {
-		b.MinFormat = max(b.GetMinFormat(), FormatMoves)
+		b.MinFormat = max(b.GetMinFormat(), formatMoves)
 	}
 	if s.IsBound() {
-		b.MinFormat = max(b.GetMinFormat(), FormatBound)
+		b.MinFormat = max(b.GetMinFormat(), formatBound)
 	}
 	if run := s.Last(); run != nil && (run.Early != (syncs.EarlyEvents{}) || run.RemovesAfterFailure()) {
 		b.MinFormat = max(b.GetMinFormat(), formatSafeMoves)

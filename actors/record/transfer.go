@@ -44,21 +44,21 @@ const (
 	FormatSyncs = 4
 	// formatOptions is the format of records with an option that readers of format 4 would ignore.
 	formatOptions = 5
-	// FormatMoves is the format of records that readers of format 5 would handle incorrectly.
-	FormatMoves = 6
+	// formatMoves is the format of records that readers of format 5 would handle incorrectly.
+	formatMoves = 6
 
 	// Format 7 is that of records that name object stores other than S3; see [place.Scheme].
 
 	// formatSafeMoves is the format of records with which readers of format 7 could lose a file or its event.
 	formatSafeMoves = 8
-	// FormatBound is the format of runs that are bound to a preview.
-	FormatBound = formatSafeMoves
+	// formatBound is the format of runs that are bound to a preview.
+	formatBound = formatSafeMoves
 	// formatHostLimits is the format of records with limits for a host, which readers of format 8 would exceed.
 	formatHostLimits = 9
 	// formatStreams is the format of records with a stream or an event that readers of format 9 do not know.
 	formatStreams = 10
-	// FormatHistory is the format of syncs with done files or a chosen length of their history, and of bound runs of some paths.
-	FormatHistory = formatStreams
+	// formatHistory is the format of syncs with done files or a chosen length of their history, and of bound runs of some paths.
+	formatHistory = formatStreams
 	// formatFeeds is the format of syncs with settings for a feed, which readers of format 10 would ignore.
 	formatFeeds = 11
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
@@ -110,11 +110,11 @@ func specFormat(s *request.Spec) uint32 {
 	if s.HasHostLimits() {
 		return max(schemes, formatHostLimits)
 	}
-	if schemes > FormatMoves {
+	if schemes > formatMoves {
 		return schemes
 	}
 	if s.RemoveSource {
-		return FormatMoves
+		return formatMoves
 	}
 	if s.NoMetadata || s.Source.Network.DigestOnly || s.Destination.Network.DigestOnly || hasOddName(s) {
 		return formatOptions
@@ -130,13 +130,13 @@ func SyncFormat(s *syncs.Spec) uint32 {
 		return formatFeeds
 	}
 	if s.KeepRuns != 0 || s.DoneFile != "" {
-		return max(template, FormatHistory)
+		return max(template, formatHistory)
 	}
 	if s.Outbox || s.Binding != nil {
 		return max(template, formatSafeMoves)
 	}
 	if s.RemoveSource || s.StableFor > 0 || s.Nested() {
-		return max(template, FormatMoves)
+		return max(template, formatMoves)
 	}
 	if s.Options != (syncs.Options{}) || s.Filter.ListsFolders() || !chars.Plain(place.Of(s.BackupDir).Path()) {
 		return max(template, formatOptions)

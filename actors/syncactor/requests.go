@@ -86,7 +86,7 @@ func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.
 	if err := s.check(ctx, spec); err != nil {
 		return nil, err
 	}
-	if err := s.RequireFormat(func() uint32 { return max(record.FormatSyncs, record.SyncFormat(spec)) }); err != nil {
+	if err := s.RequireFormat(func() uint32 { return record.SyncFormat(spec) }); err != nil {
 		return nil, err
 	}
 	if len(call.GetBasedOn()) == 0 { // an update keeps the servers, whatever the environment of its command
@@ -204,16 +204,7 @@ func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.
 // run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else. With
 // files, the run covers only those paths.
 func (s *Requests) Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error) {
-	return s.run(ctx, name, &recordpb.SyncCall{DryRun: dryRun, Files: files})
-}
-
-func (s *Requests) run(ctx context.Context, name string, call *recordpb.SyncCall) (*syncs.State, error) {
-	if len(call.GetFiles()) > 0 {
-		if err := s.RequireFormat(func() uint32 { return record.FormatMoves }); err != nil {
-			return nil, err
-		}
-	}
-	return s.call(ctx, name, message.OpRun, call)
+	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun, Files: files})
 }
 
 // Pause stops the active run and the schedule until Resume.

@@ -47,10 +47,7 @@ func (s *Requests) RunFailed(ctx context.Context, name string, dryRun bool, prev
 		return nil, err
 	}
 	if preview == nil {
-		return s.run(ctx, name, &recordpb.SyncCall{DryRun: dryRun, Files: files, Retry: true})
-	}
-	if err := s.RequireFormat(func() uint32 { return record.FormatHistory }); err != nil {
-		return nil, err
+		return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun, Files: files, Retry: true})
 	}
 	binding, err := s.bind(ctx, &state.Spec, *preview)
 	if err != nil {
@@ -61,16 +58,10 @@ func (s *Requests) RunFailed(ctx context.Context, name string, dryRun bool, prev
 
 // ApproveOnly is like [Requests.Approve], but no run follows.
 func (s *Requests) ApproveOnly(ctx context.Context, name string, run int64) (*syncs.State, error) {
-	if err := s.requireBindings(); err != nil {
-		return nil, err
-	}
 	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run, OnlyDeletions: true})
 }
 
 func (s *Requests) bind(ctx context.Context, spec *syncs.Spec, preview syncs.PreviewID) (*recordpb.SyncBinding, error) {
-	if err := s.requireBindings(); err != nil {
-		return nil, err
-	}
 	previewed, err := s.Get(ctx, preview.Sync)
 	if errcode.Has(err, errcode.SyncNotFound) {
 		return nil, syncs.PreviewGone(preview.Sync)
@@ -83,8 +74,4 @@ func (s *Requests) bind(ctx context.Context, spec *syncs.Spec, preview syncs.Pre
 		return nil, refusal
 	}
 	return record.EncodeBinding(binding), nil
-}
-
-func (s *Requests) requireBindings() *errcode.Error {
-	return s.RequireFormat(func() uint32 { return record.FormatBound })
 }

@@ -9,7 +9,7 @@ var commandCodes = codeList{
 	{Code: "file.exists", Exit: 5, Advice: "An output file already exists."},
 	{Code: "file.unreadable", Exit: 2, Advice: "An input file cannot be read."},
 	{Code: "file.unwritable", Exit: 1, Advice: "An output file cannot be written."},
-	{Code: "server.incompatible", Exit: 6, Advice: "The server is not godwit, or runs another version."},
+	{Code: "server.incompatible", Exit: 6, Advice: "The server is not godwit, or is too old and needs an upgrade."},
 	{Code: "server.not_ready", Exit: 1, Advice: "The server is starting, draining or stopping."},
 	{Code: "server.unreachable", Exit: 6, Advice: "No server responds, or its certificate is not trusted."},
 	{Code: "source.not_asked", Exit: 0, Advice: "This is a warning: `get` has kept its earlier download without asking the server. Use `--if-newer`."},

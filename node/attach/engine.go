@@ -46,7 +46,7 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 	c := callerOf(ctx)
 	if c == nil {
 		if actors.Uses(spec, place.Scheme.HasBuckets) || usesSSH(spec) {
-			return errcode.Errorf(errcode.State, "%s", OtherVersion)
+			return errcode.Errorf(errcode.State, "%s", otherVersion)
 		}
 		return do()
 	}
@@ -67,8 +67,8 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 	return err
 }
 
-// OtherVersion is the message for a request whose settings cannot reach the node.
-const OtherVersion = "another version of godwit is using the data folder, so this command cannot use its own AWS and ssh settings; " +
+// otherVersion is the message for a request whose settings cannot reach the node.
+const otherVersion = "another version of godwit is using the data folder, so this command cannot use its own AWS and ssh settings; " +
 	"wait until the other command has ended, or choose another folder with --data-dir"
 
 // Command implements [api.Engine].

@@ -23,7 +23,7 @@ type callerSyncs struct {
 func (s callerSyncs) assign(ctx context.Context, name string, first bool) error {
 	c := callerOf(ctx)
 	if c == nil {
-		return errcode.Errorf(errcode.State, "%s", OtherVersion)
+		return errcode.Errorf(errcode.State, "%s", otherVersion)
 	}
 	s.registry.assign(c, record.SyncWorkID(name), first)
 	return nil

@@ -14,8 +14,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// MarkerPrefix and the id of a root form the name of its marker. Version 0.5.0 omits names that begin with
-// ".godwit-hello-" from listings. With another prefix, its syncs would copy or delete the marker.
+// MarkerPrefix and the id of a root form the name of its marker. Listings omit names that begin with
+// ".godwit-hello-". With another prefix, syncs would copy or delete the marker.
 const MarkerPrefix = ".godwit-hello-root-"
 
 // markerText is the content of a marker that a node has created. It keeps cleanups of empty files from removing

@@ -25,14 +25,11 @@ func TestRootWithoutAMarkerIsKnownByItsInode(t *testing.T) {
 	}
 }
 
-func TestOnlyAHealthyNodeRefusesAStartingNode(t *testing.T) {
+func TestNodeConfirmsNoIdentityThatItLacks(t *testing.T) {
 	path := t.TempDir()
 	w := New(config.Config{FileRoots: []string{path}, Logger: slog.New(slog.DiscardHandler)}, func() {})
-	for c, want := range map[condition]bool{usable: false, readOnly: false, lost: true, frozen: true} {
+	for _, c := range []condition{usable, readOnly, lost, frozen} {
 		w.setFault(w.roots[0], fault{condition: c})
-		if got := w.Sees(path, ".godwit-hello-1"); got != want {
-			t.Errorf("in condition %d, the node confirms a missing marker of a starting node: %v, want %v", c, got, want)
-		}
 		if w.Sees(path, MarkerPrefix+"1") {
 			t.Errorf("in condition %d, the node confirms an identity that its root lacks", c)
 		}

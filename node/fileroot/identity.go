@@ -5,8 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -164,22 +162,14 @@ func (w *Watcher) store(ctx context.Context, r *root, old, next record.RootIdent
 	})
 }
 
-// Sees reports whether a root has the marker that another node asks for.
+// Sees reports whether a root has the identity whose marker another node asks for.
 func (w *Watcher) Sees(path, marker string) bool {
 	i := slices.IndexFunc(w.roots, func(r *root) bool { return r.path == path })
-	if i < 0 {
+	id, isIdentity := strings.CutPrefix(marker, MarkerPrefix)
+	if i < 0 || !isIdentity {
 		return false
 	}
-	now := w.roots[i].state.Load().condition
-	if id, isIdentity := strings.CutPrefix(marker, MarkerPrefix); isIdentity {
-		return now != frozen && w.hasIdentity(path, id)
-	}
-	// A starting node of version 0.5.0 exits if any member lacks its marker, even one that has lost its mount.
-	if now >= lost {
-		return true
-	}
-	_, err := os.Lstat(filepath.Join(path, marker))
-	return err == nil
+	return w.roots[i].state.Load().condition != frozen && w.hasIdentity(path, id)
 }
 
 // hasIdentity reports whether a root has an id. A marker that an operator has created does not count, because the

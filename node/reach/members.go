@@ -138,7 +138,7 @@ func (ms *Members) startEchoes(ctx context.Context) {
 	}
 }
 
-// echo tests a path. Any response counts, including the error of version 0.5.0, which knows no echo.
+// echo tests a path. Any response counts, even an error.
 func (ms *Members) echo(ctx context.Context, p *path) {
 	soon, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()

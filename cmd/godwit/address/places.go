@@ -32,8 +32,6 @@ type Places struct {
 	get func(name string) (*pb.Remote, error)
 	// known has the result of each lookup, nil for a name that no remote has.
 	known map[string]*pb.Remote
-	// supported reports that the node is known to support remotes and S3 settings.
-	supported bool
 }
 
 // Connect lets p look remotes up. The session is opened only if a place may name a remote. The caller
@@ -56,10 +54,7 @@ func (p *Places) lookup(name string) (*pb.Remote, error) {
 		return r, nil
 	}
 	r, err := p.get(name)
-	switch code := client.CodeOf(err); {
-	case err == nil, code == string(errcode.RemoteNotFound):
-		p.supported = true
-	case code != string(errcode.Path) && code != client.CodeIncompatible: // an earlier version has no remotes
+	if err != nil && client.CodeOf(err) != string(errcode.RemoteNotFound) {
 		return nil, err
 	}
 	p.known[name] = r
@@ -182,19 +177,6 @@ func (p *Places) apply(m *pb.Endpoint, settings place.S3, field string) error {
 		return e
 	}
 	translate.WithAccount(m, account)
-	// A node of an earlier version would ignore the S3 settings, and use its own server and
-	// credentials.
-	if !p.supported {
-		if _, err := p.lookup("any"); err != nil {
-			return err
-		}
-	}
-	if !p.supported {
-		return &cli.Error{
-			Code:    client.CodeIncompatible,
-			Message: "the node runs an earlier version of godwit, which has no S3 options for each end",
-		}
-	}
 	return nil
 }
 

@@ -42,7 +42,7 @@ var outcomes = map[string]outcome{
 	client.CodeUnreachable:  {6, "Check that the godwit service is running, and the scheme, host and port of --server."},
 	client.CodeNotReady:     {1, "Wait if the node is starting. A drained node becomes ready after 'godwit node uncordon NAME'."},
 	client.CodeAuth:         {3, "Pass a token with --api-token-file, and a certificate with --tls-cert and --tls-key if the service requires one."},
-	client.CodeIncompatible: {6, "Check --server: the server there is not godwit, or runs another version."},
+	client.CodeIncompatible: {6, "Check --server: the server there is not godwit, or is too old and needs an upgrade."},
 }
 
 func outcomeOf(code, message string) outcome {

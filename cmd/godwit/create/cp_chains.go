@@ -121,7 +121,7 @@ func (sf *sourceFinder) identify(ctx context.Context, s *session.Session, folder
 	at := proto.CloneOf(folder.endpointOf(template))
 	at.Url = folder.url
 	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: at, Identify: new(true)}) {
-		if isNoName(err) || (err == nil && entry.GetPath() != "./") { // an earlier version lists the folder
+		if isNoName(err) {
 			break
 		}
 		return entry.GetEtag(), err

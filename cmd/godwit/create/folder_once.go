@@ -10,7 +10,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
@@ -67,15 +66,12 @@ func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.
 		proto.Merge(want.GetTemplate(), &pb.Transfer{Labels: labels})
 	}
 	name, err := s.NameSync(ctx, &pb.NameSyncRequest{Sync: want, Command: b.flagSet.Name()})
-	if client.CodeOf(err) == client.CodeIncompatible { // release 0.5.0
-		return nil
-	}
 	want.Name = name
 	return err
 }
 
 // earlierName returns the name that release 0.5.0 has given to a single run. The node resumes unfinished work
-// under it, and a server of that release needs it. It must not change.
+// under it, so it must not change.
 func earlierName(command, source string, want *pb.Sync) string {
 	from := want.GetTemplate().GetSource()
 	to := want.GetTemplate().GetDestination()

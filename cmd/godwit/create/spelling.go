@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
@@ -82,9 +81,7 @@ func (c *spellingCheck) add(ctx context.Context, url string, t *pb.Transfer) err
 			Message: both + " are one file, because the destination ignores case or Unicode normalization",
 			Advice:  "Give one of them another name, or leave it out.",
 		}
-	case client.CodeOf(err) == client.CodeIncompatible && c.moves && c.ifExists == "overwrite":
-		return cli.WithAdvice(cli.WithLocation(err, "cannot tell whether "+both+" are one file"), "Upgrade the server, or move one of them separately.")
-	case err != nil && client.CodeOf(err) != client.CodeIncompatible && (ctx.Err() != nil || c.ifExists == "overwrite"):
+	case err != nil && (ctx.Err() != nil || c.ifExists == "overwrite"):
 		return cli.WithLocation(err, "cannot tell whether "+both+" are one file")
 	case err != nil:
 		c.warn("cannot tell whether %s are one file: %s", both, cli.Describe(err).GetMessage())

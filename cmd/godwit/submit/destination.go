@@ -70,7 +70,7 @@ func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Tra
 		if err != nil {
 			return nil, err
 		}
-		found.add(t) // an older server does not know the filter
+		found.add(t)
 	}
 	return found[destination], nil
 }

@@ -55,7 +55,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 
 // revalidateNamed is like revalidate for a download with an id of the user, which cannot be repeated.
 func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (acquired, error) {
-	// The node has refused the id if the result is gone, unless it runs 0.5.0 or the id looks derived.
+	// The node has refused the id if the result is gone, unless the id looks derived.
 	inPlace, err := resultInPlace(ctx, q.session, done)
 	switch {
 	case err != nil || !inPlace:

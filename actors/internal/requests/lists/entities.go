@@ -59,5 +59,5 @@ func (l *Lister) entitiesHere(ctx context.Context, ns string, kind record.Kind, 
 func (l *Lister) ServeEntities(ctx context.Context, c *clusterpb.EntityListCall) (*clusterpb.EntityListResult, error) {
 	ns := cmp.Or(c.GetNamespace(), namespace.Default)
 	here, err := l.entitiesHere(ctx, ns, record.Kind(c.GetKind()), c.GetAfter(), int(c.GetLimit()))
-	return &clusterpb.EntityListResult{Ids: here.values, Shards: here.shards, AllNamespaces: true}, err
+	return &clusterpb.EntityListResult{Ids: here.values, Shards: here.shards}, err
 }

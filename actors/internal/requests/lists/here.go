@@ -142,7 +142,7 @@ func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*cluster
 	if err != nil {
 		return &clusterpb.ListResult{Error: record.EncodeError(backend.AsError(err))}, nil
 	}
-	out := &clusterpb.ListResult{More: part.more, Shards: part.shards, ByKind: true, AllNamespaces: true}
+	out := &clusterpb.ListResult{More: part.more, Shards: part.shards}
 	for _, snap := range part.snapshots {
 		out.Transfers = append(out.Transfers, record.EncodeSnapshot(snap, l.cfg.Records.Sealer, false))
 	}

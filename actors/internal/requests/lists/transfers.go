@@ -31,9 +31,6 @@ func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err 
 	if err := l.awaitRecords(ctx, q); err != nil {
 		return index.Page{}, err
 	}
-	// Nodes of 0.5.0 ignore these filters, so their transfers are checked here, which needs the records.
-	recheck := q.TopLevel || q.TakenFrom != ""
-	q.Brief = q.Brief && !recheck
 	began := time.Now()
 	err = l.withRetry(ctx, func(retryCtx context.Context) *errcode.Error {
 		all, err := l.listAll(retryCtx, q)
@@ -51,12 +48,6 @@ func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err 
 		}
 		return err
 	})
-	if recheck {
-		page.Transfers = slices.DeleteFunc(page.Transfers, func(snap *record.Snapshot) bool {
-			e := index.EntryOf(&snap.State)
-			return !e.Matches(&index.Query{Namespace: q.Namespace, TopLevel: q.TopLevel, TakenFrom: q.TakenFrom})
-		})
-	}
 	return page, err
 }
 

@@ -51,8 +51,6 @@ const (
 	KindLostPage = "lost-page"
 	// KindReceiving asks whether a node is receiving content for a stream.
 	KindReceiving = "receiving"
-	// KindCreateWithAccount means the same as KindCreate. Only nodes of 0.5.0 send it.
-	KindCreateWithAccount = "create-with-account"
 )
 
 // Call sends a request to a member and decodes the response into res. It gives up after CallTimeout,

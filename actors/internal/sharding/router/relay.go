@@ -13,12 +13,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-const (
-	// relayFormat is the record format of the first version that knows KindRelay and KindRevoked.
-	relayFormat = 5
-	// maxRelays is how many other members are tried for one request.
-	maxRelays = 2
-)
+// maxRelays is how many other members are tried for one request.
+const maxRelays = 2
 
 // send sends a request to a member. If the request cannot reach the member directly, it goes through
 // another one.
@@ -29,12 +25,10 @@ func (rt *Router) send(ctx context.Context, to placement.Member, kind string, bo
 			return answer, err
 		}
 	}
-	if to.Format >= relayFormat {
-		for _, via := range rt.relays(to.Name) {
-			answer, err := rt.relay(ctx, via, to, kind, body)
-			if !errors.Is(err, ErrNotCarriedOut) {
-				return answer, err
-			}
+	for _, via := range rt.relays(to.Name) {
+		answer, err := rt.relay(ctx, via, to, kind, body)
+		if !errors.Is(err, ErrNotCarriedOut) {
+			return answer, err
 		}
 	}
 	if to.Reachable() {
@@ -51,7 +45,7 @@ func (rt *Router) relays(except string) []placement.Member {
 		return nil
 	}
 	found := slices.DeleteFunc(t.Others(rt.cfg.Node), func(m placement.Member) bool {
-		return m.Name == except || !m.Reachable() || m.Format < relayFormat
+		return m.Name == except || !m.Reachable()
 	})
 	first := int(rt.cfg.Random() * float64(len(found)))
 	return slices.Concat(found[first:], found[:first])[:min(len(found), maxRelays)]

@@ -29,7 +29,7 @@ func (m *mesh) router(name string) *Router {
 	rt := New(Config{Node: name, Peers: meshNode{m, name}, Random: func() float64 { return 0 }})
 	var t placement.Topology
 	for _, name := range []string{"a", "b", "c", "d"} {
-		t.Members = append(t.Members, placement.Member{Name: name, State: placement.Alive, Format: relayFormat})
+		t.Members = append(t.Members, placement.Member{Name: name, State: placement.Alive})
 	}
 	rt.SetTopology(t, false)
 	return rt

@@ -61,7 +61,7 @@ type Meta struct {
 	Cause string `protobuf:"bytes,20,opt,name=cause,proto3" json:"cause,omitempty"`
 	// The names of the node's warnings, separated by spaces.
 	Warnings string `protobuf:"bytes,30,opt,name=warnings,proto3" json:"warnings,omitempty"`
-	// A hash of the node's limits of hosts; absent in versions up to 0.5.0.
+	// A hash of the node's limits of hosts.
 	HostLimits    uint32 `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -320,17 +320,15 @@ func (*Note_Load) isNote_Kind() {}
 type Load struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The gossip name of the sender, and a number that grows with each change.
-	Sender      string `protobuf:"bytes,1,opt,name=sender,proto3" json:"sender,omitempty"`
-	Sequence    uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Slots       int64  `protobuf:"varint,3,opt,name=slots,proto3" json:"slots,omitempty"`
-	Running     int64  `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	Waiting     int64  `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	WaitingHigh int64  `protobuf:"varint,6,opt,name=waiting_high,json=waitingHigh,proto3" json:"waiting_high,omitempty"`
-	// Only earlier versions set and read steady.
-	Steady       int64 `protobuf:"varint,7,opt,name=steady,proto3" json:"steady,omitempty"`
-	Preemptible  int64 `protobuf:"varint,8,opt,name=preemptible,proto3" json:"preemptible,omitempty"`
-	Turnover     int64 `protobuf:"varint,9,opt,name=turnover,proto3" json:"turnover,omitempty"`
-	TurnoverHigh int64 `protobuf:"varint,10,opt,name=turnover_high,json=turnoverHigh,proto3" json:"turnover_high,omitempty"`
+	Sender       string `protobuf:"bytes,1,opt,name=sender,proto3" json:"sender,omitempty"`
+	Sequence     uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Slots        int64  `protobuf:"varint,3,opt,name=slots,proto3" json:"slots,omitempty"`
+	Running      int64  `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
+	Waiting      int64  `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	WaitingHigh  int64  `protobuf:"varint,6,opt,name=waiting_high,json=waitingHigh,proto3" json:"waiting_high,omitempty"`
+	Preemptible  int64  `protobuf:"varint,8,opt,name=preemptible,proto3" json:"preemptible,omitempty"`
+	Turnover     int64  `protobuf:"varint,9,opt,name=turnover,proto3" json:"turnover,omitempty"`
+	TurnoverHigh int64  `protobuf:"varint,10,opt,name=turnover_high,json=turnoverHigh,proto3" json:"turnover_high,omitempty"`
 	// remaining is in bytes, and rate is in bytes per second.
 	Remaining int64         `protobuf:"varint,11,opt,name=remaining,proto3" json:"remaining,omitempty"`
 	Rate      int64         `protobuf:"varint,12,opt,name=rate,proto3" json:"rate,omitempty"`
@@ -417,13 +415,6 @@ func (x *Load) GetWaiting() int64 {
 func (x *Load) GetWaitingHigh() int64 {
 	if x != nil {
 		return x.WaitingHigh
-	}
-	return 0
-}
-
-func (x *Load) GetSteady() int64 {
-	if x != nil {
-		return x.Steady
 	}
 	return 0
 }
@@ -653,15 +644,14 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\x04Note\x12\x1a\n" +
 	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +
-	"\x04kind\"\x8b\x05\n" +
+	"\x04kind\"\xf9\x04\n" +
 	"\x04Load\x12\x16\n" +
 	"\x06sender\x18\x01 \x01(\tR\x06sender\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05slots\x18\x03 \x01(\x03R\x05slots\x12\x18\n" +
 	"\arunning\x18\x04 \x01(\x03R\arunning\x12\x18\n" +
 	"\awaiting\x18\x05 \x01(\x03R\awaiting\x12!\n" +
-	"\fwaiting_high\x18\x06 \x01(\x03R\vwaitingHigh\x12\x16\n" +
-	"\x06steady\x18\a \x01(\x03R\x06steady\x12 \n" +
+	"\fwaiting_high\x18\x06 \x01(\x03R\vwaitingHigh\x12 \n" +
 	"\vpreemptible\x18\b \x01(\x03R\vpreemptible\x12\x1a\n" +
 	"\bturnover\x18\t \x01(\x03R\bturnover\x12#\n" +
 	"\rturnover_high\x18\n" +
@@ -680,7 +670,7 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"spareLossy\x1a9\n" +
 	"\x05Offer\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x1a\n" +
-	"\bsmallest\x18\x02 \x01(\x03R\bsmallest\"\x1b\n" +
+	"\bsmallest\x18\x02 \x01(\x03R\bsmallestJ\x04\b\a\x10\b\"\x1b\n" +
 	"\x05State\x12\x12\n" +
 	"\x04left\x18\x01 \x03(\tR\x04leftB+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
 

@@ -1534,12 +1534,8 @@ type ListResult struct {
 	// More transfers follow this page.
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// A bit for each shard whose transfers the node knows.
-	Shards []byte    `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
-	Error  *v1.Error `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// The node has understood the namespace "*", which stands for all.
-	AllNamespaces bool `protobuf:"varint,10,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
-	// Confirms kinds of the call, which earlier versions ignore.
-	ByKind        bool `protobuf:"varint,140,opt,name=by_kind,json=byKind,proto3" json:"by_kind,omitempty"`
+	Shards        []byte    `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
+	Error         *v1.Error `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1600,20 +1596,6 @@ func (x *ListResult) GetError() *v1.Error {
 		return x.Error
 	}
 	return nil
-}
-
-func (x *ListResult) GetAllNamespaces() bool {
-	if x != nil {
-		return x.AllNamespaces
-	}
-	return false
-}
-
-func (x *ListResult) GetByKind() bool {
-	if x != nil {
-		return x.ByKind
-	}
-	return false
 }
 
 // FollowCall waits for changes to the node's transfers. The node keeps the caller's subscription
@@ -1845,7 +1827,7 @@ type StatusResult struct {
 	// Bytes per second.
 	Received int64 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`
 	Sent     int64 `protobuf:"varint,7,opt,name=sent,proto3" json:"sent,omitempty"`
-	// Bytes per second for each kind of transfer; empty from older nodes.
+	// Bytes per second for each kind of transfer.
 	Rates map[string]int64 `protobuf:"bytes,21,rep,name=rates,proto3" json:"rates,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Some counts come from cached summaries of ended records, which have not yet been checked
 	// against the records themselves.
@@ -2494,7 +2476,7 @@ type HostLease struct {
 	// The namespaces that have more than their share of the connections, while another has less.
 	Surplus         []string                          `protobuf:"bytes,4,rep,name=surplus,proto3" json:"surplus,omitempty"`
 	LoginsBusyUntil map[string]*timestamppb.Timestamp `protobuf:"bytes,5,rep,name=logins_busy_until,json=loginsBusyUntil,proto3" json:"logins_busy_until,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The stated limits of which the lease is a part. Earlier versions know none.
+	// The stated limits of which the lease is a part.
 	Stated *HostLimits `protobuf:"bytes,6,opt,name=stated,proto3" json:"stated,omitempty"`
 	// How many requests the caller may send per second, if a rate is stated.
 	RequestRate float64 `protobuf:"fixed64,7,opt,name=request_rate,json=requestRate,proto3" json:"request_rate,omitempty"`
@@ -2896,9 +2878,7 @@ type EntityListResult struct {
 	Ids  []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
 	More bool     `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// A bit for each shard whose entities the node knows.
-	Shards []byte `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
-	// As in ListResult.
-	AllNamespaces bool `protobuf:"varint,10,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
+	Shards        []byte `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2952,13 +2932,6 @@ func (x *EntityListResult) GetShards() []byte {
 		return x.Shards
 	}
 	return nil
-}
-
-func (x *EntityListResult) GetAllNamespaces() bool {
-	if x != nil {
-		return x.AllNamespaces
-	}
-	return false
 }
 
 // CensusCall asks a node which of its transfers are members of a given completion group or transfer
@@ -4369,16 +4342,14 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"taken_from\x18\x8e\x01 \x01(\tR\ttakenFrom\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xe3\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xb0\x01\n" +
 	"\n" +
 	"ListResult\x129\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x1b.godwit.cluster.v1.SnapshotR\ttransfers\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x16\n" +
 	"\x06shards\x18\x03 \x01(\fR\x06shards\x12-\n" +
-	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12%\n" +
-	"\x0eall_namespaces\x18\n" +
-	" \x01(\bR\rallNamespaces\x12\x18\n" +
-	"\aby_kind\x18\x8c\x01 \x01(\bR\x06byKind\"$\n" +
+	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05errorJ\x04\b\n" +
+	"\x10\vJ\x06\b\x8c\x01\x10\x8d\x01\"$\n" +
 	"\n" +
 	"FollowCall\x12\x16\n" +
 	"\x06reader\x18\x01 \x01(\tR\x06reader\"_\n" +
@@ -4510,13 +4481,12 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\x12\x1c\n" +
-	"\tnamespace\x18\x04 \x01(\tR\tnamespace\"w\n" +
+	"\tnamespace\x18\x04 \x01(\tR\tnamespace\"V\n" +
 	"\x10EntityListResult\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x16\n" +
-	"\x06shards\x18\x03 \x01(\fR\x06shards\x12%\n" +
-	"\x0eall_namespaces\x18\n" +
-	" \x01(\bR\rallNamespaces\"y\n" +
+	"\x06shards\x18\x03 \x01(\fR\x06shardsJ\x04\b\n" +
+	"\x10\v\"y\n" +
 	"\n" +
 	"CensusCall\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12)\n" +
