@@ -17,7 +17,6 @@ import (
 // finished it. Workers are identified by any distinct numbers. A Dispatcher is not safe for
 // concurrent use.
 type Dispatcher struct {
-	inOrder bool
 	// endless: the size is not known, so there is one run without an end.
 	endless bool
 	// free are the missing parts without a worker: ascending, disjoint and never adjacent.
@@ -31,11 +30,10 @@ type run struct{ first, last int }
 
 func (r run) len() int { return r.last - r.first + 1 }
 
-// NewDispatcher returns a dispatcher for the parts of the plan that are not in the ledger. If
-// inOrder is true, parts are assigned one at a time in ascending order, for digests that are
-// computed while parts arrive. Content of unknown size is one endless run.
-func NewDispatcher(plan Plan, ledger *Ledger, inOrder bool) *Dispatcher {
-	d := &Dispatcher{inOrder: inOrder, endless: plan.Size == content.UnknownSize, taken: map[int]run{}}
+// NewDispatcher returns a dispatcher for the parts of the plan that are not in the ledger.
+// Content of unknown size is one endless run.
+func NewDispatcher(plan Plan, ledger *Ledger) *Dispatcher {
+	d := &Dispatcher{endless: plan.Size == content.UnknownSize, taken: map[int]run{}}
 	last := plan.Count()
 	if d.endless {
 		last = math.MaxInt - 1
@@ -173,7 +171,7 @@ func (d *Dispatcher) Advance(worker, part int) (next int, ok bool) {
 	}
 	if r.first == r.last {
 		delete(d.taken, worker)
-		return part + 1, !d.inOrder && d.Take(worker, part+1)
+		return part + 1, d.Take(worker, part+1)
 	}
 	r.first++
 	d.taken[worker] = r
@@ -216,18 +214,10 @@ func (d *Dispatcher) join(i int) {
 	}
 }
 
-// pick removes a free run: the longest, or the next part if order matters.
+// pick removes the longest free run.
 func (d *Dispatcher) pick() (run, bool) {
 	if len(d.free) == 0 {
 		return run{}, false
-	}
-	if d.inOrder && !d.endless {
-		r := run{d.free[0].first, d.free[0].first}
-		d.free[0].first++
-		if d.free[0].len() == 0 {
-			d.free = slices.Delete(d.free, 0, 1)
-		}
-		return r, true
 	}
 	longest := 0
 	for i, r := range d.free {

@@ -17,8 +17,7 @@ func anyShare(int) int { return 1 }
 
 // connections is a model of workers that fetch what a Dispatcher gives them.
 type connections struct {
-	d       *Dispatcher
-	inOrder bool
+	d *Dispatcher
 	// part is what each busy worker is fetching; fetched counts how often each
 	// part was finished.
 	part    map[int]int
@@ -34,7 +33,7 @@ func (c *connections) next(t *rapid.T, worker int) {
 	if busy {
 		t.Fatalf("worker %d got a second run", worker)
 	}
-	if first > last || (c.inOrder && first != last) {
+	if first > last {
 		t.Fatalf("run %d to %d", first, last)
 	}
 	c.take(t, worker, first)
@@ -84,10 +83,7 @@ func TestDispatcherGivesEveryPartOnce(t *testing.T) {
 				ledger.Add(planned(plan, n))
 			}
 		}
-		inOrder := rapid.Bool().Draw(t, "in order")
-		c := &connections{
-			d: NewDispatcher(plan, &ledger, inOrder), inOrder: inOrder, part: map[int]int{}, fetched: map[int]int{},
-		}
+		c := &connections{d: NewDispatcher(plan, &ledger), part: map[int]int{}, fetched: map[int]int{}}
 		missing := plan.Count() - ledger.Count()
 		worker := rapid.IntRange(0, 5)
 		t.Repeat(map[string]func(*rapid.T){
@@ -129,23 +125,6 @@ func (c *connections) finish(t *rapid.T) {
 	}
 }
 
-// With inOrder, parts are assigned in ascending order unless a part is released.
-func TestDispatcherInOrder(t *testing.T) {
-	plan := Plan{Size: 10, PartSize: 1}
-	var ledger Ledger
-	ledger.Add(planned(plan, 3))
-	d := NewDispatcher(plan, &ledger, true)
-	expectRun(t, d, 1, 1, 1)
-	expectRun(t, d, 2, 2, 2)
-	expectRun(t, d, 3, 4, 4)
-	d.Release(1)
-	expectRun(t, d, 4, 1, 1)
-	if _, ok := d.Advance(2, 2); ok {
-		t.Fatal("a run of one part goes on")
-	}
-	expectRun(t, d, 2, 5, 5)
-}
-
 func expectRun(t *testing.T, d *Dispatcher, worker, first, last int) {
 	t.Helper()
 	if f, l, ok := d.Next(worker, anyShare); !ok || f != first || l != last {
@@ -159,7 +138,7 @@ func TestDispatcherTakesTheLargestGapThenHalves(t *testing.T) {
 	for _, n := range []int{4, 5} {
 		ledger.Add(planned(plan, n))
 	}
-	d := NewDispatcher(plan, &ledger, false)
+	d := NewDispatcher(plan, &ledger)
 	expectRun(t, d, 1, 6, 20)
 	expectRun(t, d, 2, 1, 3)
 	// Worker 1 is at part 6 and has 14 more; half of them are reassigned.
@@ -173,7 +152,7 @@ func TestDispatcherTakesTheLargestGapThenHalves(t *testing.T) {
 
 // A part that is not worth taking stays with its worker, but a free part is always assigned.
 func TestDispatcherTakesOnlyWhatIsWorthIt(t *testing.T) {
-	d := NewDispatcher(Plan{Size: 20, PartSize: 1}, &Ledger{}, false)
+	d := NewDispatcher(Plan{Size: 20, PartSize: 1}, &Ledger{})
 	expectRun(t, d, 1, 1, 20)
 	expectRun(t, d, 2, 11, 20)
 	least := func(other int) int { return map[int]int{1: 6, 2: 5, 3: 3}[other] }
@@ -190,7 +169,7 @@ func TestDispatcherTakesOnlyWhatIsWorthIt(t *testing.T) {
 }
 
 func TestDispatcherStolenRunEnds(t *testing.T) {
-	d := NewDispatcher(Plan{Size: 2, PartSize: 1}, &Ledger{}, false)
+	d := NewDispatcher(Plan{Size: 2, PartSize: 1}, &Ledger{})
 	expectRun(t, d, 1, 1, 2)
 	expectRun(t, d, 2, 2, 2)
 	if _, _, ok := d.Next(3, anyShare); ok {
@@ -205,23 +184,21 @@ func TestDispatcherEndlessContent(t *testing.T) {
 	plan := Plan{Size: content.UnknownSize, PartSize: 1, Growing: true}
 	var ledger Ledger
 	ledger.Add(planned(plan, 1))
-	for _, inOrder := range []bool{false, true} {
-		d := NewDispatcher(plan, &ledger, inOrder)
-		first, _, ok := d.Next(1, anyShare)
-		if !ok || first != 2 {
-			t.Fatalf("the stream begins with part %d (%v)", first, ok)
-		}
-		if _, _, ok := d.Next(2, anyShare); ok {
-			t.Fatal("a stream was split")
-		}
-		for part := 2; part < 50; part++ {
-			if next, ok := d.Advance(1, part); !ok || next != part+1 {
-				t.Fatalf("after part %d comes %d (%v)", part, next, ok)
-			}
-		}
-		d.Release(1)
-		expectFirst(t, d, 50)
+	d := NewDispatcher(plan, &ledger)
+	first, _, ok := d.Next(1, anyShare)
+	if !ok || first != 2 {
+		t.Fatalf("the stream begins with part %d (%v)", first, ok)
 	}
+	if _, _, ok := d.Next(2, anyShare); ok {
+		t.Fatal("a stream was split")
+	}
+	for part := 2; part < 50; part++ {
+		if next, ok := d.Advance(1, part); !ok || next != part+1 {
+			t.Fatalf("after part %d comes %d (%v)", part, next, ok)
+		}
+	}
+	d.Release(1)
+	expectFirst(t, d, 50)
 }
 
 func expectFirst(t *testing.T, d *Dispatcher, want int) {
@@ -233,7 +210,7 @@ func expectFirst(t *testing.T, d *Dispatcher, want int) {
 
 // Released parts merge with their neighbours, so that requests stay long.
 func TestDispatcherJoinsWhatComesBack(t *testing.T) {
-	d := NewDispatcher(Plan{Size: 8, PartSize: 1}, &Ledger{}, false)
+	d := NewDispatcher(Plan{Size: 8, PartSize: 1}, &Ledger{})
 	expectRun(t, d, 1, 1, 8)
 	expectRun(t, d, 2, 5, 8)
 	expectRun(t, d, 3, 3, 4)
@@ -246,7 +223,7 @@ func TestDispatcherJoinsWhatComesBack(t *testing.T) {
 // A worker whose response extends beyond its run continues with the parts that another worker has
 // released.
 func TestDispatcherGoesOnBehindARun(t *testing.T) {
-	d := NewDispatcher(Plan{Size: 4, PartSize: 1}, &Ledger{}, false)
+	d := NewDispatcher(Plan{Size: 4, PartSize: 1}, &Ledger{})
 	expectRun(t, d, 1, 1, 4)
 	expectRun(t, d, 2, 3, 4)
 	d.Release(2)

@@ -221,7 +221,7 @@ func Fetch(run *Run, cfg Config) {
 	f.inOrder = !f.Gen.Ledger.Has(f.Gen.Plan.Count())
 	f.connectionLimit = min(most, int(held))
 	f.tuner = parts.NewTuner(f.connectionLimit)
-	f.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &f.Gen.Ledger, false)
+	f.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &f.Gen.Ledger)
 	f.share = f.dispatcher.Outstanding() / f.connectionLimit
 	f.readStart(run.ctx)
 	defer f.direct.end()
