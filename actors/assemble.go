@@ -53,7 +53,7 @@ func newSystem(cfg Config) *System {
 	cfg.Meter = throughputMeter{cfg.Meter, &s.throughput}
 
 	s.recovery = s.newRecovery(&cfg)
-	if cfg.RemoteRecords {
+	if cfg.StoreOverNetwork {
 		cfg.Records = s.recovery.Detector
 	}
 
@@ -92,7 +92,7 @@ func newSystem(cfg Config) *System {
 		Registry:    s.actors.Registry,
 		Cluster:     s.router,
 		Records:     s.records,
-		Summarized:  cfg.RemoteRecords,
+		Summarized:  cfg.StoreOverNetwork,
 		ReadsLazily: cfg.Ended != nil,
 		Stores:      stores,
 		Throughput:  &s.throughput,
@@ -286,7 +286,7 @@ func (s *System) registryConfig() *shardactor.RegistryConfig {
 		Records:        s.records,
 		Ended:          s.cfg.Ended,
 		SkipWarmSets:   s.cfg.OnDemand,
-		Summarize:      s.cfg.RemoteRecords,
+		Summarize:      s.cfg.StoreOverNetwork,
 		Nodes:          s.leases,
 		Owners:         s.owners,
 		Hint:           s.router.HintOwners,
@@ -318,7 +318,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 		Self:        self,
 		Alone:       alone,
 		Records:     s.records,
-		MayRollBack: cfg.RemoteRecords,
+		MayRollBack: cfg.StoreOverNetwork,
 		Retention:   cfg.retention(),
 		Logger:      cfg.Logger,
 		Random:      cfg.Random,
@@ -334,7 +334,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			Alone:       alone,
 			OnDemand:    cfg.OnDemand,
 			Checkpoint:  cfg.checkpoint(),
-			MayRollBack: cfg.RemoteRecords,
+			MayRollBack: cfg.StoreOverNetwork,
 			Records:     s.records,
 			Claims:      claims,
 			Stores:      cfg.stores(),
@@ -405,7 +405,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 				Traffic:     cfg.Meter,
 				Transferred: s.throughput.Transferred,
 			},
-			Place:       s.router.Place,
+			OwnerOf:     s.router.OwnerName,
+			Nodes:       s.router.Serving,
 			Meter:       cfg.SyncMeter,
 			Endings:     s.syncs.Endings,
 			Tracer:      cfg.Tracer,

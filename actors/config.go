@@ -50,9 +50,9 @@ type Config struct {
 	Formats *record.Formats
 	// Pages holds the pages of syncs; Records by default.
 	Pages pages.Objects
-	// RemoteRecords indicates that each request to the state store takes time and costs money. The
+	// StoreOverNetwork indicates that each request to the state store takes time and costs money. The
 	// node then keeps summaries of ended records, and records progress less often.
-	RemoteRecords bool
+	StoreOverNetwork bool
 	// Backends read and write the sources and destinations of transfers.
 	Backends *backend.Resolver
 	// Buffers is the memory for content in flight, which the backends use too; 64 MiB by
@@ -121,7 +121,7 @@ type Config struct {
 	// the state store has gone back in time. Both may be nil, and must not block.
 	OnRenewed  func(LeasePosition)
 	OnRollback func(key string)
-	// CheckpointFiles is used only with RemoteRecords. It may be nil.
+	// CheckpointFiles is used only with StoreOverNetwork. It may be nil.
 	CheckpointFiles CheckpointFiles
 	// Addresses of the node, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
@@ -199,7 +199,7 @@ const remoteCheckpoint = 10 * time.Second
 // checkpoint returns the minimum interval between two writes of a transfer's progress to the state
 // store.
 func (c *Config) checkpoint() time.Duration {
-	if c.RemoteRecords {
+	if c.StoreOverNetwork {
 		return remoteCheckpoint
 	}
 	return 0

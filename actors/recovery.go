@@ -38,11 +38,11 @@ type recovery struct {
 func (s *System) newRecovery(cfg *Config) *recovery {
 	found := func(key string) { s.actors.Lease.Send(&ownership.RolledBack{Key: key}) }
 	r := &recovery{Detector: &rollback.Detector{RecordStore: cfg.Records, Found: found}, report: cfg.OnRollback}
-	if cfg.RemoteRecords {
+	if cfg.StoreOverNetwork {
 		r.journal = &rollback.Journal{Objects: cfg.Pages, Lost: s.reportLostPage}
 		r.checkpoints = &rollback.Checkpoints{Records: cfg.recordStore(), Pages: cfg.Pages, Files: cfg.CheckpointFiles}
 	}
-	if cfg.RemoteRecords && cfg.RolledBack {
+	if cfg.StoreOverNetwork && cfg.RolledBack {
 		r.began.Store(new(time.Now()))
 	}
 	return r

@@ -86,7 +86,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	}
 	s := newSystem(cfg)
 	s.lease.ClusterID = clusterID
-	if cfg.RemoteRecords {
+	if cfg.StoreOverNetwork {
 		s.intake.ClusterID = clusterID
 	}
 	s.recovery.loadCheckpoints(ctx, cfg.Logger)

@@ -43,7 +43,7 @@ func (m *machine) onPause(ev Pause) *errcode.Error {
 	case ev.Unattended:
 		m.hold()
 	case m.addPause(PauseApplication):
-		m.noteUnknownCompletion()
+		m.noteMaybeConcatenated()
 		m.pause()
 	}
 	return nil
@@ -56,7 +56,7 @@ func (m *machine) hold() {
 	}
 	m.stopWaiting() // it is told again if it must
 	if m.addPause(PauseSystemPolicy) {
-		m.noteUnknownCompletion()
+		m.noteMaybeConcatenated()
 		m.pause()
 	}
 }

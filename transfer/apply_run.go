@@ -61,7 +61,7 @@ func (m *machine) interrupted() bool {
 	if !m.uploads() || !m.running() {
 		return false
 	}
-	m.noteUnknownCompletion()
+	m.noteMaybeConcatenated()
 	if !m.maybeExecuted() {
 		return false
 	}

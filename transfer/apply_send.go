@@ -292,9 +292,9 @@ func (m *machine) onSendFailed(ev SendFailed) {
 	}
 }
 
-// noteUnknownCompletion records that the server may already have concatenated a complete set of
+// noteMaybeConcatenated records that the server may already have concatenated a complete set of
 // parts. The request will be repeated.
-func (m *machine) noteUnknownCompletion() {
+func (m *machine) noteMaybeConcatenated() {
 	if m.running() && m.Session.Concatenate && m.Session.Bytes() == m.Spec.ContentSize() {
 		m.MaybeDuplicate = true
 	}

@@ -13,7 +13,7 @@ import (
 // Waits reports whether the transfer is paused and will resume automatically when it may run.
 func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != "" }
 
-// IsStopped reports whether the transfer is paused for another reason than a wait that ends by itself.
+// IsStopped reports whether the transfer is paused and will not resume automatically.
 func (s *State) IsStopped() bool {
 	return s.Phase == PhasePaused && (!s.Waits() || slices.Contains(s.Pauses, PauseApplication))
 }
@@ -36,7 +36,7 @@ func (m *machine) onMustWait(ev MustWait) {
 	case m.Phase == PhaseQueued:
 		m.do(Release{})
 	case m.running() && m.interruptible() == nil:
-		m.noteUnknownCompletion()
+		m.noteMaybeConcatenated()
 	case !m.Waits(), m.WaitUntil.Equal(ev.Until) && m.WaitReason == ev.Reason:
 		return
 	}

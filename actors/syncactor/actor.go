@@ -91,7 +91,7 @@ func (a *syncActor) Stopped(ctx actor.Context) {
 
 // apply applies an event and queues its effects.
 func (a *syncActor) apply(ev syncs.Event) *errcode.Error {
-	c := syncs.Context{Now: time.Now(), Random: a.cfg.Random(), Place: a.cfg.Place, Seal: a.seal}
+	c := syncs.Context{Now: time.Now(), Random: a.cfg.Random(), OwnerOf: a.cfg.OwnerOf, Nodes: a.cfg.Nodes(), Seal: a.seal}
 	next, effects, err := syncs.Apply(a.sync, ev, c)
 	a.sync = next
 	for _, effect := range effects {

@@ -11,8 +11,9 @@ import (
 // Config is the configuration that the syncs of a node share.
 type Config struct {
 	*batchactor.Config
-	// Place returns the node that has an id, "" for none, and the number of nodes that accept work.
-	Place   func(id string) (node string, nodes int)
+	// OwnerOf and Nodes provide the fields of [syncs.Context].
+	OwnerOf func(id string) string
+	Nodes   func() int
 	Meter   Meter
 	Endings *Endings
 	// ClusterID identifies the state store.

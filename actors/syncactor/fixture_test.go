@@ -107,7 +107,8 @@ func (f *fixture) start() {
 	}
 	cfg := &syncactor.Config{
 		Config:  batches,
-		Place:   func(string) (string, int) { return "n1", 1 },
+		OwnerOf: func(string) string { return "n1" },
+		Nodes:   func() int { return 1 },
 		Meter:   unmetered{},
 		Endings: &syncactor.Endings{},
 	}

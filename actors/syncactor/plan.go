@@ -87,8 +87,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		planned = w.withVariants(ctx, planned)
 	}
 	if !c.Run.DryRun && !c.Spec.HasRunLimit() { // otherwise no two batches run at a time
-		_, nodes := w.cfg.Place("")
-		planned = syncs.Split(planned, nodes, time.Now)
+		planned = syncs.Split(planned, w.cfg.Nodes(), time.Now)
 	}
 	for page, err := range planned {
 		if ctx.Err() != nil { // the listings have ended early

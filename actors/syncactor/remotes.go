@@ -42,7 +42,7 @@ func (w *worker) awaitRemotes(ctx context.Context, spec *syncs.Spec) (syncs.Remo
 	if err != nil {
 		return remotes, backend.AsError(err)
 	}
-	if _, nodes := w.cfg.Place(""); nodes == 1 {
+	if w.cfg.Nodes() == 1 {
 		return remotes, nil
 	}
 	for _, r := range []*remote.Remote{remotes.Source, remotes.Destination} {

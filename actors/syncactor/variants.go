@@ -48,6 +48,5 @@ func (w *worker) newVariants(ctx context.Context) (*syncs.Variants, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, nodes := w.cfg.Place("")
-	return syncs.NewVariants(w.name, nodes, existing, record.ShardOf), nil
+	return syncs.NewVariants(w.name, w.cfg.Nodes(), existing, record.ShardOf), nil
 }

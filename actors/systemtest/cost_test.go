@@ -64,7 +64,7 @@ func TestCostOfASyncRun(t *testing.T) {
 		f.settings.Every = time.Minute
 		b.config = func(c *actors.Config) {
 			c.Backends = f.backends
-			remoteRecords(c)
+			storeOverNetwork(c)
 		}
 		sys := b.node()
 		f.mustSync(f.startSync(sys))

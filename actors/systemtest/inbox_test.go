@@ -149,7 +149,7 @@ func (in *inbox) start() {
 			return webhook.Event{ID: id, Data: []byte(t.Spec.Text)}, nil
 		}
 		cfg.TaskActions.Deliver = in.deliver
-		cfg.RemoteRecords = in.failsOver
+		cfg.StoreOverNetwork = in.failsOver
 		if !in.failsOver {
 			rareRenewals(cfg)
 		}

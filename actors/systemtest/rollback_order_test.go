@@ -49,7 +49,7 @@ func (b *bubble) forgetfulNode(part string) (*actors.System, *receiver) {
 	once := &sync.Once{}
 	b.config = func(cfg *actors.Config) {
 		cfg.TaskActions = r.outlets()
-		cfg.RemoteRecords = true
+		cfg.StoreOverNetwork = true
 		cfg.Records = forgetfulStore{cfg.Records, part, once}
 	}
 	sys := b.node()

@@ -24,7 +24,7 @@ func withRollbacks(t *testing.T, remote bool, want int, test func(*bubble)) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		b.config = func(c *actors.Config) {
-			c.RemoteRecords = remote
+			c.StoreOverNetwork = remote
 			c.OnRollback = func(string) { b.meter.add("rollbacks", 1) }
 		}
 		test(b)

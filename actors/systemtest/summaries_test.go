@@ -63,7 +63,7 @@ func countRequests(b *bubble) *requestCounts {
 	return n
 }
 
-func remoteRecords(c *actors.Config) { c.RemoteRecords = true }
+func storeOverNetwork(c *actors.Config) { c.StoreOverNetwork = true }
 
 // withoutVersions is a store whose listings have no versions.
 type withoutVersions struct{ storage.RecordStore }
@@ -99,7 +99,7 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 		counts := countRequests(b)
 		ids := idsOnPage(endedCount)
 		b.config = func(c *actors.Config) {
-			remoteRecords(c)
+			storeOverNetwork(c)
 			rareRenewals(c)
 			c.Retention = time.Hour
 		}
@@ -149,7 +149,7 @@ func TestOutdatedSummaries(t *testing.T) {
 				failed := ids[0]
 				reused := ids[1]
 				deleted := ids[2]
-				b.config = remoteRecords
+				b.config = storeOverNetwork
 				sys := b.node()
 				b.source.Script = func(int, backend.Request) actorstest.Answer {
 					return actorstest.Answer{Err: &errcode.Error{Code: errcode.Mismatch}}
@@ -173,7 +173,7 @@ func TestOutdatedSummaries(t *testing.T) {
 
 				b.source.Script = nil
 				b.config = func(c *actors.Config) {
-					remoteRecords(c)
+					storeOverNetwork(c)
 					if !versions {
 						c.Records = withoutVersions{c.Records}
 					}
@@ -196,7 +196,7 @@ func TestDamagedSummaries(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 1, func(b *bubble) {
 		counts := countRequests(b)
-		b.config = remoteRecords
+		b.config = storeOverNetwork
 		sys := b.node()
 		b.completeAll(sys, idsOnPage(endedCount))
 		page, err := b.records.Get(b.Context(), record.EndedPrefix+"0")
@@ -231,7 +231,7 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 		counts := countRequests(c.bubble)
 		c.config = func(cfg *actors.Config) {
 			with(cfg)
-			remoteRecords(cfg)
+			storeOverNetwork(cfg)
 		}
 		ids := idsOnPage(endedCount)
 		c.start("n1")
@@ -274,7 +274,7 @@ func TestListOfLostNodeUsesSummaries(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		counts := countRequests(c.bubble)
 		ids := idsOnPage(2 * endedCount)
-		c.config = remoteRecords
+		c.config = storeOverNetwork
 		c.start("n1")
 		c.completeAll(c.any(0), ids)
 		c.start("n2")
@@ -306,7 +306,7 @@ func TestProgressWritesToRemoteStore(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 120, func(b *bubble) {
 		counts := countRequests(b)
-		b.config = remoteRecords
+		b.config = storeOverNetwork
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", oneConnection), true)

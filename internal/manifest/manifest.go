@@ -176,7 +176,7 @@ func locate(err error, unit string, n int) error {
 }
 
 // isSource reports whether a text is a URL that any list may name.
-func isSource(s string) bool { return place.SchemeOf(s).IsRemote() }
+func isSource(s string) bool { return place.SchemeOf(s).OverNetwork() }
 
 // onServer reports whether a text is the URL of a file on a server.
 func onServer(s string) bool { return place.SchemeOf(s).HasHost() }

@@ -42,7 +42,7 @@ type Pool struct {
 // Concurrency returns the default number of files that use connections at a time. The user's limit only lowers it.
 func (p *Pool) Concurrency() int {
 	limit := defaultConcurrency
-	if slices.ContainsFunc(p.Trees, func(tree *filetree.Tree) bool { return tree.Scheme.IsRemote() }) {
+	if slices.ContainsFunc(p.Trees, func(tree *filetree.Tree) bool { return tree.Scheme.OverNetwork() }) {
 		limit = hostlimit.BucketConnections
 	}
 	for _, tree := range p.Trees {

@@ -329,8 +329,8 @@ func (s Scheme) IsStore() bool { return s.Kind == Local || s.Kind == Bucket }
 // apply.
 func (s Scheme) HasHost() bool { return s.Kind == Web || s.Kind == FileServer }
 
-// IsRemote reports whether places are on other machines: on a server or in an object store.
-func (s Scheme) IsRemote() bool { return s.Known() && !s.IsLocal() }
+// OverNetwork reports whether places are on other machines: on a server or in an object store.
+func (s Scheme) OverNetwork() bool { return s.Known() && !s.IsLocal() }
 
 // TakesHTTPOptions reports whether the user can customize requests with a query, a method, a body,
 // a form or an upload protocol. The server decides what these mean, and may respond with a web

@@ -10,7 +10,7 @@ func (s *Spec) HostKey() hostlimit.Key { return hostlimit.KeyOf(s.limitedEnd().P
 
 // limitedEnd returns [Spec.Server], or the destination of a copy from a local disk.
 func (s *Spec) limitedEnd() *place.End {
-	if server := s.Server(); server.Scheme().IsRemote() {
+	if server := s.Server(); server.Scheme().OverNetwork() {
 		return server
 	}
 	return &s.Destination

@@ -19,9 +19,9 @@ var Kinds = [...]Kind{KindDownload, KindUpload, KindCopy}
 // KindOf returns the kind of a transfer between two places. A form has the zero source.
 func KindOf(source, destination place.Scheme) Kind {
 	switch {
-	case source.IsRemote() == destination.IsRemote():
+	case source.OverNetwork() == destination.OverNetwork():
 		return KindCopy
-	case source.IsRemote():
+	case source.OverNetwork():
 		return KindDownload
 	}
 	return KindUpload

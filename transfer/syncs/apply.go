@@ -14,9 +14,10 @@ type Context struct {
 	Now time.Time
 	// Random is a random number in [0, 1).
 	Random float64
-	// Place returns the node that has an id, "" for none, and the number of nodes that accept work,
-	// which is at least 1.
-	Place func(id string) (node string, nodes int)
+	// OwnerOf returns the node that has an id, "" for none.
+	OwnerOf func(id string) string
+	// Nodes is the number of nodes that accept work, which is at least 1.
+	Nodes int
 	// Seal encrypts settings for [Sealed].
 	Seal func(*Spec) ([]byte, *errcode.Error)
 }

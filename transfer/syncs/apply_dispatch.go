@@ -151,7 +151,7 @@ func (m *machine) startRound() {
 	var requests []BatchRequest
 	byNode := map[string]int{}
 	for _, p := range d.batches {
-		node, _ := m.Place(p.batch)
+		node := m.OwnerOf(p.batch)
 		byNode[node]++
 		request := BatchRequest{ID: p.batch, Op: GetBatch, Plan: p.ref}
 		switch {
@@ -292,8 +292,7 @@ func (m *machine) windowIsFull() bool {
 
 // windowRoom returns how many more pages the window may have.
 func (m *machine) windowRoom() int {
-	_, nodes := m.Place("")
-	return min(max(windowPerNode*nodes, minWindow), maxWindow) - len(m.activity.dispatcher.window)
+	return min(max(windowPerNode*m.Nodes, minWindow), maxWindow) - len(m.activity.dispatcher.window)
 }
 
 // hasEnoughBatches reports whether the remaining pages must wait. Extra batches are assigned in advance if the
@@ -301,28 +300,25 @@ func (m *machine) windowRoom() int {
 func (m *machine) hasEnoughBatches(remaining int64) bool {
 	d := m.activity.dispatcher
 	open := len(d.batches)
-	_, nodes := m.Place("")
 	switch {
 	case m.activity.spec.HasRunLimit():
 		// Each batch uses the whole limit on the rate or on connections, so two batches at once would exceed
 		// it.
 		return open > 0
-	case d.named && remaining > int64(2*reservePerNode*nodes):
-		return open >= (batchesPerNode+reservePerNode)*nodes
+	case d.named && remaining > int64(2*reservePerNode*m.Nodes):
+		return open >= (batchesPerNode+reservePerNode)*m.Nodes
 	}
-	return open >= batchesPerNode*nodes
+	return open >= batchesPerNode*m.Nodes
 }
 
-// load returns the number of open batches on each node and on all, and the number of nodes.
-func (m *machine) load() (byNode map[string]int, open, nodes int) {
+// load returns the number of open batches on each node and on all.
+func (m *machine) load() (byNode map[string]int, open int) {
 	byNode = map[string]int{}
 	for _, p := range m.activity.dispatcher.batches {
-		node, _ := m.Place(p.batch)
-		byNode[node]++
+		byNode[m.OwnerOf(p.batch)]++
 		open++
 	}
-	_, nodes = m.Place("")
-	return byNode, open, nodes
+	return byNode, open
 }
 
 // assign returns the next page with the batch that is recorded for it, or else with a new batch if it
@@ -375,16 +371,16 @@ func (m *machine) nameBatch(p *dispatchedPage) {
 // that have enough work for the rest of the run come last.
 func (m *machine) newBatchID(position int64) (best string) {
 	run := m.run()
-	byNode, open, nodes := m.load()
-	for _, node := range m.saturatedNodes(nodes) {
+	byNode, open := m.load()
+	for _, node := range m.saturatedNodes() {
 		byNode[node] += open
 	}
 	unstarted := m.unstartedBatches()
 	least := 0
-	for salt := range 8 * nodes {
+	for salt := range 8 * m.Nodes {
 		// The id includes the time, because run numbers repeat after the state store is rolled back.
 		id := m.deriveID("batch", m.Now.UnixNano(), run.Number, run.Step, position, salt)
-		node, _ := m.Place(id)
+		node := m.OwnerOf(id)
 		// Of two nodes with equally many batches, the one with fewer unstarted batches is free sooner.
 		busy := byNode[node]*maxWindow + unstarted[node]
 		if best == "" || (node != "" && busy < least) {
@@ -400,8 +396,7 @@ func (m *machine) unstartedBatches() map[string]int {
 	byNode := map[string]int{}
 	for _, p := range m.activity.dispatcher.window {
 		if p.batch != "" && p.status == nil {
-			node, _ := m.Place(p.batch)
-			byNode[node]++
+			byNode[m.OwnerOf(p.batch)]++
 		}
 	}
 	return byNode
@@ -409,7 +404,7 @@ func (m *machine) unstartedBatches() map[string]int {
 
 // saturatedNodes returns the nodes at which one batch alone has more than a node's share of the remaining
 // bytes. The run ends with that batch, and further batches would take bandwidth from it.
-func (m *machine) saturatedNodes(nodes int) (saturated []string) {
+func (m *machine) saturatedNodes() (saturated []string) {
 	d := m.activity.dispatcher
 	if !m.run().Planned {
 		return nil
@@ -421,9 +416,8 @@ func (m *machine) saturatedNodes(nodes int) (saturated []string) {
 	for _, p := range d.batches {
 		// Only a page of small files counts. A larger page may have large files, whose transfers run on other
 		// nodes and take no bandwidth from this one.
-		if p.ref.Counts.Pending.Bytes <= LargeFile && p.remaining() > remaining/int64(nodes) {
-			node, _ := m.Place(p.batch)
-			saturated = append(saturated, node)
+		if p.ref.Counts.Pending.Bytes <= LargeFile && p.remaining() > remaining/int64(m.Nodes) {
+			saturated = append(saturated, m.OwnerOf(p.batch))
 		}
 	}
 	return saturated

@@ -11,8 +11,7 @@ import (
 // isTail reports whether the next page belongs to the tail.
 func (m *machine) isTail() bool {
 	run := m.run()
-	_, nodes := m.Place("")
-	parallel := nodes > 1 && !m.activity.spec.HasRunLimit()
+	parallel := m.Nodes > 1 && !m.activity.spec.HasRunLimit()
 	remaining := run.Table.Len() - m.activity.dispatcher.position
 	return parallel && run.Step == StepCopy && run.Planned && remaining <= int64(m.windowRoom())
 }

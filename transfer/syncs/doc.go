@@ -31,7 +31,7 @@
 //     a writer declares other files complete. It is copied after those files, and is removed after them.
 //  5. DELETE, and then UNBLOCK, which copies the files for which the deletions have made room.
 //
-// A run completes only if nothing is pending, failed or unlisted. After an error of one file or subfolder, it goes on
+// A run completes only if nothing is pending, failed or unlisted. After an error of one file or subfolder, it continues
 // and ends as incomplete. It fails after an error that concerns all files, such as a full or unmounted destination. At
 // its end, it creates an event for the sync's webhook or command. The program that handles the event is the recipient.
 //
@@ -90,7 +90,7 @@
 //
 // [Apply] takes the sync and something that has happened, changes the state, and starts the one activity that the
 // state calls for. After a crash, the next owner therefore continues the same run with the code that starts one.
-// It repeats up to 2 s of planning, and the batches on other nodes go on. An outage of a node or of the state store
+// It repeats up to 2 s of planning, and the batches on other nodes continue. An outage of a node or of the state store
 // uses none of a file's retries. These invariants make a crash harmless:
 //
 //   - The recorded position of the plan moves only after its pages are stored.

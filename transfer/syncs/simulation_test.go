@@ -120,18 +120,18 @@ func recorded(s *syncs.Sync) syncs.Sync {
 }
 
 // place spreads ids over the nodes.
-func (w *simulation) place(id string) (node string, nodes int) {
+func (w *simulation) ownerOf(id string) string {
 	sum := 0
 	for _, c := range id {
 		sum += int(c)
 	}
-	return fmt.Sprint("node", sum%w.nodes), w.nodes
+	return fmt.Sprint("node", sum%w.nodes)
 }
 
 func (w *simulation) apply(ev syncs.Event) *errcode.Error {
 	before := recorded(&w.sync)
 	seal := func(*syncs.Spec) ([]byte, *errcode.Error) { return nil, nil }
-	next, effects, err := syncs.Apply(w.sync, ev, syncs.Context{Now: w.now, Random: 0.5, Place: w.place, Seal: seal})
+	next, effects, err := syncs.Apply(w.sync, ev, syncs.Context{Now: w.now, Random: 0.5, OwnerOf: w.ownerOf, Nodes: w.nodes, Seal: seal})
 	w.sync = next
 	w.pending = append(w.pending, effects...)
 	if err != nil && (len(effects) > 0 || !reflect.DeepEqual(before, recorded(&w.sync))) {

@@ -48,7 +48,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 			d.Declared = sum
 		}
 	}
-	if d.Source.Scheme().IsLocal() && s.Spec.Download.Source.Scheme().IsRemote() {
+	if d.Source.Scheme().IsLocal() && s.Spec.Download.Source.Scheme().OverNetwork() {
 		return d.In(ns), invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
 	}
 	d.Source.Headers = s.headers(d.Source.Place)

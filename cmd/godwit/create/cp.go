@@ -171,7 +171,7 @@ func (c *copyCommand) prepareFiles(r route, all *sources) error {
 	readsStdin := slices.ContainsFunc(all.files, func(f *file) bool { return f.from.isStream() })
 	streams := readsStdin || c.stdout.redirect(all.to.URL()) == standardStream
 	info, err := os.Stat(cmp.Or(all.to.Path(), all.to.URL()))
-	toFolder := all.to.IsFolder() || (!all.to.Scheme().IsRemote() && err == nil && info.IsDir())
+	toFolder := all.to.IsFolder() || (!all.to.Scheme().OverNetwork() && err == nil && info.IsDir())
 	switch {
 	case streams && c.moves:
 		return cli.Usagef("mv cannot read standard input or write to standard output; use 'godwit cp'")
@@ -219,7 +219,7 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	if err := c.checkSide(&c.source, from); err != nil {
 		return err
 	}
-	if from.isStream() || from.Scheme().IsRemote() || (from.remote != "" && r == downloads) {
+	if from.isStream() || from.Scheme().OverNetwork() || (from.remote != "" && r == downloads) {
 		return nil
 	}
 	path := cmp.Or(from.Path(), from.URL())
@@ -239,7 +239,7 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 
 // copyToServer prepares the upload of cp.
 func (c *copyCommand) copyToServer(f *file) (err error) {
-	if !f.to.Scheme().IsRemote() && f.to.remote == "" {
+	if !f.to.Scheme().OverNetwork() && f.to.remote == "" {
 		return cli.Usagef("standard input is copied to a server or to a bucket; for a local file, redirect it with >")
 	}
 	if f.to.IsFolder() && !f.from.isStream() {

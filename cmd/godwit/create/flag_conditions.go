@@ -155,7 +155,7 @@ var (
 		otherwise: "on local files and buckets; a bucket is reached with the settings of its account",
 	}
 	withHost = condition{
-		holds:     func(u use) bool { return u.uses(place.Scheme.IsRemote) || toBucket.holds(u) },
+		holds:     func(u use) bool { return u.uses(place.Scheme.OverNetwork) || toBucket.holds(u) },
 		otherwise: "between local files",
 	}
 	waitsForServer = condition{

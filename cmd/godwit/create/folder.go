@@ -173,7 +173,7 @@ func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (stri
 	if err != nil {
 		return "", err
 	}
-	if e.Scheme().IsRemote() && folder.Scheme().IsLocal() && e.remote == "" && flag == "--archive-dir" {
+	if e.Scheme().OverNetwork() && folder.Scheme().IsLocal() && e.remote == "" && flag == "--archive-dir" {
 		return "", cli.Usagef("%s is a local path, but must be on the server of %s; give a URL, such as %s",
 			flag, endName, urlIn(place.ShownLocation(e.URL()), path.Base(value)))
 	}

@@ -95,7 +95,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	}
 	r.keepValid(&list, func(e *manifest.Entry) error {
 		// A list that is stored on a remote may name files of the same remote.
-		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).IsRemote() && (!short || name != input.remote) {
+		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
 			return cli.Usagef("the list has no URL of a server here; relative URLs need --base")
 		}
 		if e.Dest != "" || e.Dir != "" {

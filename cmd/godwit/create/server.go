@@ -222,8 +222,8 @@ func (s *server) headersFor(at *pb.Endpoint, moreHeaders []string) ([]*pb.Header
 
 // limit gives an endpoint the limits of the command, unless it and its mirrors are local.
 func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
-	isRemote := place.Where(place.Scheme.IsRemote)
-	if isRemote(at.GetUrl()) || slices.ContainsFunc(mirrors, isRemote) {
+	overNetwork := place.Where(place.Scheme.OverNetwork)
+	if overNetwork(at.GetUrl()) || slices.ContainsFunc(mirrors, overNetwork) {
 		at.HostLimits = c.hostLimits.Message()
 	}
 }

@@ -124,10 +124,10 @@ func forEachEnd(fields []string, t *pb.Transfer) (all []string, _ error) {
 			continue
 		}
 		before := len(all)
-		if place.SchemeOf(t.GetSource().GetUrl()).IsRemote() {
+		if place.SchemeOf(t.GetSource().GetUrl()).OverNetwork() {
 			all = append(all, "template.source"+rest)
 		}
-		if place.SchemeOf(t.GetDestination().GetUrl()).IsRemote() {
+		if place.SchemeOf(t.GetDestination().GetUrl()).OverNetwork() {
 			all = append(all, "template.destination"+rest)
 		}
 		if len(all) == before {

@@ -216,7 +216,7 @@ func (f *warmFlags) request(name string, stdin io.Reader) (*pb.WarmSet, error) {
 	if download.Headers, err = cli.ParseHeaders(f.headers); err != nil {
 		return nil, err
 	}
-	if place.SchemeOf(from.GetUrl()).IsRemote() || from.GetRemote() != "" {
+	if place.SchemeOf(from.GetUrl()).OverNetwork() || from.GetRemote() != "" {
 		bare, userinfo := place.CutLogin(from.GetUrl())
 		download.Headers = login.Add(download.GetHeaders(), userinfo)
 		download.Source = from

@@ -49,7 +49,7 @@ func (r *Request) notes() Notes {
 
 // isDownload reports whether the request fetches a file from a server, and leaves it there.
 func (r *Request) isDownload() bool {
-	return place.SchemeOf(r.Source).IsRemote() && r.Options.GetDirection() != pb.Transfer_UPLOAD && !r.Options.GetRemoveSource()
+	return place.SchemeOf(r.Source).OverNetwork() && r.Options.GetDirection() != pb.Transfer_UPLOAD && !r.Options.GetRemoveSource()
 }
 
 // Message returns a new message for the request. Only the bytes of its body are shared.

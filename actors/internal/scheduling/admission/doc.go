@@ -17,7 +17,7 @@
 //     namespace's slots, a group without a running job gets a slot for a job of default priority.
 //  3. That job may be unable to start. If its shard is moving to another node, it is held. If its host has asked for a
 //     pause, it is delayed until the end of the pause. If its host has no free connection, it is blocked until one is
-//     free. In each case the scheduler goes on to the next job, so a full host does not hold up other hosts.
+//     free. In each case the scheduler continues with the next job, so a full host does not hold up other hosts.
 //  4. Otherwise the job gets [Granted], and runs. It reports its [Progress] once its host has responded.
 //  5. The running jobs of a host divide its connections: namespaces by weight, and the jobs of a namespace equally.
 //     When another job needs a connection, a job gets [ConnectionsChanged] with a lower number. Its connections go to

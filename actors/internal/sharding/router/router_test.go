@@ -153,7 +153,7 @@ func TestStoreOutageIsNotBlamedOnANode(t *testing.T) {
 				{Name: "self", State: placement.Alive, Impairment: placement.NoStore},
 			}}, false)
 			id := "a"
-			for node, _ := rt.Place(id); node != "other"; node, _ = rt.Place(id) {
+			for rt.OwnerName(id) != "other" {
 				id += "a"
 			}
 			_, err := rt.Command(t.Context(), id, transfer.Pause{}, "")

@@ -144,11 +144,6 @@ func (rt *Router) Serves(o ownership.Owner) bool {
 	return m != nil && m.Incarnation == o.Incarnation && m.Serves()
 }
 
-// Place returns the node that owns an id, or "" if there is none, and [Router.Serving].
-func (rt *Router) Place(id string) (node string, nodes int) {
-	return rt.OwnerName(id), rt.Serving()
-}
-
 // OwnerName returns the node that owns an id, or "" if there is none.
 func (rt *Router) OwnerName(id string) string {
 	m, _ := rt.owner(id)
