@@ -30,13 +30,13 @@ const (
 
 // Fallback is a limitation of a source that the transfer has adapted to.
 type Fallback struct {
-	Kind FallbackKind
+	Kind FallbackKind `record:"kind"`
 	// Source is the index of the source (see State.SourceIndex).
-	Source int
+	Source int `record:"source"`
 	// Connections is the limit for connections, 0 for none.
-	Connections int
+	Connections int `record:"connections"`
 	// Reason is the server's error.
-	Reason string
+	Reason string `record:"reason,text"`
 }
 
 // String explains the fallback to a user.

@@ -30,12 +30,12 @@ var trialDelays = [...]time.Duration{0, 3 * time.Second, 12 * time.Second}
 type Suspicion struct {
 	// Deaths counts the consecutive owners that died while the transfer made no progress. Once it
 	// reaches suspectAfter, only deaths during a trial count.
-	Deaths int
+	Deaths int `record:"deaths"`
 	// Bytes is the largest number of bytes that had been moved when an owner died. Exceeding it
 	// counts as progress.
-	Bytes int64
+	Bytes int64 `record:"bytes"`
 	// OnTrial: the transfer is running, and no other suspect is running on its node.
-	OnTrial bool
+	OnTrial bool `record:"on_trial"`
 }
 
 type (

@@ -78,72 +78,75 @@ type Traits struct {
 }
 
 // UploadRef identifies an upload in the sense of an unpublished object in the destination's store.
-type UploadRef struct{ Name, ID string }
+type UploadRef struct {
+	Name string `record:"name,name"`
+	ID   string `record:"id,name"`
+}
 
 // Generation is one version of the content. Each generation has its own upload, so that parts of
 // two versions are never mixed.
 type Generation struct {
 	// Number starts at 1; 0 means that no response has been accepted yet.
-	Number int
+	Number int `record:"number"`
 	// Source is the index of the source that responded (see State.SourceIndex), or -1 if that
 	// source has since been replaced.
-	Source    int
-	Validator content.Validator
+	Source    int               `record:"source"`
+	Validator content.Validator `record:",inline"`
 	// Metadata is the part of the source's metadata that the destination can store.
 	Metadata content.Metadata
 	// Plan has the offsets of the parts.
-	Plan parts.Plan
+	Plan parts.Plan `record:",inline"`
 	// Resumable means that the source supports ranges, and that its validator allows combining
 	// responses.
-	Resumable bool
+	Resumable bool `record:"resumable"`
 	// Mixed means that responses of different versions may have been combined, which requires a
 	// declared digest.
-	Mixed bool
+	Mixed bool `record:"mixed"`
 	// Copied: some bytes were copied from another transfer.
-	Copied bool
+	Copied bool `record:"copied"`
 	// ServerSide: the server of the destination copies the content, and the parts have no checksums.
-	ServerSide bool
+	ServerSide bool `record:"server_side"`
 	// Token identifies the unpublished object, and Upload is the store's reference to that object.
 	// Both are empty until the object is begun. Small content has a Token but no Upload, because it
 	// is kept in memory. Such content is lost if its node dies.
-	Token  string
-	Upload UploadRef
+	Token  string    `record:"token"`
+	Upload UploadRef `record:"upload"`
 	// Ledger tracks the stored parts. Found means that an earlier owner stored some of them; it is
 	// not recorded.
 	Ledger parts.Ledger
 	Found  bool
 	// ServerChecksum is the digest that the server sent for the whole content.
-	ServerChecksum content.Checksum
+	ServerChecksum content.Checksum `record:"server_checksum"`
 	// Hashed is the state of the digests after the first HashedBytes bytes, nil unless they are
 	// computed while bytes arrive.
-	Hashed      []byte
-	HashedBytes int64
+	Hashed      []byte `record:"hashed"`
+	HashedBytes int64  `record:"hashed_bytes"`
 	// Stored is the ETag of the published result in its store; "" before that, and in records of
 	// earlier versions.
-	Stored string
+	Stored string `record:"stored"`
 	// Warning says what may be wrong with the result, or is nil.
-	Warning *errcode.Error
+	Warning *errcode.Error `record:"warning"`
 	// SpoolPin is the version of the spooled content of a copy between two servers, zero for none.
-	SpoolPin request.Pin
+	SpoolPin request.Pin `record:"spool_pin,omitempty"`
 }
 
 // Attempt is one request to a source or a server.
 type Attempt struct {
-	Time time.Time
+	Time time.Time `record:"time"`
 	// URL has no query and no userinfo.
-	URL  string
-	Node string
+	URL  string `record:"url"`
+	Node string `record:"node"`
 	// Offset is the first requested byte; Whole: the request had no range.
-	Offset int64
-	Whole  bool
+	Offset int64 `record:"offset"`
+	Whole  bool  `record:"whole"`
 	// LaterBytes is how many bytes after Offset were already stored.
-	LaterBytes int64
+	LaterBytes int64 `record:"later_bytes"`
 	// Status is the HTTP status, 0 without a response; Err is why the response was not used.
-	Status int
-	Err    *errcode.Error
+	Status int            `record:"status"`
+	Err    *errcode.Error `record:"error"`
 	// Ended and EndReason say when and why Node stopped, if the running transfer went to another node.
-	Ended     time.Time
-	EndReason EndReason
+	Ended     time.Time `record:"end_time"`
+	EndReason EndReason `record:"end_reason"`
 }
 
 // EndReason is why a running transfer has left a node.
@@ -168,89 +171,97 @@ type State struct {
 	Traits Traits
 	// Nonce is part of every Generation.Token, and makes the tokens unique even across clusters
 	// that use the same transfer ids. It ends with a hash of the request.
-	Nonce  string
-	Phase  Phase
-	Pauses []PauseReason
+	Nonce  string        `record:"nonce"`
+	Phase  Phase         `record:"phase"`
+	Pauses []PauseReason `record:"pauses"`
 	Gen    Generation
 	// Session is the session of an upload. SessionsLost counts the sessions that the server has
 	// lost.
 	Session      outgoing.Session
-	SessionsLost int
+	SessionsLost int `record:"sessions_lost"`
 	// Spool is used by a copy between two servers. It is the URL at which the content of the source
 	// may have been spooled (stored temporarily).
-	Spool string
+	Spool string `record:"spool"`
 	// Answer is the body of the server's response to an upload; AnswerSize is its full length, or
 	// content.UnknownSize.
 	Answer     []byte
 	AnswerSize int64
 	// MaybeDuplicate means that a request that may have been executed was repeated.
-	MaybeDuplicate bool
+	MaybeDuplicate bool `record:"maybe_duplicate"`
 	// Begins counts the unpublished objects that were created in the store with Begin. MaybeBegun
 	// means that one more object may exist without being recorded.
-	Begins     int
-	MaybeBegun bool
+	Begins     int  `record:"begins"`
+	MaybeBegun bool `record:"maybe_begun"`
 	// SourceIndex is the source in use: 0 for Source, and 1 and up for the Mirrors. SourcesTried
 	// counts the consecutive sources that refused.
-	SourceIndex, SourcesTried int
+	SourceIndex  int `record:"source_index"`
+	SourcesTried int `record:"sources_tried"`
 	// Restarts counts the restarts at byte 0, and Changes the restarts caused by changed content.
-	Restarts, Changes int
+	Restarts int `record:"restarts"`
+	Changes  int `record:"changes"`
 	// Attempts counts requests. Failures counts consecutive failures without progress. Only
 	// exceeding HighWater, the largest number of bytes moved so far, counts as progress.
-	Attempts, Failures int
-	HighWater          int64
+	Attempts  int   `record:"attempts"`
+	Failures  int   `record:"failures"`
+	HighWater int64 `record:"high_water"`
 	// History has the last requests, oldest first.
-	History []Attempt
+	History []Attempt `record:"history"`
 	// Fallbacks has at most one fallback of each kind for a source.
-	Fallbacks []Fallback
+	Fallbacks []Fallback `record:"fallbacks"`
 	// Outages counts the consecutive attempts that found no network, or a full or unresponsive
 	// store.
-	Outages int
+	Outages int `record:"outages"`
 	// Suspicion is the evidence that the transfer crashes the nodes that run it.
-	Suspicion Suspicion
+	Suspicion Suspicion `record:"suspicion,omitempty"`
 	// AttentionDeadline is when a transfer that waits for attention fails. Resolves counts the
 	// consecutive resolver calls that did not help. Resolving, which is not recorded, means that a
 	// call is in progress.
-	AttentionDeadline time.Time
-	Resolves          int
+	AttentionDeadline time.Time `record:"attention_deadline"`
+	Resolves          int       `record:"resolves"`
 	Resolving         bool
 	// Announced means that the notifications of the end were sent. Announcing, which is not
 	// recorded, means that they are being sent.
-	Announced, Announcing bool
+	Announced  bool `record:"told"`
+	Announcing bool
 	// NotBefore is when a queued transfer may run, or when a paused transfer checks the network or
 	// its resolver again. Zero means immediately.
-	NotBefore time.Time
+	NotBefore time.Time `record:"not_before"`
 	// WaitReason is shown to users while the transfer waits, and is "" otherwise. WaitUntil is when
 	// the transfer may resume, or zero if that is not known.
-	WaitReason string
-	WaitUntil  time.Time
+	WaitReason string    `record:"wait_reason,text"`
+	WaitUntil  time.Time `record:"wait_until"`
 	Response   content.Response
 	// Err is the last error, which caused the retry, the pause or the failure.
-	Err *errcode.Error
+	Err *errcode.Error `record:"error"`
 	// SHA256 (hex) and CRC64 are of the whole content, once known.
-	SHA256   string
+	SHA256   string `record:"sha256"`
 	CRC64    uint64
 	HasCRC64 bool
 	// Skipped means that the transfer completed without fetching, because the destination exists.
-	Skipped bool
+	Skipped bool `record:"skipped"`
 	// Delivered means that the copy of a move is durable, so that its source may be removed.
-	Delivered bool
+	Delivered bool `record:"delivered"`
 	// Renames is set together with Delivered if the move needs no copy, and removes its source by renaming it.
-	Renames bool
+	Renames bool `record:"renames"`
 	// Garbage are uploads that must be removed.
 	Garbage []UploadRef
 	// CancelWanted means that a cancel command arrived while the result was being published.
-	CancelWanted bool
+	CancelWanted bool `record:"cancel_wanted"`
 	// CanceledBy and CancelReason are from the cancel command.
-	CanceledBy, CancelReason string
+	CanceledBy   string `record:"canceled_by"`
+	CancelReason string `record:"cancel_reason"`
 	// OnWire is the total number of received or sent bytes.
-	OnWire int64
+	OnWire int64 `record:"on_wire"`
 	// Acknowledged is when a user acknowledged the end of the transfer.
-	Acknowledged time.Time
+	Acknowledged time.Time `record:"acknowledged"`
 	// Purging means that the transfer is being deleted, which cannot be undone.
-	Purging                    bool
-	Created, Updated, Finished time.Time
+	Purging  bool      `record:"purging"`
+	Created  time.Time `record:"created"`
+	Updated  time.Time `record:"updated"`
+	Finished time.Time `record:"finished"`
 	// Queued is when the transfer began to wait for a slot, and Started is when it first got one.
-	Queued, Started time.Time
+	Queued  time.Time `record:"queued"`
+	Started time.Time `record:"started"`
 	// Persisted is when the interval until the next checkpoint began, and PersistedBytes is how many
 	// bytes were stored at the last write. Neither is recorded.
 	Persisted      time.Time

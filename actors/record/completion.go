@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -35,33 +34,11 @@ func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer S
 
 // EncodePublicCompletion is EncodeCompletion without secrets.
 func EncodePublicCompletion(b *recordpb.CompletionGroup, s *completion.State) {
-	spec := &s.Spec
-	b.Id = spec.ID
-	b.Phase = string(s.Phase)
-	b.Policy = string(spec.Policy)
-	b.Quorum = int32(spec.Quorum)
-	b.Deadline = Timestamp(spec.Deadline)
-	b.AutoEnable = Timestamp(s.AutoEnable)
-	b.StartOnEnable = spec.StartOnEnable
-	b.AutoEnableAfterMs = spec.AutoEnableAfter.Milliseconds()
-	b.Labels = maps.Clone(spec.Labels)
-	b.Parent = spec.Parent
-	b.WebhookOnFailure = spec.WebhookOnFailure
-	b.Adopting = slices.Clone(s.Adopting)
-	b.Notifications = encodeNotifications(spec.Notifications)
-	b.Completed = int32(s.Completed)
-	b.Failed = int32(s.Failed)
-	b.Canceled = int32(s.Canceled)
-	b.Task = s.TaskID
-	b.Run = s.Run
-	if t := spec.Task; t != nil {
+	completionFields.Encode(b, s)
+	if t := s.Spec.Task; t != nil {
 		b.TaskKind = string(t.Kind)
 		b.TaskTarget = t.Target()
 	}
-	b.Created = Timestamp(s.Created)
-	b.Enabled = Timestamp(s.Enabled)
-	b.Finished = Timestamp(s.Finished)
-	b.Error = EncodeError(s.Err)
 }
 
 // EncodeMembers writes the members of a closed group, sorted.
@@ -92,34 +69,9 @@ func DecodeCompletion(b *recordpb.CompletionGroup, sealer Sealer) (completion.St
 
 // DecodePublicCompletion is the inverse of EncodePublicCompletion.
 func DecodePublicCompletion(b *recordpb.CompletionGroup) completion.State {
-	s := completion.State{
-		Spec: completion.Spec{
-			ID:               b.GetId(),
-			Policy:           completion.Policy(b.GetPolicy()),
-			Quorum:           int(b.GetQuorum()),
-			Deadline:         FromTimestamp(b.GetDeadline()),
-			AutoEnableAfter:  time.Duration(b.GetAutoEnableAfterMs()) * time.Millisecond,
-			StartOnEnable:    b.GetStartOnEnable(),
-			Labels:           maps.Clone(b.GetLabels()),
-			Parent:           b.GetParent(),
-			WebhookOnFailure: b.GetWebhookOnFailure(),
-			Notifications:    decodeNotifications(b.GetNotifications()),
-		},
-		Phase:         completion.Phase(b.GetPhase()),
-		AutoEnable:    FromTimestamp(b.GetAutoEnable()),
-		Adopting:      slices.Clone(b.GetAdopting()),
-		Members:       make(map[string]transfer.Phase, len(b.GetMembers())),
-		MembersUnread: !b.GetSealedMembers() || len(b.GetMemberPages()) > 0,
-		Completed:     int(b.GetCompleted()),
-		Failed:        int(b.GetFailed()),
-		Canceled:      int(b.GetCanceled()),
-		TaskID:        b.GetTask(),
-		Run:           b.GetRun(),
-		Created:       FromTimestamp(b.GetCreated()),
-		Enabled:       FromTimestamp(b.GetEnabled()),
-		Finished:      FromTimestamp(b.GetFinished()),
-		Err:           DecodeError(b.GetError()),
-	}
+	s := completionFields.Value(b)
+	s.Members = make(map[string]transfer.Phase, len(b.GetMembers()))
+	s.MembersUnread = !b.GetSealedMembers() || len(b.GetMemberPages()) > 0
 	for _, id := range b.GetMembers() {
 		s.Members[id] = ""
 	}
@@ -167,21 +119,7 @@ func OpenTask(sealed []byte, key string, sealer Sealer) (*task.Spec, error) {
 }
 
 func encodeTaskSpec(t *task.Spec) *recordpb.TaskSpec {
-	out := &recordpb.TaskSpec{
-		Kind:      string(t.Kind),
-		Url:       t.URL,
-		Secret:    t.Secret,
-		Command:   t.Command,
-		Text:      t.Text,
-		Channel:   t.Channel,
-		Tag:       t.Tag,
-		Silence:   t.Silence,
-		Expires:   Timestamp(t.Expires),
-		Headers:   encodeHeaders(t.Headers),
-		Format:    string(t.Format),
-		Summary:   t.Summary,
-		TimeoutMs: t.Timeout.Milliseconds(),
-	}
+	out := taskSpecFields.Message(t)
 	if t.Template != nil {
 		out.Template = encodeSpec(nil, t.Template)
 		out.TemplateSecret = secretOfSpec(t.Template)
@@ -190,23 +128,8 @@ func encodeTaskSpec(t *task.Spec) *recordpb.TaskSpec {
 }
 
 func decodeTaskSpec(b *recordpb.TaskSpec) *task.Spec {
-	out := &task.Spec{
-		Kind:    task.Kind(b.GetKind()),
-		URL:     b.GetUrl(),
-		Secret:  b.GetSecret(),
-		Command: b.GetCommand(),
-		Text:    b.GetText(),
-		Channel: b.GetChannel(),
-		Tag:     b.GetTag(),
-		Silence: b.GetSilence(),
-		Expires: FromTimestamp(b.GetExpires()),
-		Hook: task.Hook{
-			Headers: decodeHeaders(b.GetHeaders()),
-			Format:  task.Format(b.GetFormat()),
-			Summary: b.GetSummary(),
-			Timeout: time.Duration(b.GetTimeoutMs()) * time.Millisecond,
-		},
-	}
+	out := &task.Spec{}
+	taskSpecFields.Decode(out, b)
 	if b.GetTemplate() != nil {
 		spec := decodeSpec(b.GetTemplate(), b.GetTemplateSecret())
 		out.Template = &spec

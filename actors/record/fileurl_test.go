@@ -28,7 +28,7 @@ func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 	secret := secretOfSpec(&spec)
 	for i, url := range []string{
 		secret.GetSource(), m.GetShownSource(), m.GetDestination(), m.GetBodySource(), m.GetContinueFrom(), m.GetPrevious(),
-		secret.GetOutgoing().GetFormParts()[0].GetSource(), encodeWarmVersion(&version).GetDestination(),
+		secret.GetOutgoing().GetFormParts()[0].GetSource(), encodeWarmVersion(version).GetDestination(),
 	} {
 		if url != literal {
 			t.Errorf("URL %d is written as %q", i, url)

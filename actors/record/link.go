@@ -32,11 +32,12 @@ func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Sh
 		if err := proto.Unmarshal(rec.Body, m); err != nil {
 			return link.Shared{}, fmt.Errorf("the record %q is not readable: %w", key, err)
 		}
-		shared, changed := change(decodeLink(m))
+		shared, changed := change(linkFields.Value(m))
 		if !changed {
 			return shared, nil
 		}
-		encodeLink(m, shared)
+		linkFields.Encode(m, &shared)
+		m.WriteId = newWriteID()
 		body, encodeErr := proto.Marshal(m)
 		if encodeErr != nil {
 			return link.Shared{}, fmt.Errorf("encode record %s: %w", key, encodeErr)
@@ -49,36 +50,4 @@ func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Sh
 		}
 	}
 	return link.Shared{}, backend.StoreError(err)
-}
-
-func decodeLink(m *recordpb.Link) link.Shared {
-	var s link.Shared
-	for _, u := range m.GetUsage() {
-		s.Usage = append(s.Usage, link.PeriodUsage{Start: FromTimestamp(u.Start), Bytes: u.Bytes})
-	}
-	for _, o := range m.GetOpenings() {
-		s.Openings = append(s.Openings, link.Opening{
-			At:    FromTimestamp(o.Time),
-			Until: FromTimestamp(o.Until),
-			By:    o.By,
-		})
-	}
-	return s
-}
-
-// encodeLink writes s into m. Fields of m that were written by later versions are preserved.
-func encodeLink(m *recordpb.Link, s link.Shared) {
-	m.WriteId = newWriteID()
-	m.Usage = nil
-	m.Openings = nil
-	for _, u := range s.Usage {
-		m.Usage = append(m.Usage, &recordpb.LinkUsage{Start: Timestamp(u.Start), Bytes: u.Bytes})
-	}
-	for _, o := range s.Openings {
-		m.Openings = append(m.Openings, &recordpb.LinkOpening{
-			Time:  Timestamp(o.At),
-			Until: Timestamp(o.Until),
-			By:    o.By,
-		})
-	}
 }

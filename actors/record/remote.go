@@ -14,7 +14,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
-	"godwit/transfer/place"
 	"godwit/transfer/remote"
 )
 
@@ -119,20 +118,10 @@ func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, 
 }
 
 func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
-	account := decodeAccount(m.GetAccount())
-	r := remote.Remote{
-		Name:        namespace.Plain(account.Remote),
-		Root:        m.GetRoot(),
-		S3:          account.S3,
-		ReadOnly:    m.GetReadOnly(),
-		HostLimits:  decodeHostLimits(m.GetHostLimits()),
-		User:        m.GetUser(),
-		HostKey:     m.GetHostKey(),
-		SFTPMode:    place.SFTPMode(m.GetSftpMode()),
-		Authorities: m.GetAuthorities(),
-		Created:     FromTimestamp(m.GetCreated()),
-		Updated:     FromTimestamp(m.GetUpdated()),
-	}
+	account := accountFields.Value(m.GetAccount())
+	r := remoteFields.Value(m)
+	r.Name = namespace.Plain(account.Remote)
+	r.S3 = account.S3
 	if len(m.GetSealed()) == 0 {
 		return r
 	}
@@ -145,15 +134,7 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 	case proto.Unmarshal(plain, &s) != nil || s.GetRecipient() != r.Recipient():
 		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s was given for another server", r.Name)
 	default:
-		r.Secret = remote.Secret{
-			AccessKeyID:     s.GetAccessKeyId(),
-			SecretAccessKey: s.GetSecretAccessKey(),
-			SessionToken:    s.GetSessionToken(),
-			Password:        s.GetPassword(),
-			Token:           s.GetToken(),
-			PrivateKey:      s.GetPrivateKey(),
-			Credentials:     s.GetCredentials(),
-		}
+		r.Secret = remoteSecretFields.Value(&s)
 	}
 	return r
 }
@@ -164,31 +145,16 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 	account := r.Account()
 	account.Remote = name
 	m.WriteId = newWriteID()
-	m.Root = r.Root
-	m.Account = encodeAccount(account)
-	m.ReadOnly = r.ReadOnly
-	m.HostLimits = encodeHostLimits(r.HostLimits)
-	m.User = r.User
-	m.HostKey = r.HostKey
-	m.SftpMode = string(r.SFTPMode)
-	m.Authorities = r.Authorities
-	m.Created = Timestamp(r.Created)
-	m.Updated = Timestamp(r.Updated)
+	m.Account = accountFields.Optional(&account)
+	remoteFields.Encode(m, r)
 	switch s := r.Secret; {
 	case r.SecretErr != nil:
 	case s == remote.Secret{}:
 		m.Sealed = nil
 	default:
-		plain, err := proto.Marshal(&recordpb.RemoteSecret{
-			Recipient:       r.Recipient(),
-			AccessKeyId:     s.AccessKeyID,
-			SecretAccessKey: s.SecretAccessKey,
-			SessionToken:    s.SessionToken,
-			Password:        s.Password,
-			Token:           s.Token,
-			PrivateKey:      s.PrivateKey,
-			Credentials:     s.Credentials,
-		})
+		secret := remoteSecretFields.Message(&s)
+		secret.Recipient = r.Recipient()
+		plain, err := proto.Marshal(secret)
 		if err != nil {
 			return nil, err
 		}
@@ -197,36 +163,6 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 		}
 	}
 	return proto.Marshal(m)
-}
-
-// encodeAccount returns nil for the zero account.
-func encodeAccount(a place.Account) *recordpb.Account {
-	if a.IsZero() {
-		return nil
-	}
-	return &recordpb.Account{
-		Remote:        a.Remote,
-		Endpoint:      a.S3.Endpoint,
-		Region:        a.S3.Region,
-		Addressing:    a.S3.Addressing,
-		Profile:       a.S3.Profile,
-		Unsigned:      a.S3.Unsigned,
-		RequesterPays: a.S3.RequesterPays,
-	}
-}
-
-func decodeAccount(m *recordpb.Account) place.Account {
-	return place.Account{
-		Remote: m.GetRemote(),
-		S3: place.S3{
-			Endpoint:      m.GetEndpoint(),
-			Region:        m.GetRegion(),
-			Addressing:    m.GetAddressing(),
-			Profile:       m.GetProfile(),
-			Unsigned:      m.GetUnsigned(),
-			RequesterPays: m.GetRequesterPays(),
-		},
-	}
 }
 
 // hasAccount reports whether a spec has an account. Older versions would use their own server and

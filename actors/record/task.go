@@ -1,8 +1,6 @@
 package record
 
 import (
-	"slices"
-
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -38,35 +36,14 @@ func storedTarget(t *task.Spec) string {
 
 // EncodePublicTask is EncodeTask without secrets.
 func EncodePublicTask(b *recordpb.Task, s *task.State) {
-	b.Id = s.ID
-	b.Phase = string(s.Phase)
+	taskFields.Encode(b, s)
 	b.Kind = string(s.Spec.Kind)
 	b.Target = s.Spec.Target()
-	b.CompletionGroup = s.CompletionGroup
-	b.Transfer = s.Transfer
-	b.Attempts = int32(s.Attempts)
-	b.Planned = int32(s.Planned)
-	b.History = make([]*recordpb.TaskAttempt, len(s.History))
 	for i, a := range s.History {
-		b.History[i] = &recordpb.TaskAttempt{
-			Start:  Timestamp(a.Start),
-			End:    Timestamp(a.End),
-			Node:   a.Node,
-			Status: int32(a.Status),
-			Output: a.Output,
-			Error:  EncodeError(a.Err),
-		}
-		exit := int32(a.Exit)
 		if a.HasExit {
-			b.History[i].ExitCode = &exit
+			b.History[i].ExitCode = new(int32(a.Exit))
 		}
 	}
-	b.NotBefore = Timestamp(s.NotBefore)
-	b.Created = Timestamp(s.Created)
-	b.Updated = Timestamp(s.Updated)
-	b.Finished = Timestamp(s.Finished)
-	b.Error = EncodeError(s.Err)
-	b.Submitted = slices.Clone(s.Submitted)
 }
 
 // DecodeTask is the inverse of EncodeTask.
@@ -82,32 +59,11 @@ func DecodeTask(b *recordpb.Task, sealer Sealer) (task.State, error) {
 
 // DecodePublicTask is the inverse of EncodePublicTask.
 func DecodePublicTask(b *recordpb.Task) task.State {
-	s := task.State{
-		ID:              b.GetId(),
-		Spec:            *openTaskSpec(b.GetKind(), b.GetTarget()),
-		Phase:           task.Phase(b.GetPhase()),
-		CompletionGroup: b.GetCompletionGroup(),
-		Transfer:        b.GetTransfer(),
-		Attempts:        int(b.GetAttempts()),
-		Planned:         int(b.GetPlanned()),
-		NotBefore:       FromTimestamp(b.GetNotBefore()),
-		Created:         FromTimestamp(b.GetCreated()),
-		Updated:         FromTimestamp(b.GetUpdated()),
-		Finished:        FromTimestamp(b.GetFinished()),
-		Err:             DecodeError(b.GetError()),
-		Submitted:       slices.Clone(b.GetSubmitted()),
-	}
-	for _, a := range b.GetHistory() {
-		s.History = append(s.History, task.Attempt{
-			Start:   FromTimestamp(a.GetStart()),
-			End:     FromTimestamp(a.GetEnd()),
-			Node:    a.GetNode(),
-			Status:  int(a.GetStatus()),
-			Exit:    int(a.GetExitCode()),
-			HasExit: a.ExitCode != nil,
-			Output:  a.GetOutput(),
-			Err:     DecodeError(a.GetError()),
-		})
+	s := taskFields.Value(b)
+	s.Spec = *openTaskSpec(b.GetKind(), b.GetTarget())
+	for i, a := range b.GetHistory() {
+		s.History[i].Exit = int(a.GetExitCode())
+		s.History[i].HasExit = a.ExitCode != nil
 	}
 	return s
 }

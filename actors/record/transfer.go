@@ -396,14 +396,6 @@ func Timestamp(t time.Time) *timestamppb.Timestamp {
 	return timestamppb.New(t)
 }
 
-// updateTimestamp is like Timestamp, but returns old if that encodes the time.
-func updateTimestamp(old *timestamppb.Timestamp, t time.Time) *timestamppb.Timestamp {
-	if old != nil && old.AsTime().Equal(t) {
-		return old
-	}
-	return Timestamp(t)
-}
-
 // FromTimestamp is the inverse of Timestamp.
 func FromTimestamp(t *timestamppb.Timestamp) time.Time {
 	if t == nil {

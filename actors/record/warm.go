@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -129,95 +127,29 @@ func OpenWarmSetChange(c *recordpb.WarmSetChange, name string, sealer Sealer) (s
 }
 
 func encodeWarm(m *recordpb.WarmState, s *warm.State) {
+	warmFields.Encode(m, s)
 	m.Download = encodeSpec(m.Download, &s.Spec.Download)
 	m.DownloadSecret = secretOfSpec(&s.Spec.Download)
-	m.List = s.Spec.List
 	m.Group = &recordpb.CompletionGroup{}
 	m.Task = nil
 	EncodePublicCompletion(m.Group, &completion.State{Spec: s.Spec.Group})
 	if s.Spec.Group.Task != nil {
 		m.Task = encodeTaskSpec(s.Spec.Group.Task)
 	}
-	m.EveryMs = s.Spec.Every.Milliseconds()
-	m.Cron = s.Spec.Cron
-	m.MaxItems = int32(s.Spec.MaxItems)
-	m.MaxBytes = s.Spec.MaxBytes
-	m.Keep = int32(s.Spec.Keep)
-	m.Run = s.Run
-	m.Running = s.Running
-	m.Fetching = s.Fetching
-	m.LeftOut = int32(s.Omitted)
-	m.Error = EncodeError(s.Err)
-	m.Created = Timestamp(s.Created)
-	m.Started = Timestamp(s.Started)
-	m.Ended = Timestamp(s.Ended)
-	m.ListWarnings = s.ListWarnings
-	m.Obsolete = slices.Clone(s.Obsolete)
-	m.Succeeded = Timestamp(s.Succeeded)
-	m.Next = Timestamp(s.Next)
-	m.Items = make([]*recordpb.WarmItem, len(s.Items))
-	for i := range s.Items {
-		item := &s.Items[i]
-		out := &recordpb.WarmItem{
-			Url:      item.URL,
-			Name:     item.Name,
-			Checksum: item.Checksum,
-			Outcome:  string(item.Outcome),
-			Error:    EncodeError(item.Err),
-			Transfer: item.Transfer,
-		}
-		for _, v := range item.Versions {
-			out.Versions = append(out.Versions, encodeWarmVersion(&v))
-		}
-		m.Items[i] = out
-	}
 }
 
 func decodeWarm(m *recordpb.WarmState) warm.State {
-	s := warm.State{
-		Spec: warm.Spec{
-			Download: decodeSpec(m.GetDownload(), m.GetDownloadSecret()),
-			List:     m.GetList(),
-			Group:    DecodePublicCompletion(m.GetGroup()).Spec,
-			Every:    time.Duration(m.GetEveryMs()) * time.Millisecond,
-			Cron:     m.GetCron(),
-			MaxItems: int(m.GetMaxItems()),
-			MaxBytes: m.GetMaxBytes(),
-			Keep:     int(m.GetKeep()),
-		},
-		Run:          m.GetRun(),
-		Running:      m.GetRunning(),
-		Fetching:     m.GetFetching(),
-		Omitted:      int(m.GetLeftOut()),
-		Err:          DecodeError(m.GetError()),
-		Created:      FromTimestamp(m.GetCreated()),
-		Started:      FromTimestamp(m.GetStarted()),
-		Ended:        FromTimestamp(m.GetEnded()),
-		Succeeded:    FromTimestamp(m.GetSucceeded()),
-		Next:         FromTimestamp(m.GetNext()),
-		ListWarnings: m.GetListWarnings(),
-		Obsolete:     slices.Clone(m.GetObsolete()),
-	}
+	s := warmFields.Value(m)
+	s.Spec.Download = decodeSpec(m.GetDownload(), m.GetDownloadSecret())
+	s.Spec.Group = DecodePublicCompletion(m.GetGroup()).Spec
 	s.Spec.Group.Task = nil
 	if m.GetTask() != nil {
 		s.Spec.Group.Task = decodeTaskSpec(m.GetTask())
 	}
-	for _, in := range m.GetItems() {
-		item := warm.Item{
-			ListEntry: warm.ListEntry{URL: in.GetUrl(), Name: in.GetName(), Checksum: in.GetChecksum()},
-			Outcome:   warm.Outcome(in.GetOutcome()),
-			Err:       DecodeError(in.GetError()),
-			Transfer:  in.GetTransfer(),
-		}
-		for _, v := range in.GetVersions() {
-			item.Versions = append(item.Versions, decodeWarmVersion(v))
-		}
-		s.Items = append(s.Items, item)
-	}
 	return s
 }
 
-func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
+func encodeWarmVersion(v warm.Version) *recordpb.WarmVersion {
 	m := &recordpb.WarmVersion{
 		Destination:  encodeURL(v.Destination),
 		Size:         v.Size,

@@ -71,7 +71,7 @@ func EncodeCommand(id, etag string, ev transfer.Event, sealer Sealer) (*clusterp
 	case transfer.Start:
 		c.Command = &clusterpb.CommandCall_Start{Start: &clusterpb.Start{}}
 	case transfer.Supply:
-		c.Command = &clusterpb.CommandCall_Supply{Supply: &clusterpb.Supply{Source: encodeURL(ev.Source), Pin: encodePin(ev.Pin)}}
+		c.Command = &clusterpb.CommandCall_Supply{Supply: &clusterpb.Supply{Source: encodeURL(ev.Source), Pin: pinFields.Optional(&ev.Pin)}}
 	case transfer.Pause:
 		c.Command = &clusterpb.CommandCall_Pause{Pause: &clusterpb.Pause{Unattended: ev.Unattended}}
 	case transfer.Resume:
@@ -123,7 +123,7 @@ func wireUpdate(id string, ev *transfer.Update, sealer Sealer) (*clusterpb.Updat
 		secret.Source = *ev.Source
 	}
 	if ev.Network != nil {
-		secret.Network = encodeNetwork(*ev.Network)
+		secret.Network = networkFields.Optional(ev.Network)
 	}
 	if ev.Headers != nil {
 		secret.Headers = encodeHeaders(*ev.Headers)
@@ -142,7 +142,7 @@ func DecodeCommand(c *clusterpb.CommandCall, sealer Sealer) (transfer.Event, err
 	case *clusterpb.CommandCall_Start:
 		return transfer.Start{}, nil
 	case *clusterpb.CommandCall_Supply:
-		return transfer.Supply{Source: decodeURL(cmd.Supply.GetSource()), Pin: decodePin(cmd.Supply.GetPin())}, nil
+		return transfer.Supply{Source: decodeURL(cmd.Supply.GetSource()), Pin: pinFields.Value(cmd.Supply.GetPin())}, nil
 	case *clusterpb.CommandCall_Pause:
 		return transfer.Pause{Unattended: cmd.Pause.GetUnattended()}, nil
 	case *clusterpb.CommandCall_Resume:
@@ -187,7 +187,7 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 		ev.Source = &secret.Source
 	}
 	if u.GetHasNetwork() {
-		network := decodeNetwork(secret.GetNetwork())
+		network := networkFields.Value(secret.GetNetwork())
 		ev.Network = &network
 	}
 	headers := decodeHeaders(secret.GetHeaders())

@@ -15,7 +15,6 @@ import (
 func fillAfter(m *pb.Transfer, st *transfer.State) {
 	spec := &st.Spec
 	m.Notifications = fromNotifications(spec.Notifications)
-	m.AttentionTtl = span(spec.AttentionTTL)
 	m.AttentionDeadline = moment(st.AttentionDeadline)
 	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
 	if !spec.BodySource.IsZero() {

@@ -13,9 +13,12 @@ func ToSelection(filter *pb.SyncFilter, connections int32) (spec syncs.Spec, e *
 		return spec, errcode.Invalid(errcode.Field, "connections", "the number of connections must not be negative")
 	}
 	spec.Template.Connections = int(connections)
-	if e = readSyncFilter(&pb.Sync{Filter: filter}, &spec); e == nil {
-		e = spec.NormalizeFilter()
+	if e := checkValues(filter, "sync.filter"); e != nil {
+		return spec, e
 	}
+	syncFields.Decode(&spec, &pb.Sync{Filter: filter})
+	spec.Filter.Files = filter.GetFiles()
+	e = spec.NormalizeFilter()
 	return spec, e
 }
 

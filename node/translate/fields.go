@@ -8,11 +8,36 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
+	"godwit/transfer/group"
 	"godwit/transfer/namespace"
+	"godwit/transfer/place"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+	"godwit/transfer/warm"
+)
+
+// These mappings copy the fields that have the tag "api" or "option". A secret has neither, unless its
+// mapping is used only for requests.
+var (
+	transferFields     = protofield.New[request.Spec, pb.Transfer](protofield.API)
+	uploadFields       = protofield.New[request.Outgoing, pb.Upload](protofield.API)
+	notificationFields = protofield.New[request.Notification, pb.Notification](protofield.API)
+	s3Fields           = protofield.New[place.S3, pb.S3Settings](protofield.API)
+	remoteFields       = protofield.New[remote.Remote, pb.Remote](protofield.API)
+	syncFields         = protofield.New[syncs.Spec, pb.Sync](protofield.API)
+	groupFields        = protofield.New[group.Spec, pb.Group](protofield.API)
+	warmFields         = protofield.New[warm.Spec, pb.WarmSet](protofield.API)
+
+	// Only for requests.
+	networkFields      = protofield.New[place.Network, pb.Network](protofield.API)
+	presignedFields    = protofield.New[request.Presigned, pb.Presigned](protofield.API)
+	remoteSecretFields = protofield.New[remote.Secret, pb.RemoteSecret](protofield.API)
 )
 
 // refuseOutputOnly refuses fields that only the server sets. Parent is the path of the message in
@@ -42,6 +67,26 @@ func knownWord(value protoreflect.Enum, field string) *errcode.Error {
 		return &errcode.Error{Code: errcode.Enum, Field: field, Message: "unknown value"}
 	}
 	return nil
+}
+
+// checkValues refuses the unknown enum numbers and the overlong durations among the fields of a message, which
+// a mapping would read as other values. Parent is the path of the message in the request.
+func checkValues(m proto.Message, parent string) (e *errcode.Error) {
+	m.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		path := parent + "." + field.JSONName()
+		switch value := v.Interface().(type) {
+		case protoreflect.EnumNumber:
+			if field.Enum().Values().ByNumber(value) == nil {
+				e = &errcode.Error{Code: errcode.Enum, Field: path, Message: "unknown value"}
+			}
+		case protoreflect.Message:
+			if d, ok := value.Interface().(*durationpb.Duration); ok {
+				_, e = toDuration(d, path)
+			}
+		}
+		return e == nil
+	})
+	return e
 }
 
 // fieldOf replaces the field name in an error with the field's path in the request. m is the

@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"cmp"
+
 	"godwit/actors"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -20,14 +22,9 @@ func ToGroupSpec(m *pb.Group) (group.Spec, *errcode.Error) {
 	if e := knownWord(m.GetBehavior(), "group.behavior"); e != nil {
 		return group.Spec{}, e
 	}
-	spec, e := group.Normalize(group.Spec{
-		Name:        m.GetName(),
-		Behavior:    group.Behavior(Word(m.GetBehavior(), string(group.Parallel))),
-		Limit:       int(m.GetLimit()),
-		StrictOrder: m.GetStrictOrder(),
-		Timetable:   m.GetTimetable(),
-		Labels:      m.GetLabels(),
-	})
+	spec := groupFields.Value(m)
+	spec.Behavior = cmp.Or(spec.Behavior, group.Parallel)
+	spec, e := group.Normalize(spec)
 	return spec, GroupField(e)
 }
 
@@ -100,23 +97,18 @@ func ToGroup(g actors.Group) *pb.Group {
 	if g.Err != nil {
 		return &pb.Group{Name: namespace.Plain(spec.Name), Error: ErrorIn(namespace.Of(spec.Name), g.Err)}
 	}
-	return &pb.Group{
-		Name:        namespace.Plain(spec.Name),
-		Behavior:    enumValue[pb.Group_Behavior](pb.Group_Behavior_value, string(spec.Behavior)),
-		Limit:       int32(spec.Limit),
-		StrictOrder: spec.StrictOrder,
-		Timetable:   spec.Timetable,
-		Paused:      g.State.Paused,
-		Labels:      spec.Labels,
-		CreateTime:  moment(g.State.Created),
-		UpdateTime:  moment(g.State.Updated),
-		Etag:        g.ETag,
-		Members: &pb.GroupMembers{
-			Total:   int32(g.Total),
-			Running: int32(g.Running),
-			Queued:  int32(g.Queued),
-			Paused:  int32(g.Paused),
-			Order:   namespace.PlainAll(g.Order),
-		},
+	m := groupFields.Message(&spec)
+	m.Name = namespace.Plain(spec.Name)
+	m.Paused = g.State.Paused
+	m.CreateTime = moment(g.State.Created)
+	m.UpdateTime = moment(g.State.Updated)
+	m.Etag = g.ETag
+	m.Members = &pb.GroupMembers{
+		Total:   int32(g.Total),
+		Running: int32(g.Running),
+		Queued:  int32(g.Queued),
+		Paused:  int32(g.Paused),
+		Order:   namespace.PlainAll(g.Order),
 	}
+	return m
 }

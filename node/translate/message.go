@@ -27,23 +27,17 @@ func ToMessage(snap *record.Snapshot) *pb.Transfer {
 		Status:      enumValue[pb.Transfer_Status](pb.Transfer_Status_value, st.Phase.Status()),
 		Source:      withSettings(end(spec.Source.URL()), spec.Source),
 		Destination: withSettings(end(spec.Destination.URL()), spec.Destination),
-		Method:      spec.Method,
 		Progress:    progress(snap),
 		Attempts:    int32(st.Attempts),
-		Priority:    enumValue[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, string(spec.Priority)),
-		CostPolicy:  enumValue[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, string(spec.Cost)),
-		IfExists:    enumValue[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, string(spec.IfExists)),
 		Response:    response(st),
 		Checksums:   checksums(st),
-		Labels:      spec.Labels,
 		CreateTime:  moment(st.Created),
 		UpdateTime:  moment(st.Updated),
 		FinishTime:  moment(st.Finished),
 		Etag:        snap.ETag,
-		LimitRate:   spec.RateLimit,
 		Skipped:     st.Skipped,
-		CreatedBy:   spec.CreatedBy,
 	}
+	transferFields.Encode(m, spec)
 	if m.Method == "" && spec.Direction != request.Upload {
 		m.Method = "GET"
 	}
@@ -64,7 +58,6 @@ func end(url string) *pb.Endpoint {
 func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	st := &snap.State
 	spec := &snap.State.Spec
-	plainOptions.Encode(m, spec)
 	ns := namespace.Of(spec.ID)
 	m.Group = namespace.Plain(spec.Group)
 	m.CompletionGroup = namespace.Plain(spec.CompletionGroup)
@@ -75,14 +68,6 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	m.AcknowledgeTime = moment(st.Acknowledged)
 	retries := int32(spec.Retries)
 	m.Retries = &retries
-	m.RetryFor = span(spec.RetryFor)
-	m.MaxTime = span(spec.MaxTime)
-	if spec.MaxSize > 0 {
-		m.MaxSize = new(spec.MaxSize)
-	}
-	if spec.RefusePage {
-		m.RefusePage = new(true)
-	}
 	if spec.Size >= 0 {
 		m.ExpectedSize = new(spec.Size)
 	}
@@ -96,7 +81,6 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 		m.Owner = &pb.Owner{Node: snap.Node, Epoch: int64(snap.Epoch)}
 	}
 	m.WaitReason = chars.EscapeInvalid(namespace.PlainText(ns, st.WaitReason))
-	m.StartTime = moment(spec.Start)
 	m.Warnings = warnings(st.Warning())
 	if st.Err != nil {
 		m.Error = ErrorIn(ns, st.Err)
@@ -116,9 +100,6 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	}
 	for _, mirror := range spec.Mirrors {
 		m.Mirrors = append(m.Mirrors, shortened(mirror.URL(), place.RedactURL(mirror.URL())))
-	}
-	for _, status := range spec.Recoverable {
-		m.RecoverableStatuses = append(m.RecoverableStatuses, int32(status))
 	}
 }
 

@@ -34,17 +34,10 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 				Message: "the node's configuration has no such channel; the channel log always exists",
 			}
 		}
-		ttl, e := toDuration(m.GetTtl(), path+".ttl")
-		if e != nil {
+		if e := checkValues(m, path); e != nil {
 			return nil, e
 		}
-		out = append(out, request.Notification{
-			Channel: m.GetChannel(),
-			Success: m.GetSuccess(),
-			Failure: m.GetFailure(),
-			Tag:     m.GetTag(),
-			TTL:     ttl,
-		})
+		out = append(out, notificationFields.Value(m))
 	}
 	return out, nil
 }
@@ -53,13 +46,7 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 func fromNotifications(in []request.Notification) []*pb.Notification {
 	var out []*pb.Notification
 	for _, n := range in {
-		out = append(out, &pb.Notification{
-			Channel: n.Channel,
-			Success: n.Success,
-			Failure: n.Failure,
-			Tag:     n.Tag,
-			Ttl:     span(n.TTL),
-		})
+		out = append(out, notificationFields.Message(&n))
 	}
 	return out
 }

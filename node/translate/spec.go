@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"godwit/internal/network"
-	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -24,8 +23,6 @@ var outputOnly = []protoreflect.Name{
 	"namespace",
 }
 
-var plainOptions = protofield.New[request.Spec, *pb.Transfer]()
-
 // ToSpec reads a requested transfer. It refuses only input that a Spec cannot express;
 // request.Normalize validates the values.
 func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
@@ -40,34 +37,23 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		Direction:     directionOf(m),
 		Source:        place.EndAt(m.GetSource().GetUrl()),
 		Destination:   place.EndAt(m.GetDestination().GetUrl()),
-		Method:        m.GetMethod(),
 		ObjectHeaders: toHeaders(m.GetObjectHeaders()),
 		Body:          m.GetBody(),
 		SHA256:        m.GetChecksums().GetSha256(),
 		Declared:      toDeclared(m.GetChecksums()),
 		WantSHA256:    m.GetDigest() != "",
 		Size:          content.UnknownSize,
-		IfExists:      request.IfExists(Word(m.GetIfExists(), string(request.IfExistsFail))),
-		Priority:      request.Priority(Word(m.GetPriority(), string(request.PriorityDefault))),
-		Cost:          request.CostPolicy(Word(m.GetCostPolicy(), string(request.CostDefault))),
-		RateLimit:     m.GetLimitRate(),
 		Retries:       request.DefaultRetries,
-		RetryFor:      m.GetRetryFor().AsDuration(),
-		Labels:        m.GetLabels(),
 		Resolver:      request.Webhook{URL: m.GetResolver().GetUrl(), Secret: m.GetResolver().GetSecret()},
-		MaxSize:       m.GetMaxSize(),
-		MaxTime:       m.GetMaxTime().AsDuration(),
-		RefusePage:    m.GetRefusePage(),
-		AttentionTTL:  m.GetAttentionTtl().AsDuration(),
 		BodySource:    place.Of(m.GetBodySource().GetUrl()),
 		ContinueFrom:  place.Of(m.GetContinueFrom().GetUrl()),
 		Outgoing:      toOutgoing(m.GetUpload()),
 		Stream:        m.GetUpload().GetStream(),
 	}
-	plainOptions.Decode(&spec, m)
-	if m.GetStartTime() != nil {
-		spec.Start = m.GetStartTime().AsTime()
-	}
+	transferFields.Decode(&spec, m)
+	spec.IfExists = cmp.Or(spec.IfExists, request.IfExistsFail)
+	spec.Priority = cmp.Or(spec.Priority, request.PriorityDefault)
+	spec.Cost = cmp.Or(spec.Cost, request.CostDefault)
 	if m.ExpectedSize != nil {
 		spec.Size = m.GetExpectedSize()
 	}
@@ -76,9 +62,6 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	}
 	for _, mirror := range m.GetMirrors() {
 		spec.Mirrors = append(spec.Mirrors, place.Of(mirror.GetUrl()))
-	}
-	for _, status := range m.GetRecoverableStatuses() {
-		spec.Recoverable = append(spec.Recoverable, int(status))
 	}
 	if e := readEnds(m, &spec); e != nil {
 		return request.Spec{}, e
@@ -159,24 +142,8 @@ func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
 	if e != nil {
 		return place.Network{}, e
 	}
-	asked := place.Network{
-		Proxy:            n.GetProxy(),
-		HTTPProxy:        n.GetHttpProxy(),
-		HTTPSProxy:       n.GetHttpsProxy(),
-		NoProxy:          n.GetNoProxy(),
-		Authorities:      n.GetCaCertificates(),
-		Certificate:      n.GetClientCertificate(),
-		Key:              n.GetClientKey(),
-		InsecureTLS:      n.GetInsecureTls(),
-		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(),
-		HostKey:          n.GetHostKey(),
-		SSHConfig:        n.GetSshConfig(),
-		SFTPMode:         mode,
-		FTPProxy:         n.GetFtpProxy(),
-		SFTPProxy:        n.GetSftpProxy(),
-		ProxyInsecure:    n.GetProxyInsecure(),
-		DigestOnly:       n.GetDigestOnly(),
-	}
+	asked := networkFields.Value(n)
+	asked.SFTPMode = mode
 	checked := asked
 	if checked.Certificate == "" {
 		checked.Key = "" // of SSH, see request.Normalize

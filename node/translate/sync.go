@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
@@ -17,8 +16,6 @@ import (
 	"godwit/transfer/syncs"
 	"godwit/transfer/task"
 )
-
-var syncOptions = protofield.New[syncs.Options, *pb.Sync]()
 
 // ToSyncSpec reads and normalizes the settings of a sync. If the webhook has no secret, it gets one
 // from secretOf, which is called with the name of the sync. The result made is that secret, or "".
@@ -47,38 +44,22 @@ func (n Names) readSync(m *pb.Sync) (spec syncs.Spec, e *errcode.Error) {
 		refuseOutputOnly(m, "sync", "status", "run", "counts", "progress", "failures", "error", "pending_deletions", "reason",
 			"create_time", "run_time", "finish_time", "success_time", "next_run_time", "task", "unlisted_folders", "paused", "node",
 			"namespace", "configured_by", "approved_by", "overdue", "commit", "one_off", "arrival_time", "silent"),
-		knownWord(m.GetCompare(), "sync.compare"), knownWord(m.GetIfExists(), "sync.ifExists"),
-		knownWord(m.GetDelete(), "sync.delete"), knownWord(m.GetLinks(), "sync.links"),
+		checkValues(m, "sync"),
+		checkValues(m.GetFilter(), "sync.filter"),
 	); e != nil {
 		return spec, e
 	}
-	spec = syncs.Spec{
-		Name:      m.GetName(),
-		Compare:   syncs.Comparison(Word(m.GetCompare(), "")),
-		IfExists:  request.IfExists(Word(m.GetIfExists(), "")),
-		Delete:    syncs.DeleteMode(Word(m.GetDelete(), "")),
-		BackupDir: m.GetBackupDir(),
-		Perms:     m.GetPerms(),
-		DryRun:    m.GetDryRun(),
-		Cron:      m.GetCron(),
+	spec = syncFields.Value(m)
+	spec.Name = m.GetName()
+	spec.DryRun = m.GetDryRun()
+	spec.Filter.Files = m.GetFilter().GetFiles()
+	if m.GetLinks() == pb.Sync_SKIP && !spec.RemoveSourceDirs {
+		spec.Links = ""
 	}
-	syncOptions.Decode(&spec.Options, m)
-	if m.GetLinks() != pb.Sync_SKIP || spec.RemoveSourceDirs {
-		spec.Links = syncs.LinkMode(Word(m.GetLinks(), ""))
-	}
-	for _, read := range []func(*pb.Sync, *syncs.Spec) *errcode.Error{readSyncTemplate, readSyncFilter, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
+	for _, read := range []func(*pb.Sync, *syncs.Spec) *errcode.Error{readSyncTemplate, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
 		if e := read(m, &spec); e != nil {
 			return spec, e
 		}
-	}
-	if spec.Every, e = toDuration(m.GetEvery(), "sync.every"); e != nil {
-		return spec, e
-	}
-	if spec.ExpectEvery, e = toDuration(m.GetExpectEvery(), "sync.expectEvery"); e != nil {
-		return spec, e
-	}
-	if spec.StableFor, e = toDuration(m.GetStableFor(), "sync.stableFor"); e != nil {
-		return spec, e
 	}
 	return spec, nil
 }
@@ -98,22 +79,6 @@ func readSyncTemplate(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
 	}
 	spec.Template.IfExists = request.IfExists(Word(t.GetIfExists(), ""))
 	return nil
-}
-
-func readSyncFilter(m *pb.Sync, spec *syncs.Spec) (e *errcode.Error) {
-	f := m.GetFilter()
-	spec.Filter = syncs.Filter{
-		Include: f.GetInclude(),
-		Exclude: f.GetExclude(),
-		Files:   f.GetFiles(),
-		MinSize: f.GetMinSize(),
-		MaxSize: f.GetMaxSize(),
-	}
-	if spec.Filter.MinAge, e = toDuration(f.GetMinAge(), "sync.filter.minAge"); e != nil {
-		return e
-	}
-	spec.Filter.MaxAge, e = toDuration(f.GetMaxAge(), "sync.filter.maxAge")
-	return e
 }
 
 func readMaxDelete(m *pb.Sync, spec *syncs.Spec) *errcode.Error {

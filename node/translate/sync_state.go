@@ -198,33 +198,13 @@ func syncProgress(run *syncs.Run) *pb.SyncProgress {
 }
 
 func syncSettings(spec *syncs.Spec) *pb.Sync {
-	f := &spec.Filter
-	m := &pb.Sync{
-		Name:     namespace.Plain(spec.Name),
-		Template: fromTemplate(&spec.Template),
-		Filter: &pb.SyncFilter{
-			Include:   f.Include,
-			Exclude:   f.Exclude,
-			MinSize:   f.MinSize,
-			MaxSize:   f.MaxSize,
-			MinAge:    span(f.MinAge),
-			MaxAge:    span(f.MaxAge),
-			FileCount: int32(len(f.Files)),
-		},
-		Compare:       enumValue[pb.Sync_Compare](pb.Sync_Compare_value, string(spec.Compare)),
-		IfExists:      enumValue[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, string(spec.IfExists)),
-		Delete:        pb.Sync_Delete(pb.Sync_Delete_value[string(spec.Delete)]),
-		Links:         max(pb.Sync_Links(pb.Sync_Links_value[string(spec.Links)]), pb.Sync_SKIP),
-		BackupDir:     spec.BackupDir,
-		Perms:         spec.Perms,
-		DryRun:        spec.DryRun,
-		Every:         span(spec.Every),
-		StableFor:     span(spec.StableFor),
-		ExpectEvery:   span(spec.ExpectEvery),
-		Cron:          spec.Cron,
-		Notifications: fromNotifications(spec.Notifications),
-	}
-	syncOptions.Encode(m, &spec.Options)
+	m := syncFields.Message(spec)
+	m.Name = namespace.Plain(spec.Name)
+	m.DryRun = spec.DryRun
+	m.Links = max(m.GetLinks(), pb.Sync_SKIP)
+	m.Filter.FileCount = int32(len(spec.Filter.Files))
+	m.Notifications = fromNotifications(spec.Notifications)
+	m.Template = fromTemplate(&spec.Template)
 	m.Template.Id = ""
 	switch limit := spec.MaxDelete; {
 	case limit.Off:

@@ -38,49 +38,34 @@ func (n Names) UpdateSyncSpec(old *syncs.Spec, values *pb.Sync, fields []string)
 	}
 	next := *old
 	for _, field := range fields {
-		if set := syncSetters[field]; set != nil {
-			set(&next, &given)
-		} else if !protofield.Copy(&next.Options, &given.Options, field) {
+		if !copySyncField(&next, &given, field) {
 			return syncs.Spec{}, errcode.Invalid(errcode.Field, "updateMask", "%.80q is not a setting that can be changed alone; create the sync again with replace", field)
 		}
 	}
 	return old.Updated(next, fields)
 }
 
-// syncSetters copy the settings other than [syncs.Options]. The folders and their network settings are missing,
+// copySyncField copies the setting with a path of an update mask, and reports whether that setting can be changed.
+func copySyncField(to, from *syncs.Spec, path string) bool {
+	if set := syncSetters[path]; set != nil {
+		set(to, from)
+		return true
+	}
+	if rest, ok := strings.CutPrefix(path, "template."); ok {
+		return protofield.Copy(&to.Template, &from.Template, protofield.Tags{"template"}, rest)
+	}
+	return protofield.Copy(to, from, protofield.API, path)
+}
+
+// syncSetters copy the settings that are not one tagged field. The folders and their network settings are missing,
 // because a change would send the stored logins to another server.
 var syncSetters = map[string]func(to, from *syncs.Spec){
-	"filter":          func(to, from *syncs.Spec) { to.Filter = from.Filter },
-	"filter.include":  func(to, from *syncs.Spec) { to.Filter.Include = from.Filter.Include },
-	"filter.exclude":  func(to, from *syncs.Spec) { to.Filter.Exclude = from.Filter.Exclude },
-	"filter.files":    func(to, from *syncs.Spec) { to.Filter.Files = from.Filter.Files },
-	"filter.min_size": func(to, from *syncs.Spec) { to.Filter.MinSize = from.Filter.MinSize },
-	"filter.max_size": func(to, from *syncs.Spec) { to.Filter.MaxSize = from.Filter.MaxSize },
-	"filter.min_age":  func(to, from *syncs.Spec) { to.Filter.MinAge = from.Filter.MinAge },
-	"filter.max_age":  func(to, from *syncs.Spec) { to.Filter.MaxAge = from.Filter.MaxAge },
-	"compare":         func(to, from *syncs.Spec) { to.Compare = from.Compare },
-	"if_exists":       func(to, from *syncs.Spec) { to.IfExists = from.IfExists },
-	"delete":          func(to, from *syncs.Spec) { to.Delete = from.Delete },
-	"max_delete":      func(to, from *syncs.Spec) { to.MaxDelete = from.MaxDelete },
-	"backup_dir":      func(to, from *syncs.Spec) { to.BackupDir = from.BackupDir },
-	"links":           func(to, from *syncs.Spec) { to.Links = from.Links },
-	"perms":           func(to, from *syncs.Spec) { to.Perms = from.Perms },
-	"checksums":       func(to, from *syncs.Spec) { to.Checksums = from.Checksums },
-	"stable_for":      func(to, from *syncs.Spec) { to.StableFor = from.StableFor },
-	"every":           func(to, from *syncs.Spec) { to.Every = from.Every },
-	"cron":            func(to, from *syncs.Spec) { to.Cron = from.Cron },
-	"expect_every":    func(to, from *syncs.Spec) { to.ExpectEvery = from.ExpectEvery },
-	"notifications":   func(to, from *syncs.Spec) { to.Notifications = from.Notifications },
+	"filter":        func(to, from *syncs.Spec) { to.Filter = from.Filter },
+	"filter.files":  func(to, from *syncs.Spec) { to.Filter.Files = from.Filter.Files },
+	"max_delete":    func(to, from *syncs.Spec) { to.MaxDelete = from.MaxDelete },
+	"checksums":     func(to, from *syncs.Spec) { to.Checksums = from.Checksums },
+	"notifications": func(to, from *syncs.Spec) { to.Notifications = from.Notifications },
 
-	"template.priority":       func(to, from *syncs.Spec) { to.Template.Priority = from.Template.Priority },
-	"template.cost_policy":    func(to, from *syncs.Spec) { to.Template.Cost = from.Template.Cost },
-	"template.connections":    func(to, from *syncs.Spec) { to.Template.Connections = from.Template.Connections },
-	"template.part_size":      func(to, from *syncs.Spec) { to.Template.PartSize = from.Template.PartSize },
-	"template.retries":        func(to, from *syncs.Spec) { to.Template.Retries = from.Template.Retries },
-	"template.retry_for":      func(to, from *syncs.Spec) { to.Template.RetryFor = from.Template.RetryFor },
-	"template.labels":         func(to, from *syncs.Spec) { to.Template.Labels = from.Template.Labels },
-	"template.ignore_size":    func(to, from *syncs.Spec) { to.Template.IgnoreSize = from.Template.IgnoreSize },
-	"template.no_metadata":    func(to, from *syncs.Spec) { to.Template.NoMetadata = from.Template.NoMetadata },
 	"template.upload.inplace": func(to, from *syncs.Spec) { to.Template.Outgoing.InPlace = from.Template.Outgoing.InPlace },
 
 	"template.source.host_limits.connections": func(to, from *syncs.Spec) {

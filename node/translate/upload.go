@@ -7,7 +7,6 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
-	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -39,24 +38,11 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 
 // toOutgoing reads how an upload is to be sent.
 func toOutgoing(m *pb.Upload) request.Outgoing {
-	return request.Outgoing{
-		Protocol:       outgoing.Protocol(m.GetProtocol()),
-		Spooled:        m.GetSpooled() || m.GetStream(),
-		Name:           m.GetName(),
-		Form:           toForm(m.GetForm()),
-		IdempotencyKey: m.GetIdempotencyKey(),
-		RepeatUnsafe:   m.GetRepeatUnsafe(),
-		DigestHeaders:  m.GetDigestHeaders(),
-		Expect:         m.GetExpectContinue(),
-		InPlace:        m.GetInplace(),
-		AllowedHosts:   m.GetAllowedHosts(),
-		Presigned: request.Presigned{
-			PartURLs:    m.GetPresigned().GetPartUrls(),
-			CompleteURL: m.GetPresigned().GetCompleteUrl(),
-			AbortURL:    m.GetPresigned().GetAbortUrl(),
-			ObjectURL:   m.GetPresigned().GetObjectUrl(),
-		},
-	}
+	out := uploadFields.Value(m)
+	out.Spooled = m.GetSpooled() || m.GetStream()
+	out.Form = toForm(m.GetForm())
+	out.Presigned = presignedFields.Value(m.GetPresigned())
+	return out
 }
 
 func toForm(m *pb.Form) request.Form {
@@ -83,24 +69,16 @@ func fromUpload(st *transfer.State) *pb.Upload {
 		return nil
 	}
 	o := &st.Spec.Outgoing
-	return &pb.Upload{
-		Protocol:       string(o.Protocol),
-		Form:           fromForm(&o.Form),
-		IdempotencyKey: o.IdempotencyKey,
-		RepeatUnsafe:   o.RepeatUnsafe,
-		DigestHeaders:  o.DigestHeaders,
-		ExpectContinue: o.Expect,
-		Inplace:        o.InPlace,
-		AllowedHosts:   o.AllowedHosts,
-		Spooled:        o.Spooled,
-		Name:           chars.EscapeInvalid(o.Name),
-		ChosenProtocol: string(st.Session.Protocol),
-		ChosenReason:   st.Session.Reason,
-		MaybeDuplicate: st.MaybeDuplicate,
-		ExpireTime:     moment(st.Session.Expires),
-		SourceTime:     moment(o.SourcePin.Modified),
-		SourceEtag:     sourceETag(st),
-	}
+	m := uploadFields.Message(o)
+	m.Form = fromForm(&o.Form)
+	m.Name = chars.EscapeInvalid(o.Name)
+	m.ChosenProtocol = string(st.Session.Protocol)
+	m.ChosenReason = st.Session.Reason
+	m.MaybeDuplicate = st.MaybeDuplicate
+	m.ExpireTime = moment(st.Session.Expires)
+	m.SourceTime = moment(o.SourcePin.Modified)
+	m.SourceEtag = sourceETag(st)
+	return m
 }
 
 // fillStream shows a stream as it was requested, without its source in the spool.

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
@@ -25,17 +23,12 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if e := CheckWarmName(m.GetName()); e != nil {
 		return spec, WarmField(e)
 	}
-	spec = warm.Spec{
-		Name:     m.GetName(),
-		List:     m.GetManifest(),
-		Cron:     m.GetCron(),
-		MaxItems: int(m.GetMaxItems()),
-		MaxBytes: m.GetMaxBytes(),
-		Keep:     int(m.GetKeep()),
-	}
-	if spec.Every, e = toDuration(m.GetEvery(), "warmSet.every"); e != nil {
+	if e := checkValues(m, "warmSet"); e != nil {
 		return spec, e
 	}
+	spec = warmFields.Value(m)
+	spec.Name = m.GetName()
+	spec.List = m.GetManifest()
 	if spec.Download, e = toTemplateSpec(m.GetDownload()); e != nil {
 		return spec, inDownload(e)
 	}
@@ -91,10 +84,6 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 	ns, name := namespace.Split(s.Spec.Name)
 	m := &pb.WarmSet{
 		Name:            name,
-		Cron:            s.Spec.Cron,
-		MaxItems:        int32(s.Spec.MaxItems),
-		MaxBytes:        s.Spec.MaxBytes,
-		Keep:            int32(s.Spec.Keep),
 		Download:        fromTemplate(&s.Spec.Download),
 		CompletionGroup: &pb.CompletionGroup{Notifications: fromNotifications(s.Spec.Group.Notifications)},
 		Running:         s.Running,
@@ -107,9 +96,7 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 		ListWarnings:    s.ListWarnings,
 		Counts:          map[string]int32{},
 	}
-	if s.Spec.Every > 0 {
-		m.Every = durationpb.New(s.Spec.Every)
-	}
+	warmFields.Encode(m, &s.Spec)
 	if s.Err != nil {
 		m.Error = ErrorIn(ns, s.Err)
 	}

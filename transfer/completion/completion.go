@@ -25,25 +25,25 @@ const (
 
 // Spec is the user's specification of a group.
 type Spec struct {
-	ID     string
-	Policy Policy
+	ID     string `record:"id"`
+	Policy Policy `record:"policy"`
 	// Quorum is how many members must complete, 0 for other policies.
-	Quorum int
+	Quorum int `record:"quorum"`
 	// Deadline is when members that have not ended are canceled, zero for never.
-	Deadline time.Time
+	Deadline time.Time `record:"deadline"`
 	// AutoEnableAfter is the time from the creation of the group until it enables itself; 0 for
 	// never.
-	AutoEnableAfter time.Duration
+	AutoEnableAfter time.Duration `record:"auto_enable_after"`
 	// StartOnEnable starts idle members when the group is enabled.
-	StartOnEnable bool
-	Labels        map[string]string
+	StartOnEnable bool              `record:"start_on_enable"`
+	Labels        map[string]string `record:"labels"`
 	// Task runs when the group fires; nil for none.
 	Task          *task.Spec
-	Notifications []request.Notification
+	Notifications []request.Notification `record:"notifications"`
 	// WebhookOnFailure sends an event to the webhook of Task if the policy cannot be met.
-	WebhookOnFailure bool
+	WebhookOnFailure bool `record:"webhook_on_failure"`
 	// Parent is the group whose failed members this group retries.
-	Parent string
+	Parent string `record:"parent"`
 }
 
 // Phase is the phase of a group; users see it as the group's status.
@@ -73,15 +73,15 @@ const MaxMembers = 100_000
 // be read again until the group decides its outcome. Members, Completed, Failed and Canceled do not
 // change after that decision.
 type State struct {
-	Spec  Spec
-	Phase Phase
+	Spec  Spec  `record:",inline"`
+	Phase Phase `record:"phase"`
 	// Run distinguishes this group and its tasks from earlier groups with the same id. It is "" in
 	// old records.
-	Run string
+	Run string `record:"run"`
 	// Adopting lists, in order, the members of Spec.Parent that this group must take over and
 	// retry. It is nil once all of them are adopted. Until then, the record does not list them in
 	// Members.
-	Adopting []string
+	Adopting []string `record:"adopting"`
 	// Members maps the id of each member to the phase in which it ended, or to "" if it is not
 	// known to have ended.
 	Members map[string]transfer.Phase
@@ -89,17 +89,21 @@ type State struct {
 	// been read yet. No transfer can join until they are read.
 	MembersUnread bool
 	// Completed, Failed and Canceled count members that have ended.
-	Completed, Failed, Canceled int
+	Completed int `record:"completed"`
+	Failed    int `record:"failed"`
+	Canceled  int `record:"canceled"`
 	// Unsuccessful are the members that had not completed when the group decided,
 	// in order.
 	Unsuccessful []string
 	// TaskID is the id of the group's task. It is "" if the group has not fired yet or has no task.
-	TaskID                     string
-	Created, Enabled, Finished time.Time
+	TaskID   string    `record:"task"`
+	Created  time.Time `record:"created"`
+	Enabled  time.Time `record:"enabled"`
+	Finished time.Time `record:"finished"`
 	// AutoEnable is when the group enables itself, zero for never.
-	AutoEnable time.Time
+	AutoEnable time.Time `record:"auto_enable"`
 	// Err is why the group has failed.
-	Err *errcode.Error
+	Err *errcode.Error `record:"error"`
 
 	memory memory
 }

@@ -12,22 +12,22 @@ import (
 // two responses may be combined only if their validators match (RFC 9110, section 8.8).
 type Validator struct {
 	// ETag is the entity tag as sent, quotes and W/ included, or "".
-	ETag string
+	ETag string `record:"etag"`
 	// LastModified is the Last-Modified date as sent, or "".
-	LastModified string
+	LastModified string `record:"last_modified"`
 	// Encoding is the Content-Encoding, or "". The same content has different bytes in different
 	// encodings.
-	Encoding string
+	Encoding string `record:"encoding"`
 	// Date is the date of the response from the server; zero if there was none.
-	Date time.Time
+	Date time.Time `record:"date"`
 	// Resource identifies the target of a request's redirects. It is NotRedirected if there were
 	// none, and "" if unknown. Tags and dates distinguish versions of one resource, and cannot be
 	// compared across resources.
-	Resource string
+	Resource string `record:"resource"`
 	// Revision is the commit that the content was read from, if its server has commits. Further
 	// ranges are read from that commit. Revisions are not compared, because many revisions have the
 	// same content.
-	Revision string
+	Revision string `record:"revision"`
 }
 
 // NotRedirected is the Resource of a response that came from the requested URL.

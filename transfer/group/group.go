@@ -15,27 +15,28 @@ const (
 
 // Spec is the user's specification of a group.
 type Spec struct {
-	Name     string
-	Behavior Behavior
+	Name     string   `option:"name"`
+	Behavior Behavior `option:"behavior"`
 	// Limit is how many members run at a time; 0 for no limit. It is 1 when
 	// serialized.
-	Limit int
+	Limit int `option:"limit"`
 	// StrictOrder means that a member keeps its turn while it is paused or waits for a retry.
-	StrictOrder bool
+	StrictOrder bool `option:"strict_order"`
 	// Timetable is the schedule on which members may run, in the local time of the node. For
 	// example, "22:00,off 06:00,0" means at night, and "" means always. See [link.ParseTimetable].
-	Timetable string
-	Labels    map[string]string
+	Timetable string            `option:"timetable"`
+	Labels    map[string]string `option:"labels"`
 }
 
 // State is the recorded state of a group.
 type State struct {
-	Spec   Spec
-	Paused bool
+	Spec   Spec `record:",inline"`
+	Paused bool `record:"paused"`
 	// Positions has the positions of members that were moved. Each is used instead of the member's
 	// creation time, in nanoseconds since 1970.
-	Positions        map[string]int64
-	Created, Updated time.Time
+	Positions map[string]int64 `record:"places"`
+	Created   time.Time        `record:"created"`
+	Updated   time.Time        `record:"updated"`
 }
 
 // Where is the new position of a member.

@@ -57,8 +57,8 @@ type Usage []PeriodUsage
 
 // PeriodUsage is the number of bytes used in one period.
 type PeriodUsage struct {
-	Start time.Time
-	Bytes int64
+	Start time.Time `record:"start"`
+	Bytes int64     `record:"bytes"`
 }
 
 // maxUsage is how many periods are kept.

@@ -7,16 +7,17 @@ import (
 
 // Shared is the state of a link that all nodes share.
 type Shared struct {
-	Usage Usage
+	Usage Usage `record:"usage"`
 	// Openings are the most recent openings, newest first.
-	Openings []Opening
+	Openings []Opening `record:"openings"`
 }
 
 // Opening is a period for which a user has opened a link. During an opening, the link's rates and
 // budget apply, but its schedule and cost policies do not.
 type Opening struct {
-	At, Until time.Time
-	By        string
+	At    time.Time `record:"time"`
+	Until time.Time `record:"until"`
+	By    string    `record:"by"`
 }
 
 // maxOpenings is how many openings are kept.

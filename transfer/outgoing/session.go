@@ -10,41 +10,43 @@ import (
 // server, so a Session is as secret as a credential.
 type Session struct {
 	// Protocol is the protocol in use, or "" until one is chosen. Reason explains the choice.
-	Protocol Protocol
-	Reason   string
+	Protocol Protocol `record:"protocol"`
+	Reason   string   `record:"reason"`
 	// URL is the resource of this upload, "" until it is created.
-	URL string
+	URL string `record:"url"`
 	// Offset is how many bytes the server has confirmed, in order from 0; CRC64 is their
 	// CRC-64/NVME. It never decreases.
-	Offset int64
-	CRC64  uint64
+	Offset int64  `record:"offset"`
+	CRC64  uint64 `record:"crc64"`
 	// Synced is how many of these bytes an SFTP server has written to its disk.
-	Synced int64
+	Synced int64 `record:"synced"`
 	// Parts are the parts that were sent out of order, by number.
-	Parts []SessionPart
+	Parts []SessionPart `record:"parts"`
 	// PartSize is the size of these parts, or 0 if bytes are sent in order. Concatenate means that
 	// each part is a separate upload, and the parts are concatenated at the end.
-	PartSize    int64
-	Concatenate bool
+	PartSize    int64 `record:"part_size"`
+	Concatenate bool  `record:"concatenate"`
 	// MinAppend and MaxAppend bound one request that adds bytes, 0 for no bound.
-	MinAppend, MaxAppend int64
+	MinAppend int64 `record:"min_append"`
+	MaxAppend int64 `record:"max_append"`
 	// Checksum is the algorithm for checksums of added bytes, "" for none.
-	Checksum string
+	Checksum string `record:"checksum"`
 	// Expires is when the server deletes the upload, zero if that is not known.
-	Expires time.Time
+	Expires time.Time `record:"expires"`
 	// Sent means that the request with the whole content was sent, and may have been executed.
-	Sent bool
+	Sent bool `record:"sent"`
 	// Exposed means that an earlier attempt of an in-place upload may have written the destination.
-	Exposed bool
+	Exposed bool `record:"exposed"`
 }
 
 // SessionPart is a part that the server has. Ref is its ETag, or its URL if the part is a separate
 // upload.
 type SessionPart struct {
-	Number       int
-	Offset, Size int64
-	Ref          string
-	CRC64        uint64
+	Number int    `record:"number"`
+	Offset int64  `record:"offset"`
+	Size   int64  `record:"size"`
+	Ref    string `record:"ref"`
+	CRC64  uint64 `record:"crc64"`
 }
 
 // Bytes returns how many bytes the server has confirmed.

@@ -35,12 +35,12 @@ type Limits struct {
 // the last have the planned size.
 type Plan struct {
 	// Size of the content in bytes, or content.UnknownSize.
-	Size int64
+	Size int64 `record:"size,size"`
 	// PartSize is the size of the first part in bytes.
-	PartSize int64
+	PartSize int64 `record:"part_size"`
 	// Growing means that the part size doubles every thousand parts. It is set for content of
 	// unknown size, and stays set when the size becomes known.
-	Growing bool
+	Growing bool `record:"growing"`
 }
 
 // MakePlan plans parts for size bytes (or content.UnknownSize) in a store with the given limits.

@@ -12,23 +12,25 @@ import (
 // zero value selects the settings of the service or the command.
 type Account struct {
 	// Remote is the name of the remote that has the credentials, "" for none.
-	Remote string
+	Remote string `record:"remote"`
 	// S3 is for object stores. With a remote it is a copy of the remote's settings at the time when
 	// the transfer was created.
-	S3 S3
+	S3 S3 `record:",inline"`
 }
 
 // S3 has the settings for an object store that differ from those of the service or the command. It has the
 // name of its field in the API; only Region, Addressing and Profile are limited to S3.
 type S3 struct {
 	// Endpoint is the URL of the server. Addressing is "path", "virtual" or "".
-	Endpoint, Region, Addressing string
+	Endpoint   string `option:"endpoint"`
+	Region     string `option:"region"`
+	Addressing string `option:"addressing"`
 	// Profile names a profile in the AWS files of the command.
-	Profile string
+	Profile string `option:"profile"`
 	// Unsigned sends requests without credentials.
-	Unsigned bool
+	Unsigned bool `option:"unsigned"`
 	// RequesterPays accepts the charges of a Requester Pays bucket.
-	RequesterPays bool
+	RequesterPays bool `option:"requester_pays"`
 }
 
 // HasOwnServer reports whether the account selects the server, which the URL of an object does not name.

@@ -22,9 +22,9 @@ type End struct {
 // HostLimits limit the requests to a server or a bucket; see package hostlimit. A field that is 0 is not stated.
 type HostLimits struct {
 	// Connections is how many requests may be in progress at a time.
-	Connections int
+	Connections int `option:"connections"`
 	// RequestRate is how many requests may begin per second.
-	RequestRate float64
+	RequestRate float64 `option:"request_rate"`
 }
 
 // EndAt returns an end without settings. Like [Of], it does not check the URL.

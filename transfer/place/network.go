@@ -12,30 +12,36 @@ type Network struct {
 	// Proxy is the URL of the proxy for every host that NoProxy does not name. If Proxy is empty,
 	// each of the other fields applies to the URLs of its scheme, and FTPProxy also applies to
 	// ftps. These per-scheme proxies are never used for the local machine.
-	Proxy, HTTPProxy, HTTPSProxy, FTPProxy, SFTPProxy string
+	Proxy      string `option:"proxy"`
+	HTTPProxy  string `option:"http_proxy"`
+	HTTPSProxy string `option:"https_proxy"`
+	FTPProxy   string `option:"ftp_proxy"`
+	SFTPProxy  string `option:"sftp_proxy"`
 	// NoProxy are hosts, domains and networks, separated by commas, that are
 	// connected to directly; "*" is all.
-	NoProxy string
+	NoProxy string `option:"no_proxy"`
 	// Authorities are PEM CA certificates that are trusted in addition to those of the system.
-	Authorities string
+	Authorities string `api:"ca_certificates" record:"authorities"`
 	// Certificate and Key are in PEM, for servers that request a client certificate. A Key without
 	// a Certificate is for SSH, and may contain several keys, public keys and SSH certificates.
-	Certificate, Key string
+	Certificate string `api:"client_certificate" record:"certificate"`
+	Key         string `api:"client_key" record:"key"`
 	// HostKey lists SHA-256 fingerprints, separated by commas, of which an SSH server must match
 	// one. If it is empty, the node's known host keys apply.
-	HostKey string
+	HostKey string `option:"host_key"`
 	// SSHConfig has settings for SSH servers in the format of ssh_config.
-	SSHConfig string
+	SSHConfig string `option:"ssh_config"`
 	// SFTPMode tells whether an SFTP server keeps a file that has been read. The tag keeps the keys of
 	// shared downloads as earlier versions have stored them.
-	SFTPMode SFTPMode `json:",omitempty"`
+	SFTPMode SFTPMode `option:"sftp_mode" json:",omitempty"`
 	// InsecureTLS accepts any certificate of the server, and ProxyInsecure any certificate of an
 	// https proxy.
-	InsecureTLS, ProxyInsecure bool
+	InsecureTLS   bool `option:"insecure_tls"`
+	ProxyInsecure bool `option:"proxy_insecure"`
 	// DigestOnly logs in to an HTTP server with Digest only, so that the password is never sent as Basic.
-	DigestOnly bool
+	DigestOnly bool `option:"digest_only"`
 	// FirstByteTimeout is how long the server may take to begin a response; 0 means the default.
-	FirstByteTimeout time.Duration
+	FirstByteTimeout time.Duration `option:"first_byte_timeout"`
 }
 
 // WithoutRouting returns the settings that do not change how a server is reached or verified, and so

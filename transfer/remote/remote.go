@@ -20,27 +20,34 @@ type Remote struct {
 	Name string
 	// Root is the canonical URL of the folder, with a slash at its end. With "s3://" alone, paths
 	// begin with the bucket.
-	Root     string
-	S3       place.S3
-	ReadOnly bool
+	Root     string   `api:"url" record:"root"`
+	S3       place.S3 `api:"s3,omitempty"`
+	ReadOnly bool     `option:"read_only"`
 	// HostLimits apply to all work that uses the remote, together.
-	HostLimits place.HostLimits
-	SFTPMode   place.SFTPMode
+	HostLimits place.HostLimits `option:"host_limits,omitempty"`
+	SFTPMode   place.SFTPMode   `option:"sftp_mode"`
 	// User, HostKey and Authorities are as in the login and the [place.Network] of a transfer. In a store
 	// with a provider, User is the account or the project.
-	User, HostKey, Authorities string
-	Secret                     Secret
+	User        string `option:"user"`
+	HostKey     string `option:"host_key"`
+	Authorities string `api:"ca_certificates" record:"authorities"`
+	Secret      Secret
 	// SecretErr is why the stored secret cannot be read, nil if it can.
-	SecretErr        *errcode.Error
-	Created, Updated time.Time
+	SecretErr *errcode.Error
+	Created   time.Time `record:"created"`
+	Updated   time.Time `record:"updated"`
 }
 
 // Secret has one kind of credentials. It prints as a placeholder.
 type Secret struct {
-	AccessKeyID, SecretAccessKey, SessionToken string
-	Password, Token, PrivateKey                string
+	AccessKeyID     string `option:"access_key_id"`
+	SecretAccessKey string `option:"secret_access_key"`
+	SessionToken    string `option:"session_token"`
+	Password        string `option:"password"`
+	Token           string `option:"token"`
+	PrivateKey      string `option:"private_key"`
 	// Credentials are for a store with a provider, in any form that the provider knows.
-	Credentials string
+	Credentials string `option:"credentials"`
 }
 
 // String hides the secret from fmt.

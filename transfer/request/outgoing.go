@@ -10,34 +10,34 @@ import (
 
 // Outgoing has the options of an upload.
 type Outgoing struct {
-	Protocol outgoing.Protocol
+	Protocol outgoing.Protocol `option:"protocol"`
 	// SourcePin is the version that a stored source had when the transfer was created. For a source
 	// on a server, it has the size and time of the version being sent.
-	SourcePin Pin
+	SourcePin Pin `record:"source_pin,omitempty"`
 	// Spooled: the source was written only for this transfer, and is removed with it.
-	Spooled bool
+	Spooled bool `option:"spooled"`
 	// Name is the file name to upload under if the destination ends in a slash. It is "" if the
 	// destination already includes the name.
-	Name string
+	Name string `api:"name" record:"name,name"`
 	// Form is a body that is sent instead of the source. A Form without parts means no form.
-	Form Form
+	Form Form `record:",inline"`
 	// IdempotencyKey is sent as Idempotency-Key with every attempt, so that the server recognizes
 	// a repeated request.
-	IdempotencyKey string
+	IdempotencyKey string `option:"idempotency_key"`
 	// RepeatUnsafe allows repeating a request that may have been executed, even though its method
 	// is not idempotent and it has no idempotency key.
-	RepeatUnsafe bool
+	RepeatUnsafe bool `option:"repeat_unsafe"`
 	// DigestHeaders sends Content-Digest and Repr-Digest (RFC 9530).
-	DigestHeaders bool
+	DigestHeaders bool `option:"digest_headers"`
 	// Expect sends Expect: 100-continue before the body (RFC 9110, section 10.1.1).
-	Expect bool
+	Expect bool `api:"expect_continue" record:"expect"`
 	// InPlace writes to a file server under the final name, without a temporary file.
-	InPlace bool
+	InPlace bool `api:"inplace" record:"in_place"`
 	// AllowedHosts are origins, such as https://h:8443, that may receive content and headers in
 	// addition to the origin of the destination.
-	AllowedHosts []string
+	AllowedHosts []string `option:"allowed_hosts"`
 	// Presigned has the settings for outgoing.ProtocolS3.
-	Presigned Presigned
+	Presigned Presigned `record:",inline"`
 }
 
 // Presigned is an S3 multipart upload that was started outside godwit. Its URLs carry signatures.
@@ -45,33 +45,36 @@ type Presigned struct {
 	// PartURLs are the URLs for parts 1, 2, …. If there are none, the destination's URL is used,
 	// with "{part}" replaced by the part number. "%7Bpart%7D" is also accepted, and is stored as
 	// "{part}".
-	PartURLs []string
+	PartURLs []string `option:"part_urls"`
 	// CompleteURL is the URL for CompleteMultipartUpload, and AbortURL for AbortMultipartUpload.
 	// ObjectURL is for a HEAD request that checks whether the upload was completed; it is "" if not
 	// known.
-	CompleteURL, AbortURL, ObjectURL string
+	CompleteURL string `option:"complete_url"`
+	AbortURL    string `option:"abort_url"`
+	ObjectURL   string `option:"object_url"`
 }
 
 // Form is a multipart body (RFC 2046, section 5.1; RFC 7578).
 type Form struct {
 	// Subtype is form-data, related or mixed.
-	Subtype string
+	Subtype string `record:"form_subtype"`
 	// Boundary is generated if it is empty.
-	Boundary string
-	Parts    []FormPart
+	Boundary string     `record:"form_boundary"`
+	Parts    []FormPart `record:"form_parts"`
 }
 
 // FormPart is one part of a form: either a text or the content of a source.
 type FormPart struct {
 	// Name and FileName make the Content-Disposition; a Name is needed for
 	// form-data.
-	Name, FileName string
+	Name     string `record:"name"`
+	FileName string `record:"file_name"`
 	// Headers are further headers, Content-Type among them.
-	Headers []place.Header
-	Text    string
+	Headers []place.Header `record:"headers"`
+	Text    string         `record:"text"`
 	// Source is a file or an object. Pin is the version that the source must have.
-	Source place.Place
-	Pin    Pin
+	Source place.Place `record:"source"`
+	Pin    Pin         `record:"pin,omitempty"`
 }
 
 // leastPresigned is the part size in bytes for signed URLs, unless larger parts are needed.

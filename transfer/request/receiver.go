@@ -30,12 +30,12 @@ const (
 // Hook has the options of a Webhook.
 type Hook struct {
 	// Headers are sent with each delivery. They are secret.
-	Headers []place.Header
-	Format  EventFormat
+	Headers []place.Header `record:"headers"`
+	Format  EventFormat    `record:"format"`
 	// Summary omits the members from the event.
-	Summary bool
+	Summary bool `record:"summary"`
 	// Timeout is the limit for one delivery, 0 for the default.
-	Timeout time.Duration
+	Timeout time.Duration `record:"timeout"`
 }
 
 // Fallback returns simpler options to retry with, if the HTTP status shows that the receiver

@@ -51,13 +51,14 @@ const (
 // Spec is the user's specification of a transfer. Only the update commands change it. Treat
 // everything in it as secret by default, because URLs carry tokens and headers carry credentials.
 //
-// A field with the tag "option" is copied to and from the field of that name in the Transfer of the
-// API and in the Spec of the record. Such a field is shown and stored in the clear.
+// The tags "api", "record" and "option" name the fields of the API and of the record; see package
+// protofield. Such a field is shown and stored in the clear. With the tag "template", UpdateSync can
+// change the field in the template of a sync.
 type Spec struct {
 	// ID, Group and CompletionGroup are plain ids in a request or a template. In a transfer they
 	// are qualified with the namespace; see [Spec.In].
 	ID        string
-	Direction Direction
+	Direction Direction `record:"direction"`
 	// Source is what is read. The source of a form is no place.
 	Source place.End
 	// Mirrors are further places of the same content, tried in order. They are reached with the network
@@ -68,26 +69,26 @@ type Spec struct {
 	Destination place.End
 	// Method is the HTTP method. The default is GET for a download and PUT for an upload, or POST
 	// for a form and for outgoing.ProtocolPost.
-	Method string
+	Method string `option:"method"`
 	Body   []byte
 	// ContinueFrom is a file or object with a partial download made by another program, if any. It may be
 	// the destination, which the finished download then replaces.
-	ContinueFrom place.Place
+	ContinueFrom place.Place `record:"continue_from"`
 	// Previous is the version that the result supersedes, if that is not the destination. Warm sets that
 	// keep several versions set it.
-	Previous place.Place
+	Previous place.Place `record:"previous"`
 	// Site identifies the servers of the transfer's objects; see [place.Scheme.SiteIn].
 	// It is "" if there are none, and in records of earlier versions.
-	Site string
+	Site string `record:"site"`
 	// Settings identifies the settings of the command that created the transfer. It is zero on a
 	// service and in records of earlier versions.
-	Settings Fingerprint
+	Settings Fingerprint `record:",inline"`
 	// SHA256 is the declared digest in lower-case hex, or "".
-	SHA256 string
+	SHA256 string `record:"sha256"`
 	// Declared is the declared digest in another algorithm.
-	Declared content.Checksum
+	Declared content.Checksum `record:"declared_checksum"`
 	// WantSHA256 asks for the digest to be computed even if none is declared.
-	WantSHA256 bool
+	WantSHA256 bool `record:"want_sha256"`
 	// RemoteTime gives the result the modification time of the source.
 	RemoteTime bool `option:"remote_time"`
 	// RandomAccess gives priority to the ranges that readers of the content are waiting for.
@@ -95,37 +96,37 @@ type Spec struct {
 	// NoShare prevents copying bytes from other transfers of the same URL.
 	NoShare bool `option:"no_share"`
 	// IgnoreSize accepts a source that is appended to while it is read.
-	IgnoreSize bool `option:"ignore_size"`
+	IgnoreSize bool `option:"ignore_size" template:"ignore_size"`
 	// NoMetadata stores the result without the headers and the user metadata of the source.
-	NoMetadata bool `option:"no_metadata"`
+	NoMetadata bool `option:"no_metadata" template:"no_metadata"`
 	// RemoveSource removes the source once its copy is durable.
 	RemoveSource bool `option:"remove_source"`
 	// ReplaceETag is the only version of an object that the result may replace, [NoObject], or "" for any. A sync
 	// sets it for the transfers of its large files.
-	ReplaceETag string
+	ReplaceETag string `record:"replace_etag"`
 	// OfMove means that the transfer's sync removes the source, which is an object; see [Spec.KeepsAttributes].
-	OfMove bool
+	OfMove bool `record:"of_move"`
 	// Stream means that a client sends the content after it has created the transfer. Source is then
 	// spooled, and until the content has arrived it is only the beginning of the content's URL.
-	Stream bool
+	Stream bool `record:"stream"`
 	// ObjectHeaders are the headers that a result in S3 is stored with.
 	ObjectHeaders []place.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
-	Size     int64
-	IfExists IfExists
-	Priority Priority
-	Cost     CostPolicy
+	Size     int64      `record:"size,size"`
+	IfExists IfExists   `option:"if_exists"`
+	Priority Priority   `option:"priority" template:"priority"`
+	Cost     CostPolicy `api:"cost_policy" record:"cost" template:"cost_policy"`
 	// MaxSize bounds a download in bytes, and MaxTime each of its attempts; 0 means no limit.
-	MaxSize int64
-	MaxTime time.Duration
+	MaxSize int64         `option:"max_size"`
+	MaxTime time.Duration `option:"max_time"`
 	// RefusePage marks a download of a list. Nodes of version 0.6.0 refuse a web page only if it is set.
-	RefusePage bool
+	RefusePage bool `option:"refuse_page"`
 	// PartSize is the wanted part size in bytes, 0 for the planner's choice.
-	PartSize int64 `option:"part_size"`
+	PartSize int64 `option:"part_size" template:"part_size"`
 	// Connections bounds the connections of this transfer, 0 for automatic.
-	Connections int `option:"connections"`
+	Connections int `option:"connections" template:"connections"`
 	// RateLimit is in bytes per second; 0 means no limit.
-	RateLimit int64
+	RateLimit int64 `api:"limit_rate" record:"rate_limit"`
 	// RateSchedule is a schedule of rates that is used instead of RateLimit, or "". Package link
 	// parses it.
 	RateSchedule string `option:"limit_rate_schedule"`
@@ -135,17 +136,17 @@ type Spec struct {
 	TotalRate    string `option:"total_rate"`
 	TotalRateKey string `option:"total_rate_key"`
 	// Start is the earliest time at which the transfer may run; zero means immediately.
-	Start time.Time
+	Start time.Time `option:"start_time"`
 	// WhileAttached means that the transfer runs only while a client follows it.
 	WhileAttached bool `option:"while_attached"`
 	// Retries is how many consecutive attempts may fail without progress.
-	Retries int
+	Retries int `record:"retries" template:"retries"`
 	// RetryFor is how long the work keeps trying without progress, even if its retries are used up; see [Spec.Patience].
-	RetryFor time.Duration
+	RetryFor time.Duration `option:"retry_for" template:"retry_for"`
 	// Recoverable are the HTTP statuses that pause the transfer instead of
 	// failing it.
-	Recoverable []int
-	Labels      map[string]string
+	Recoverable []int             `api:"recoverable_statuses" record:"recoverable"`
+	Labels      map[string]string `option:"labels" template:"labels"`
 	// Group is the transfer group whose order applies; "" for none.
 	Group string `option:"group"`
 	// CompletionGroup is the completion group that waits for the transfer; "" for none.
@@ -154,21 +155,21 @@ type Spec struct {
 	// transfer. An empty URL means no resolver.
 	Resolver Webhook
 	// AttentionTTL is how long a transfer waits for attention before it fails.
-	AttentionTTL time.Duration
+	AttentionTTL time.Duration `option:"attention_ttl"`
 	// BodySource is a file or object with the request body, as an alternative to Body.
 	// BodyPin is the version that it must have.
-	BodySource    place.Place
-	BodyPin       Pin
-	Notifications []Notification
+	BodySource    place.Place    `record:"body_source"`
+	BodyPin       Pin            `record:"body_pin,omitempty"`
+	Notifications []Notification `record:"notifications"`
 	// Webhook receives an event when the transfer has ended; nil for none. Package task validates it.
 	Webhook *Receiver
 	// Outgoing has the options that apply only to uploads.
 	Outgoing Outgoing
 	// Traceparent identifies the trace of the transfer, in the format of W3C Trace Context, or is
 	// "".
-	Traceparent string
+	Traceparent string `record:"traceparent"`
 	// CreatedBy is the name of the authenticated caller who created the transfer, or "".
-	CreatedBy string
+	CreatedBy string `option:"created_by"`
 }
 
 // In returns a copy of the normalized spec s with its ids qualified with the namespace ns.
@@ -281,25 +282,26 @@ type Webhook struct {
 
 // Pin identifies a version of stored content.
 type Pin struct {
-	ETag     string
-	Size     int64
-	Modified time.Time
+	ETag     string    `record:"etag"`
+	Size     int64     `record:"size"`
+	Modified time.Time `record:"modified"`
 	// Original is the modification time that an object was stored with. It is zero if it equals
 	// Modified.
-	Original time.Time
+	Original time.Time `record:"original"`
 }
 
 // Notification is a message about the end of a transfer or of a set.
 type Notification struct {
 	// Channel is "log", or one that the node's configuration names.
-	Channel string
+	Channel string `option:"channel"`
 	// Success and Failure are texts with variables in braces; an empty one is
 	// not sent.
-	Success, Failure string
+	Success string `option:"success"`
+	Failure string `option:"failure"`
 	// Messages with the same Tag replace each other. TTL is how long a message stays relevant; 0
 	// means forever.
-	Tag string
-	TTL time.Duration
+	Tag string        `option:"tag"`
+	TTL time.Duration `option:"ttl"`
 }
 
 // DefaultRetries is used when a Spec does not say how often to retry.
@@ -310,5 +312,6 @@ type Fingerprint struct {
 	// Local is the hash of the settings that concern every transfer. Identity is the hash of the
 	// settings that select the transfer's credentials for S3 and SFTP, or "" if the transfer uses
 	// neither.
-	Local, Identity string
+	Local    string `record:"local_settings"`
+	Identity string `record:"identity_settings"`
 }

@@ -29,21 +29,21 @@ const (
 // EventSeries refers to the events of a run, from the one with the number Part to the last.
 type EventSeries struct {
 	// First is the id of the run's first event.
-	First string
-	Part  int
+	First string `record:"first"`
+	Part  int    `record:"part"`
 	// NamesFiles means that files have arrived in the run. A later event would let the recipient clear
 	// their copies, so these events stay open even after their last attempt has failed.
-	NamesFiles bool
+	NamesFiles bool `record:"names_files"`
 }
 
 // EarlyEvents describes the events that a run sends before its end, because one event cannot name all
 // of its files.
 type EarlyEvents struct {
 	// Parts is the number of events that exist. They cover the paths up to After.
-	Parts int
-	After string
+	Parts int    `record:"early_parts"`
+	After string `record:"early_after"`
 	// Through is the last path of the next event while that event is being created, and otherwise "".
-	Through string
+	Through string `record:"early_through"`
 }
 
 // eventWait is the wait of a run for its open events.

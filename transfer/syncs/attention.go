@@ -14,15 +14,16 @@ import (
 // Concerns are the results of runs that nobody has acknowledged. Each may be nil.
 type Concerns struct {
 	// Failure is why a run has not completed, and Doubt is what else it may have left out.
-	Failure, Doubt *errcode.Error
+	Failure *errcode.Error `record:"inherited_failure"`
+	Doubt   *errcode.Error `record:"inherited_doubt"`
 }
 
 // Acknowledged is what users have seen of a sync, besides [Run.Acknowledged].
 type Acknowledged struct {
 	// At is when a user last acknowledged the sync as a whole.
-	At time.Time
+	At time.Time `record:"acknowledged"`
 	// Doubts are the kinds of doubt that need no attention while they recur.
-	Doubts []string
+	Doubts []string `record:"acknowledged_doubts"`
 }
 
 // kindOfDoubt returns what a later doubt must share with this one to count as the same. The message about missing

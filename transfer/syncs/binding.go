@@ -21,11 +21,11 @@ type PreviewID struct {
 // Binding has the entries of the preview that a run is bound to. The zero value allows no loss. A Binding is
 // replaced and never modified.
 type Binding struct {
-	Table Table
+	Table Table `record:"table"`
 	// Of is the sync whose preview has the pages, and Created is its time of creation. Both are zero once the
 	// run has its own copy, which outlasts the preview.
-	Of      string
-	Created time.Time
+	Of      string    `record:"sync"`
+	Created time.Time `record:"sync_created"`
 }
 
 // Bind returns the binding to the preview with the given number, for a run with the given settings.

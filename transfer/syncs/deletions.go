@@ -16,17 +16,20 @@ const emptySource = "the source is empty"
 type MaxDelete struct {
 	// Files, if not nil, is the limit as a number of files. Percent, if not nil, is the limit as a
 	// percentage of the destination's files.
-	Files   *int64
-	Percent *float64
+	Files   *int64   `record:"max_delete_files"`
+	Percent *float64 `record:"max_delete_percent"`
 	// Off removes the limit, and allows deletions even if the source is empty.
-	Off bool
+	Off bool `record:"max_delete_off"`
 	// SourceChange is not a setting. A run sets it after the source or a server has changed, because a
 	// stricter limit then applies; see [SourceChange.Applied].
 	SourceChange *SourceChange
 }
 
 // Listed counts the selected files in the listings of a run.
-type Listed struct{ Source, Destination int64 }
+type Listed struct {
+	Source      int64 `record:"source_files"`
+	Destination int64 `record:"destination_files"`
+}
 
 // Verdict is the decision on the deletions of a run.
 type Verdict uint8

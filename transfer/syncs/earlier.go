@@ -3,12 +3,12 @@ package syncs
 // EarlierRun is a run that had to end before the run that a caller requested. To that caller both are
 // one piece of work, so the later run includes in its result what the earlier one has done.
 type EarlierRun struct {
-	Number int64
-	Counts Counts
+	Number int64  `record:"number"`
+	Counts Counts `record:"counts"`
 	// RenamedFolders is that of the [Run].
-	RenamedFolders int64
+	RenamedFolders int64 `record:"renamed_folders"`
 	// Table is kept as long as the table of the later run.
-	Table Table
+	Table Table `record:"table"`
 }
 
 // Carried lists the outcomes of an earlier run that the later run includes. It finds those files

@@ -20,14 +20,17 @@ import (
 // the root. A pattern that matches a folder matches everything in it, and a trailing slash restricts
 // a pattern to folders.
 type Filter struct {
-	Include, Exclude []string
+	Include []string `option:"include"`
+	Exclude []string `option:"exclude"`
 	// Files are the only paths to select, sorted; empty for all paths. A path that ends in a
 	// slash selects all that is in that folder.
-	Files []string
+	Files []string `record:"files"`
 	// MinSize and MaxSize are in bytes; MaxSize 0 is no limit.
-	MinSize, MaxSize int64
+	MinSize int64 `option:"min_size"`
+	MaxSize int64 `option:"max_size"`
 	// MinAge and MaxAge count from the start of the run; 0 is no limit.
-	MinAge, MaxAge time.Duration
+	MinAge time.Duration `option:"min_age"`
+	MaxAge time.Duration `option:"max_age"`
 }
 
 // Selection is a compiled [Filter]. The zero value selects everything. A Selection is safe for

@@ -12,26 +12,26 @@ import (
 // it covers selected paths only.
 type Findings struct {
 	// Indexed counts the files that were in sync before the run.
-	Indexed int64
+	Indexed int64 `record:"indexed_files"`
 	// Extra counts the files that only the destination has, and that the run keeps.
-	Extra int64
+	Extra int64 `record:"extra_files"`
 	// UnusedChecksums counts the declared checksums whose file the source lacks, and FirstUnused is
 	// the path of the first.
-	UnusedChecksums int64
-	FirstUnused     string
+	UnusedChecksums int64  `record:"unused_checksums"`
+	FirstUnused     string `record:"first_unused_checksum"`
 	// DroppedFolders counts the empty folders that a move into a bucket has removed from its source.
-	DroppedFolders int64
+	DroppedFolders int64 `record:"dropped_folders"`
 	// SourceMayHide means that the server of the source does not list dot files, which the filter may select.
-	SourceMayHide bool
+	SourceMayHide bool `record:"source_may_hide"`
 	// UnreadFolders counts the folders of the destination that cannot be listed and hold no file of the
 	// sync, and FirstUnread is the path of the first.
-	UnreadFolders int64
-	FirstUnread   string
+	UnreadFolders int64  `record:"unread_folders"`
+	FirstUnread   string `record:"first_unread_folder"`
 	// Excluded counts the named paths of a partial run that are not selected, and FirstExcluded is the first.
-	Excluded      int64
-	FirstExcluded string
+	Excluded      int64  `record:"excluded_files"`
+	FirstExcluded string `record:"first_excluded_file"`
 	// LeftProbe is the location of a file that has tested the folders and could not be removed, or "".
-	LeftProbe string
+	LeftProbe string `record:"left_probe"`
 }
 
 // HiddenDotFiles is the warning about a server that omits files from its listings.

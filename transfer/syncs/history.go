@@ -29,11 +29,11 @@ const (
 
 // PastRun is a run in the history. Its table has at least the entries for which [Entry.ChangedIn] is true.
 type PastRun struct {
-	Run
+	Run `record:"run"`
 	// Compact means that the table needs no rewriting.
-	Compact bool
+	Compact bool `record:"compact"`
 	// Omitted is the number of changes that the table lacks.
-	Omitted int64
+	Omitted int64 `record:"omitted"`
 }
 
 // ChangedIn reports whether a run has copied, deleted, removed or failed on the file.

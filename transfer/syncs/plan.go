@@ -33,18 +33,18 @@ const (
 // Cursor is the position of a plan after a page. The zero value is the start.
 type Cursor struct {
 	// After is the last path that was decided.
-	After string
+	After string `record:"after"`
 	// Files lists the source files and destination links whose path is a string prefix of After,
 	// such as "a" if After is "a.txt". They are kept because a later path such as "a/b" would use
 	// one of them as a folder.
-	Files []string
+	Files []string `record:"files"`
 	// Links lists the source links that are skipped or could not be followed, in the same way.
-	Links []string
+	Links []string `record:"links"`
 	// Listed counts the selected files up to After, Paths all paths.
-	Listed Listed
-	Paths  int64
+	Listed Listed `record:",inline"`
+	Paths  int64  `record:"paths"`
 	// Findings covers the paths up to After.
-	Findings Findings
+	Findings Findings `record:",inline"`
 }
 
 func (c Cursor) clone() Cursor {

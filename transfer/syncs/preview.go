@@ -14,11 +14,11 @@ const DraftLifetime = time.Hour
 // so that it changes nothing about the sync. It shares only the numbers of runs and reads the index.
 type Preview struct {
 	Spec Spec
-	Run  Run
+	Run  Run `record:"run"`
 	// SourceChange is set if Spec has another source than the index. It stays pending.
-	SourceChange *SourceChange
+	SourceChange *SourceChange `record:"source_change"`
 	// Superseded means that another run, or a change of the sync, has come after it.
-	Superseded bool
+	Superseded bool `record:"superseded"`
 }
 
 // StartPreview replaces the preview with one that has the given settings. The change may be nil.

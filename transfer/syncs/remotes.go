@@ -17,7 +17,10 @@ type Remotes struct{ Source, Destination *remote.Remote }
 
 // Users identifies the user names at the ends of a sync, because two users may see different files at
 // one URL. The values are hashes, and "" if they are not known; see [place.OtherUser].
-type Users struct{ Source, Destination string }
+type Users struct {
+	Source      string `record:"source_user"`
+	Destination string `record:"destination_user"`
+}
 
 // Users returns the users with which the ends of a template are reached.
 func (r Remotes) Users(t *request.Spec) Users {

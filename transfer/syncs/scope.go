@@ -16,12 +16,12 @@ const maxScope = 512 << 10
 // Scope says what a run covers, and for whom. The zero value is a scheduled run.
 type Scope struct {
 	// Requested means that a caller waits for the result.
-	Requested bool
+	Requested bool `record:"requested"`
 	// Partial means that the run covers only Files, which are sorted. An ended run does not keep them.
-	Partial bool
-	Files   []string
+	Partial bool     `record:"partial"`
+	Files   []string `record:"files"`
 	// Retry means that Files are those that have failed in the run before.
-	Retry bool
+	Retry bool `record:"retry"`
 }
 
 // requestedScope returns the scope of a request for some paths, or for all if there are none.

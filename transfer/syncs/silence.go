@@ -26,9 +26,9 @@ const statusSilent = "SILENT"
 // Expectation is the wait for the next file. It is the zero value without [Spec.ExpectEvery].
 type Expectation struct {
 	// Since is the last arrival, or else when the sync began to expect files or was resumed.
-	Since time.Time
+	Since time.Time `record:"awaited_since"`
 	// Reported means that the tasks which report the silence exist.
-	Reported bool
+	Reported bool `record:"silence_reported"`
 }
 
 // tally is the highest number of arrivals that the counts of a run have shown. After a takeover, the counts

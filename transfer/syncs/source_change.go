@@ -14,19 +14,22 @@ import (
 type SourceChange struct {
 	// Pending means that the index still has the versions of the other source. No run starts until
 	// [Trust.Apply] has removed them.
-	Pending bool
+	Pending bool `record:"pending"`
 	// SameSource means that the source is the same folder as before. SourceMoved and DestinationMoved
 	// mean that an end has another URL, server or user.
-	SameSource, SourceMoved, DestinationMoved bool
+	SameSource       bool `record:"same_source"`
+	SourceMoved      bool `record:"source_moved"`
+	DestinationMoved bool `record:"destination_moved"`
 	// Predecessor is the sync that had the other source, until it is removed; "" for the sync itself.
 	// Created, Index and Mounts are those of the predecessor.
-	Predecessor string
-	Created     time.Time
-	Index       Table
-	Mounts      []string
+	Predecessor string    `record:"predecessor"`
+	Created     time.Time `record:"predecessor_created"`
+	Index       Table     `record:"index"`
+	Mounts      []string  `record:"mounts"`
 	// Files is the number of files that were taken over, and Limit is how many files a run may delete
 	// without approval. While Pending is set, they are those of an earlier change that is not over.
-	Files, Limit int64
+	Files int64 `record:"files"`
+	Limit int64 `record:"limit"`
 }
 
 // changeTo returns the change with which the index gets the ends of a spec, and their users.

@@ -32,52 +32,52 @@ const (
 // exampleFile is the path with which a template is checked.
 const exampleFile = "x"
 
-// Spec has the settings of a sync. It contains secrets.
+// Spec has the settings of a sync. It contains secrets. The tags name the fields of the API and of the
+// record; see package protofield. UpdateSync can change each field that the API has by its tag.
 type Spec struct {
 	// Name is derived from source and destination if it is empty; see [DeriveName].
-	Name string
+	Name string `record:"name"`
 	// Template has the settings that all files share. Its Source and Destination are folders. The
 	// only other fields that are set are ObjectHeaders, Site, Settings, Priority, Cost, Connections,
 	// PartSize, Retries, RetryFor, Labels, TotalRate and RateLimit. RateLimit and Connections apply to the
 	// whole run.
 	Template request.Spec
 
-	Filter  Filter
-	Compare Comparison
+	Filter  Filter     `api:"filter" record:",inline"`
+	Compare Comparison `option:"compare"`
 	// IfExists applies to a destination that differs from its source. The default is to overwrite,
 	// unless that could cost the only copy of a moved file.
-	IfExists  request.IfExists
-	Delete    DeleteMode
-	MaxDelete MaxDelete
+	IfExists  request.IfExists `option:"if_exists"`
+	Delete    DeleteMode       `option:"delete"`
+	MaxDelete MaxDelete        `record:",inline"`
 	// BackupDir is the URL of a folder on the destination's server that receives the files which are
 	// replaced or deleted; "" for none.
-	BackupDir string
-	Links     LinkMode
+	BackupDir string   `option:"backup_dir"`
+	Links     LinkMode `option:"links"`
 	// Perms copies the permission bits between local folders.
-	Perms bool
+	Perms bool `option:"perms"`
 	// StableFor is how long a source must have kept its version before it is copied; 0 for no wait.
-	StableFor time.Duration
+	StableFor time.Duration `option:"stable_for"`
 	// DryRun plans and reports, and changes neither the destination nor the index.
-	DryRun bool
+	DryRun bool `record:"dry_run"`
 	// Checksums are the declared digests by path.
 	Checksums map[string]content.Checksum
-	Options
+	Options   `option:",inline"`
 
 	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
-	Every time.Duration
-	Cron  string
+	Every time.Duration `option:"every"`
+	Cron  string        `option:"cron"`
 	// ExpectEvery is how long no file may arrive before the sync is silent; 0 for no limit.
-	ExpectEvery time.Duration
+	ExpectEvery time.Duration `option:"expect_every"`
 	// Task, a webhook or a command, runs at the end of each run; nil for none.
 	Task          *task.Spec
-	Notifications []request.Notification
+	Notifications []request.Notification `record:"notifications"`
 
 	// Binding is not a setting: a run that is bound to a preview sets it for its batches.
-	Binding *Binding
+	Binding *Binding `record:"binding"`
 }
 
-// Options are the settings of a sync that need no conversion. Each is copied to and from the field
-// that its tag names, in the Sync of the API and in the SyncSpec of the record.
+// Options are the settings of a sync that [Rules] has too. Readers of format 4 know none of them.
 type Options struct {
 	// KeepRuns is the length of the history; 0 for [DefaultKeepRuns].
 	KeepRuns int `option:"keep_runs"`

@@ -64,121 +64,123 @@ const (
 // Run is the state of one run.
 type Run struct {
 	// Number counts the runs of a sync, from 1.
-	Number int64
+	Number int64 `record:"number"`
 	// DryRun: the run only plans. Its counts and its report show what a run would do.
-	DryRun bool
-	Status Status
-	Step   Step
-	Scope
+	DryRun bool   `record:"dry_run"`
+	Status Status `record:"status"`
+	Step   Step   `record:"step"`
+	Scope  `record:"scope"`
 	// Binding is nil unless the run is unfinished and bound to a preview.
-	Binding *Binding
+	Binding *Binding `record:"binding"`
 	// StableAt is when the step StepStable begins; zero until the run waits for it.
-	StableAt time.Time
+	StableAt time.Time `record:"stable_at"`
 	// Finished is zero until the run has ended.
-	Started, Finished time.Time
+	Started  time.Time `record:"started"`
+	Finished time.Time `record:"finished"`
 
 	// Cursor is how far planning has progressed. Planned means that planning has ended, so the
 	// totals are known.
-	Cursor  Cursor
-	Planned bool
+	Cursor  Cursor `record:"cursor"`
+	Planned bool   `record:"planned"`
 	// Counts covers all planned entries. InFlight is the number of bytes of pending entries that
 	// have been copied.
-	Counts   Counts
-	InFlight int64
+	Counts   Counts `record:"counts"`
+	InFlight int64  `record:"in_flight"`
 	// Current is the path of a file that is being copied, or "".
-	Current string
+	Current string `record:"current,text"`
 	// FolderErrors are the first folders that could not be listed; FolderErrorCount counts all of them.
-	FolderErrors     []FolderError
-	FolderErrorCount int64
+	FolderErrors     []FolderError `record:"gaps"`
+	FolderErrorCount int64         `record:"gap_count"`
 	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
-	IndexLost bool
+	IndexLost bool `record:"index_lost"`
 	// DestinationMoved: the index was made with another server or user at the destination.
-	DestinationMoved bool
+	DestinationMoved bool `record:"destination_moved"`
 	// RenamedFolders counts the whole folders that the run has renamed. Their files have no entries. Renaming
 	// has the paths of those that it is about to rename, with "" for the source itself.
-	RenamedFolders int64
-	Renaming       []string
+	RenamedFolders int64    `record:"renamed_folders"`
+	Renaming       []string `record:"renaming"`
 	// Commit is the revision that the run reads, if the source is a repository.
-	Commit string
+	Commit string `record:"commit"`
 	// Mounts are the mount points that held the local folders of the sync, or were inside them, when
 	// this run or an earlier one last checked.
-	Mounts []string
+	Mounts []string `record:"mounts"`
 
 	// Reason says why the run waits or is paused, why its deletions were held or refused, or what it lacks.
-	Reason string
+	Reason string `record:"reason,text"`
 	// Err is the cause of the status StatusFailed, or of a pause that no user has requested.
-	Err *errcode.Error
+	Err *errcode.Error `record:"error"`
 	// Table refers to the pages of the run. While the run is in progress, they hold the entries as
 	// they were when the current step began. Once it has ended, they hold its report, until the
 	// next run starts.
-	Table Table
+	Table Table `record:"table"`
 	// TaskID is the task that reports the end of the run; "" for none.
-	TaskID string
+	TaskID string `record:"task"`
 	// Early is the zero value unless the run of a move needs several events.
-	Early EarlyEvents
+	Early EarlyEvents `record:",inline"`
 	// Earlier is the zero value unless the run was requested while another was unfinished.
-	Earlier EarlierRun
+	Earlier EarlierRun `record:"earlier,omitempty"`
 
 	// ConfiguredBy is [State.ConfiguredBy] at the start of the run.
-	ConfiguredBy string
+	ConfiguredBy string `record:"configured_by"`
 	// Approved is when the caller ApprovedBy approved the deletions; zero if nobody has.
-	Approved   time.Time
-	ApprovedBy string
+	Approved   time.Time `record:"approved"`
+	ApprovedBy string    `record:"approved_by"`
 	// Acknowledged is when a user acknowledged the end of the run; zero if nobody has.
-	Acknowledged time.Time
+	Acknowledged time.Time `record:"acknowledged"`
 }
 
 // State is the state of a sync.
 type State struct {
 	// Spec has secrets.
-	Spec             Spec
-	Created, Updated time.Time
+	Spec    Spec
+	Created time.Time `record:"created"`
+	Updated time.Time `record:"updated"`
 	// ConfiguredBy is the caller who last changed the settings, "" if that is not known.
-	ConfiguredBy string
+	ConfiguredBy string `record:"configured_by"`
 	// Paused: no run starts or proceeds until the sync is resumed.
-	Paused bool
+	Paused bool `record:"paused"`
 	// Runs are the last runs, newest first. Only the first may not have ended.
-	Runs []Run
+	Runs []Run `record:"runs"`
 	// Past is the history before the last run, newest first. It is replaced and never modified.
-	Past []PastRun
+	Past []PastRun `record:"past"`
 	// Index has the files that previous runs have left in sync.
-	Index Table
+	Index Table `record:"index"`
 	// LastSuccess is the end of the last successful run, not counting dry runs.
-	LastSuccess time.Time
+	LastSuccess time.Time `record:"last_success"`
 	// LastArrival is when a run last delivered a new or changed file; zero if that is not known.
-	LastArrival time.Time
-	Expectation Expectation
+	LastArrival time.Time   `record:"last_arrival"`
+	Expectation Expectation `record:",inline"`
 	// Inherited has the concerns of the runs before the last. They count until a whole run has replaced them.
-	Inherited    Concerns
-	Acknowledged Acknowledged
+	Inherited    Concerns     `record:",inline"`
+	Acknowledged Acknowledged `record:",inline"`
 	// ListedFrom is the number of the first run whose list of paths had all of the present list; 0 if that is not known.
-	ListedFrom int64
+	ListedFrom int64 `record:"listed_from"`
 	// NextRun is when the schedule starts the next run; zero without a schedule.
-	NextRun time.Time
+	NextRun time.Time `record:"next_run"`
 	// Queued means that a run starts as soon as it can. Dropped counts the scheduled runs that were
 	// omitted because a run was already queued.
-	Queued  bool
-	Dropped int64
+	Queued  bool  `record:"queued"`
+	Dropped int64 `record:"dropped"`
 	// QueuedRun is the number of the queued run.
-	QueuedRun int64
+	QueuedRun int64 `record:"queued_run"`
 	// QueuedScope covers all requests that share the queued run.
-	QueuedScope Scope
+	QueuedScope Scope `record:"queued_scope"`
 	// QueuedBinding is the Binding of the queued run.
-	QueuedBinding *Binding
+	QueuedBinding *Binding `record:"queued_binding"`
 	// Apart means that a run has checked that the source and the destination of a move are not two names for
 	// one folder.
-	Apart bool
+	Apart bool `record:"apart"`
 	// OpenEvents are the events of a move that are not known to have ended, oldest first.
 	OpenEvents []EventSeries
 	// Interrupted: the process of a command has ended, and its runs wait until a user resumes them.
-	Interrupted bool
+	Interrupted bool `record:"interrupted"`
 	// SourceChange is nil unless the index was made with another source.
-	SourceChange *SourceChange
+	SourceChange *SourceChange `record:"source_change"`
 	// Users are those with which the index was made.
-	Users Users
+	Users Users `record:",inline"`
 	// EventSalt is part of the ids of tasks. It changes before the first event of each run, and with each
 	// import: after a restore or a failover the numbers of runs repeat, and a run may end again with other files.
-	EventSalt string
+	EventSalt string `record:"restore_id"`
 	// Preview is the last dry run that was requested; nil for none.
 	Preview *Preview
 	// Draft means that the sync was never created: the state only holds a preview, for a while.

@@ -24,9 +24,9 @@ type File struct {
 // FolderError describes a folder that could not be listed completely, created or given its mode.
 type FolderError struct {
 	// Folder ends in a slash, or is "" for the root.
-	Folder        string
-	AtDestination bool
-	Err           *errcode.Error
+	Folder        string         `record:"folder"`
+	AtDestination bool           `record:"at_destination"`
+	Err           *errcode.Error `record:"error"`
 }
 
 // listing reads a stream of files with one file of lookahead, and turns errors and out-of-order

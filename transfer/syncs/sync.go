@@ -48,38 +48,38 @@ type Sync struct {
 type Work struct {
 	// Open has the batches whose results are not in Done yet, in the order of their pages. A batch
 	// is recorded here before it is created.
-	Open []OpenBatch
+	Open []OpenBatch `record:"open"`
 	// EndedBatches has the ids of batches that have ended and must be deleted.
-	EndedBatches []string
+	EndedBatches []string `record:"spent"`
 	// Done has the leading pages of the run that the current step has finished.
-	Done Table
+	Done Table `record:"done"`
 	// Source is the source at the revision that the run has pinned; "" if it has no revisions.
-	Source string
+	Source string `record:"source"`
 	// Ending is the status with which the run ends when its batches have stopped; "" if it proceeds.
-	Ending Status
+	Ending Status `record:"ending"`
 	// Announce means that the tasks that report the last run may still have to be created.
-	Announce bool
+	Announce bool `record:"announce"`
 	// Approved means that a user has approved the deletions of the active run.
-	Approved bool
+	Approved bool `record:"approved"`
 	// QueuedDryRun means that the queued run is a dry run.
-	QueuedDryRun bool
+	QueuedDryRun bool `record:"queued_dry_run"`
 	// Followed means that the queued run was requested while the last run was unfinished. The report of the
 	// queued run then includes what the last run has done.
-	Followed bool
+	Followed bool `record:"followed"`
 	// Outdated means that the last run has waited for a user, so its listing may be old. That run does not
 	// count as a success, and in a mirror the queued run creates the tasks for both.
-	Outdated bool
+	Outdated bool `record:"outdated"`
 	// Removing means that the sync is being deleted.
-	Removing bool
+	Removing bool `record:"removing"`
 }
 
 // OpenBatch is a batch of the current step.
 type OpenBatch struct {
-	ID string
+	ID string `record:"id"`
 	// Page is the position of the batch's page in the table of the run.
-	Page int64
+	Page int64 `record:"page"`
 	// Result is nil until the batch has ended.
-	Result *PageRef
+	Result *PageRef `record:"result"`
 }
 
 // batchIDs returns the batches that may exist.

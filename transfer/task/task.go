@@ -20,21 +20,24 @@ const (
 
 // Spec describes the action of a task. It may contain credentials.
 type Spec struct {
-	Kind Kind
+	Kind Kind `record:"kind"`
 	// URL and Secret are those of a Webhook. URL is canonical, Secret has the form whsec_….
-	URL, Secret string
-	Hook
+	URL    string `record:"url"`
+	Secret string `record:"secret"`
+	Hook   `record:",inline"`
 	// Command is the name of an Exec's command in the node's configuration.
-	Command string
+	Command string `record:"command"`
 	// Template is used by a Submit to create one transfer for each completed member. It may have
 	// variables, so it is not normalized.
 	Template *request.Spec
 	// Text is the text of a Notification, and Channel is its receiver. A message replaces earlier
 	// messages with the same Tag. If Expires is not zero, the message is not sent after that time.
-	Text, Channel, Tag string
-	Expires            time.Time
+	Text    string    `record:"text"`
+	Channel string    `record:"channel"`
+	Tag     string    `record:"tag"`
+	Expires time.Time `record:"expires"`
 	// Silence means that the event reports the silence of a sync, and not the end of a run.
-	Silence bool
+	Silence bool `record:"silence"`
 }
 
 // Hook has the options of a Webhook.
@@ -76,37 +79,42 @@ func (p Phase) Ended() bool { return p == PhaseSucceeded || p == PhaseDeadLetter
 
 // Attempt is one delivery.
 type Attempt struct {
-	Start, End time.Time
-	Node       string
+	Start time.Time `record:"start"`
+	End   time.Time `record:"end"`
+	Node  string    `record:"node"`
 	// Status is the status code of a webhook's response, 0 without one; Exit is the exit code of a
 	// command.
-	Status  int
+	Status  int `record:"status"`
 	Exit    int
 	HasExit bool
 	// Output is the beginning of a response, or the end of a command's output.
-	Output string
-	Err    *errcode.Error
+	Output string         `record:"output"`
+	Err    *errcode.Error `record:"error"`
 }
 
 // State is the recorded state of a task.
 type State struct {
-	ID   string
+	ID   string `record:"id"`
 	Spec Spec
 	// CompletionGroup or Transfer names the trigger of the task.
-	CompletionGroup, Transfer string
-	Phase                     Phase
+	CompletionGroup string `record:"completion_group"`
+	Transfer        string `record:"transfer"`
+	Phase           Phase  `record:"phase"`
 	// Attempts counts all attempts. Planned counts the attempts of the current plan; a redelivery
 	// starts a new plan.
-	Attempts, Planned int
+	Attempts int `record:"attempts"`
+	Planned  int `record:"planned"`
 	// History has the last attempts, oldest first.
-	History []Attempt
+	History []Attempt `record:"history"`
 	// NotBefore is when a pending task is tried again. A running task has it only during a [TryAgain].
-	NotBefore                  time.Time
-	Created, Updated, Finished time.Time
+	NotBefore time.Time `record:"not_before"`
+	Created   time.Time `record:"created"`
+	Updated   time.Time `record:"updated"`
+	Finished  time.Time `record:"finished"`
 	// Err is the error of the last attempt, or why the task was abandoned.
-	Err *errcode.Error
+	Err *errcode.Error `record:"error"`
 	// Submitted are the transfers that the task has created.
-	Submitted []string
+	Submitted []string `record:"submitted"`
 }
 
 // OfSync reports whether the task is the webhook or command that runs at the end of a sync run. In

@@ -32,17 +32,17 @@ type Spec struct {
 	// Download is the template for all downloads. Its Source is the URL of the list, or "" if the
 	// field List holds the list itself. Its Destination is a folder and ends in a slash.
 	Download request.Spec
-	List     []byte
+	List     []byte `record:"list"`
 	// Group is the template for the completion group of each run.
 	Group completion.Spec
 	// Every and Cron are the schedule. If neither is set, the set runs only on request.
-	Every time.Duration
-	Cron  string
+	Every time.Duration `option:"every"`
+	Cron  string        `option:"cron"`
 	// MaxItems limits the number of items, MaxBytes the sum of their sizes; 0 is no limit.
-	MaxItems int
-	MaxBytes int64
+	MaxItems int   `option:"max_items"`
+	MaxBytes int64 `option:"max_bytes"`
 	// Keep is how many versions of each item are kept.
-	Keep int
+	Keep int `option:"keep"`
 }
 
 // GroupID returns the id that a set's completion group template has.

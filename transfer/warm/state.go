@@ -35,10 +35,10 @@ const (
 
 // ListEntry is one entry of a list, as written there.
 type ListEntry struct {
-	URL      string
+	URL      string `record:"url"`
 	Mirrors  []string
-	Name     string
-	Checksum string
+	Name     string `record:"name"`
+	Checksum string `record:"checksum"`
 	Headers  []place.Header
 	// Size is in bytes, or 0 if the list has no size.
 	Size int64
@@ -46,14 +46,14 @@ type ListEntry struct {
 
 // Item is one URL of a set.
 type Item struct {
-	ListEntry
-	Outcome Outcome
-	Err     *errcode.Error
+	ListEntry `record:",inline"`
+	Outcome   Outcome        `record:"outcome"`
+	Err       *errcode.Error `record:"error"`
 	// Transfer is the id of the last run's download, "" for none. It is set before the download is
 	// created.
-	Transfer string
+	Transfer string `record:"transfer"`
 	// Versions are the kept versions, newest last.
-	Versions []Version
+	Versions []Version `record:"versions"`
 }
 
 // Version is one downloaded version of an item.
@@ -110,24 +110,29 @@ func (i *Item) fail(e *errcode.Error) {
 
 // State is the state of a set.
 type State struct {
-	Spec Spec
+	Spec Spec `record:",inline"`
 	// Run is the id of the current or last run, and of its completion group.
-	Run string
+	Run string `record:"run"`
 	// Running means that the run has not ended. Fetching means that all downloads of the run have
 	// been created.
-	Running, Fetching bool
+	Running  bool `record:"running"`
+	Fetching bool `record:"fetching"`
 	// Started and Ended are the start and the end of the last run. Succeeded is the start of the
 	// last run without a failure. Next is the start of the next run, or zero if it is not known.
-	Created, Started, Ended, Succeeded, Next time.Time
-	Items                                    []Item
+	Created   time.Time `record:"created"`
+	Started   time.Time `record:"started"`
+	Ended     time.Time `record:"ended"`
+	Succeeded time.Time `record:"succeeded"`
+	Next      time.Time `record:"next"`
+	Items     []Item    `record:"items"`
 	// Omitted counts the entries of the list beyond MaxItems.
-	Omitted int
+	Omitted int `record:"left_out"`
 	// ListWarnings name the fields of the list that are not used.
-	ListWarnings []string
+	ListWarnings []string `record:"list_warnings"`
 	// Err is why the last run has failed as a whole, mostly because its list could not be read.
-	Err *errcode.Error
+	Err *errcode.Error `record:"error"`
 	// Obsolete are the destinations of versions that are no longer kept and not yet removed.
-	Obsolete []string
+	Obsolete []string `record:"obsolete"`
 }
 
 // configure applies settings to a new or idle set. The next run is due immediately.
