@@ -47,7 +47,7 @@ func (n *Node) openFiles() error {
 	for _, root := range n.cfg.FileRoots {
 		roots = append(roots, filepath.Clean(root))
 	}
-	cfg := file.Config{Buffers: n.buffers}
+	cfg := file.Config{Buffers: n.buffers, DataDir: n.cfg.DataDir}
 	switch {
 	case n.role.foreground:
 	case len(roots) == 0:

@@ -347,10 +347,11 @@ func (m *machine) storeBackoff(err *errcode.Error) time.Duration {
 
 // retrySearch schedules another search for an unrecorded upload. It does not if the store reports
 // that the name is invalid, because then no such upload can exist. An unrecorded stream is empty, and expires.
+// A disk that is not mounted may never return.
 func (m *machine) retrySearch(err *errcode.Error) {
 	switch {
 	case !m.MaybeBegun:
-	case err.Code == errcode.StoreInvalid, m.Traits.InOrder:
+	case err.Code == errcode.StoreInvalid, err.Code == errcode.DestUnmounted, m.Traits.InOrder:
 		m.MaybeBegun = false
 		m.persist()
 	default:

@@ -152,6 +152,7 @@ func (m *machine) replaceSource(url string) {
 		url, _, _ = strings.Cut(url, "#")
 	}
 	m.Spec.Source = m.Spec.Source.MovedTo(place.Of(url))
+	m.Spec.SourceMount = ""
 	m.Spec.Mirrors = nil
 	m.sourcesReplaced()
 }
@@ -201,6 +202,10 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	spec.ID = old.ID
 	spec.Destination.Place = old.Destination.Place
 	spec.Site = place.CompleteSite(old.Site, spec.Site)
+	spec.DestinationMount = cmp.Or(old.DestinationMount, spec.DestinationMount)
+	if spec.Source.Place == old.Source.Place {
+		spec.SourceMount = cmp.Or(old.SourceMount, spec.SourceMount)
+	}
 	m.Spec = spec
 	if spec.Source.Place != old.Source.Place || !slices.Equal(spec.Mirrors, old.Mirrors) {
 		m.sourcesReplaced()

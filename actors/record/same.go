@@ -18,6 +18,8 @@ import (
 func SameSpec(a, b *request.Spec) bool {
 	there := *b
 	there.Site = a.Site
+	there.SourceMount = a.SourceMount // a repeated command must not make the work forget a missing disk
+	there.DestinationMount = a.DestinationMount
 	there.Start = a.Start
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare

@@ -50,8 +50,8 @@ func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.
 	store := t.cfg.Stores.ForRemoval(&t.state.Spec)
 	return func(c context.Context) *errcode.Error {
 		err := store.Abort(c, backend.Upload(e.Upload))
-		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) {
-			t.cfg.Logger.WarnContext(c, "an unfinished upload stays: its removal is not permitted", slog.String("transfer", t.ID), slog.Any("error", err))
+		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) || errcode.IsUnmounted(err) {
+			t.cfg.Logger.WarnContext(c, "an unfinished upload stays: it cannot be removed", slog.String("transfer", t.ID), slog.Any("error", err))
 			return nil
 		}
 		if err != nil {

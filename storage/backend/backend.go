@@ -30,12 +30,21 @@ type Location struct {
 	Side hostgate.Side
 	// Patience is the value for [hostgate.Call].
 	Patience time.Duration
+	// Disk must be mounted for each call.
+	Disk Disk
 }
 
 // LocationOf returns the location of an end of a transfer, or of a sync with this template. The access rules
 // were checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
-	return Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
+	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
+	switch end.Place {
+	case spec.Destination.Place:
+		at.Disk = Disk{spec.DestinationMount, errcode.DestUnmounted}
+	case spec.Source.Place:
+		at.Disk = Disk{spec.SourceMount, errcode.SourceUnmounted}
+	}
+	return at
 }
 
 // At returns the location of a URL that needs no headers or network settings, such as the URL of a

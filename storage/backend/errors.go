@@ -21,8 +21,8 @@ func StoreError(err error) *errcode.Error {
 		}
 		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "an unexpected failure: " + err.Error()}
 	}
-	if refusal, ok := errors.AsType[*errcode.Error](se.Err); ok && (se.Kind == storage.ErrDenied || se.Kind == storage.ErrInvalid) {
-		*e = *refusal // of a remote, an account or the egress rules
+	if refusal, ok := errors.AsType[*errcode.Error](se.Err); ok && (se.Kind == storage.ErrDenied || se.Kind == storage.ErrInvalid || errcode.IsUnmounted(refusal)) {
+		*e = *refusal // of a remote, an account, the egress rules or a disk
 		e.Err = err
 		return e
 	}

@@ -149,7 +149,8 @@ func isMissing(err error) bool {
 	return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder)
 }
 
-// isTemporary reports whether the call that returned an error may succeed if it is repeated.
+// isTemporary reports whether the call that returned an error may succeed if it is repeated. Other errors can pass
+// for a refusal or a missing file, so a move from an unmounted disk would take its source for removed.
 func isTemporary(err error) bool {
-	return err != nil && backend.AsError(err).Code.Class() == errcode.Transient
+	return backend.IsTransient(err) || errcode.IsUnmounted(err)
 }

@@ -159,6 +159,24 @@ func TestResumeNeedsTheCopy(t *testing.T) {
 	expectNames(t, dir, "copy")
 }
 
+func TestMoveDoesNotEndWithoutItsDisks(t *testing.T) {
+	for _, code := range []errcode.Code{errcode.SourceUnmounted, errcode.DestUnmounted} {
+		dir := t.TempDir()
+		src := copied(t, dir+"/a", "one")
+		src.Copy = copied(t, dir+"/copy", "one").File
+		end := &src.File
+		if code == errcode.DestUnmounted {
+			end = &src.Copy
+		}
+		end.At.Disk = backend.Disk{MountPoint: dir, Code: code}
+		var err error
+		end.Backend, err = end.Backend.(*file.Backend).Bind(end.At, backend.Guard{})
+		must(t, err)
+		expectCode(t, Resume(t.Context(), src), code)
+		expectNames(t, dir, "a copy")
+	}
+}
+
 func TestDamagedCopyStaysIfItsSourceIsGone(t *testing.T) {
 	dir := t.TempDir()
 	src := copied(t, dir+"/a", "one")

@@ -28,7 +28,8 @@ func IsRefused(err error) bool { return !StopsRun(backend.AsError(err)) }
 func ConcernsAll(e *errcode.Error) bool {
 	switch e.Code {
 	case errcode.StoreFull, errcode.Login, errcode.ProxyAuth, errcode.HostKey, errcode.SSHAlgorithm, errcode.Network, errcode.TLSVerify, errcode.Egress, errcode.DNS,
-		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound:
+		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound,
+		errcode.DestUnmounted, errcode.SourceUnmounted:
 		return true
 	case errcode.StoreDenied: // the credentials are refused, not only the access to one file
 		return errors.Is(e, syscall.EROFS) || (!errors.Is(e, backend.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission))

@@ -149,6 +149,11 @@ func TestUnmountedDisks(t *testing.T) {
 		t.Errorf("a destination that is unmounted during the run: %v", failure)
 	}
 
+	noFiles := func(string) []syncs.Entry { return nil }
+	if _, _, failure := p.Mounts().Check([]string{destination}, noFiles); failure == nil || failure.Code != errcode.DestUnmounted {
+		t.Errorf("a first run that resumes without its disk: %v", failure)
+	}
+
 	p.from.remove("inner/a")
 	p.from.put("inner/stray", "written while the disk is missing")
 	p.SetMounts(source)
@@ -156,7 +161,7 @@ func TestUnmountedDisks(t *testing.T) {
 		t.Errorf("a disk inside the source: %q, %v, %v", mounts, folderErrs, failure)
 	}
 	p.SetMounts("/")
-	if _, _, failure := p.Mounts().Check(known, sample); failure == nil || failure.Code != errcode.SourceMissing {
+	if _, _, failure := p.Mounts().Check(known, sample); failure == nil || failure.Code != errcode.SourceUnmounted {
 		t.Errorf("the disk of the source: %v", failure)
 	}
 	must(t, os.RemoveAll(destination+"/inner"))

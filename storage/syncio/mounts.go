@@ -13,7 +13,8 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// Mounts notices when a disk of the local folders is missing.
+// Mounts notices when a disk of an earlier run is missing. The backend of each end refuses its calls without the
+// disk that the last command has found. That leaves disks inside the folders, and commands that have found no disk.
 type Mounts struct {
 	*pair
 	// systemMounts returns all mount points.
@@ -53,7 +54,6 @@ func systemMounts() (points []string) {
 // inside the source, it is a folder error. Otherwise it is an error, because a run would fill the wrong disk or
 // delete what is on the missing one.
 func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry) (mounts []string, folderErrs []syncs.FolderError, err *errcode.Error) {
-	const forget = "remove the sync with 'godwit sync rm NAME'"
 	// A file root may be a mount point on one node and a plain folder on another. If that point were recorded,
 	// the other node would take the disk for missing.
 	mounts = slices.DeleteFunc(m.Points(), func(point string) bool {
@@ -64,17 +64,16 @@ func (m *Mounts) Check(known []string, sample func(folder string) []syncs.Entry)
 			continue
 		}
 		if folder, concerns := m.mountIn(m.destination, point); concerns && m.policy.hasLostCopies(m.destination, folder, sample) {
-			return known, nil, errUnmounted(errcode.DestUnmounted, point, forget)
+			return known, nil, backend.Disk{MountPoint: point, Code: errcode.DestUnmounted}.Unmounted()
 		}
 		switch folder, concerns := m.mountIn(m.source, point); {
 		case !concerns || !m.source.hasLost(folder, sample):
 		case folder == "":
-			return known, nil, errUnmounted(errcode.SourceMissing, point, forget)
+			return known, nil, backend.Disk{MountPoint: point, Code: errcode.SourceUnmounted}.Unmounted()
 		default:
-			folderErrs = append(folderErrs, syncs.FolderError{
-				Folder: folder,
-				Err:    errUnmounted(errcode.ListFailed, point, "remove or exclude that folder"),
-			})
+			e := errcode.Errorf(errcode.ListFailed, "the disk that was mounted at %s is not mounted; "+
+				"mount it, or remove or exclude that folder if the disk is gone for good", point)
+			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, Err: e})
 			mounts = append(mounts, point)
 		}
 	}
@@ -95,17 +94,16 @@ func (x *side) hasLost(folder string, sample func(folder string) []syncs.Entry) 
 		return false
 	}
 	entries := sample(folder)
+	if len(entries) == 0 { // before the first run has ended, nothing can show that the disk is there
+		return folder == ""
+	}
 	missing := 0
 	for _, e := range entries {
 		if _, err := os.Lstat(x.Name(e.Path)); err != nil {
 			missing++
 		}
 	}
-	return missing > 0 && 2*missing >= len(entries)
-}
-
-func errUnmounted(code errcode.Code, point, otherwise string) *errcode.Error {
-	return errcode.Errorf(code, "the disk that was mounted at %s is not mounted; mount it, or %s if the disk is gone for good", point, otherwise)
+	return 2*missing >= len(entries)
 }
 
 // Points returns the mount points that hold the local folders of the sync, or are inside them.
@@ -141,7 +139,7 @@ func (m *Mounts) CheckStillMounted(seen []string) *errcode.Error {
 		case m.destination.isBelow(point):
 			return errcode.Errorf(errcode.DestUnmounted, "the disk at %s was unmounted during the run", point)
 		case m.source.isBelow(point):
-			return errcode.Errorf(errcode.SourceMissing, "the disk at %s was unmounted during the run", point)
+			return errcode.Errorf(errcode.SourceUnmounted, "the disk at %s was unmounted during the run", point)
 		}
 	}
 	return nil

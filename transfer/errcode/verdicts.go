@@ -23,3 +23,6 @@ func IsMissing(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && e != nil && (e.Code == SourceMissing || e.Status == notFound || e.Status == gone)
 }
+
+// IsUnmounted reports whether the disk of a source or a destination is not mounted.
+func IsUnmounted(err error) bool { return Has(err, DestUnmounted) || Has(err, SourceUnmounted) }

@@ -80,6 +80,10 @@ type Spec struct {
 	// Site identifies the servers of the transfer's objects; see [place.Scheme.SiteIn].
 	// It is "" if there are none, and in records of earlier versions.
 	Site string `record:"site"`
+	// SourceMount and DestinationMount are the mount points of the disks that held the local ends when the work was
+	// created. They are "" for an end that needs no such disk, and in records of earlier versions.
+	SourceMount      string `record:"source_mount"`
+	DestinationMount string `record:"destination_mount"`
 	// Settings identifies the settings of the command that created the transfer. It is zero on a
 	// service and in records of earlier versions.
 	Settings Fingerprint `record:",inline"`

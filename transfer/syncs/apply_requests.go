@@ -155,6 +155,8 @@ func sameSettings(a, b *Spec) bool {
 	x := *a
 	x.Template.Settings = b.Template.Settings
 	x.Template.RetryFor = b.Template.RetryFor // a command may be repeated with or without --detach
+	x.Template.SourceMount = b.Template.SourceMount
+	x.Template.DestinationMount = b.Template.DestinationMount
 	return x.Equal(b)
 }
 

@@ -490,7 +490,7 @@ func syncError(m *pb.Sync) error {
 	e := &cli.Error{Code: m.GetError().GetCode(), Message: m.GetError().GetMessage()}
 	source, _ := progress.SyncEnds(m)
 	switch errcode.Code(e.Code) {
-	case errcode.SourceMissing:
+	case errcode.SourceMissing, errcode.SourceUnmounted:
 		e.Message = source + ": " + e.Message
 	case errcode.NotFolder:
 		e.Advice = "Source and destination must be folders. To copy one file, use 'godwit cp'."

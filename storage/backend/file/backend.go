@@ -37,6 +37,9 @@ type Backend struct {
 	guard backend.Guard
 	// mounts may be nil.
 	mounts Mounts
+	disk   backend.Disk
+	// anchors are the real paths of the configured roots and of the data folder.
+	anchors []string
 	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
 	roots, excluded []string
 	buffers         *backend.BufferPool
@@ -72,10 +75,17 @@ func New(cfg Config) (*Backend, error) {
 	if len(cfg.Roots) == 0 {
 		cfg.Roots = nil
 	}
+	var anchors []string
+	for _, folder := range append([]string{cfg.DataDir}, cfg.Roots...) {
+		if resolved, err := filepath.EvalSymlinks(folder); err == nil {
+			anchors = append(anchors, resolved)
+		}
+	}
 	mask := Umask()
 	return &Backend{
 		roots:    cfg.Roots,
 		mounts:   cfg.Mounts,
+		anchors:  anchors,
 		buffers:  cfg.Buffers,
 		syncs:    newDirSync(),
 		folders:  newFolders(),
@@ -85,9 +95,10 @@ func New(cfg Config) (*Backend, error) {
 }
 
 // Bind is the [backend.Driver] for files.
-func (o *Backend) Bind(_ backend.Location, guard backend.Guard) (backend.Backend, error) {
+func (o *Backend) Bind(at backend.Location, guard backend.Guard) (backend.Backend, error) {
 	bound := *o
 	bound.guard = guard
+	bound.disk = at.Disk
 	return &bound, nil
 }
 
@@ -193,7 +204,7 @@ func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	const op = "sync"
 	defer o.convert(up.Name, &err)
 	// A transfer syncs before it records a pause, so waiting for the root would hold up its commands.
-	if err := o.checkRoot(up.Name); err != nil {
+	if err := o.checkMount(up.Name, false); err != nil {
 		return err
 	}
 	ctx, err = o.guard.Permit(ctx, backend.Read, place.FileURL(up.Name))
@@ -286,7 +297,7 @@ func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	p, err := o.openNamed(ctx, op, name, false)
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrNotFolder:
-		return o.checkRoot(name)
+		return o.checkMount(name, false)
 	}
 	if err != nil {
 		return err
@@ -297,7 +308,7 @@ func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	case err != nil:
 		return o.fail(op, name, err)
 	case info == nil:
-		return o.checkRoot(name)
+		return o.checkMount(name, false)
 	case !info.Mode().IsRegular():
 		return notFile(op, name)
 	}

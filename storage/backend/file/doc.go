@@ -4,6 +4,10 @@
 // partial file beside its destination, with a journal of the completed parts, and is renamed when
 // it is complete and synced. A small object is written in one step and needs no journal.
 //
+// An unmounted disk looks like an empty folder. New work therefore records the [Backend.MountPoint] of each local
+// end, and the backend of that end refuses every call while nothing is mounted there. It looks before the call, again
+// before a rename or a removal, and before it reports a file as missing.
+//
 // There are no guarantees on network file systems, whose renames are unreliable.
 //
 // docs/adr/flushes.md and docs/adr/publishing.md have the reasons for this design.

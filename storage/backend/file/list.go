@@ -103,7 +103,7 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 		return o.blameRoot(name, o.fail(op, name, err))
 	}
 	defer dir.Close()
-	if err := o.checkRoot(name); err != nil { // dir may be the empty mount point
+	if err := o.checkMount(name, false); err != nil { // dir may be the empty mount point
 		return err
 	}
 	for ctx.Err() == nil {

@@ -23,13 +23,18 @@ type Mounts interface {
 // HoldsRoot is [Mounts.HoldsRoot], or false without [Config.Mounts].
 func (o *Backend) HoldsRoot(folder string) bool { return o.mounts != nil && o.mounts.HoldsRoot(folder) }
 
-// permit waits for the root of a URL, and then asks the guard.
+// permit waits for the root of a URL, checks its disk, and then asks the guard.
 func (o *Backend) permit(ctx context.Context, use backend.Use, url string) (context.Context, error) {
-	if o.mounts == nil {
+	if o.mounts == nil && o.disk.MountPoint == "" {
 		return o.guard.Permit(ctx, use, url)
 	}
 	name := place.NameInStore(url)
-	if err := o.mounts.Await(ctx, name, use != backend.Read); err != nil {
+	if o.mounts != nil {
+		if err := o.mounts.Await(ctx, name, use != backend.Read); err != nil {
+			return ctx, backend.StoreError(err)
+		}
+	}
+	if err := o.checkDisk(name); err != nil {
 		return ctx, backend.StoreError(err)
 	}
 	permitted, err := o.guard.Permit(ctx, use, url)
@@ -39,7 +44,7 @@ func (o *Backend) permit(ctx context.Context, use backend.Use, url string) (cont
 	return storage.WithPrecondition(permitted, func() error {
 		// The mount may have been lost before the folder was opened. That folder stays the wrong one when
 		// the mount returns, so this check must not wait.
-		if err := o.mounts.Check(name, false); err != nil {
+		if err := o.checkMount(name, false); err != nil {
 			return err
 		}
 		// A call that has hung in a frozen mount may have lost its shard, although the node has its lease.
@@ -50,23 +55,20 @@ func (o *Backend) permit(ctx context.Context, use backend.Use, url string) (cont
 	}), nil
 }
 
-// checkRoot returns an error if the root of a name cannot be read.
-func (o *Backend) checkRoot(name string) error {
-	if o.mounts == nil {
-		return nil
-	}
-	return o.mounts.Check(name, false)
-}
-
-// blameRoot replaces an error with the fault of the root that may have caused it. Otherwise a mount that is lost
-// during a call would look like a missing file, and a disk that becomes read-only would fail the work.
-func (o *Backend) blameRoot(name string, err error) error {
-	if o.mounts == nil {
+// checkMount returns an error if the disk or the root of a name cannot be used.
+func (o *Backend) checkMount(name string, write bool) error {
+	if err := o.checkDisk(name); err != nil || o.mounts == nil {
 		return err
 	}
+	return o.mounts.Check(name, write)
+}
+
+// blameRoot replaces an error with the fault of the root or the disk that may have caused it. Otherwise a mount that is lost
+// during a call would look like a missing file, and a disk that becomes read-only would fail the work.
+func (o *Backend) blameRoot(name string, err error) error {
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrDenied, backend.ErrNoUpload:
-		if fault := o.mounts.Check(name, errors.Is(err, syscall.EROFS)); fault != nil {
+		if fault := o.checkMount(name, errors.Is(err, syscall.EROFS)); fault != nil {
 			return fault
 		}
 	}

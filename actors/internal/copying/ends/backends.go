@@ -64,7 +64,7 @@ func (s Stores) storeOf(spec *request.Spec, end place.End) backend.PartWriter {
 // is removed even from a folder that the namespace may no longer use.
 func (s Stores) ForRemoval(spec *request.Spec) backend.PartWriter {
 	if s.Scoped != nil && spec.Destination.Scheme().IsLocal() {
-		if store := s.At(spec.Destination.URL()); store != nil {
+		if store := s.partsAt(backend.LocationOf(spec, place.EndAt(spec.Destination.URL()))); store != nil {
 			return store
 		}
 	}

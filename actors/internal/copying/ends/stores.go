@@ -1,11 +1,13 @@
 package ends
 
 import (
+	"cmp"
 	"errors"
 
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -50,6 +52,22 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 		}
 	}
 	return lines
+}
+
+// RecordMounts gives new work the mount points of its local ends. A large file of a sync keeps those of its sync.
+func (s Stores) RecordMounts(spec *request.Spec) {
+	spec.SourceMount = cmp.Or(spec.SourceMount, s.mountPoint(spec.Source.Place))
+	spec.DestinationMount = cmp.Or(spec.DestinationMount, s.mountPoint(spec.Destination.Place))
+}
+
+func (s Stores) mountPoint(p place.Place) string {
+	if !p.Scheme().IsLocal() {
+		return ""
+	}
+	if files, ok := s.At(p.URL()).(interface{ MountPoint(path string) string }); ok {
+		return files.MountPoint(p.Path())
+	}
+	return ""
 }
 
 // IsFree reports whether an error from Stat means that the object may not exist. That includes a

@@ -78,6 +78,7 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 		return nil, false, e
 	}
 	t.Spec.Site = in.siteOf(ctx, &t.Spec)
+	in.Stores.RecordMounts(&t.Spec)
 	in.initialize(t, start)
 	check := in.checkDownload
 	if spec.Direction == request.Upload {

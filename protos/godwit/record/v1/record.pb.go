@@ -1664,9 +1664,13 @@ type Spec struct {
 	// The location of the first bytes, which another program has downloaded.
 	ContinueFrom string `protobuf:"bytes,26,opt,name=continue_from,json=continueFrom,proto3" json:"continue_from,omitempty"`
 	// The server of S3 locations, as a URL whose query has the region and the addressing style.
-	Site         string                 `protobuf:"bytes,27,opt,name=site,proto3" json:"site,omitempty"`
-	RandomAccess bool                   `protobuf:"varint,28,opt,name=random_access,json=randomAccess,proto3" json:"random_access,omitempty"`
-	StartTime    *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	Site string `protobuf:"bytes,27,opt,name=site,proto3" json:"site,omitempty"`
+	// The mount points of the disks that held the local ends when the work was created. A node that
+	// ignores them works as it did before, so they need no newer format.
+	SourceMount      []byte                 `protobuf:"bytes,210,opt,name=source_mount,json=sourceMount,proto3" json:"source_mount,omitempty"`
+	DestinationMount []byte                 `protobuf:"bytes,211,opt,name=destination_mount,json=destinationMount,proto3" json:"destination_mount,omitempty"`
+	RandomAccess     bool                   `protobuf:"varint,28,opt,name=random_access,json=randomAccess,proto3" json:"random_access,omitempty"`
+	StartTime        *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// The trace that the transfer was created in.
 	Traceparent string `protobuf:"bytes,30,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	// The name of the caller who created the transfer.
@@ -1943,6 +1947,20 @@ func (x *Spec) GetSite() string {
 		return x.Site
 	}
 	return ""
+}
+
+func (x *Spec) GetSourceMount() []byte {
+	if x != nil {
+		return x.SourceMount
+	}
+	return nil
+}
+
+func (x *Spec) GetDestinationMount() []byte {
+	if x != nil {
+		return x.DestinationMount
+	}
+	return nil
 }
 
 func (x *Spec) GetRandomAccess() bool {
@@ -5951,7 +5969,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
 	"\vlater_bytes\x18\n" +
 	" \x01(\x03R\n" +
-	"laterBytes\"\xb7\x10\n" +
+	"laterBytes\"\x89\x11\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5988,7 +6006,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"remoteTime\x12+\n" +
 	"\x11declared_checksum\x18\x19 \x01(\tR\x10declaredChecksum\x12#\n" +
 	"\rcontinue_from\x18\x1a \x01(\tR\fcontinueFrom\x12\x12\n" +
-	"\x04site\x18\x1b \x01(\tR\x04site\x12#\n" +
+	"\x04site\x18\x1b \x01(\tR\x04site\x12\"\n" +
+	"\fsource_mount\x18\xd2\x01 \x01(\fR\vsourceMount\x12,\n" +
+	"\x11destination_mount\x18\xd3\x01 \x01(\fR\x10destinationMount\x12#\n" +
 	"\rrandom_access\x18\x1c \x01(\bR\frandomAccess\x129\n" +
 	"\n" +
 	"start_time\x18\x1d \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12 \n" +
