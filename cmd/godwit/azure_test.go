@@ -50,6 +50,9 @@ func TestAzureFoldersGoWithTheirFiles(t *testing.T) {
 // The ids of another tool's blocks are too short to tell their parts, so the record has to.
 func TestAzureResumesBesideOtherBlocks(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	var fake azuretest.Fake
 	fake.CreateContainers("box")

@@ -54,6 +54,9 @@ func (w *copyWorld) wantObjects(t *testing.T, want ...string) {
 
 func TestMoveToAnotherBucketTakesItsKey(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
 			if strings.HasPrefix(c.Name, "partner/") && c.Header.Get(headerEncryption) == "" {
@@ -98,6 +101,9 @@ func TestKeysOfGoogleAndAzureStayWithTheirBucket(t *testing.T) {
 
 func TestMoveToServerWithoutTags(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		old := s3test.NewFake(t)
 		(&copyWorld{s3: old}).putObject("bucket/from/file", noise(1, move.size), http.Header{"X-Amz-Tagging": {"a=b"}, "X-Amz-Meta-Owner": {"lab"}})
@@ -116,6 +122,9 @@ func hasCondition(c s3test.Call) bool {
 
 func TestMoveOnServerWithoutConditions(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		w.putObject("bucket/from/file", noise(1, move.size), http.Header{})
 		refuseCalls(w.s3, notImplemented, hasCondition)

@@ -26,6 +26,9 @@ func fileNamedF(t *testing.T, data []byte) string {
 
 func TestPastedSASURL(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	const query = "?sv=2022-11-02&sr=c&sp=rwdl&sig=hidden"
 	const command = `godwit remote create azure 'az://bucket/' --secret-file FILE", and write "azure:in/"`
 	w := newCopyWorld(t)
@@ -72,6 +75,9 @@ func TestPastedSASURL(t *testing.T) {
 
 func TestLeftoverBlocksAreExplained(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	large := fileNamedF(t, noise(1, 6<<20))
 	// The file has two blocks. The limit leaves room for those of the failed upload, which may arrive late.
 	for want, maxBlocks := range map[string]int{"left uncommitted blocks": 0, "too many blocks": 4} {
@@ -93,6 +99,9 @@ func TestLeftoverBlocksAreExplained(t *testing.T) {
 
 func TestWildcardSkipsFolderMarkers(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	azure := useAzure(t)
 	google := useGoogle(t)
@@ -118,6 +127,9 @@ func TestWildcardSkipsFolderMarkers(t *testing.T) {
 
 func TestMoveRemovesMarkersOfEmptiedFolders(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for args, want := range map[string]string{
 		"**":                "",
 		"** --dry-run":      "a a/b a/b/log c c/x f",

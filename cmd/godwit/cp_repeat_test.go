@@ -13,6 +13,9 @@ import (
 
 func TestRepeatedCopyAsksTheFileServer(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for _, kind := range []string{"sftp", "ftp", "webdav"} {
 		t.Run(kind, func(t *testing.T) {
 			w := newCopyWorld(t)

@@ -13,6 +13,9 @@ import (
 
 func TestCopySources(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	playSituations(t, []situation{
 		{
 			name:     "several files",
@@ -149,6 +152,9 @@ func TestCopySources(t *testing.T) {
 
 func TestWildcardsAndFoldersOnEveryPlace(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	for _, at := range placetest.Destinations(t, speedtest.MemoryDir(t), w.s3) {
 		if !place.SchemeOf(at.URL).Removes && at.Kind != "file" {
@@ -171,6 +177,9 @@ func TestWildcardsAndFoldersOnEveryPlace(t *testing.T) {
 
 func TestCopyOfAFolderLeavesSyncsAsTheyWere(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	t.Chdir(speedtest.MemoryDir(t))
 	writeFiles(t, "a", map[string]string{"x": "1", "slow": strings.Repeat("2", 300_000)})

@@ -67,6 +67,9 @@ func md5Flag(content []byte) string { return fmt.Sprintf("--checksum=md5:%x", md
 
 func TestCopyEveryPair(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	content := noise(1, 300_000)
 	destinations := placetest.Destinations(t, t.TempDir(), w.s3)
@@ -253,6 +256,9 @@ func TestCopyRefuses(t *testing.T) {
 
 func TestServerCopiesInsideS3(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	small := noise(1, 1000)
 	large := noise(2, 5<<20+1)
 	refuse := func(call s3test.Call) s3test.Fault {

@@ -8,6 +8,9 @@ import (
 
 func TestDoneFiles(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	const move = "sync a b --remove-source --done-file "
 	playSituations(t, []situation{
 		{

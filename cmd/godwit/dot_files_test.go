@@ -95,6 +95,9 @@ func asNginx(server http.Handler, module bool) http.HandlerFunc {
 
 func TestWarningOfDotFilesOnNginx(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for command, warns := range map[string]bool{
 		"ls SRC":                        true,
 		"cp -r -q SRC DST":              true,

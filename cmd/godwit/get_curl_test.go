@@ -30,6 +30,9 @@ func echoRequest(w http.ResponseWriter, r *http.Request) {
 // The arguments are what the shell makes of the commands that Chromium and Firefox write.
 func TestCopyAsCurl(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	server := httptest.NewServer(http.HandlerFunc(echoRequest))

@@ -79,6 +79,9 @@ func (n nightly) expect(what, content string, kept bool) {
 
 func TestGetKeepsOnlyTheCurrentVersion(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	root := t.TempDir()
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	web := httptest.NewServer(http.FileServer(http.Dir(root))) // it honors If-Modified-Since

@@ -76,6 +76,9 @@ func encodingServer(t *testing.T) string {
 
 func TestCompressedResponses(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	t.Chdir(t.TempDir())
 	url := encodingServer(t)

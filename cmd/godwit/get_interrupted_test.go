@@ -15,6 +15,9 @@ import (
 // TestInterruptedListIsRecordedWhole has more lines than a command creates before the first transfers end.
 func TestInterruptedListIsRecordedWhole(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	const files = 1300
 	ctx, interrupt := context.WithCancelCause(t.Context())
 	defer interrupt(nil)

@@ -157,6 +157,9 @@ func TestListRefusesRedirectsAndMessages(t *testing.T) {
 
 func TestListDoesNotWaitForLateNames(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newListWorld(t, "@/f.php?id=busy\n")
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { w.blocked.Store(false) }))
 	defer other.Close()
@@ -188,6 +191,9 @@ func TestListKeepsFolders(t *testing.T) {
 
 func TestListLimitsEachFile(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newListWorld(t, "@/a.bin\n@/ab.bin\n@/endless.bin\n")
 	w.get(7, "list", "--max-size", "6")
 	w.wantReport("1 a.bin", "2 size.exceeded", "3 size.exceeded")

@@ -69,6 +69,9 @@ func cookieSite(w http.ResponseWriter, r *http.Request) {
 
 func TestGetCarriesCookies(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for _, joined := range []bool{false, true} {
 		url := site(t, cookieSite)
 		if joined { // the node is that of another command
@@ -126,6 +129,9 @@ func TestGetFollowsRedirectsWithLogins(t *testing.T) {
 
 func TestGetFTPThroughAGateway(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	proxy := site(t, func(w http.ResponseWriter, r *http.Request) {
 		user, password, _ := r.BasicAuth()
 		switch r.URL.Path {

@@ -70,6 +70,9 @@ func flagsIn(page string) map[string]bool {
 
 func TestHelpOfEveryCommand(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	forEachCommand(newRoot(&cli.App{}), func(cmd *cobra.Command) {
 		short := helpOf(t, cmd, "--help", 200)
 		all := helpOf(t, cmd, "--help-all", 200)

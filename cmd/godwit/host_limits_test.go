@@ -44,6 +44,9 @@ func serveSerially(t *testing.T) (url string, overlaps *atomic.Int32) {
 
 func TestEveryCommandKeepsToHostConnections(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	const limit = "--host-connections=1"
 	for _, statedBy := range []string{"command", "command with --server", "service", "remote"} {
 		t.Run(statedBy, func(t *testing.T) {

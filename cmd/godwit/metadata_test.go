@@ -66,6 +66,9 @@ func (w *copyWorld) wantHeaders(t *testing.T, name string, want http.Header) {
 
 func TestCopiesOfObjectsKeepTheirHeaders(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	for name, size := range fileSizes {
 		w.putObject("src/"+name, make([]byte, size), objectHeaders)
@@ -89,6 +92,9 @@ func TestCopiesOfObjectsKeepTheirHeaders(t *testing.T) {
 
 func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	folder := t.TempDir()
 	for name, size := range fileSizes {
@@ -120,6 +126,9 @@ func TestOptionsOfObjectsApplyToEveryCopy(t *testing.T) {
 
 func TestRemotesAndWarmSetsKeepHeaders(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	var list strings.Builder
 	for name, size := range fileSizes {
@@ -186,6 +195,9 @@ func statCopy(t *testing.T, path ...string) fs.FileInfo {
 
 func TestModificationTimesTravel(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	from := t.TempDir()
 	modified := time.Unix(1_000_000_000, 123_456_700)
@@ -229,6 +241,9 @@ func TestModificationTimesTravel(t *testing.T) {
 
 func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	server := w.destination(t, "sftp")
 	modes := map[string]fs.FileMode{"large": 0o400}
@@ -267,6 +282,9 @@ func TestCopiesAreNotMoreOpenThanTheirSources(t *testing.T) {
 
 func TestObjectsFromFileServersGetTheTypeOfTheirNames(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	server := w.destination(t, "sftp")
 	for name, size := range fileSizes {

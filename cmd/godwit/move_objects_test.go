@@ -88,6 +88,9 @@ func (w *copyWorld) wantStoredWith(t *testing.T, name string, want http.Header) 
 
 func TestMoveWithinS3KeepsAttributes(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		w.putObject("bucket/from/file", noise(1, move.size), attributesInS3())
 		wantNoWarning(t, move.run(t, w, 0, "s3://bucket/"))
@@ -100,6 +103,9 @@ func TestMoveWithinS3KeepsAttributes(t *testing.T) {
 
 func TestMoveWithinAzureKeepsAttributes(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		fake := useAzure(t)
 		want := azuretest.Blob{
@@ -129,6 +135,9 @@ func TestMoveWithinAzureKeepsAttributes(t *testing.T) {
 
 func TestMoveWithinGoogleKeepsAttributes(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		fake := useGoogle(t)
 		want := gcstest.Object{

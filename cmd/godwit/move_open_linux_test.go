@@ -11,6 +11,9 @@ import (
 
 func TestMoveLeavesAnOpenFile(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for command, code := range map[string]int{"mv in/log out/": 1, "sync in out --remove-source": 7} {
 		t.Run(command, func(t *testing.T) {
 			w := newCopyWorld(t)

@@ -171,6 +171,9 @@ func newDamagedRoute(t *testing.T, w *copyWorld, kind, text string, d *damage) d
 
 func TestDamagedCopyIsMadeAgain(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	testDamagedCopyIsMadeAgain(t, soundText)
 }
 
@@ -219,6 +222,9 @@ func TestLastingDamageKeepsTheSource(t *testing.T) {
 // This WebDAV server keeps no times, so a damaged copy looks like the file of another writer.
 func TestDamagedCopyOfUnknownOriginStays(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for name, code := range map[string]int{"mv": 5, "mv -r": 7, "webhook": 7} {
 		w := newCopyWorld(t)
 		var d damage
@@ -345,6 +351,9 @@ func likeApache(dir string) http.Handler {
 
 func TestMoveOntoALinkToTheSource(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	long := strings.Repeat("n", 240) // too long to be set aside
 	for _, c := range []struct {
 		name, file, link, command string

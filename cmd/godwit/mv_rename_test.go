@@ -23,6 +23,9 @@ func mustStat(t *testing.T, path string) fs.FileInfo {
 
 func TestMoveWithinOnePlaceIsARename(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	for _, p := range placetest.Destinations(t, t.TempDir(), w.s3) {
 		if p.Folder == "" {

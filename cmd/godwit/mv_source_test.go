@@ -16,6 +16,9 @@ import (
 
 func TestMoveRemovesOnlyProvenSources(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	destinations := placetest.Destinations(t, t.TempDir(), w.s3)
 	for i, from := range placetest.Sources(t, t.TempDir()) {

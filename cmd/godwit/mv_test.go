@@ -10,6 +10,9 @@ import (
 // which those tools end. They replace files by default, which godwit does only on request.
 func TestMovesOfOtherTools(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	playSituations(t, []situation{
 		// rclone, fs/sync
 		{
@@ -187,6 +190,9 @@ func TestMovesOfOtherTools(t *testing.T) {
 
 func TestMove(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	playSituations(t, []situation{
 		{
 			name:     "folder named with a dot stays",

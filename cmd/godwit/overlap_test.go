@@ -29,6 +29,9 @@ func playOnFTP(t *testing.T, s situation) {
 
 func TestFoldersThatOverlapOnAServer(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	const files = "p/a=1 p/sub/a=22 other/a=333 inner->p/sub outer->p apart->other"
 	for _, commands := range []string{
 		"sync @p @inner",
@@ -58,6 +61,9 @@ func TestMoveOntoALinkToAFolderOnAServer(t *testing.T) {
 
 func TestFolderInsideAnother(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	const mirrors = "site/x=1 manual/y=2"
 	const mirrored = mirrors + " www/x=1 www/docs/y=2"
 	playSituations(t, slices.Concat(

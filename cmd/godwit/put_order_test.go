@@ -15,6 +15,9 @@ import (
 
 func TestLatestPutCommandWins(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	t.Chdir(t.TempDir())
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
 	var refuses atomic.Bool

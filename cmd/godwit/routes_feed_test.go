@@ -12,6 +12,9 @@ import (
 // TestFeedRoutes runs a feed from each backend and to each backend. The long tier adds large files.
 func TestFeedRoutes(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	world := newRouteWorld(t)
 	sizes := routeSizes[:1]
 	if speedtest.Current() == speedtest.TierLong {

@@ -32,6 +32,9 @@ func (w *copyWorld) exits(t *testing.T, code int, args ...string) string {
 
 func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Header.Get("If-None-Match") != "" {
@@ -53,6 +56,9 @@ func TestSyncOfLargeFileWithoutConditionalWrites(t *testing.T) {
 
 func TestStoredChecksumVerifiesDownload(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for _, size := range []int{5, syncs.LargeFile + 1} {
 		w := newCopyWorld(t)
 		content := make([]byte, size)
@@ -79,6 +85,9 @@ func TestStoredChecksumVerifiesDownload(t *testing.T) {
 // The first page never comes, so only the timeout ends its request within the time of a test.
 func TestFirstByteTimeoutAppliesToBucketListings(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	placetest.PutObject(t, w.s3, "bucket/a/f", []byte("x"))
 	var stalls atomic.Bool

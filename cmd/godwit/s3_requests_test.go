@@ -56,6 +56,9 @@ func TestRequestsForLargeFileOfSync(t *testing.T) {
 
 func TestSyncSendsPartsInsteadOfOneLargeRequest(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	from, content := largeFolder(t)
 	for name, c := range map[string]struct {
 		flags []string

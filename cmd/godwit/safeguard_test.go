@@ -155,6 +155,9 @@ func TestMoveFromALinkOnAServer(t *testing.T) {
 
 func TestNameWithTwoReadings(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	onFileServers(t, []string{"sftp", "ftp", "webdav"}, func(t *testing.T, p placetest.Place, godwit func(int, ...string) string) {
 		files := map[string]string{
 			"x y": "1", "x%20y": "2", "a b/f": "3", "a%20b/f": "4", "c d/x y": "5", "c d/x%20y": "6", "only one": "7", "e/f": "8", "e /f": "9",

@@ -53,6 +53,9 @@ func (h sshHome) run(command string, code int, says string) {
 
 func TestSSHConfiguration(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	h := newSSHHome(t)
 	public, private, _ := ed25519.GenerateKey(nil)
 	allowed, _ := ssh.NewPublicKey(public)

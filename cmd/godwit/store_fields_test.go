@@ -53,6 +53,9 @@ func TestChangeOfMetadataDoesNotRenewGoogleObject(t *testing.T) {
 
 func TestUnfinishedAzureCopyIsNotAnEmptyFile(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for _, status := range []string{"pending", "failed", "aborted"} {
 		t.Run(status, func(t *testing.T) {
 			w := newCopyWorld(t)

@@ -138,6 +138,9 @@ func TestSyncComparesUnknownObjects(t *testing.T) {
 
 func TestStaleMD5OfABlob(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	fake := azuretest.Start(t, "box")
 	t.Setenv("AZURE_STORAGE_CONNECTION_STRING", azuretest.ConnectionString(fake.Endpoint))
@@ -155,6 +158,9 @@ func TestStaleMD5OfABlob(t *testing.T) {
 
 func TestCommandsInEachStore(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachStore(t, func(t *testing.T, w *copyWorld, scheme, bucket string) {
 		store := serveStore(t, scheme).use(t)
 		file := fileWith(t, "text")
@@ -177,6 +183,9 @@ func TestCommandsInEachStore(t *testing.T) {
 
 func TestSameCommandInAnotherAccount(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	inEachStore(t, func(t *testing.T, w *copyWorld, scheme, bucket string) {
 		// Both fakes give their first object the same version.
 		one := serveStore(t, scheme)

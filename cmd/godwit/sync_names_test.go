@@ -82,6 +82,9 @@ func writeFiles(t *testing.T, folder string, files map[string]string) {
 
 func TestOddNamesThereAndBack(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	w.s3.EscapesKeys = true
 	large := strings.Repeat("x", syncs.LargeFile+1)
@@ -133,6 +136,9 @@ func TestOddNamesThereAndBack(t *testing.T) {
 
 func TestCopyKeepsOddNames(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	source := t.TempDir()
 	for _, to := range placetest.Destinations(t, t.TempDir(), w.s3) {
@@ -235,6 +241,9 @@ func TestServerThatChangesKeys(t *testing.T) {
 
 func TestMarkersHideNoData(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newCopyWorld(t)
 	folder := t.TempDir()
 	put := func(objects map[string]string) {

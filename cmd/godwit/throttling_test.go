@@ -72,6 +72,9 @@ func TestCommandsOutlastThrottling(t *testing.T) {
 
 func TestLongWaitIsShown(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newThrottledWorld(t)
 	for op, command := range map[string]string{
 		"List":         "ls s3://bucket/d/",
@@ -88,6 +91,9 @@ func TestLongWaitIsShown(t *testing.T) {
 
 func TestThrottlingIsNeitherSuccessNorAbsence(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	for _, c := range []struct {
 		command, op string
 		first       int32
@@ -113,6 +119,9 @@ func TestThrottlingIsNeitherSuccessNorAbsence(t *testing.T) {
 
 func TestUnlistedWildcardDoesNotStopOtherSources(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	w := newThrottledWorld(t)
 	w.throttle("List", 1, math.MaxInt32, "")
 	out := w.cp(t, 7, "--retries", "0", "s3://bucket/d/a*", "d/b", "out/")
@@ -126,6 +135,9 @@ func TestUnlistedWildcardDoesNotStopOtherSources(t *testing.T) {
 
 func TestNameLikeAWildcardOutlastsAnOutage(t *testing.T) {
 	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {

@@ -36,6 +36,9 @@ func init() {
 // and the remote of cp and sync.
 func TestNewObjectStore(t *testing.T) {
 	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
 	speedtest.Long(t)
 	if os.Getenv(withVault) == "" {
 		t.Parallel()
