@@ -34,7 +34,6 @@ const (
 func TestMain(m *testing.M) {
 	ServeSimulation()
 	speedtest.Parallel(8)
-	speedtest.CollectLess()
 	code := m.Run()
 	if built.folder != "" {
 		_ = os.RemoveAll(built.folder)

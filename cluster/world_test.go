@@ -19,11 +19,9 @@ import (
 
 	"godwit/cluster"
 	"godwit/cluster/clustertest"
-	"godwit/internal/speedtest"
 )
 
 func TestMain(m *testing.M) {
-	speedtest.CollectLess()
 	code := m.Run()
 	err := goleak.Find()
 	for range 5 { // a last question of the gossip library takes its time to end

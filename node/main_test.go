@@ -26,7 +26,6 @@ func TestMain(m *testing.M) {
 	os.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
 	os.Unsetenv("AWS_CA_BUNDLE") // each node would parse the certificates of this machine
 	speedtest.Parallel(4)
-	speedtest.CollectLess()
 	code := speedtest.RunInMemory(m)
 	// Each actor system leaves a timer goroutine that briefly outlives it.
 	throttle := goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewDeadLetter.NewThrottle.func4.1")

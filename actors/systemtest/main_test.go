@@ -8,6 +8,5 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	speedtest.CollectLess()
 	os.Exit(speedtest.RunInMemory(m))
 }

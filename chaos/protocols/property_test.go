@@ -74,11 +74,6 @@ func (w *world) scenarioOf(path string) *scenario {
 	return s
 }
 
-func TestMain(m *testing.M) {
-	speedtest.CollectLess()
-	m.Run()
-}
-
 func TestProperty(t *testing.T) {
 	speedtest.Slow(t)
 	cases := speedtest.Cases(8, 60, 10_000)

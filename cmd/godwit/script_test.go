@@ -30,7 +30,6 @@ import (
 func TestMain(m *testing.M) {
 	speedtest.Parallel(8)
 	if filepath.Base(os.Args[0]) != "godwit" {
-		speedtest.CollectLess()
 		os.Unsetenv("AWS_CA_BUNDLE") // each command would parse the certificates of this machine
 	}
 	testscript.Main(inMemory{m}, map[string]func(){"godwit": main})

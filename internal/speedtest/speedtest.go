@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime/debug"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -20,9 +21,10 @@ func Parallel(tests int) {
 	}
 }
 
-// CollectLess makes garbage collections rarer, unless GOGC is set. TestMain calls it.
-func CollectLess() {
-	if os.Getenv("GOGC") == "" {
+// Tests have small heaps, which Go would collect hundreds of times. A test binary that runs under the name of
+// another program keeps the default, as that program would.
+func init() {
+	if os.Getenv("GOGC") == "" && strings.HasSuffix(os.Args[0], ".test") {
 		debug.SetGCPercent(400)
 	}
 }

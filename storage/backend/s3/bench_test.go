@@ -33,7 +33,6 @@ func TestMain(m *testing.M) {
 		return
 	}
 	speedtest.Parallel(8)
-	speedtest.CollectLess()
 	os.Exit(m.Run())
 }
 

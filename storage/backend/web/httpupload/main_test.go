@@ -10,6 +10,5 @@ import (
 
 func TestMain(m *testing.M) {
 	speedtest.Parallel(6)
-	speedtest.CollectLess()
 	goleak.VerifyTestMain(m)
 }
