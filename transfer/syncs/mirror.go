@@ -69,7 +69,7 @@ func (e *Entry) reopen(action Action, source, destination *content.Version, was 
 }
 
 // decideUnknown decides for a destination that the sync has not written. It is adopted by the rules of the command check;
-// see docs/check.md. The checksums that count are the hash of a hub, one that S3 stores, an ETag that is an MD5 or
+// see docs/ls.md. The checksums that count are the hash of a hub, one that S3 stores, an ETag that is an MD5 or
 // that of an upload in parts (not with KMS), and the MD5 that rclone or s3cmd has noted if the times are equal too.
 func (r *Rules) decideUnknown(e *Entry) {
 	s := e.Source
