@@ -173,9 +173,6 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) (s request.Spec) {
 
 func decodeSpecInto(s *request.Spec, b *recordpb.Spec, secret *recordpb.Secret) {
 	specFields.Decode(s, b)
-	if b == nil {
-		s.Size = content.UnknownSize
-	}
 	s.Source, s.Destination = decodeEnds(b, secret)
 	s.Mirrors = place.OfAll(secret.GetMirrors())
 	s.Body = secret.GetBody()

@@ -1,19 +1,20 @@
 package protofield
 
 import (
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"time"
+	"unsafe"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// assignment overwrites one value with the converted form of another.
-type assignment = func(to, from reflect.Value)
+// assignment overwrites one value with the converted form of another. It takes addresses, because package
+// reflect would make it a third slower to read or write a record.
+type assignment = func(to, from unsafe.Pointer)
 
 // codec copies a value into the field of a message, and back.
 type codec struct{ encode, decode assignment }
@@ -29,13 +30,10 @@ type Conversion struct {
 // the fields whose tag has the modifier, which may be empty.
 func Convert[V, F any](modifier string, encode func(V) F, decode func(F) V) Conversion {
 	return Conversion{modifier, reflect.TypeFor[V](), reflect.TypeFor[F](), codec{
-		func(to, from reflect.Value) { *pointer[F](to) = encode(*pointer[V](from)) },
-		func(to, from reflect.Value) { *pointer[V](to) = decode(*pointer[F](from)) },
+		func(to, from unsafe.Pointer) { *(*F)(to) = encode(*(*V)(from)) },
+		func(to, from unsafe.Pointer) { *(*V)(to) = decode(*(*F)(from)) },
 	}}
 }
-
-// pointer returns the address of a field. Unlike a copy of the field in an interface, it allocates nothing.
-func pointer[T any](field reflect.Value) *T { return field.Addr().Interface().(*T) }
 
 var (
 	timeType     = reflect.TypeFor[time.Time]()
@@ -51,12 +49,33 @@ var builtIn = []Conversion{
 	Convert("", slices.Clone[[]string], slices.Clone[[]string]),
 	Convert("", maps.Clone[map[string]string], maps.Clone[map[string]string]),
 	Convert("", maps.Clone[map[string]int64], maps.Clone[map[string]int64]),
+	same[[]byte](),
+	same[*int64](),
+	same[*float64](),
 }
 
+// plain has the codecs that depend only on the kinds of the value and of the field.
+var plain = map[[2]reflect.Kind]codec{
+	{reflect.Bool, reflect.Bool}:       same[bool]().codec,
+	{reflect.String, reflect.String}:   same[string]().codec,
+	{reflect.Int64, reflect.Int64}:     same[int64]().codec,
+	{reflect.Uint64, reflect.Uint64}:   same[uint64]().codec,
+	{reflect.Float64, reflect.Float64}: same[float64]().codec,
+	{reflect.Int, reflect.Int32}:       {resize[int32, int], resize[int, int32]},
+	{reflect.Int, reflect.Int64}:       {resize[int64, int], resize[int, int64]},
+}
+
+func same[T any]() Conversion {
+	assign := func(to, from unsafe.Pointer) { *(*T)(to) = *(*T)(from) }
+	return Conversion{"", reflect.TypeFor[T](), reflect.TypeFor[T](), codec{assign, assign}}
+}
+
+func resize[To, From int | int32 | int64](to, from unsafe.Pointer) { *(*To)(to) = To(*(*From)(from)) }
+
 // encodeTime keeps a timestamp that is right already, because a record is written many times.
-func encodeTime(to, from reflect.Value) {
-	stamp := pointer[*timestamppb.Timestamp](to)
-	switch t := *pointer[time.Time](from); {
+func encodeTime(to, from unsafe.Pointer) {
+	stamp := (**timestamppb.Timestamp)(to)
+	switch t := *(*time.Time)(from); {
 	case t.IsZero():
 		*stamp = nil
 	case *stamp == nil || !(*stamp).AsTime().Equal(t):
@@ -64,12 +83,11 @@ func encodeTime(to, from reflect.Value) {
 	}
 }
 
-func decodeTime(to, from reflect.Value) {
-	if from.IsNil() {
-		to.SetZero()
-		return
+func decodeTime(to, from unsafe.Pointer) {
+	*(*time.Time)(to) = time.Time{}
+	if stamp := *(**timestamppb.Timestamp)(from); stamp != nil {
+		*(*time.Time)(to) = stamp.AsTime()
 	}
-	*pointer[time.Time](to) = (*pointer[*timestamppb.Timestamp](from)).AsTime()
 }
 
 func encodeDuration(d time.Duration) *durationpb.Duration {
@@ -79,102 +97,107 @@ func encodeDuration(d time.Duration) *durationpb.Duration {
 	return durationpb.New(d)
 }
 
-// codec returns the codec between the type of a value and the type of a generated field.
-func (c compiler) codec(value, field reflect.Type, modifier string) codec {
-	for _, known := range c.conversions {
-		if known.value == value && known.field == field && known.modifier == modifier {
-			return known.codec
-		}
-	}
-	kind := value.Kind()
-	enum, isEnum := reflect.Zero(field).Interface().(protoreflect.Enum)
-	switch {
-	case modifier == "omitempty":
-		inner := c.codec(value, field, "")
-		return codec{unlessZero(inner.encode), unlessZero(inner.decode)}
-	case modifier != "":
-	case isEnum && kind == reflect.String:
-		return enumCodec(enum.Descriptor().Values())
-	case kind == field.Kind() && plain[kind] != nil, kind == reflect.Int && reflect.Zero(field).CanInt() && !isEnum:
-		return codec{plain[kind], plain[kind]}
-	case value == field && (kind == reflect.Pointer || value == reflect.TypeFor[[]byte]()):
-		return codec{reflect.Value.Set, reflect.Value.Set}
-	case kind == reflect.Slice && field.Kind() == reflect.Slice:
-		item := c.codec(value.Elem(), field.Elem(), "")
-		return codec{eachItem(item.encode), eachItem(item.decode)}
-	case field.Kind() != reflect.Pointer:
-	case kind == reflect.Pointer && isMessage(value.Elem()):
-		inner := c.codec(value.Elem(), field, "")
-		return codec{unlessZero(fromPointer(inner.encode)), unlessZero(toPointer(inner.decode))}
-	case isMessage(value):
-		fields := c.pairs(value, field.Elem())
-		return codec{toPointer(fields.encode), fromPointer(fields.decode)}
-	case plain[kind] != nil: // an optional field
-		inner := c.codec(value, field.Elem(), "")
-		return codec{unlessZero(toPointer(inner.encode)), unlessZero(fromPointer(inner.decode))}
-	}
-	panic(fmt.Sprintf("protofield: no conversion %q between %s and %s", modifier, value, field))
-}
-
-// isMessage reports whether a value has fields of its own, and is not only a time.
-func isMessage(value reflect.Type) bool { return value.Kind() == reflect.Struct && value != timeType }
-
-// plain copies values whose types may differ in name and size.
-var plain = map[reflect.Kind]assignment{
-	reflect.Bool:    func(to, from reflect.Value) { to.SetBool(from.Bool()) },
-	reflect.String:  func(to, from reflect.Value) { to.SetString(from.String()) },
-	reflect.Int:     func(to, from reflect.Value) { to.SetInt(from.Int()) },
-	reflect.Int64:   func(to, from reflect.Value) { to.SetInt(from.Int()) },
-	reflect.Uint64:  func(to, from reflect.Value) { to.SetUint(from.Uint()) },
-	reflect.Float64: func(to, from reflect.Value) { to.SetFloat(from.Float()) },
-}
-
-// enumCodec converts between enum values and their names. An unknown name or number counts as unspecified.
+// enumCodec converts between names and enum values. An unknown name or number counts as unspecified.
 func enumCodec(values protoreflect.EnumValueDescriptors) codec {
-	encode := func(to, from reflect.Value) {
-		to.SetZero()
-		if v := values.ByName(protoreflect.Name(from.String())); v != nil {
-			to.SetInt(int64(v.Number()))
+	encode := func(name protoreflect.Name) protoreflect.EnumNumber {
+		if v := values.ByName(name); v != nil {
+			return v.Number()
+		}
+		return 0
+	}
+	decode := func(number protoreflect.EnumNumber) protoreflect.Name {
+		if v := values.ByNumber(number); v != nil && number != 0 {
+			return v.Name()
+		}
+		return ""
+	}
+	return Convert("", encode, decode).codec
+}
+
+// pair has the offsets of a field in a struct and in a message.
+type pair struct {
+	inStruct, inMessage uintptr
+	codec
+}
+
+type pairs []pair
+
+func (all pairs) encode(message, structure unsafe.Pointer) {
+	for _, p := range all {
+		p.encode(unsafe.Add(message, p.inMessage), unsafe.Add(structure, p.inStruct))
+	}
+}
+
+func (all pairs) decode(structure, message unsafe.Pointer) {
+	for _, p := range all {
+		p.decode(unsafe.Add(structure, p.inStruct), unsafe.Add(message, p.inMessage))
+	}
+}
+
+// valueAt returns the variable of a type at an address.
+func valueAt(t reflect.Type, address unsafe.Pointer) reflect.Value {
+	return reflect.NewAt(t, address).Elem()
+}
+
+// pointerAt returns the variable at an address, which must be a pointer.
+func pointerAt(address unsafe.Pointer) *unsafe.Pointer { return (*unsafe.Pointer)(address) }
+
+// fieldPointer is the codec for a field that points to a target. It always allocates the target, because the
+// previous one may be shared.
+func fieldPointer(value, target reflect.Type, inner codec) codec {
+	encode := func(to, from unsafe.Pointer) {
+		*pointerAt(to) = reflect.New(target).UnsafePointer()
+		inner.encode(*pointerAt(to), from)
+	}
+	decode := func(to, from unsafe.Pointer) {
+		if *pointerAt(from) == nil {
+			valueAt(value, to).SetZero()
+			return
+		}
+		inner.decode(to, *pointerAt(from))
+	}
+	return codec{encode, decode}
+}
+
+// valuePointer is the codec between a value that points to a target, and a field that is a pointer too.
+func valuePointer(target reflect.Type, inner codec) codec {
+	encode := func(to, from unsafe.Pointer) {
+		*pointerAt(to) = nil
+		if *pointerAt(from) != nil {
+			inner.encode(to, *pointerAt(from))
 		}
 	}
-	decode := func(to, from reflect.Value) {
-		to.SetZero()
-		if v := values.ByNumber(protoreflect.EnumNumber(from.Int())); v != nil && v.Number() != 0 {
-			to.SetString(string(v.Name()))
+	decode := func(to, from unsafe.Pointer) {
+		*pointerAt(to) = nil
+		if *pointerAt(from) != nil {
+			*pointerAt(to) = reflect.New(target).UnsafePointer()
+			inner.decode(*pointerAt(to), from)
 		}
 	}
 	return codec{encode, decode}
 }
 
-func unlessZero(assign assignment) assignment {
-	return func(to, from reflect.Value) {
-		if from.IsZero() {
-			to.SetZero()
-			return
+// omitEmpty changes the codec for a field that is a pointer, so that it encodes the zero value as nil.
+func omitEmpty(value reflect.Type, inner codec) codec {
+	encode := func(to, from unsafe.Pointer) {
+		*pointerAt(to) = nil
+		if !valueAt(value, from).IsZero() {
+			inner.encode(to, from)
 		}
-		assign(to, from)
 	}
+	return codec{encode, inner.decode}
 }
 
-// toPointer always allocates, because the previous target may be shared.
-func toPointer(assign assignment) assignment {
-	return func(to, from reflect.Value) {
-		to.Set(reflect.New(to.Type().Elem()))
-		assign(to.Elem(), from)
-	}
-}
-
-func fromPointer(assign assignment) assignment {
-	return func(to, from reflect.Value) { assign(to, from.Elem()) }
-}
-
-func eachItem(assign assignment) assignment {
-	return func(to, from reflect.Value) {
-		to.SetZero()
-		to.Grow(from.Len())
-		to.SetLen(from.Len())
-		for i := range from.Len() {
-			assign(to.Index(i), from.Index(i))
+// eachItem returns the assignment between two types of slices. An empty slice becomes nil.
+func eachItem(toType, fromType reflect.Type, assign assignment) assignment {
+	return func(to, from unsafe.Pointer) {
+		target := valueAt(toType, to)
+		source := valueAt(fromType, from)
+		target.SetZero()
+		target.Grow(source.Len())
+		target.SetLen(source.Len())
+		for i := range source.Len() {
+			assign(target.Index(i).Addr().UnsafePointer(), source.Index(i).Addr().UnsafePointer())
 		}
 	}
 }

@@ -22,11 +22,11 @@
 package protofield
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"sync"
+	"unsafe"
 )
 
 // Tags are the keys of the struct tags that apply to one kind of message.
@@ -58,6 +58,7 @@ func (tags Tags) fields(structure reflect.Type) (all []tagged) {
 		}
 		for _, inner := range tags.fields(field.Type) {
 			inner.Index = slices.Concat(field.Index, inner.Index)
+			inner.Offset += field.Offset
 			all = append(all, inner)
 		}
 	}
@@ -89,25 +90,31 @@ func Copy[S any](to, from *S, tags Tags, path string) bool {
 }
 
 // Mapping connects the tagged fields of struct S with the fields of the generated message M.
-type Mapping[S, M any] struct{ pairs func() pairs }
+type Mapping[S, M any] struct {
+	codec func() codec
+	// empty returns the message that stands for nil.
+	empty func() *M
+}
 
 // New returns the mapping between S and M. It is compiled at its first use, so that the program starts
 // quickly. That use panics if M lacks a tagged field, or has it with a type that cannot be converted.
 func New[S, M any](tags Tags, conversions ...Conversion) Mapping[S, M] {
-	return Mapping[S, M]{sync.OnceValue(func() pairs {
+	compile := func() codec {
 		c := compiler{tags, slices.Concat(conversions, builtIn)}
-		return c.pairs(reflect.TypeFor[S](), reflect.TypeFor[M]())
-	})}
+		return c.fields(reflect.TypeFor[S](), reflect.TypeFor[M]())
+	}
+	return Mapping[S, M]{sync.OnceValue(compile), sync.OnceValue(func() *M { return new(M) })}
 }
 
 // Encode copies the tagged fields of s to m. The other fields of m, including unknown ones, are kept.
-func (p Mapping[S, M]) Encode(m *M, s *S) {
-	p.pairs().encode(reflect.ValueOf(m).Elem(), reflect.ValueOf(s).Elem())
-}
+func (p Mapping[S, M]) Encode(m *M, s *S) { p.codec().encode(unsafe.Pointer(m), unsafe.Pointer(s)) }
 
 // Decode copies the fields of m, which may be nil, to the tagged fields of s.
 func (p Mapping[S, M]) Decode(s *S, m *M) {
-	p.pairs().decode(reflect.ValueOf(s).Elem(), reflect.ValueOf(m).Elem())
+	if m == nil {
+		m = p.empty()
+	}
+	p.codec().decode(unsafe.Pointer(s), unsafe.Pointer(m))
 }
 
 // Message returns a new message with the tagged fields of s, or nil for nil.
@@ -136,70 +143,4 @@ func (p Mapping[S, M]) Value(m *M) S {
 	var s S
 	p.Decode(&s, m)
 	return s
-}
-
-// pair connects a field of a struct with a field of a message.
-type pair struct {
-	inStruct  []int
-	inMessage int
-	codec
-}
-
-type pairs []pair
-
-func (all pairs) encode(message, structure reflect.Value) {
-	for i := range all {
-		p := &all[i]
-		p.encode(message.Field(p.inMessage), structure.FieldByIndex(p.inStruct))
-	}
-}
-
-// decode takes the zero Value for a nil message.
-func (all pairs) decode(structure, message reflect.Value) {
-	for i := range all {
-		p := &all[i]
-		if to := structure.FieldByIndex(p.inStruct); message.IsValid() {
-			p.decode(to, message.Field(p.inMessage))
-		} else {
-			to.SetZero()
-		}
-	}
-}
-
-// compiler looks at the types once, so that copying a record involves no tags and no names.
-type compiler struct {
-	tags        Tags
-	conversions []Conversion
-}
-
-func (c compiler) pairs(structure, message reflect.Type) (all pairs) {
-	indexes := fieldIndexes(message)
-	for _, field := range c.tags.fields(structure) {
-		index, found := indexes[field.name]
-		for _, unit := range []string{"ms", "ns"} {
-			if i, ok := indexes[field.name+"_"+unit]; ok && field.Type == durationType {
-				index, found = i, true
-				field.modifier = unit
-			}
-		}
-		if !found {
-			panic(fmt.Sprintf("protofield: %s has no field %s", message, field.name))
-		}
-		all = append(all, pair{field.Index, index, c.codec(field.Type, message.Field(index).Type, field.modifier)})
-	}
-	return all
-}
-
-// fieldIndexes returns the indexes of the fields of a generated struct, by their names in the .proto file.
-// Setting such a field directly is many times faster than package protoreflect.
-func fieldIndexes(message reflect.Type) map[string]int {
-	indexes := map[string]int{}
-	for field := range message.Fields() {
-		for part := range strings.SplitSeq(field.Tag.Get("protobuf"), ",") {
-			if name, ok := strings.CutPrefix(part, "name="); ok {
-				indexes[name] = field.Index[0]
-			}
-		}
-	}
-	return indexes
 }

@@ -1,0 +1,85 @@
+package protofield
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// compiler chooses the codecs for two types. The codecs work on untyped pointers, so they are safe only
+// because the compiler has compared the types.
+type compiler struct {
+	tags        Tags
+	conversions []Conversion
+}
+
+// fields returns the codec between the tagged fields of a struct and a generated struct.
+func (c compiler) fields(structure, message reflect.Type) codec {
+	var all pairs
+	generated := generatedFields(message)
+	for _, field := range c.tags.fields(structure) {
+		other, found := generated[field.name]
+		for _, unit := range []string{"ms", "ns"} {
+			if number, ok := generated[field.name+"_"+unit]; ok && field.Type == durationType {
+				other = number
+				found = true
+				field.modifier = unit
+			}
+		}
+		if !found {
+			panic(fmt.Sprintf("protofield: %s has no field %s", message, field.name))
+		}
+		all = append(all, pair{field.Offset, other.Offset, c.codec(field.Type, other.Type, field.modifier)})
+	}
+	return codec{all.encode, all.decode}
+}
+
+// generatedFields returns the fields of a generated struct, by their names in the .proto file.
+func generatedFields(message reflect.Type) map[string]reflect.StructField {
+	fields := map[string]reflect.StructField{}
+	for field := range message.Fields() {
+		for part := range strings.SplitSeq(field.Tag.Get("protobuf"), ",") {
+			if name, ok := strings.CutPrefix(part, "name="); ok {
+				fields[name] = field
+			}
+		}
+	}
+	return fields
+}
+
+// codec returns the codec between the type of a value and the type of a generated field.
+func (c compiler) codec(value, field reflect.Type, modifier string) codec {
+	for _, known := range c.conversions {
+		if known.value == value && known.field == field && known.modifier == modifier {
+			return known.codec
+		}
+	}
+	kind := value.Kind()
+	simple, isPlain := plain[[2]reflect.Kind{kind, field.Kind()}]
+	enum, isEnum := reflect.Zero(field).Interface().(protoreflect.Enum)
+	switch {
+	case modifier == "omitempty" && field.Kind() == reflect.Pointer:
+		return omitEmpty(value, c.codec(value, field, ""))
+	case modifier != "":
+	case isEnum && kind == reflect.String && field.Kind() == reflect.Int32:
+		return enumCodec(enum.Descriptor().Values())
+	case isPlain:
+		return simple
+	case kind == reflect.Slice && field.Kind() == reflect.Slice:
+		item := c.codec(value.Elem(), field.Elem(), "")
+		return codec{eachItem(field, value, item.encode), eachItem(value, field, item.decode)}
+	case field.Kind() != reflect.Pointer:
+	case kind == reflect.Pointer && isMessage(value.Elem()):
+		return valuePointer(value.Elem(), c.codec(value.Elem(), field, ""))
+	case isMessage(value):
+		return fieldPointer(value, field.Elem(), c.fields(value, field.Elem()))
+	case kind != reflect.Pointer: // an optional field
+		return omitEmpty(value, fieldPointer(value, field.Elem(), c.codec(value, field.Elem(), "")))
+	}
+	panic(fmt.Sprintf("protofield: no conversion %q between %s and %s", modifier, value, field))
+}
+
+// isMessage reports whether a value has fields of its own, and is not only a time.
+func isMessage(value reflect.Type) bool { return value.Kind() == reflect.Struct && value != timeType }
