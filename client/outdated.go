@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	_ "embed"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -55,35 +56,28 @@ func (g *namespaceGuard) check(ctx context.Context) error {
 	return err
 }
 
-// newerOptions lists, by message, the options that were added after the second release. A server
-// ignores unknown fields in the binary encoding but refuses them in JSON, so requests with these
-// options are sent as JSON.
-var newerOptions = map[protoreflect.Name][]protoreflect.Name{
-	"ApproveSyncRequest": {"only_deletions"},
-	"Checksums":          {"sha384"},
-	"CreateSyncRequest":  {"preview"},
-	"Endpoint":           {"host_limits", "remote", "s3"},
-	"Network":            {"digest_only", "proxy_insecure", "sftp_mode", "ssh_config"},
-	"Remote":             {"host_limits", "sftp_mode"},
-	"RemoteSecret":       {"credentials"},
-	"RunSyncRequest":     {"failed", "files", "preview"},
-	"Sync": {
-		"any_index", "archive_dir", "backup_suffix", "delete_excluded", "done_file", "empty_dirs", "ignore_errors", "outbox",
-		"expect_every", "keep_runs", "remove_source", "remove_source_dirs", "require_listed", "skip_archived", "sort_first", "stable_for", "update",
-	},
-	"Transfer":              {"ignore_size", "limit_rate_schedule", "max_size", "max_time", "no_metadata", "remove_source", "retry_for", "total_rate", "webhook"},
-	"UpdateTransferRequest": {"limit_rate_schedule", "retry_for"},
-	"Upload":                {"inplace", "stream"},
+// released has the fields with which each message was first released, and those that a server may ignore.
+//
+//go:embed released.txt
+var released string
 
-	"CompletionGroup":             {"webhook_on_failure"},
-	"ListCompletionGroupsRequest": {"order_by", "search"},
-	"ListGroupsRequest":           {"order_by", "search"},
-	"ListSyncsRequest":            {"order_by", "search", "statuses"},
-	"ListTransfersRequest":        {"kinds", "taken_from", "top_level"},
-}
+// releasedFields returns the lines of released, by the name of the message.
+var releasedFields = sync.OnceValue(func() map[string][]string {
+	fields := map[string][]string{}
+	for line := range strings.Lines(released) {
+		if words := strings.Fields(line); len(words) > 0 && words[0] != "#" {
+			fields[words[0]] = words[1:]
+		}
+	}
+	return fields
+})
 
+// isNewerOption reports whether a field was added to a released message. A server ignores unknown fields in
+// the binary encoding but refuses them in JSON, so requests with these options are sent as JSON.
 func isNewerOption(field protoreflect.FieldDescriptor) bool {
-	return slices.Contains(newerOptions[field.ContainingMessage().Name()], field.Name())
+	// An earlier server refuses a new message anyway: it lacks the method or the field that takes it.
+	known, isReleased := releasedFields()[string(field.ContainingMessage().Name())]
+	return isReleased && !slices.Contains(known, string(field.Name()))
 }
 
 // outlined caches the results of outlinedFields.
