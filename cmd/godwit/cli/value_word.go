@@ -2,17 +2,21 @@ package cli
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // wordFlag is a flag that takes one of a few words.
 type wordFlag struct {
 	value   *string
 	allowed []string
+	// chosen, if not nil, is called with the word.
+	chosen func(string)
 }
 
 func (w wordFlag) String() string {
@@ -29,6 +33,9 @@ func (w wordFlag) Set(s string) error {
 		return fmt.Errorf("must be one of %s", strings.Join(w.allowed, ", "))
 	}
 	*w.value = s
+	if w.chosen != nil {
+		w.chosen(s)
+	}
 	return nil
 }
 
@@ -37,6 +44,15 @@ var _ pflag.Value = wordFlag{}
 // AddWord adds a flag that takes one of the allowed words.
 func AddWord(cmd *cobra.Command, value *string, name, short, usage string, allowed ...string) {
 	cmd.Flags().VarP(wordFlag{value: value, allowed: allowed}, name, short, usage)
+}
+
+// AddEnum is like [AddWord], but sets an enum of the API, to which field must point.
+func AddEnum(cmd *cobra.Command, field protoreflect.Enum, name, short, usage string, allowed ...string) {
+	chosen := func(word string) {
+		value := field.Descriptor().Values().ByName(protoreflect.Name(enumName(word)))
+		reflect.ValueOf(field).Elem().SetInt(int64(value.Number()))
+	}
+	cmd.Flags().VarP(wordFlag{value: new(string), allowed: allowed, chosen: chosen}, name, short, usage)
 }
 
 // CompleteWords makes shells complete the flags from [AddWord] of a command and of those below it.
@@ -56,5 +72,7 @@ func CompleteWords(cmd *cobra.Command) {
 // Enum returns the API's enum value for a word: "unrestricted-only" is UNRESTRICTED_ONLY. The empty
 // word is the unspecified value.
 func Enum[E ~int32](values map[string]int32, word string) E {
-	return E(values[strings.ToUpper(strings.ReplaceAll(word, "-", "_"))])
+	return E(values[enumName(word)])
 }
+
+func enumName(word string) string { return strings.ToUpper(strings.ReplaceAll(word, "-", "_")) }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
@@ -25,6 +27,9 @@ type flag struct {
 	// value is a [pflag.Value], or points to the field that the flag sets. It is nil for a flag that
 	// the commands of other packages have too, and that addFlags gets from the flag's owner.
 	value any
+	// field is the path of the setting in UpdateSync, if sync set has the flag. "*" stands for each end that
+	// is not local.
+	field string
 	// words are the allowed values, if there is a choice. bare is the value of the flag without "=".
 	words []string
 	bare  string
@@ -49,7 +54,7 @@ type flag struct {
 // isIn reports whether a kind of command has the flag.
 func (f flag) isIn(k kind) bool {
 	if k == setCmd && f.in&createCmd != 0 {
-		return f.value == nil || settingFields[f.name] != ""
+		return f.value == nil || f.field != ""
 	}
 	return f.in&k != 0
 }
@@ -105,6 +110,10 @@ func (f flag) define(cmd *cobra.Command) {
 		fs.BoolVarP(field, f.name, f.short, *field, f.usage)
 	case *int32:
 		fs.Int32VarP(field, f.name, f.short, *field, f.usage)
+	case **durationpb.Duration:
+		fs.VarP(durationField{field}, f.name, f.short, f.usage)
+	case protoreflect.Enum:
+		cli.AddEnum(cmd, field, f.name, f.short, f.usage, f.words...)
 	case *[]int32:
 		fs.Int32SliceVarP(field, f.name, f.short, nil, f.usage)
 		fs.Lookup(f.name).DefValue = "" // not "[]"
@@ -120,6 +129,18 @@ func (f flag) define(cmd *cobra.Command) {
 	default:
 		panic("no flag for the type of --" + f.name)
 	}
+}
+
+// durationField is a [cli.Duration] that sets the field of a request.
+type durationField struct{ field **durationpb.Duration }
+
+func (d durationField) String() string { return cli.Duration((*d.field).AsDuration()).String() }
+func (d durationField) Type() string   { return "duration" }
+
+func (d durationField) Set(s string) error {
+	parsed, err := cli.ParseDuration(s)
+	*d.field = optionalDuration(cli.Duration(parsed))
+	return err
 }
 
 // has reports whether the command has a flag.

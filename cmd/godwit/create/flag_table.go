@@ -17,6 +17,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "every",
 				value:  &inv.every,
+				field:  "every",
 				in:     createCmd,
 				common: createCmd,
 				usage:  "time from the start of one run to the next, such as 6h or 7d; at least 1m",
@@ -24,13 +25,15 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "cron",
 				value:  &inv.cron,
+				field:  "cron",
 				in:     createCmd,
 				common: createCmd,
 				usage:  "schedule as a cron `expression`: '0 3 * * *' is every day at 3:00",
 			},
 			{
 				name:  "expect-every",
-				value: &inv.expectEvery,
+				value: &inv.sync.ExpectEvery,
+				field: "expect_every",
 				in:    syncCmds,
 				usage: "report once that the sync is silent when no file has arrived for this long, such as 26h",
 			},
@@ -51,6 +54,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "keep-runs",
 				value: &inv.sync.KeepRuns,
+				field: "keep_runs",
 				in:    syncCmds,
 				usage: "how many runs that changed files stay in the history (default 30)",
 			},
@@ -59,6 +63,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "include",
 				value:  &inv.include,
+				field:  "filter.include",
 				in:     selectCmds,
 				common: syncCmds | checkCmd | rmCmd,
 				on:     folders,
@@ -67,6 +72,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "exclude",
 				value:  &inv.exclude,
+				field:  excludeField,
 				in:     selectCmds,
 				common: syncCmds | checkCmd | rmCmd,
 				on:     folders,
@@ -76,6 +82,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "include-from",
 				value: &inv.includeFrom,
 				stdin: true,
+				field: "filter.include",
 				in:    selectCmds,
 				on:    folders,
 				usage: "read include patterns from this `file`, one per line; - for standard input (repeatable)",
@@ -84,6 +91,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "exclude-from",
 				value: &inv.excludeFrom,
 				stdin: true,
+				field: excludeField,
 				in:    selectCmds,
 				on:    folders,
 				usage: "read exclude patterns from this `file`, one per line; - for standard input (repeatable)",
@@ -92,6 +100,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "files-from",
 				value: &inv.filesFrom,
 				stdin: true,
+				field: "filter.files",
 				in:    selectCmds,
 				on:    folders,
 				usage: "select only the paths listed in this `file`, one per line; - for standard input (repeatable)",
@@ -107,6 +116,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "skip-archived",
 				value: &inv.sync.SkipArchived,
+				field: "skip_archived",
 				in:    folderCmds,
 				on:    folders,
 				usage: "skip archived objects, such as those in Glacier, instead of failing them",
@@ -114,6 +124,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "min-size",
 				value: &inv.minSize,
+				field: "filter.min_size",
 				in:    selectCmds,
 				on:    folders,
 				usage: "skip files smaller than this",
@@ -127,6 +138,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "max-size",
 				value: &inv.maxSize,
+				field: "filter.max_size",
 				in:    selectCmds &^ getCmd,
 				on:    folders,
 				usage: "skip files larger than this, such as 2G",
@@ -134,6 +146,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "min-age",
 				value: &inv.minAge,
+				field: "filter.min_age",
 				in:    selectCmds,
 				on:    folders,
 				usage: "skip files modified less than this long ago, such as 10m",
@@ -141,13 +154,15 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "max-age",
 				value: &inv.maxAge,
+				field: "filter.max_age",
 				in:    selectCmds,
 				on:    folders,
 				usage: "skip files modified more than this long ago, such as 7d",
 			},
 			{
 				name:  "stable-for",
-				value: &inv.stableFor,
+				value: &inv.sync.StableFor,
+				field: "stable_for",
 				in:    folderCmds,
 				on:    folders,
 				usage: "copy only files that are unchanged in two listings this far apart, such as 1m",
@@ -159,6 +174,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				value:  &inv.delete,
 				words:  []string{"own", "all"},
 				bare:   "own",
+				field:  "delete",
 				in:     syncCmds,
 				common: syncCmds,
 				usage:  "delete synced files that are gone from SRC; with =all, any extra file",
@@ -208,6 +224,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "remove-source",
 				value:  &inv.sync.RemoveSource,
+				field:  "remove_source",
 				in:     syncCmds,
 				common: createCmd,
 				usage:  "remove each file from SRC once its copy is proven equal",
@@ -215,6 +232,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "outbox",
 				value: &inv.sync.Outbox,
+				field: "outbox",
 				in:    mvCmd | syncCmds,
 				on:    folders,
 				usage: "deliver each version of a file once: a copy that has disappeared from DST was collected",
@@ -222,6 +240,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "done-file",
 				value: &inv.sync.DoneFile,
+				field: "done_file",
 				in:    mvCmd | syncCmds,
 				on:    folders,
 				usage: "take a file only when its marker exists; the `pattern` is like {name}.done, {stem}.ok or _SUCCESS",
@@ -229,6 +248,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "archive-dir",
 				value: &inv.archiveDir,
+				field: "archive_dir",
 				in:    mvCmd | syncCmds,
 				on:    folders,
 				usage: "move each file whose copy is proven equal to this `folder` on the server of SRC",
@@ -236,6 +256,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "max-delete",
 				value:  &inv.sync.MaxDelete,
+				field:  "max_delete",
 				in:     syncCmds,
 				common: createCmd,
 				usage: "wait for approval if a run would delete more than `N|P%|off` files " +
@@ -244,18 +265,21 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "delete-excluded",
 				value: &inv.sync.DeleteExcluded,
+				field: "delete_excluded",
 				in:    syncCmds,
 				usage: "also delete the files at DST that are not selected; implies --delete",
 			},
 			{
 				name:  "ignore-errors",
 				value: &inv.sync.IgnoreErrors,
+				field: "ignore_errors",
 				in:    syncCmds,
 				usage: "delete even if files have failed or folders could not be listed",
 			},
 			{
 				name:  "backup-dir",
 				value: &inv.backupDir,
+				field: "backup_dir",
 				in:    copyCmds | syncCmds,
 				on:    folders,
 				usage: "move replaced and deleted files to this `folder`, which must be outside SRC",
@@ -263,6 +287,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "backup-suffix",
 				value: &inv.sync.BackupSuffix,
+				field: "backup_suffix",
 				in:    copyCmds | syncCmds,
 				on:    folders,
 				usage: "keep replaced and deleted files with this `text` after their names; {time} is the start of the run",
@@ -270,14 +295,16 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "update",
 				value: &inv.sync.Update,
+				field: "update",
 				in:    folderCmds,
 				on:    folders,
 				usage: "keep a file that is newer at the destination",
 			},
 			{
 				name:  "compare",
-				value: &inv.compare,
+				value: &inv.sync.Compare,
 				words: []string{"version", "checksum", "size"},
+				field: "compare",
 				in:    cpCmd | syncCmds,
 				on:    folders,
 				usage: "how to detect changes (default version)",
@@ -286,6 +313,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "if-exists",
 				value: &inv.ifExists,
 				words: existsWords,
+				field: "if_exists",
 				in:    syncCmds,
 				usage: "what to do with a different file at DST (default overwrite; fail with --remove-source or --outbox)",
 			},
@@ -293,6 +321,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "links",
 				value: &inv.links,
 				words: []string{"skip", "keep", "follow"},
+				field: "links",
 				in:    copyCmds | syncCmds | checkCmd,
 				on:    folders,
 				usage: "what to do with symbolic links (default skip)",
@@ -300,6 +329,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "empty-dirs",
 				value: &inv.sync.EmptyDirs,
+				field: "empty_dirs",
 				in:    folderCmds,
 				on:    folders,
 				usage: "also create the empty folders of the source",
@@ -307,6 +337,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "perms",
 				value: &inv.sync.Perms,
+				field: "perms",
 				in:    copyCmds | syncCmds,
 				on:    folders,
 				usage: "copy permission bits between local folders",
@@ -314,6 +345,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "inplace",
 				value: &inv.upload.Inplace,
+				field: "template.upload.inplace",
 				in:    syncCmds,
 				usage: "write directly to the final names, for SFTP and FTP servers that refuse renames",
 			},
@@ -461,6 +493,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "sort-first",
 				value: &inv.sync.SortFirst,
+				field: "sort_first",
 				in:    folderCmds | lsCmd | checkCmd | rmCmd,
 				on:    folders,
 				usage: "read the whole listing before using it, for S3 servers that do not sort",
@@ -468,6 +501,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "any-index",
 				value: &inv.sync.AnyIndex,
+				field: "any_index",
 				in:    folderCmds | lsCmd | checkCmd,
 				on:    folders,
 				needs: []condition{overHTTP},
@@ -574,6 +608,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "checksum-file",
 				value: &inv.sums,
 				stdin: true,
+				field: "checksums",
 				in:    syncCmds,
 				usage: "verify against this checksum `file` or URL, in the format of sha256sum, " +
 					"with paths relative to SRC",
@@ -590,6 +625,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "ignore-size",
 				value: &inv.transfer.IgnoreSize,
+				field: "template.ignore_size",
 				in:    getCmd | putCmd | cpCmd | syncCmds,
 				usage: "accept a source that grows while it is read, such as a log; a download cannot resume",
 			},
@@ -598,6 +634,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "webhook",
 				value:  &inv.webhook,
+				field:  "webhook",
 				in:     syncCmds,
 				common: createCmd,
 				usage:  "call this `URL` at the end of each run; for a move, only after arrivals or new failures",
@@ -605,12 +642,14 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "webhook-secret-file",
 				value: &inv.webhookSecret,
+				field: "webhook",
 				in:    syncCmds,
 				usage: "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)",
 			},
 			{
 				name:   "exec",
 				value:  &inv.sync.Exec,
+				field:  "exec",
 				in:     syncCmds,
 				common: createCmd,
 				usage:  "after each run, run the command with this `NAME` in the server's configuration",
@@ -618,6 +657,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "notify",
 				value: &inv.notifyRun,
+				field: "notifications",
 				in:    syncCmds,
 				needs: []condition{withServer.essentially()},
 				usage: "send a `message` at the end of each run: 'CHANNEL:SUCCESS|FAILURE' (repeatable)",
@@ -701,6 +741,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:   "user",
 				short:  "u",
 				value:  &inv.both.user,
+				field:  "*.headers",
 				in:     allCmds,
 				common: fileCmds | lsCmd,
 				needs:  []condition{notInStore},
@@ -710,6 +751,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:   "header",
 				short:  "H",
 				value:  &inv.headers,
+				field:  "*.headers",
 				in:     allCmds,
 				common: fileCmds | lsCmd,
 				needs:  []condition{folderOnServer},
@@ -844,6 +886,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "limit-rate",
 				value:  &inv.limitRate,
+				field:  "template.limit_rate",
 				in:     syncCmds,
 				common: createCmd,
 				usage: "maximum bytes per second for the whole run, such as 10M or the schedule \"08:00,1M " +
@@ -852,6 +895,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:   "total-rate",
 				value:  &inv.totalRate,
+				field:  "template.total_rate",
 				in:     fileCmds | syncCmds,
 				common: fileCmds &^ putCmd,
 				usage:  "maximum bytes per second for all files together, or a schedule",
@@ -865,6 +909,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "connections",
 				value: &inv.transfer.Connections,
+				field: "template.connections",
 				in:    syncCmds,
 				usage: "maximum number of files to copy, and of folders to read, at a time (default automatic)",
 			},
@@ -878,6 +923,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "host-connections",
 				value: &inv.hostLimits.Connections,
+				field: "*.host_limits.connections",
 				in:    allCmds,
 				needs: []condition{withHost},
 				usage: "maximum number of connections to each server or bucket, for all files together",
@@ -885,6 +931,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "request-rate",
 				value: &inv.hostLimits.RequestRate,
+				field: "*.host_limits.request_rate",
 				in:    allCmds,
 				needs: []condition{withHost},
 				usage: "maximum number of requests per second to each server or bucket, such as 10 or 0.5",
@@ -892,12 +939,14 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "retries",
 				value: &inv.retries,
+				field: "template.retries",
 				in:    allCmds,
 				usage: "maximum number of consecutive retries without progress",
 			},
 			{
 				name:  "retry-for",
 				value: cli.DurationValue(&inv.retryFor),
+				field: "template.retry_for",
 				in:    fileCmds | syncCmd,
 				usage: "keep retrying for this long without progress while a server, the network or a disk is away " +
 					"(default 14d with --detach, unless --server or --retries is given)",
@@ -1043,6 +1092,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "s3-header",
 				value: &inv.s3Headers,
+				field: "template.object_headers",
 				in:    fileCmds | syncCmds,
 				usage: "store objects with the header `'Name: value'`, such as 'Cache-Control: max-age=60' " +
 					"(repeatable)",
@@ -1050,12 +1100,14 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "storage-class",
 				value: &inv.storageClass,
+				field: "template.object_headers",
 				in:    fileCmds | syncCmds,
 				usage: "store objects in this storage `class`, such as STANDARD_IA, Cool or NEARLINE",
 			},
 			{
 				name:  "no-metadata",
 				value: &inv.transfer.NoMetadata,
+				field: "template.no_metadata",
 				in:    fileCmds | syncCmds,
 				needs: []condition{toBucket},
 				usage: "store objects without the headers and the user metadata of the source",
@@ -1079,6 +1131,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "priority",
 				value: &inv.priority,
 				words: []string{"low", "default", "high"},
+				field: "template.priority",
 				in:    fileCmds | syncCmds,
 				usage: "priority in the queue",
 			},
@@ -1286,10 +1339,12 @@ func (s *side) flags() []flag {
 	}
 	header := row("header", "`'Name: value'`", &s.headers)
 	header.usage += " (repeatable)"
+	header.field = "template." + s.noun + ".headers"
 	hostKey := row("host-key", "`fingerprint`", &s.hostKey)
 	hostKey.sshOnly = true
 	user := row("user", "`USER:PASSWORD`", &s.user)
 	user.common = copyCmds
+	user.field = header.field
 	return []flag{
 		row("cacert", "`file`", &s.caFile),
 		row("cert", "`file`", &s.certFile),

@@ -103,9 +103,6 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 func (b *syncBuilder) settings() (m *pb.Sync, err error) {
 	m = proto.CloneOf(&b.sync)
 	m.IfExists = existsPolicy(b.ifExists)
-	m.StableFor = optionalDuration(b.stableFor)
-	m.ExpectEvery = optionalDuration(b.expectEvery)
-	m.Compare = cli.Enum[pb.Sync_Compare](pb.Sync_Compare_value, b.compare)
 	m.Delete = cli.Enum[pb.Sync_Delete](pb.Sync_Delete_value, b.delete)
 	m.Links = cli.Enum[pb.Sync_Links](pb.Sync_Links_value, b.links)
 	if m.Notifications, err = cli.ParseNotifications(b.notifyRun); err != nil {

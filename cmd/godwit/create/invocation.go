@@ -129,13 +129,12 @@ type options struct {
 	from0                               bool
 	minSize, maxSize                    cli.Bytes
 	minAge, maxAge                      cli.Duration
-	compare, links                      string
+	links                               string
 	delete, backupDir                   string
 	archiveDir                          string
-	stableFor                           cli.Duration
 	webhook, webhookSecret              string
 	notifyRun                           []string
-	every, expectEvery                  cli.Duration
+	every                               cli.Duration
 	cron                                string
 	unset                               []string
 	replace                             bool

@@ -35,7 +35,7 @@ func (c *syncCommand) checkDestruction(old, values *pb.Sync, fields []string) er
 // checkExclusions refuses to drop a pattern without --unset.
 func (c *syncCommand) checkExclusions(old *pb.Sync, patterns []string) error {
 	dropped := slices.DeleteFunc(slices.Clone(old.GetFilter().GetExclude()), func(p string) bool { return slices.Contains(patterns, p) })
-	stated := slices.ContainsFunc(c.unsetNames(), func(name string) bool { return settingFields[name] == excludeField })
+	stated := slices.ContainsFunc(c.unsetNames(), func(name string) bool { return c.rows[name].field == excludeField })
 	if len(dropped) == 0 || stated {
 		return nil
 	}
