@@ -22,10 +22,10 @@ import (
 	"godwit/storage/backend/backendtest"
 )
 
-// manualProxy returns the configuration of docs/proxy.md, and the same with no setting but Host.
+// manualProxy returns the configuration of docs/operations.md, and the same with no setting but Host.
 func manualProxy(t *testing.T) (recommended, defaults string) {
 	t.Helper()
-	page, err := os.ReadFile("../docs/proxy.md")
+	page, err := os.ReadFile("../docs/operations.md")
 	block := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindSubmatch(page)
 	if err != nil || block == nil {
 		t.Fatalf("the manual has no configuration for nginx: %v", err)

@@ -63,7 +63,7 @@ func addNamespaces(t *testing.T, n *Node, all ...*pb.Namespace) {
 	}
 }
 
-// routesOfRows assigns the routes to the rows of the table in docs/teams.md, keyed by the beginning
+// routesOfRows assigns the routes to the rows of the table in docs/security.md, keyed by the beginning
 // of each row.
 var routesOfRows = map[string]string{
 	"see its own identity": "GetCaller GetNamespace ListNamespaces /openapi.yaml",
@@ -86,7 +86,7 @@ var routesOfRows = map[string]string{
 // documentedRoles returns the roles that may use each route, as the manual says.
 func documentedRoles(t *testing.T) map[string][]string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/teams.md")
+	page, err := os.ReadFile("../docs/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -312,7 +312,7 @@ func (r *release) checkChangeOfKey() {
 	}
 }
 
-// checkServiceAccountTokens follows the section on OIDC in docs/teams.md.
+// checkServiceAccountTokens follows the section on OIDC in docs/security.md.
 func (r *release) checkServiceAccountTokens() {
 	r.sh(`for name in ml web; do
 			kubectl create namespace $name

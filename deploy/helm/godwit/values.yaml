@@ -77,7 +77,7 @@ caBundle:
   key: ca.crt
 
 # Accepts the tokens of this cluster's service accounts, as the issuer "k8s"; see
-# docs/teams.md. Further issuers go into config.issuers.
+# docs/security.md. Further issuers go into config.issuers.
 serviceAccountTokens:
   enabled: false
   # The field "issuer" of: kubectl get --raw /.well-known/openid-configuration
