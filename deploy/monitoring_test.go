@@ -29,7 +29,7 @@ const (
 	rulesTest     = "prometheus/alerts_test.yaml"
 	configFile    = "prometheus/prometheus.yaml"
 	dashboardFile = "grafana/dashboard.json"
-	alertsPage    = "../docs/alerts.md"
+	alertsPage    = "../docs/monitoring.md"
 )
 
 // rule is an alert as Prometheus reads it.
@@ -218,10 +218,10 @@ func TestAlertsAreExplained(t *testing.T) {
 	named := map[string]bool{}
 	for _, r := range readRules(t) {
 		named[r.Alert] = true
-		if want := "docs/alerts.md#" + strings.ToLower(r.Alert); r.Annotations["runbook"] != want {
+		if want := "docs/monitoring.md#" + strings.ToLower(r.Alert); r.Annotations["runbook"] != want {
 			t.Errorf("%s: runbook %q, want %q", r.Alert, r.Annotations["runbook"], want)
 		}
-		if !strings.Contains(page, "\n## "+r.Alert+"\n") {
+		if !strings.Contains(page, "\n### "+r.Alert+"\n") {
 			t.Errorf("%s has no section %s", alertsPage, r.Alert)
 		}
 		if !slices.Contains([]string{"critical", "warning", "info"}, r.Labels["severity"]) {
@@ -233,7 +233,7 @@ func TestAlertsAreExplained(t *testing.T) {
 			}
 		}
 	}
-	for _, m := range regexp.MustCompile(`(?m)^## (Godwit\w+)$`).FindAllStringSubmatch(page, -1) {
+	for _, m := range regexp.MustCompile(`(?m)^### (Godwit\w+)$`).FindAllStringSubmatch(page, -1) {
 		if !named[m[1]] {
 			t.Errorf("%s explains %s, which is no rule", alertsPage, m[1])
 		}

@@ -252,13 +252,13 @@ func TestAlerts(t *testing.T) {
 	if len(rules) < 10 {
 		t.Fatalf("%d rules", len(rules))
 	}
-	manual, err := os.ReadFile("../../docs/alerts.md")
+	manual, err := os.ReadFile("../../docs/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range rules {
 		name := text(t, r, "alert")
-		if !strings.Contains(string(manual), "\n## "+name+"\n") {
+		if !strings.Contains(string(manual), "\n### "+name+"\n") {
 			t.Errorf("the manual does not say what to do about %s", name)
 		}
 		if expr := text(t, r, "expr"); strings.Contains(expr, `job="godwit"`) {

@@ -1,5 +1,5 @@
 # What is worth waking or telling somebody. Each rule has a paragraph in
-# docs/alerts.md that says what it means and what to do; alerts_test.yaml
+# docs/monitoring.md that says what it means and what to do; alerts_test.yaml
 # holds series on which it fires and on which it does not. A cluster is one job.
 groups:
   - name: godwit
@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not respond"
           description: "Prometheus has not reached {{ $labels.instance }} for a minute. Other nodes resume its transfers, with fewer slots in total."
-          runbook: docs/alerts.md#godwitnodedown
+          runbook: docs/monitoring.md#godwitnodedown
 
       - alert: GodwitMemberLost
         expr: max by (job, state) (godwit_cluster_members{state=~"SUSPECT|DEAD"}) > 0
@@ -20,7 +20,7 @@ groups:
         annotations:
           summary: "{{ $value }} members are {{ $labels.state }}"
           description: "A node sees members that have not responded for longer than a restart takes."
-          runbook: docs/alerts.md#godwitmemberlost
+          runbook: docs/monitoring.md#godwitmemberlost
 
       - alert: GodwitMemberImpaired
         expr: max by (job, impairment) (godwit_cluster_members_impaired) > 0
@@ -29,7 +29,7 @@ groups:
         annotations:
           summary: "{{ $value }} members cannot work: {{ $labels.impairment }}"
           description: "The cluster has fewer slots until they recover: godwit node ls"
-          runbook: docs/alerts.md#godwitmemberimpaired
+          runbook: docs/monitoring.md#godwitmemberimpaired
 
       - alert: GodwitMembersDisagree
         expr: max by (job) (godwit_cluster_members{state="ALIVE"}) != min by (job) (godwit_cluster_members{state="ALIVE"})
@@ -38,7 +38,7 @@ groups:
         annotations:
           summary: "The nodes do not see the same members"
           description: "Some nodes count {{ $value }} members that are alive and others fewer: the network between them is cut or leaky."
-          runbook: docs/alerts.md#godwitmembersdisagree
+          runbook: docs/monitoring.md#godwitmembersdisagree
 
       - alert: GodwitStateWritesFail
         expr: |
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: "Writes to the state store fail"
           description: "More than one write in a hundred fails or ends without a response. Without the store a node suspends its transfers after 5 s."
-          runbook: docs/alerts.md#godwitstatewritesfail
+          runbook: docs/monitoring.md#godwitstatewritesfail
 
       - alert: GodwitDiskFills
         expr: godwit_disk_free_bytes < 2^30 or predict_linear(godwit_disk_free_bytes[1h], 4 * 3600) < 0
@@ -58,7 +58,7 @@ groups:
         annotations:
           summary: "{{ $labels.folder }} of {{ $labels.instance }} fills up"
           description: "Less than 1 GiB is left, or the folder will be full in four hours."
-          runbook: docs/alerts.md#godwitdiskfills
+          runbook: docs/monitoring.md#godwitdiskfills
 
       - alert: GodwitStateStoreSlow
         expr: histogram_quantile(0.95, sum by (job, le) (rate(godwit_state_write_seconds_bucket[5m]))) > 1
@@ -67,7 +67,7 @@ groups:
         annotations:
           summary: "The state store is slow"
           description: "One write in twenty takes {{ $value | humanizeDuration }} or longer. Nodes suspend their transfers when it takes 5 s."
-          runbook: docs/alerts.md#godwitstatestoreslow
+          runbook: docs/monitoring.md#godwitstatestoreslow
 
       - alert: GodwitStateRolledBack
         expr: time() - max by (job) (godwit_state_rollback_timestamp_seconds > 0) < 3600
@@ -75,7 +75,7 @@ groups:
         annotations:
           summary: "The state store has gone back in time"
           description: "A node found older records {{ $value | humanizeDuration }} ago. Recent requests may be lost."
-          runbook: docs/alerts.md#godwitstaterolledback
+          runbook: docs/monitoring.md#godwitstaterolledback
 
       - alert: GodwitFencedWrites
         expr: |
@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: "Records are written by two owners"
           description: "{{ $value | humanize }} writes were refused in 15 minutes because another owner has the record, although no transfer changed its owner."
-          runbook: docs/alerts.md#godwitfencedwrites
+          runbook: docs/monitoring.md#godwitfencedwrites
 
       - alert: GodwitTakeovers
         expr: sum by (job) (increase(godwit_takeovers_total{reason="death"}[15m])) > 0
@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: "Nodes die"
           description: "{{ $value | humanize }} transfers were taken over from dead nodes in 15 minutes."
-          runbook: docs/alerts.md#godwittakeovers
+          runbook: docs/monitoring.md#godwittakeovers
 
       - alert: GodwitTakeoverSlow
         expr: histogram_quantile(0.95, sum by (job, le) (increase(godwit_takeover_seconds_bucket[30m]))) > 30
@@ -101,7 +101,7 @@ groups:
         annotations:
           summary: "Transfers stand still for long when they change owners"
           description: "One in twenty took {{ $value | humanizeDuration }} until it ran again."
-          runbook: docs/alerts.md#godwittakeoverslow
+          runbook: docs/monitoring.md#godwittakeoverslow
 
       - alert: GodwitTransfersFail
         expr: sum by (job) (increase(godwit_transfers_ended_total{state="FAILED"}[15m])) > 0
@@ -109,7 +109,7 @@ groups:
         annotations:
           summary: "Transfers fail"
           description: "About {{ $value | humanize }} transfers failed in 15 minutes."
-          runbook: docs/alerts.md#godwittransfersfail
+          runbook: docs/monitoring.md#godwittransfersfail
 
       # A host that was not used before has a new series, of which increase() misses the start.
       - alert: GodwitHostFails
@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: "{{ $labels.host }} fails"
           description: "About {{ $value | humanize }} requests to {{ $labels.host }} failed in 15 minutes, and so did several transfers."
-          runbook: docs/alerts.md#godwithostfails
+          runbook: docs/monitoring.md#godwithostfails
 
       - alert: GodwitHostThrottles
         expr: max by (job, host) (increase(godwit_host_throttled_seconds_total{host!="other"}[30m])) > 900
@@ -132,7 +132,7 @@ groups:
         annotations:
           summary: "{{ $labels.host }} throttles transfers"
           description: "{{ $labels.host }} asked to be left alone for {{ $value | humanizeDuration }} of the last 30 minutes. Transfers from and to it wait."
-          runbook: docs/alerts.md#godwithostthrottles
+          runbook: docs/monitoring.md#godwithostthrottles
 
       - alert: GodwitQueueGrows
         expr: |
@@ -143,7 +143,7 @@ groups:
         annotations:
           summary: "More transfers come than run"
           description: "Transfers have been waiting for two hours, and more and more of them."
-          runbook: docs/alerts.md#godwitqueuegrows
+          runbook: docs/monitoring.md#godwitqueuegrows
 
       - alert: GodwitStandsStill
         expr: |
@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: "{{ $value }} transfers run and no byte moves"
           description: "Nothing has been received or sent for a quarter of an hour, although transfers run."
-          runbook: docs/alerts.md#godwitstandsstill
+          runbook: docs/monitoring.md#godwitstandsstill
 
       - alert: GodwitRefetches
         expr: |
@@ -165,7 +165,7 @@ groups:
         annotations:
           summary: "Much is fetched again"
           description: "More than a fifth of what was fetched in an hour had been fetched before."
-          runbook: docs/alerts.md#godwitrefetches
+          runbook: docs/monitoring.md#godwitrefetches
 
       - alert: GodwitGroupsFail
         expr: sum by (job) (increase(godwit_group_triggers_total{result="failed"}[15m])) > 0
@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: "Completion groups end without their task"
           description: "{{ $value | humanize }} groups could not be completed in 15 minutes: too many of their members failed or were canceled."
-          runbook: docs/alerts.md#godwitgroupsfail
+          runbook: docs/monitoring.md#godwitgroupsfail
 
       - alert: GodwitDeliveriesFail
         expr: |
@@ -184,7 +184,7 @@ groups:
         annotations:
           summary: "A receiver does not take background tasks"
           description: "More deliveries failed than arrived. They are repeated, and dead letters in the end."
-          runbook: docs/alerts.md#godwitdeliveriesfail
+          runbook: docs/monitoring.md#godwitdeliveriesfail
 
       # The series of a sync move with it to another node. The ranges bridge that gap.
       - alert: GodwitSyncFailed
@@ -195,7 +195,7 @@ groups:
         annotations:
           summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} has failed"
           description: "Its last run has failed or is incomplete: godwit sync explain {{ $labels.name }} -n {{ $labels.namespace }}"
-          runbook: docs/alerts.md#godwitsyncfailed
+          runbook: docs/monitoring.md#godwitsyncfailed
 
       - alert: GodwitSyncLate
         expr: time() > max by (job, namespace, name) (max_over_time(godwit_sync_deadline_timestamp_seconds[5m]))
@@ -204,7 +204,7 @@ groups:
         annotations:
           summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} is late"
           description: "A run has not started, or takes far longer than usual: godwit sync explain {{ $labels.name }} -n {{ $labels.namespace }}"
-          runbook: docs/alerts.md#godwitsynclate
+          runbook: docs/monitoring.md#godwitsynclate
 
       - alert: GodwitSyncNeedsApproval
         expr: |
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} waits for approval"
           description: "It holds back many deletions: godwit sync report {{ $labels.name }} -n {{ $labels.namespace }} --only deleted"
-          runbook: docs/alerts.md#godwitsyncneedsapproval
+          runbook: docs/monitoring.md#godwitsyncneedsapproval
 
       - alert: GodwitSyncSilent
         expr: max by (job, namespace, name) (max_over_time(godwit_sync_silent[5m])) == 1
@@ -223,7 +223,7 @@ groups:
         annotations:
           summary: "The sync {{ $labels.name }} in the namespace {{ $labels.namespace }} is silent"
           description: "No file has arrived in the expected time: godwit sync explain {{ $labels.name }} -n {{ $labels.namespace }}"
-          runbook: docs/alerts.md#godwitsyncsilent
+          runbook: docs/monitoring.md#godwitsyncsilent
 
       - alert: GodwitSyncOverdue
         expr: sum by (job) (godwit_syncs_overdue) > 0
@@ -232,7 +232,7 @@ groups:
         annotations:
           summary: "{{ $value }} scheduled syncs have not succeeded in time"
           description: "They were due twice since their last success."
-          runbook: docs/alerts.md#godwitsyncoverdue
+          runbook: docs/monitoring.md#godwitsyncoverdue
 
       - alert: GodwitCertificateExpires
         expr: (godwit_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400
@@ -241,7 +241,7 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires within 30 days"
           description: "Clients and other nodes refuse an expired certificate. Time left: {{ $value | humanizeDuration }}."
-          runbook: docs/alerts.md#godwitcertificateexpires
+          runbook: docs/monitoring.md#godwitcertificateexpires
 
       - alert: GodwitReloadFailed
         expr: godwit_config_reload_success == 0
@@ -249,7 +249,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reload its configuration"
           description: "The node keeps its old values, and may not start again."
-          runbook: docs/alerts.md#godwitreloadfailed
+          runbook: docs/monitoring.md#godwitreloadfailed
 
       - alert: GodwitHostLimitsDiffer
         expr: godwit_config_hosts_differ == 1
@@ -258,7 +258,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has other limits of hosts than its cluster"
           description: "A server may get more connections or requests than its limit allows."
-          runbook: docs/alerts.md#godwithostlimitsdiffer
+          runbook: docs/monitoring.md#godwithostlimitsdiffer
 
       - alert: GodwitVersionsDiffer
         expr: count by (job) (count by (job, version) (godwit_build_info)) > 1
@@ -267,7 +267,7 @@ groups:
         annotations:
           summary: "The nodes are of {{ $value }} versions"
           description: "An upgrade stopped half-way two hours ago."
-          runbook: docs/alerts.md#godwitversionsdiffer
+          runbook: docs/monitoring.md#godwitversionsdiffer
 
       - alert: GodwitRecordUnreadable
         expr: max by (job, namespace, kind, name, reason) (godwit_records_unreadable) > 0
@@ -276,7 +276,7 @@ groups:
         annotations:
           summary: "The record of {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} cannot be read"
           description: "Its work has stopped. Reason: {{ $labels.reason }}."
-          runbook: docs/alerts.md#godwitrecordunreadable
+          runbook: docs/monitoring.md#godwitrecordunreadable
 
       - alert: GodwitFilesRunOut
         expr: process_open_fds{job="godwit"} > 0.8 * process_max_fds{job="godwit"}
@@ -285,4 +285,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has nearly all files open that it may"
           description: "{{ $value }} files and connections are open, more than four fifths of the limit."
-          runbook: docs/alerts.md#godwitfilesrunout
+          runbook: docs/monitoring.md#godwitfilesrunout

@@ -240,7 +240,7 @@ tests:
             exp_annotations:
               summary: "The record of remote ml/lake cannot be read"
               description: "Its work has stopped. Reason: damaged."
-              runbook: docs/alerts.md#godwitrecordunreadable
+              runbook: docs/monitoring.md#godwitrecordunreadable
       - {eval_time: 13m, alertname: GodwitRecordUnreadable}
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
