@@ -61,6 +61,9 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 		result, err = w.renameFolders(ctx, &c)
 	case syncs.FinishFolders:
 		result = w.finishFolders(ctx, &c, report)
+	case syncs.FindFailures:
+		failures, _ := w.pages.Failures(ctx, c.Run, c.Table, c.FolderErrors) // without a report, the run ends as incomplete
+		result = syncs.FailuresFound{Failures: failures}
 	case syncs.PollBatches:
 		result = w.pollBatches(ctx, &c)
 	case syncs.PauseBatches:

@@ -99,7 +99,7 @@ func (p Patience) Outlasts(err *Error, reached bool) bool {
 		return true
 	case DNS: // the names of a VPN vanish with it
 		return reached || err.NoNames
-	case WebPage, RedirectMany, RedirectBody, Downgrade:
+	case WebPage, ListFailed, RedirectMany, RedirectBody, Downgrade:
 		return p.Interceptable
 	case Status: // a status below 400 is that of a page or a redirect in place of the expected response
 		return err.Status == loginRequired || (p.Interceptable && err.Status > 0 && err.Status < 400)

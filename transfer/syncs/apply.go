@@ -131,6 +131,9 @@ func (m *machine) checkInterruption() {
 func (m *machine) advance() {
 	m.checkInterruption()
 	m.checkSchedule()
+	if m.reached(m.nextAttempt) {
+		m.nextAttempt = time.Time{}
+	}
 	for {
 		m.checkExpiry()
 		if m.startQueued() {
@@ -178,9 +181,10 @@ func earliest(a, b time.Time) time.Time {
 	return a
 }
 
-// setAlarm requests a Tick for the next scheduled run, for a silence or for the activity, whichever is first.
+// setAlarm requests a Tick for the next scheduled run, a silence, an attempt or the activity, whichever is first.
 func (m *machine) setAlarm() {
 	at := earliest(m.scheduled(), m.silenceDue())
+	at = earliest(at, m.nextAttempt)
 	if m.activity != nil {
 		at = earliest(at, m.activity.due)
 	}

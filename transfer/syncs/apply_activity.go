@@ -1,6 +1,10 @@
 package syncs
 
-import "time"
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
 
 // activityKind is a kind of work that takes time.
 type activityKind int
@@ -58,6 +62,8 @@ type activity struct {
 	// status and reason are the outcome of the run while its folders are finished.
 	status Status
 	reason string
+	// cause is nil unless files or folders of the run have failed with an error that patience outlasts.
+	cause *errcode.Error
 }
 
 // wanted returns the activity that the state calls for.
@@ -76,7 +82,7 @@ func (s *Sync) wanted() activityKind {
 		return pauseActivity
 	case s.Previewing():
 		return previewActivity
-	case active && !s.waits() && !s.silenceHoldsRun:
+	case active && !s.waits() && !s.silenceHoldsRun && s.nextAttempt.IsZero():
 		return runActivity
 	}
 	return noActivity
@@ -185,6 +191,8 @@ func (m *machine) onResult(result Result) {
 			m.run().Cursor.Findings.SourceMayHide = true
 		}
 		m.onFoldersFinished(r.FolderErrors)
+	case FailuresFound:
+		m.onFailuresFound(r.Failures)
 	case EventsChecked:
 		m.onEventsChecked(r)
 	case EventEndFound:

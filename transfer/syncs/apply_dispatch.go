@@ -456,6 +456,7 @@ func (m *machine) endRound() {
 		run.Reason = a.planning.reason
 	} else {
 		m.count()
+		m.noteProgress(run)
 	}
 	if d.named || (a.dirty && m.Now.Sub(a.saved) >= checkpointInterval) {
 		m.persist()

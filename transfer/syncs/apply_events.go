@@ -160,7 +160,7 @@ func (m *machine) confirmArrivals() bool {
 			Run:      run.Number,
 			After:    run.Early.After,
 			OneEvent: m.activity.kind == abortActivity,
-			Blocked:  len(m.OpenEvents) > 0,
+			Blocked:  len(m.OpenEvents) > 0 || m.outlasts(run.Err),
 			LastRun:  m.Work.Removing,
 		},
 	})

@@ -88,6 +88,9 @@ func (m *machine) create(ev Create) *errcode.Error {
 	if !m.Exists() {
 		m.State = State{Created: m.Now.UTC(), Draft: true}
 	}
+	if refusal := m.keepPatience(&ev); refusal != nil {
+		return refusal
+	}
 	spec := ev.Spec
 	changed := m.Draft || !sameSettings(spec, &m.Spec)
 	switch {
@@ -254,16 +257,9 @@ func (m *machine) queue(dry bool, scope Scope) {
 func (m *machine) resume() {
 	active := m.Active()
 	if active != nil && m.Work.Ending == "" {
-		if !m.Queued {
-			m.queue(active.DryRun, active.Scope)
-			m.QueuedBinding = active.Binding
-		}
 		// The active run has waited for a user, so its listing may be days old. It must not count as a
 		// success, and the queued run reports for both. A run that has never waited keeps its own result.
-		if m.waits() || m.Work.Approved {
-			m.Work.Outdated = true
-			m.QueuedScope = m.QueuedScope.with(active.Scope)
-		}
+		m.follow(active, m.waits() || m.Work.Approved)
 	}
 	if active != nil && m.Queued {
 		m.Work.Followed = true
@@ -275,14 +271,33 @@ func (m *machine) resume() {
 	}
 	m.unpause()
 	m.Interrupted = false
+	m.Outage.Err = nil
+	m.nextAttempt = time.Time{}
 	m.SupersedePreview()
 	m.startQueued()
+}
+
+// follow makes sure that a run is queued behind another. If that other is outdated, the queued run covers its paths too.
+func (m *machine) follow(run *Run, outdated bool) {
+	if !m.Queued {
+		m.queue(run.DryRun, run.Scope)
+		m.QueuedBinding = run.Binding
+	}
+	if outdated {
+		m.Work.Outdated = true
+		m.QueuedScope = m.QueuedScope.with(run.Scope)
+	}
+	m.Work.Followed = true
 }
 
 // dropQueued drops the queued run. If the last run was outdated, it has created no tasks, because the queued
 // run was to report for both. That run is wrapped up again, or else no webhook would ever report it.
 // TestOutdatedRunHasATaskIfItsSuccessorIsDropped shows this.
 func (m *machine) dropQueued() {
+	if run := m.Last(); run != nil && run.RepeatedBy != 0 { // this is the real end after all
+		run.RepeatedBy = 0
+		m.Outage = Outage{}
+	}
 	if run := m.Last(); m.Work.Outdated && run.Status.Ended() && m.mayLeaveTasks(run) {
 		if m.Spec.Task != nil {
 			run.TaskID = m.taskID(run, "task")
@@ -300,7 +315,7 @@ func (m *machine) dropQueued() {
 }
 
 func (m *machine) cancelRun() {
-	if m.Active() != nil && (m.Work.Ending == "" || m.removesAfterFailure()) {
+	if m.Active() != nil && (m.Work.Ending == "" || m.removesAfterFailure() || m.outlasts(m.Last().Err)) {
 		m.Last().Err = nil
 		m.Work.Ending = StatusCanceled
 	}

@@ -1,6 +1,7 @@
 package syncs
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -344,7 +345,16 @@ func (m *machine) onFoldersDelayed(ev FoldersDelayed) {
 }
 
 func (m *machine) onFoldersFinished(folderErrs []FolderError) {
-	m.run().AddFolderErrors(folderErrs)
+	run := m.run()
+	run.AddFolderErrors(folderErrs)
+	if m.patience().For > 0 && statusOf(run) == StatusIncomplete {
+		m.call(FindFailures{Run: run.Number, Table: m.Work.Done, FolderErrors: run.FolderErrors})
+		return
+	}
+	m.confirmAndEnd()
+}
+
+func (m *machine) confirmAndEnd() {
 	if !m.confirmArrivals() {
 		m.endCompleteRun()
 	}
@@ -370,9 +380,11 @@ func (m *machine) fail(err *errcode.Error) {
 	case abortActivity:
 		m.do(Warn{"the progress of an unfinished run is lost", err})
 		m.endRun(m.Work.Ending, "", m.Index)
-	case runActivity: // an abortActivity follows
-		m.Work.Ending = StatusFailed
-		m.Last().Err = err
+	case runActivity:
+		if !m.Last().isUntouched() || !m.awaitReturn(err) { // an abortActivity follows
+			m.Work.Ending = StatusFailed
+			m.Last().Err = err
+		}
 		m.persist()
 		m.endActivity()
 	}
@@ -394,6 +406,7 @@ func (m *machine) endPreview(status Status, reason string, err *errcode.Error) {
 func (m *machine) endRun(status Status, reason string, index Table) {
 	run := m.Last()
 	run.Status = status
+	m.repeatAfterOutage(run, cmp.Or(run.Err, m.activity.cause))
 	run.Reason = reason
 	run.Finished = m.Now.UTC()
 	run.InFlight = 0

@@ -70,7 +70,7 @@ func (s *State) isReported(outdated bool) bool {
 	case run.DryRun:
 		return false
 	case s.moves(run):
-		return run.Counts.Arrived > 0 || s.hasNewTrouble()
+		return run.Counts.Arrived > 0 || (run.RepeatedBy == 0 && s.hasNewTrouble())
 	}
 	return !outdated
 }
@@ -85,6 +85,9 @@ func (s *State) hasNewTrouble() bool {
 		return false
 	}
 	for _, before := range s.Runs[1:] {
+		if before.RepeatedBy != 0 { // its trouble has not been reported
+			continue
+		}
 		knownCode, known := before.trouble()
 		if code == knownCode && failures <= known {
 			return false

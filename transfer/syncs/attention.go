@@ -46,6 +46,8 @@ func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 		return errcode.Errorf(errcode.WorkPaused, "the sync is paused")
 	case stopped:
 		return errcode.Errorf(errcode.WorkInterrupted, "the command was interrupted")
+	case s.Outage.Err != nil:
+		return errcode.Errorf(s.Outage.Err.Code, "%s", s.outageReason())
 	case run == nil && s.NextRun.IsZero():
 		return errcode.Errorf(errcode.WorkNotStarted, "the sync has not run yet, and has no schedule")
 	}
@@ -97,6 +99,7 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 		return c
 	}
 	switch {
+	case run.RepeatedBy != 0:
 	case run.Status == StatusFailed:
 		c.Failure = run.Err
 	case run.Status == StatusHeld:

@@ -19,8 +19,8 @@ type Confirmation struct {
 	// After is the last path that earlier events of the run cover.
 	After string
 	// OneEvent leaves the files that do not fit into one event to the next run. Blocked leaves all files to
-	// the next run, because an earlier event has not been delivered. Neither applies to a file whose source
-	// may be gone, because no later run would find that file.
+	// the next run, because an earlier event has not been delivered or the run will be repeated. Neither
+	// applies to a file whose source may be gone, because no later run would find that file.
 	OneEvent, Blocked bool
 	// LastRun means that no run follows, so no file can be left to one.
 	LastRun bool

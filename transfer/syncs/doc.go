@@ -39,6 +39,11 @@
 // A run that has failed, is incomplete or is held needs the attention of a person, until somebody acknowledges it or a
 // later run examines everything again. So does a completed run that leaves a doubt, such as skipped links.
 //
+// With patience (--retry-for), a run that fails or is incomplete because a place is away is not the end. A run that has
+// planned nothing waits, and then begins again. Any other ends and keeps its results in the index, and a new run
+// waits in its place. Followers of the old run get the new one. The old run creates no event, unless files have been
+// delivered that no later run could name. The [Outage] and its deadline last until a run makes progress.
+//
 // Absence needs evidence. A listed file that is then missing has vanished, which is no failure, only if a second listing
 // lacks it too, the source is not empty, and the run has not opened it on a server that may deliver a file only once.
 // A run records the mount points of its local folders, because an unmounted disk looks like an empty folder.
@@ -111,5 +116,5 @@
 //  4. The state machine: apply.go, apply_requests.go, apply_activity.go, apply_run.go, apply_dispatch.go and
 //     apply_events.go.
 //  5. As needed: scope.go (runs of named paths), preview.go (dry runs), rename.go, source_change.go, identity.go (the
-//     names of the syncs of commands), history.go and silence.go (--expect-every).
+//     names of the syncs of commands), history.go, outage.go (--retry-for) and silence.go (--expect-every).
 package syncs

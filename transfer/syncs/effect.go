@@ -142,6 +142,12 @@ type (
 		Events   []EventSeries
 		TryAgain string
 	}
+	// FindFailures summarizes what has failed in a run. Answered by FailuresFound.
+	FindFailures struct {
+		Run          int64
+		Table        Table
+		FolderErrors []FolderError
+	}
 	// FindEventEnd applies [EventEnd] to the pages of a run after a path. Answered by EventEndFound.
 	FindEventEnd struct {
 		Run   int64
@@ -272,6 +278,7 @@ func (PreparePage) effect()       {}
 func (AppendPages) effect()       {}
 func (RenameFolders) effect()     {}
 func (FinishFolders) effect()     {}
+func (FindFailures) effect()      {}
 func (CheckEvents) effect()       {}
 func (FindEventEnd) effect()      {}
 func (ConfirmArrivals) effect()   {}
@@ -295,6 +302,7 @@ func (PreparePage) call()       {}
 func (AppendPages) call()       {}
 func (RenameFolders) call()     {}
 func (FinishFolders) call()     {}
+func (FindFailures) call()      {}
 func (CheckEvents) call()       {}
 func (FindEventEnd) call()      {}
 func (ConfirmArrivals) call()   {}

@@ -162,6 +162,8 @@ type (
 		NextAttempt time.Time
 		Failed      bool
 	}
+	// FailuresFound has the most frequent failure first.
+	FailuresFound struct{ Failures []Failure }
 	// EventEndFound has the result of [EventEnd].
 	EventEndFound struct{ Last string }
 	// ArrivalsConfirmed has the table whose arrivals are decided.
@@ -235,6 +237,7 @@ func (PagePrepared) event()      {}
 func (PagesAppended) event()     {}
 func (FoldersRenamed) event()    {}
 func (FoldersFinished) event()   {}
+func (FailuresFound) event()     {}
 func (EventsChecked) event()     {}
 func (EventEndFound) event()     {}
 func (ArrivalsConfirmed) event() {}
@@ -255,6 +258,7 @@ func (PagePrepared) result()      {}
 func (PagesAppended) result()     {}
 func (FoldersRenamed) result()    {}
 func (FoldersFinished) result()   {}
+func (FailuresFound) result()     {}
 func (EventsChecked) result()     {}
 func (EventEndFound) result()     {}
 func (ArrivalsConfirmed) result() {}

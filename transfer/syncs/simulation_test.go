@@ -26,6 +26,8 @@ type simulation struct {
 	now     time.Time
 	nodes   int
 	remotes syncs.Remotes
+	// listingErr ends every plan, batchErr every batch, and fileErr fails every file. Each may be nil.
+	listingErr, batchErr, fileErr *errcode.Error
 
 	sync, record syncs.Sync
 	// pending has the effects that have not been executed yet, in order.
@@ -289,6 +291,8 @@ func (w *simulation) plan() {
 	n := len(p.Run.Table)
 	ended := syncs.PlanEnded{Plan: p.Plan}
 	switch fault := w.choose(40); {
+	case w.listingErr != nil:
+		ended.Err = w.listingErr
 	case fault == 39:
 		ended.Err = errcode.Errorf(errcode.SourceMissing, "no source")
 	case fault >= 37:
@@ -327,13 +331,15 @@ func (w *simulation) work(id string) {
 	result := b.plan
 	c := &result.Counts
 	switch fault := w.choose(16); {
+	case w.batchErr != nil:
+		b.status.Err = w.batchErr
 	case fault == 15:
 		b.status.Err = errcode.Errorf(errcode.SourceMissing, "no source")
 	case b.step == syncs.StepDelete:
 		w.runs[b.run].deleted += c.Deletable.Files
 		c.Done[syncs.Deleted].Files += c.Deletable.Files
 		c.Deletable.Files = 0
-	case fault >= 12:
+	case fault >= 12, w.fileErr != nil:
 		c.Done[syncs.Failed].Files += c.Pending.Files
 		if fault == 12 {
 			c.Blocked += c.Pending.Files
@@ -384,6 +390,8 @@ func (w *simulation) answer() {
 		result = w.poll(&c)
 	case syncs.FinishFolders:
 		result = syncs.FoldersFinished{}
+	case syncs.FindFailures:
+		result = syncs.FailuresFound{Failures: []syncs.Failure{{Err: w.fileErr}}}
 	case syncs.RewriteIndex:
 		result = syncs.IndexRewritten{Index: c.Index, Files: 100 * c.Index.Len()}
 	case syncs.PauseBatches:

@@ -119,6 +119,8 @@ type Run struct {
 	Early EarlyEvents `record:",inline"`
 	// Earlier is the zero value unless the run was requested while another was unfinished.
 	Earlier EarlierRun `record:"earlier,omitempty"`
+	// RepeatedBy is the number of the run that has taken the place of this one after an [Outage], or 0.
+	RepeatedBy int64 `record:"repeated_by"`
 
 	// ConfiguredBy is [State.ConfiguredBy] at the start of the run.
 	ConfiguredBy string `record:"configured_by"`
@@ -150,6 +152,7 @@ type State struct {
 	// LastArrival is when a run last delivered a new or changed file; zero if that is not known.
 	LastArrival time.Time   `record:"last_arrival"`
 	Expectation Expectation `record:",inline"`
+	Outage      Outage      `record:",inline"`
 	// Inherited has the concerns of the runs before the last. They count until a whole run has replaced them.
 	Inherited    Concerns     `record:",inline"`
 	Acknowledged Acknowledged `record:",inline"`
@@ -253,9 +256,13 @@ func (s *State) Requested() *Run {
 }
 
 // Numbered returns the run with a number. A run that was dropped before its start is canceled. For 0,
-// and for a run that is too old to be kept, Numbered returns [State.Requested].
+// and for a run that is too old to be kept, Numbered returns [State.Requested]. For a run that was repeated, it
+// returns the successor, so that whoever follows the run sees only the real end.
 func (s *State) Numbered(number int64) *Run {
 	for _, run := range s.History() {
+		if run.Number == number && run.RepeatedBy != 0 {
+			return s.Numbered(run.RepeatedBy)
+		}
 		if run.Number == number {
 			return &run
 		}
@@ -280,7 +287,7 @@ func (s *State) queued() *Run {
 	return run
 }
 
-// ShowPause gives an unfinished run the status StatusPaused if it waits for a user.
+// ShowPause gives an unfinished run the status StatusPaused if it waits for a user, and a reason in an outage.
 func (s *State) ShowPause(run *Run) {
 	switch {
 	case s.Paused:
@@ -289,5 +296,7 @@ func (s *State) ShowPause(run *Run) {
 	case s.Interrupted:
 		run.Status = StatusPaused
 		run.Reason = "the command was interrupted; run it again to resume"
+	case s.Outage.Err != nil:
+		run.Reason = s.outageReason()
 	}
 }

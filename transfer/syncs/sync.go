@@ -27,6 +27,8 @@ type Sync struct {
 	activity *activity
 	// batchesPaused means that the run waits for a user, and its batches have been paused.
 	batchesPaused bool
+	// nextAttempt is when the active run continues in an [Outage], or zero. The next owner tries at once.
+	nextAttempt time.Time
 	// idleRun is the number of a run that has found nothing to do; see [machine.foundNothing].
 	idleRun int64
 	// plans counts the StartPlan effects.
@@ -144,7 +146,8 @@ func (s *State) BeingRemoved() bool { return s.Last() != nil && s.Last().Reason 
 // Idle reports whether the sync has nothing to do before the next request, or before until if that
 // is not zero.
 func (s *Sync) Idle() (idle bool, until time.Time) {
-	return s.activity == nil && !s.reportingSilence, cmp.Or(s.Expires(), earliest(s.scheduled(), s.silenceDue()))
+	idle = s.activity == nil && !s.reportingSilence && s.nextAttempt.IsZero()
+	return idle, cmp.Or(s.Expires(), earliest(s.scheduled(), s.silenceDue()))
 }
 
 // waits reports whether runs wait for a user.

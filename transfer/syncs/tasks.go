@@ -55,7 +55,7 @@ type Notices struct {
 
 // Tasks returns the notifications. The cause is the most frequent failure in the report of the run, or the zero value.
 func (n *Notices) Tasks(cause Failure) []task.State {
-	if n == nil {
+	if n == nil || n.run.RepeatedBy != 0 {
 		return nil
 	}
 	notice := n.notice

@@ -83,9 +83,13 @@ type Sync struct {
 	Acknowledged       *timestamppb.Timestamp `protobuf:"bytes,102,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	AcknowledgedDoubts []string               `protobuf:"bytes,103,rep,name=acknowledged_doubts,json=acknowledgedDoubts,proto3" json:"acknowledged_doubts,omitempty"`
 	// The first run whose list of paths had all of the present list.
-	ListedFrom    int64 `protobuf:"varint,104,opt,name=listed_from,json=listedFrom,proto3" json:"listed_from,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ListedFrom int64 `protobuf:"varint,104,opt,name=listed_from,json=listedFrom,proto3" json:"listed_from,omitempty"`
+	// Since when a patient sync has waited for a place, why, and the bytes in flight at its last progress.
+	OutageSince    *timestamppb.Timestamp `protobuf:"bytes,110,opt,name=outage_since,json=outageSince,proto3" json:"outage_since,omitempty"`
+	OutageError    *Error                 `protobuf:"bytes,111,opt,name=outage_error,json=outageError,proto3" json:"outage_error,omitempty"`
+	OutageInFlight int64                  `protobuf:"varint,112,opt,name=outage_in_flight,json=outageInFlight,proto3" json:"outage_in_flight,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Sync) Reset() {
@@ -366,6 +370,27 @@ func (x *Sync) GetAcknowledgedDoubts() []string {
 func (x *Sync) GetListedFrom() int64 {
 	if x != nil {
 		return x.ListedFrom
+	}
+	return 0
+}
+
+func (x *Sync) GetOutageSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.OutageSince
+	}
+	return nil
+}
+
+func (x *Sync) GetOutageError() *Error {
+	if x != nil {
+		return x.OutageError
+	}
+	return nil
+}
+
+func (x *Sync) GetOutageInFlight() int64 {
+	if x != nil {
+		return x.OutageInFlight
 	}
 	return 0
 }
@@ -1047,7 +1072,9 @@ type SyncRun struct {
 	Renaming       [][]byte     `protobuf:"bytes,51,rep,name=renaming,proto3" json:"renaming,omitempty"`
 	Binding        *SyncBinding `protobuf:"bytes,60,opt,name=binding,proto3" json:"binding,omitempty"`
 	// When a user acknowledged the end of the run.
-	Acknowledged  *timestamppb.Timestamp `protobuf:"bytes,100,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	Acknowledged *timestamppb.Timestamp `protobuf:"bytes,100,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	// The run that has taken the place of this one after an outage.
+	RepeatedBy    int64 `protobuf:"varint,110,opt,name=repeated_by,json=repeatedBy,proto3" json:"repeated_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1318,6 +1345,13 @@ func (x *SyncRun) GetAcknowledged() *timestamppb.Timestamp {
 		return x.Acknowledged
 	}
 	return nil
+}
+
+func (x *SyncRun) GetRepeatedBy() int64 {
+	if x != nil {
+		return x.RepeatedBy
+	}
+	return 0
 }
 
 // SyncCursor stores paths as bytes, because a listed name need not be UTF-8.
@@ -2152,7 +2186,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdd\f\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x0e\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2196,7 +2230,10 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\facknowledged\x18f \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12/\n" +
 	"\x13acknowledged_doubts\x18g \x03(\tR\x12acknowledgedDoubts\x12\x1f\n" +
 	"\vlisted_from\x18h \x01(\x03R\n" +
-	"listedFrom\"n\n" +
+	"listedFrom\x12=\n" +
+	"\foutage_since\x18n \x01(\v2\x1a.google.protobuf.TimestampR\voutageSince\x12:\n" +
+	"\foutage_error\x18o \x01(\v2\x17.godwit.record.v1.ErrorR\voutageError\x12(\n" +
+	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\"n\n" +
 	"\vSyncPastRun\x12+\n" +
 	"\x03run\x18\x01 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x18\n" +
 	"\acompact\x18\x02 \x01(\bR\acompact\x12\x18\n" +
@@ -2249,7 +2286,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xa5\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xc6\n" +
 	"\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
@@ -2290,7 +2327,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x0frenamed_folders\x182 \x01(\x03R\x0erenamedFolders\x12\x1a\n" +
 	"\brenaming\x183 \x03(\fR\brenaming\x127\n" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
-	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\"\xf7\x04\n" +
+	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
+	"\vrepeated_by\x18n \x01(\x03R\n" +
+	"repeatedBy\"\xf7\x04\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2451,44 +2490,46 @@ var file_godwit_record_v1_sync_proto_depIdxs = []int32{
 	18, // 15: godwit.record.v1.Sync.inherited_failure:type_name -> godwit.record.v1.Error
 	18, // 16: godwit.record.v1.Sync.inherited_doubt:type_name -> godwit.record.v1.Error
 	16, // 17: godwit.record.v1.Sync.acknowledged:type_name -> google.protobuf.Timestamp
-	9,  // 18: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
-	3,  // 19: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
-	17, // 20: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
-	16, // 21: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
-	9,  // 22: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
-	5,  // 23: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
-	8,  // 24: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	17, // 25: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
-	17, // 26: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
-	16, // 27: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	16, // 28: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	10, // 29: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	19, // 30: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
-	11, // 31: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	18, // 32: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	17, // 33: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
-	9,  // 34: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
-	16, // 35: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
-	4,  // 36: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
-	16, // 37: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
-	14, // 38: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
-	16, // 39: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
-	18, // 40: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	20, // 41: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	21, // 42: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	15, // 43: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	22, // 44: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	23, // 45: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	14, // 46: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
-	5,  // 47: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
-	14, // 48: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
-	17, // 49: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
-	16, // 50: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
-	51, // [51:51] is the sub-list for method output_type
-	51, // [51:51] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	16, // 18: godwit.record.v1.Sync.outage_since:type_name -> google.protobuf.Timestamp
+	18, // 19: godwit.record.v1.Sync.outage_error:type_name -> godwit.record.v1.Error
+	9,  // 20: godwit.record.v1.SyncPastRun.run:type_name -> godwit.record.v1.SyncRun
+	3,  // 21: godwit.record.v1.SyncOpenEvents.series:type_name -> godwit.record.v1.SyncEventSeries
+	17, // 22: godwit.record.v1.SyncSourceChange.index:type_name -> godwit.record.v1.PageRef
+	16, // 23: godwit.record.v1.SyncSourceChange.predecessor_created:type_name -> google.protobuf.Timestamp
+	9,  // 24: godwit.record.v1.SyncPreview.run:type_name -> godwit.record.v1.SyncRun
+	5,  // 25: godwit.record.v1.SyncPreview.source_change:type_name -> godwit.record.v1.SyncSourceChange
+	8,  // 26: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	17, // 27: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	17, // 28: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	16, // 29: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	16, // 30: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	10, // 31: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	19, // 32: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	11, // 33: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	18, // 34: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	17, // 35: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	9,  // 36: godwit.record.v1.SyncRun.earlier:type_name -> godwit.record.v1.SyncRun
+	16, // 37: godwit.record.v1.SyncRun.approved:type_name -> google.protobuf.Timestamp
+	4,  // 38: godwit.record.v1.SyncRun.scope:type_name -> godwit.record.v1.SyncScope
+	16, // 39: godwit.record.v1.SyncRun.stable_at:type_name -> google.protobuf.Timestamp
+	14, // 40: godwit.record.v1.SyncRun.binding:type_name -> godwit.record.v1.SyncBinding
+	16, // 41: godwit.record.v1.SyncRun.acknowledged:type_name -> google.protobuf.Timestamp
+	18, // 42: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	20, // 43: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	21, // 44: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	15, // 45: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	22, // 46: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	23, // 47: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	14, // 48: godwit.record.v1.SyncSpec.binding:type_name -> godwit.record.v1.SyncBinding
+	5,  // 49: godwit.record.v1.SyncCall.takeover:type_name -> godwit.record.v1.SyncSourceChange
+	14, // 50: godwit.record.v1.SyncCall.binding:type_name -> godwit.record.v1.SyncBinding
+	17, // 51: godwit.record.v1.SyncBinding.table:type_name -> godwit.record.v1.PageRef
+	16, // 52: godwit.record.v1.SyncBinding.sync_created:type_name -> google.protobuf.Timestamp
+	53, // [53:53] is the sub-list for method output_type
+	53, // [53:53] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }

@@ -49,6 +49,7 @@ type Server struct {
 
 	rewrite  atomic.Pointer[func(reply string) string]
 	dir      string
+	listen   func(addr string) (net.Listener, error)
 	listener net.Listener
 	mu       sync.Mutex // guards open
 	open     map[net.Conn]bool
@@ -58,11 +59,17 @@ type Server struct {
 // New serves a folder until the test ends.
 func New(t testing.TB, dir string) *Server {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	return NewOn(t, dir, func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) })
+}
+
+// NewOn is like New, but opens its ports with listen, for example in a simulated network.
+func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, error)) *Server {
+	t.Helper()
+	listener, err := listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Server{Addr: listener.Addr().String(), dir: dir, listener: listener, open: map[net.Conn]bool{}}
+	s := &Server{Addr: listener.Addr().String(), dir: dir, listen: listen, listener: listener, open: map[net.Conn]bool{}}
 	s.served.Go(s.accept)
 	t.Cleanup(func() {
 		_ = listener.Close()
@@ -225,7 +232,7 @@ func (v *visit) listen(extended bool) {
 		_ = v.data.Close()
 	}
 	var err error
-	if v.data, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
+	if v.data, err = v.server.listen("127.0.0.1:0"); err != nil {
 		v.say("425 no port")
 		return
 	}

@@ -23,6 +23,22 @@ func NewDistant(t testing.TB, dir string, rtt time.Duration) *Server {
 	return s
 }
 
+// NewOn is like New, but opens its port with listen, for example in a simulated network.
+func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, error)) *Server {
+	t.Helper()
+	s, err := newServer(dir, nil, nil)
+	if err == nil {
+		s.listener, err = listen("127.0.0.1:0")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Addr = s.listener.Addr().String()
+	s.served.Go(func() { s.accept(s.listener) })
+	t.Cleanup(s.Close)
+	return s
+}
+
 // Dial connects to a server of [NewDistant], whatever the address.
 func (s *Server) Dial(context.Context, string, string) (net.Conn, error) {
 	up := newDelayLine(s.rtt / 2)
