@@ -41,7 +41,7 @@
 // # Following
 //
 // The keeper looks for its tickets five times per second. It resumes their transfers and runs, but not those that a
-// user has paused, and starts work again that has failed for want of a network. When each part of a ticket's work has
+// user has paused, and starts work again that has failed for want of a route. When each part of a ticket's work has
 // ended or is paused, one of these follows:
 //
 //   - If a user has paused a part, the shell command does not run. The ticket is removed, or parked as [Paused] if it

@@ -3,10 +3,12 @@ package keeper
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
+	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
@@ -19,14 +21,16 @@ const watchSize = 5000
 // follow keeps the work of a ticket going, until each part has ended or a user has paused it.
 func (k *keeper) follow(ctx context.Context, t *background.Ticket) (*result, error) {
 	r := &result{runner: k.runner, incomplete: t.Incomplete, syncs: make([]*pb.Sync, len(t.Syncs))}
+	var once sync.Once // a desktop is told that the work waits, but not of each file or attempt
+	waiting := func(v submit.Verdict) { once.Do(func() { k.tell(ctx, t, v.String()) }) }
 	g, followCtx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		r.transfers, err = k.followTransfers(followCtx, t)
+		r.transfers, err = k.followTransfers(followCtx, t, waiting)
 		return err
 	})
 	for i, run := range t.Syncs {
 		g.Go(func() (err error) {
-			r.syncs[i], err = submit.KeepSyncGoing(followCtx, k.runner, k.session, run)
+			r.syncs[i], err = submit.KeepSyncGoing(followCtx, k.runner, k.session, run, waiting)
 			if client.CodeOf(err) == string(errcode.SyncNotFound) {
 				r.syncs[i] = &pb.Sync{Name: run.Name, Status: pb.Sync_CANCELED}
 				return nil
@@ -44,7 +48,7 @@ func (k *keeper) follow(ctx context.Context, t *background.Ticket) (*result, err
 }
 
 // followTransfers returns the last state of each transfer of a ticket.
-func (k *keeper) followTransfers(ctx context.Context, t *background.Ticket) ([]*pb.Transfer, error) {
+func (k *keeper) followTransfers(ctx context.Context, t *background.Ticket, waiting func(submit.Verdict)) ([]*pb.Transfer, error) {
 	last := make(map[string]*pb.Transfer, len(t.Transfers))
 	open := make(map[string]bool, len(t.Transfers))
 	for _, id := range t.Transfers {
@@ -67,6 +71,9 @@ func (k *keeper) followTransfers(ctx context.Context, t *background.Ticket) ([]*
 		case state := <-states:
 			last[state.GetId()] = state
 			open[state.GetId()] = true
+			if session.WouldHaveFailed(state) {
+				waiting(submit.JudgeTransfer(state))
+			}
 			if client.Terminal(state.GetStatus()) || pausedByUser(state) {
 				delete(open, state.GetId())
 			}

@@ -33,7 +33,6 @@ type keeper struct {
 	app     *cli.App
 	session *session.Session
 	runner  *submit.Runner
-	outages outages
 
 	// following has a function for each ticket that stops following it. done receives the tickets that are no
 	// longer followed.
@@ -81,7 +80,6 @@ func (k *keeper) run(ctx context.Context) error {
 	defer followers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	followers.Go(func() { k.outages.watch(ctx) })
 	tick := time.NewTicker(poll)
 	defer tick.Stop()
 	lastBusy := time.Now()
@@ -187,7 +185,7 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 			return k.Park(t, background.Waiting, lost)
 		}
 	}
-	r, err := k.followThroughOutages(ctx, t)
+	r, err := k.followAndRepeat(ctx, t)
 	switch {
 	case err != nil:
 		return err
@@ -212,10 +210,7 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 		text += "; " + failure
 	}
 	submit.SettleDoubts(ctx, k.session, r.mayHaveWritten)
-	k.log("%s", text)
-	if t.Notify {
-		k.notify(ctx, text)
-	}
+	k.tell(ctx, t, text)
 	if failure != "" {
 		return k.Park(t, background.Failed, failure)
 	}

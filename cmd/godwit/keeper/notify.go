@@ -9,13 +9,18 @@ import (
 	"time"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/node/background"
 )
 
 // notifyTimeout bounds the program that shows a notification.
 const notifyTimeout = 10 * time.Second
 
-// notify shows a desktop notification, if the system has a program for that.
-func (k *keeper) notify(ctx context.Context, text string) {
+// tell logs a text. It also shows a desktop notification, if the ticket asks for one and the system has a program for that.
+func (k *keeper) tell(ctx context.Context, t *background.Ticket, text string) {
+	k.log("%s", text)
+	if !t.Notify {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, notifyTimeout)
 	defer cancel()
 	words := notification(runtime.GOOS, cli.Printable(text))

@@ -11,6 +11,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -48,7 +49,19 @@ and 10 if --timeout expired first.`,
 }
 
 func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id string) error {
-	last, err := s.WaitCompletionGroup(ctx, id, c.progress(ctx, s))
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	show := c.progress(ctx, s)
+	var waiting error
+	last, err := s.WaitCompletionGroup(ctx, id, func(g *pb.CompletionGroup) {
+		show(g)
+		if waiting = onlyWaitingMembers(ctx, s, g); waiting != nil {
+			stop()
+		}
+	})
+	if waiting != nil {
+		return waiting
+	}
 	if err != nil {
 		if cli.StoppedWaiting(err) && c.quiet.NoProgress && !c.quiet.Quiet { // otherwise the progress has said it
 			adviseEnabling(c.a, last)
@@ -62,10 +75,25 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	return groupError(last)
 }
 
+// onlyWaitingMembers returns an error if a group would have ended without the patience of its members.
+func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.CompletionGroup) error {
+	m := g.GetMembers()
+	open := m.GetTotal() - m.GetCompleted() - m.GetFailed() - m.GetCanceled()
+	for t := range s.List(ctx, &pb.ListTransfersRequest{CompletionGroup: g.GetId(), NeedsAttention: true}) { // after an error, the next poll asks again
+		if session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
+			open--
+			if open == 0 {
+				return submit.JudgeTransfer(t).Err
+			}
+		}
+	}
+	return nil
+}
+
 // progress writes a line on standard error when something has changed.
 func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session) func(*pb.CompletionGroup) {
 	if c.quiet.Quiet || c.quiet.NoProgress {
-		return nil
+		return func(*pb.CompletionGroup) {}
 	}
 	lastLine := ""
 	return func(g *pb.CompletionGroup) {

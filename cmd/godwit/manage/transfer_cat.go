@@ -1,10 +1,14 @@
 package manage
 
 import (
+	"cmp"
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
 )
 
 func newTransferCat(a *cli.App) *cobra.Command {
@@ -21,7 +25,19 @@ the first 64 KiB of the server's last response.`,
 				if err := s.ResolveTransfers(cmd.Context(), args); err != nil {
 					return err
 				}
-				return s.Cat(cmd.Context(), a.Stdout, args[0], int64(offset))
+				ctx, stop := context.WithCancelCause(cmd.Context())
+				defer stop(nil)
+				go func() {
+					for t := range s.Watch(ctx, args[0]) { // reading reports the errors
+						if session.WouldHaveFailed(t) {
+							stop(submit.JudgeTransfer(t).Err)
+						}
+					}
+				}()
+				if err := s.Cat(ctx, a.Stdout, args[0], int64(offset)); err != nil {
+					return cmp.Or(context.Cause(ctx), err)
+				}
+				return nil
 			})
 		},
 	}

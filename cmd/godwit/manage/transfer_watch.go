@@ -72,6 +72,8 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	for _, t := range ended {
 		if v := submit.JudgeTransfer(t); v.Err == nil && v.Attention != nil {
 			w.a.Warn(v.Name + ": " + progress.ErrorText(v.Attention))
+		} else if session.WouldHaveFailed(t) && len(ended) > 1 {
+			w.a.Warn(v.String())
 		}
 	}
 	submit.MarkSeen(ctx, w.a, s, ended...)
@@ -98,6 +100,7 @@ func (w *watchCommand) follow(ctx context.Context, s *session.Session, ids []str
 	d := w.display(len(ids))
 	defer d.Close()
 	last := make(map[string]*pb.Transfer, len(ids))
+	settled := map[string]bool{} // those that have ended, or would have without patience
 	states := s.Watch
 	if w.resume {
 		states = s.WatchAndResume
@@ -117,6 +120,13 @@ func (w *watchCommand) follow(ctx context.Context, s *session.Session, ids []str
 			}
 		default:
 			d.Show(t)
+		}
+		delete(settled, t.GetId())
+		if client.Terminal(t.GetStatus()) || session.WouldHaveFailed(t) {
+			settled[t.GetId()] = true
+		}
+		if len(settled) == len(ids) {
+			break
 		}
 		if w.unattended(s, t) && len(last) == len(ids) {
 			if err := w.checkUnattended(ctx, s, last); err != nil {

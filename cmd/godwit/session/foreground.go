@@ -40,6 +40,11 @@ func WaitsForUser(t *pb.Transfer) bool {
 	return Unattended(t) || slices.Contains(reasons, pb.Transfer_APPLICATION) || slices.Contains(reasons, pb.Transfer_RECOVERABLE_ERROR)
 }
 
+// WouldHaveFailed reports whether a transfer has used up its retries, and waits only because of its patience.
+func WouldHaveFailed(t *pb.Transfer) bool {
+	return t.GetStatus() == pb.Transfer_QUEUED && t.GetAttention() != nil && t.GetAttentionDeadline() != nil
+}
+
 // WatchAndResume is like Watch, but also resumes transfers that no command works on, for example
 // because the process that ran the node has ended.
 func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {

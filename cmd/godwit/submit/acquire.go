@@ -83,7 +83,7 @@ func liveStep(t *pb.Transfer, start bool) step {
 		return stepFollow
 	case t.GetStatus() == pb.Transfer_IDLE:
 		return stepStart
-	case t.GetStatus() == pb.Transfer_PAUSED && t.GetWaitReason() == "":
+	case t.GetStatus() == pb.Transfer_PAUSED && t.GetWaitReason() == "", session.WouldHaveFailed(t):
 		return stepResume
 	}
 	return stepFollow

@@ -32,9 +32,9 @@ func restartCause(t *pb.Transfer) string {
 	return "the file has changed or the server does not support range requests"
 }
 
-// followOne shows a transfer until it has ended, and returns its last state. The error comes from
-// the watch, not from the transfer.
-func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display) (*pb.Transfer, error) {
+// followOne shows a transfer until it has ended, and returns its last state. Unless the command is patient, it also
+// returns when the transfer would have failed. The error comes from the watch, not from the transfer.
+func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, patient bool) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts
 	why := ""
@@ -53,6 +53,9 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 		}
 		t = next
 		d.Show(t)
+		if !patient && session.WouldHaveFailed(t) {
+			break
+		}
 	}
 	return t, nil
 }
@@ -106,7 +109,7 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	followCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	follower.Go(func() {
-		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: r.App.Stderr})
+		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: r.App.Stderr}, true)
 	})
 	if err := s.Cat(ctx, r.App.Stdout, found.transfer.GetId(), 0); err != nil {
 		stop()

@@ -343,12 +343,18 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 		}
 		if o := incomplete[t.GetId()]; o != nil {
 			l.observe(o, t)
-			if client.Terminal(o.status) {
+			if session.WouldHaveFailed(t) && o.want.Options.GetRetryFor().AsDuration() == 0 {
+				o.err = JudgeTransfer(t).Err
+			}
+			if o.ended() {
 				delete(incomplete, o.id)
 				l.backlog.remove(o)
 				l.end(ctx, o, t)
 			}
 			l.display.Show(t)
+		}
+		if len(incomplete) == 0 { // the watch would go on for those that wait
+			return
 		}
 	}
 }

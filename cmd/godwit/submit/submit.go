@@ -111,7 +111,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		return r.printID(found.transfer)
 	}
 	d := progress.NewDisplay(r.App, r.Quiet, 1)
-	last, err := followOne(ctx, s, found, d)
+	last, err := followOne(ctx, s, found, d, want.GetRetryFor().AsDuration() > 0)
 	d.Close()
 	r.AwaitWebhook(ctx, s, last)
 	if err != nil {

@@ -43,6 +43,9 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
 	f := syncFollower{Runner: r, session: s, works: true, once: once, strict: want.GetRequireListed(), again: cli.SameCommand(r.App.Args)}
+	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
+		f.waiting = func(Verdict) {} // the display shows the reason
+	}
 	request := &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true}
 	m, err := s.CreateSync(ctx, request)
 	if f.strict && client.CodeOf(err) == string(errcode.NodeOutdated) { // judgeForOldNode takes the place of the option
@@ -214,6 +217,9 @@ type syncFollower struct {
 	onlyFailed bool
 	// leavesPaused reports that the command does not wait for a user who has paused the run.
 	leavesPaused bool
+	// waiting is called with each state in which the run would have failed without patience. If it is nil, the
+	// command returns instead.
+	waiting func(Verdict)
 }
 
 // finish waits for the end of the run of m, and prints the result.
@@ -402,6 +408,12 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 		if !client.SyncActive(m) {
 			continue
 		}
+		if syncs.IsOutageReason(m.GetReason()) {
+			if f.waiting == nil {
+				break
+			}
+			f.waiting(f.JudgeRun(m))
+		}
 		if !warned && syncs.IsRetryReason(m.GetReason()) {
 			warned = true
 			display.Close()
@@ -450,6 +462,8 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	switch m.GetStatus() {
 	case pb.Sync_COMPLETED:
 		return nil
+	case pb.Sync_RUNNING:
+		return stillWaiting(m.GetAttention(), f.command("cancel", name))
 	case pb.Sync_IDLE:
 		return &cli.Error{
 			Code:    string(errcode.State),

@@ -32,9 +32,9 @@ func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Sessio
 
 // KeepSyncGoing follows a run of a sync for a keeper, and then the runs that were requested meanwhile, until the last
 // has ended, has been stopped by an error, or has been paused by a user. It returns the given run, or a later one
-// that has done its work again.
-func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run background.SyncRun) (*pb.Sync, error) {
-	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, strict: run.Strict}
+// that has done its work again. It calls waiting while a run would have failed without patience.
+func KeepSyncGoing(ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, waiting func(Verdict)) (*pb.Sync, error) {
+	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, strict: run.Strict, waiting: waiting}
 	var result *pb.Sync
 	m, err := CurrentRun(ctx, s, run.Name, run.Run)
 	for err == nil {

@@ -3,8 +3,10 @@ package submit
 import (
 	"cmp"
 
+	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -19,13 +21,27 @@ type Verdict struct {
 	Attention *pb.Error
 }
 
-// JudgeTransfer returns the verdict on a transfer that has ended.
+// JudgeTransfer returns the verdict on a transfer that has ended, or would have failed without patience.
 func JudgeTransfer(t *pb.Transfer) Verdict {
 	v := Verdict{Name: t.GetId(), Status: t.GetStatus().String(), Err: failureOf(t), Attention: t.GetAttention()}
 	if t.GetDestination() != nil {
 		v.Name = progress.Name(t)
 	}
+	if session.WouldHaveFailed(t) {
+		v.Err = stillWaiting(t.GetAttention(), "godwit transfer cancel "+cli.Quote(t.GetId()))
+	}
 	return v
+}
+
+// stillWaiting returns the error of a command that does not wait for patient work, because released scripts expect
+// a failure at this point. The argument stop is the command that ends the work.
+func stillWaiting(cause *pb.Error, stop string) error {
+	e := &cli.Error{
+		Code:    cause.GetCode(),
+		Message: cause.GetMessage() + "; the work continues automatically",
+		Advice:  "To stop it: " + stop,
+	}
+	return cli.WithExit(e, cli.ExitOf(client.CodeCanceled))
 }
 
 // JudgeRun returns the verdict on a run that has ended or has stopped.
@@ -48,6 +64,8 @@ func (v Verdict) String() string {
 	text := v.Name + ": " + cli.Lowered(v.Status)
 	switch {
 	case v.Status == pb.Transfer_CANCELED.String():
+	case v.Status == pb.Transfer_QUEUED.String(), v.Status == pb.Sync_RUNNING.String():
+		text = v.Name + ": waiting, and continues automatically: " + v.Attention.GetMessage()
 	case v.Err != nil:
 		text += ": " + cli.Describe(v.Err).GetMessage()
 	case v.Attention != nil:

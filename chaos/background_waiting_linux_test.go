@@ -1,0 +1,106 @@
+package chaos
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"godwit/internal/speedtest"
+)
+
+// behindPortal serves the folder "served" as $SITE. Until login is called, a portal responds with status 511.
+func (l *laptop) behindPortal() (login func()) {
+	var loggedIn atomic.Bool
+	l.write("served/a", "served/b", "served/c")
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !loggedIn.Load() {
+			w.WriteHeader(http.StatusNetworkAuthenticationRequired)
+			return
+		}
+		http.FileServer(http.Dir(l.path("served"))).ServeHTTP(w, r)
+	}))
+	l.t.Cleanup(server.Close)
+	l.env = append(l.env, "SITE="+server.URL)
+	l.writeText("bin/notify-send", "#!/bin/sh\n"+`echo "$*" >>~/shown`)
+	return func() { loggedIn.Store(true) }
+}
+
+func (l *laptop) toldOfWaiting() int {
+	shown, _ := os.ReadFile(l.path("shown"))
+	return strings.Count(string(shown), "waiting")
+}
+
+func TestCommandsDoNotWaitForAPatientSync(t *testing.T) {
+	l := newLaptop(t)
+	login := l.behindPortal()
+	const command = "godwit sync $SITE/ mirror/"
+	l.runOnTerminal("DISPLAY=:0 " + command + " --detach --then 'echo $GODWIT_STATUS >>ended' >name")
+	for _, script := range []string{"godwit sync watch $(cat name)", command, "godwit sync resume $(cat name)"} {
+		l.says(l.exits(1, script), "511", "continues automatically")
+	}
+	l.exits(10, command+" --retry-for 1h --timeout 1s")
+	l.says(l.run("godwit status"), "Needs attention", "511")
+	l.lacks("ended")
+	login()
+	l.run(command)
+	l.awaitQuiet()
+	l.has("mirror/a")
+	l.reads("ended", "COMPLETED\n")
+	if n := l.toldOfWaiting(); n != 1 {
+		t.Errorf("%d notifications say that the work waits, want 1", n)
+	}
+}
+
+// The mount point is writable, so a run that did not wait would fill it.
+func TestSyncWaitsForItsDisk(t *testing.T) {
+	speedtest.Program(t, "unshare")
+	l := newLaptop(t)
+	l.needNamespaces()
+	l.write("from/a", "from/b")
+	l.writeText("script", `
+		mkdir disk drawer
+		mount -t tmpfs none drawer
+		mount --bind drawer disk
+		godwit sync from/ disk/to/
+		umount disk
+		cp from/a from/c
+		godwit sync from/ disk/to/ --detach --then 'echo $GODWIT_STATUS >>ended' >name
+		godwit sync watch $(cat name) && exit 1
+		test -z "$(ls disk)"
+		mount --bind drawer disk
+		godwit sync resume $(cat name)
+		godwit background
+		cmp from/c drawer/to/c`)
+	l.says(l.run("unshare --map-root-user --mount sh -e script"), "dest.unmounted", "continues automatically")
+	l.awaitQuiet()
+	l.reads("ended", "COMPLETED\n")
+}
+
+// The disk is unmounted while the move writes to it.
+func TestMoveOfAFolderWaitsForItsDisk(t *testing.T) {
+	speedtest.Program(t, "unshare")
+	l := newLaptop(t)
+	l.needNamespaces()
+	l.write("from/a", "from/b", "from/c", "from/d")
+	l.writeText("script", `
+		cp -r from original
+		mkdir disk drawer
+		mount -t tmpfs none drawer
+		mount --bind drawer disk
+		godwit mv -r from/ disk/to/ --limit-rate 64K --detach --then 'echo $GODWIT_STATUS >>ended' >name
+		until test -n "$(ls disk/to)"; do sleep 0.05; done
+		umount --lazy disk
+		godwit sync watch $(cat name) && exit 1
+		diff -r from original
+		mount --bind drawer disk
+		godwit sync resume $(cat name)
+		godwit background
+		diff -r drawer/to original`)
+	l.says(l.run("unshare --map-root-user --mount sh -e script"), "dest.unmounted", "continues automatically")
+	l.awaitQuiet()
+	l.lacks("from/a")
+	l.reads("ended", "COMPLETED\n")
+}
