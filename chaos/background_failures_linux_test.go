@@ -51,7 +51,7 @@ func TestNextCommandRevivesAfterACrash(t *testing.T) {
 	l := newQuickLaptop(t)
 	l.startBig()
 	l.crash()
-	l.says(l.run("godwit status"), "interrupted in the background", "godwit background")
+	l.says(l.run("godwit status"), "interrupted in the background", "godwit background --detach")
 	l.run("godwit transfer ls")
 	l.wantKeepers(0)
 	l.release()
@@ -103,6 +103,19 @@ func TestTerminatedKeeperStaysStopped(t *testing.T) {
 	l.run("godwit background")
 	l.has("a")
 	l.lacks("interrupted")
+}
+
+func TestBackgroundWithDetachReturns(t *testing.T) {
+	l := newLaptop(t)
+	l.run("godwit get --detach $URL/a")
+	l.awaitHeld("a")
+	l.signalKeepers(syscall.SIGTERM)
+	l.awaitQuiet()
+	l.runOnTerminal("godwit background --detach")
+	l.wantKeepers(1)
+	l.release()
+	l.awaitQuiet()
+	l.has("a")
 }
 
 // heldStore returns a store with the object bucket/NAME, whose downloads wait until the laptop's origin is released.

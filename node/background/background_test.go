@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"godwit/internal/speedtest"
 )
 
 func TestTicketStoresNoSecret(t *testing.T) {
@@ -98,34 +96,6 @@ func TestLogIsBounded(t *testing.T) {
 	old, _ := os.ReadFile(f.LogPath() + ".1")
 	if len(log) != 0 || len(old) != maxLog || !strings.HasSuffix(string(old), "end") {
 		t.Errorf("the log has %d bytes and the old log %d, want none and the last %d", len(log), len(old), maxLog)
-	}
-}
-
-func TestOutlastLogout(t *testing.T) {
-	for _, tc := range []struct {
-		name, trueFor string
-		scope, warns  bool
-	}{
-		{"processes stay", "Linger", false, false},
-		{"processes are killed", "KillUserProcesses", false, true},
-		{"the user lingers", "*", true, false},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			speedtest.Slow(t)
-			bin := t.TempDir()
-			t.Setenv("PATH", bin)
-			script := "#!/bin/sh\ncase $5 in " + tc.trueFor + ") echo b true;; *) echo b false;; esac"
-			for _, program := range []string{"/busctl", "/systemd-run"} {
-				if err := os.WriteFile(bin+program, []byte(script), 0o700); err != nil {
-					t.Fatal(err)
-				}
-			}
-			warned := false
-			words := outlastLogout(t.Context(), Variables{"XDG_SESSION_ID": "1"}, func(string) { warned = true })
-			if (len(words) > 0) != tc.scope || warned != tc.warns {
-				t.Errorf("the keeper starts with %q, warning %v; want a scope: %v, a warning: %v", words, warned, tc.scope, tc.warns)
-			}
-		})
 	}
 }
 

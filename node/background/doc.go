@@ -15,7 +15,7 @@
 // Locks in the [Folder] tell which processes live, because a process id may belong to a zombie or another program.
 //
 //	start.lock        held while a keeper is started or retires, and while tickets are revived
-//	KEY.lock          held by the keeper with that key
+//	KEY.lock          held by the keeper with that key, and has its cgroup
 //	KEY.users         shared by the commands that are about to give this keeper a ticket
 //	tickets/ID.OWNER  OWNER is the key of a keeper, or the reason why the ticket is parked
 //	ID.then           held while the shell command of a ticket runs, and then holds its exit code
@@ -63,7 +63,7 @@
 // status, revives nothing. A ticket that was written on another machine is not revived.
 //
 // A keeper that gets a signal to end parks its tickets as stopped. Ordinary commands leave those alone until the next
-// boot, but "godwit background" resumes them at once.
+// boot, but "godwit background" resumes them at once. A logout is no such stop: it leaves them idle, as a crash does.
 //
 // The new keeper gets the settings that the ticket has stored, not those of the reviving command. Of each secret in
 // the environment, a ticket has only a short hash, and the reviving command passes on only a secret with the same

@@ -84,10 +84,14 @@ func (k *Keeper) Retire(ctx context.Context) (bool, error) {
 }
 
 // Stop parks all tickets until the next boot or an explicit request, because a user or the system has asked the
-// keeper to end. The process must then exit. Later calls do nothing.
+// keeper to end. After a logout they stay, as after a crash. The process must then exit. Later calls do nothing.
 func (k *Keeper) Stop(ctx context.Context) error {
 	if k.ended {
 		return nil
+	}
+	owner := stoppedPrefix + bootID()
+	if readLogin(cgroupFile).hasEnded(ctx) {
+		owner = k.setup.Key
 	}
 	start, err := k.lockStart(ctx)
 	if err != nil {
@@ -95,7 +99,7 @@ func (k *Keeper) Stop(ctx context.Context) error {
 	}
 	tickets, err := k.Tickets()
 	for _, name := range tickets {
-		err = errors.Join(err, k.move(name, stoppedPrefix+bootID()))
+		err = errors.Join(err, k.move(name, owner))
 	}
 	k.end(start)
 	return err

@@ -2,36 +2,83 @@ package background
 
 import (
 	"context"
+	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
 
-// logindTimeout bounds a question to systemd-logind.
-const logindTimeout = time.Second
+var cgroupFile = "/proc/self/cgroup" // tests replace it
+var loginCgroup = regexp.MustCompile(`/user-(\d+)\.slice/(user@|session-)`)
 
-// outlastLogout returns the words to put before the command line of a keeper, so that it survives the end of a login
-// session. Most systems need none. Where systemd-logind kills what a session leaves, the keeper moves to the user's
-// own manager if that outlasts the session too. Otherwise the user gets a warning, through warn if that is not nil.
-func outlastLogout(ctx context.Context, v Variables, warn func(string)) []string {
-	if v["XDG_SESSION_ID"] == "" || !logindSays(ctx, "", "Manager", "KillUserProcesses") {
-		return nil
-	}
-	if program, err := exec.LookPath("systemd-run"); err == nil && logindSays(ctx, "/user/self", "User", "Linger") {
-		return []string{program, "--user", "--scope", "--quiet", "--collect", "--"}
-	}
-	if warn != nil {
-		warn("this system ends your processes when you log out, and the work then waits for your next login; " +
-			"to prevent that for later commands, run 'loginctl enable-linger'")
-	}
-	return nil
+// login says where systemd keeps a process of a user: in a login session, or below the user's own manager, as with the
+// terminals of a desktop and the login unit. It is zero for any other process.
+type login struct {
+	uid     string
+	managed bool
 }
 
-// logindSays reports whether a property of systemd-logind is true.
-func logindSays(ctx context.Context, object, kind, property string) bool {
+// readLogin takes a file with the cgroup of a process. The lock of a keeper is such a file.
+func readLogin(path string) login {
+	cgroup, _ := os.ReadFile(path) // only Linux has cgroups
+	if m := loginCgroup.FindStringSubmatch(string(cgroup)); m != nil {
+		return login{uid: m[1], managed: m[2] == "user@"}
+	}
+	return login{}
+}
+
+// outlastLogout returns the words to put before the command line of a keeper, and the cgroup that the keeper gets.
+// A keeper that would end with its session or its terminal moves to a scope of the user's manager. It does so even
+// if that manager ends at logout too, because lingering then saves the keeper whenever the user enables it.
+func outlastLogout(ctx context.Context, supervised bool) (words []string, cgroup []byte) {
+	if l := readLogin(cgroupFile); !supervised && (l.managed || l.isKilled(ctx)) {
+		words = []string{"systemd-run", "--user", "--scope", "--quiet", "--collect", "--"}
+		if cgroup, err := askSystemd(ctx, append(words, "cat", "/proc/self/cgroup")...); err == nil {
+			return words, cgroup
+		}
+	}
+	cgroup, _ = os.ReadFile(cgroupFile) // only Linux has cgroups
+	return nil, cgroup
+}
+
+// WarnOfLogout calls warn if the user's last logout would end a keeper.
+func (f Folder) WarnOfLogout(ctx context.Context, warn func(string)) {
+	files, _ := os.ReadDir(f.path()) // the folder is missing until work is sent to the background
+	for _, file := range files {
+		key, isLock := strings.CutSuffix(file.Name(), keeperSuffix)
+		if isLock && f.keeperRuns(key) && readLogin(f.path(file.Name())).endsAtLogout(ctx) {
+			warn("background work stops when you log out, until your next login; to keep it running, run 'loginctl enable-linger'")
+			return
+		}
+	}
+}
+
+func (l login) endsAtLogout(ctx context.Context) bool {
+	return l.isKilled(ctx) || (l.managed && askLogind(ctx, "/user/_"+l.uid, "User", "Linger") == "b false")
+}
+
+// isKilled reports whether systemd kills what this session leaves. By default it spares the sessions of root.
+func (l login) isKilled(ctx context.Context) bool {
+	return l.uid != "" && l.uid != "0" && !l.managed && askLogind(ctx, "", "Manager", "KillUserProcesses") == "b true"
+}
+
+// hasEnded reports whether the user has logged out. No answer counts as a logout, which ends busctl too.
+func (l login) hasEnded(ctx context.Context) bool {
+	return l.uid != "" && slices.Contains([]string{`s "closing"`, ""}, askLogind(ctx, "/user/_"+l.uid, "User", "State"))
+}
+
+// askLogind returns a property of systemd-logind, or "".
+func askLogind(ctx context.Context, object, kind, property string) string {
 	const logind = "org.freedesktop.login1"
-	ctx, cancel := context.WithTimeout(ctx, logindTimeout)
+	answer, _ := askSystemd(ctx, "busctl", "get-property", logind, "/org/freedesktop/login1"+object, logind+"."+kind, property)
+	return strings.TrimSpace(string(answer))
+}
+
+// askSystemd runs a program of systemd, and gives up soon if that hangs.
+func askSystemd(ctx context.Context, words ...string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	answer, err := exec.CommandContext(ctx, "busctl", "get-property", logind, "/org/freedesktop/login1"+object, logind+"."+kind, property).Output()
-	return err == nil && strings.TrimSpace(string(answer)) == "b true"
+	return exec.CommandContext(ctx, words[0], words[1:]...).Output()
 }

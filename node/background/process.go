@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -38,8 +37,6 @@ type Launcher struct {
 	Program string
 	// Supervised reports that the calling process waits for its keepers, so they need not outlast its login.
 	Supervised bool
-	// Warn, if not nil, is called with a sentence for the user.
-	Warn func(string)
 }
 
 // Process is a keeper that this process has started.
@@ -86,10 +83,9 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 	if err := disk.Lock(lock); err != nil { // it waits only for probes
 		return nil, err
 	}
-	words := []string{l.Program, "background", "--" + KeeperFlag, "--data-dir", f.DataDir}
-	if !l.Supervised {
-		words = slices.Concat(outlastLogout(ctx, v, l.Warn), words)
-	}
+	words, cgroup := outlastLogout(ctx, l.Supervised)
+	words = append(words, l.Program, "background", "--"+KeeperFlag, "--data-dir", f.DataDir)
+	_ = os.WriteFile(lock.Name(), cgroup, 0o600) // only a warning is lost
 	output, err := f.openLog()
 	if err != nil {
 		return nil, err

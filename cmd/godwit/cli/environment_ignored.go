@@ -26,6 +26,7 @@ var withoutVariable = map[string]string{
 	"sync ls":     "status",
 	"sync run":    "files-from",
 
+	"background":      "detach",
 	"transfer start":  "detach then",
 	"transfer resume": "detach then",
 	"transfer retry":  "detach then",

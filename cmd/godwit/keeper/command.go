@@ -26,15 +26,15 @@ import (
 // New makes the command.
 func New(a *cli.App) *cobra.Command {
 	var target session.Target
-	var isKeeper bool
+	var isKeeper, detach bool
 	cmd := &cobra.Command{
 		Use:   "background",
-		Short: "Resume all background work, and wait until it has ended",
+		Short: "Resume all background work",
 		Long: `Resume the work that was started with --detach and then interrupted by a reboot, a crash or a signal.
-Exit when no such work is left. What you have paused stays paused, and 'godwit status' shows the results.
+What you have paused stays paused, and 'godwit status' shows the results.
 
-This command is for a login unit or a container. To start work in the background, you need only --detach.`,
-		Example: "  godwit background",
+Without --detach, the command waits until no such work is left, as a login unit or a container needs.`,
+		Example: "  godwit background --detach",
 		Args:    cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			dataDir, err := target.DataFolder(a.Lookup)
@@ -45,10 +45,15 @@ This command is for a login unit or a container. To start work in the background
 			if isKeeper {
 				return keep(cmd.Context(), a, &target, folder)
 			}
-			return supervise(cmd.Context(), a, folder)
+			if !detach {
+				return supervise(cmd.Context(), a, folder)
+			}
+			target.Role = session.Resumes
+			return target.With(cmd.Context(), a, func(*session.Session) error { return reportRest(cmd.Context(), a, folder) })
 		},
 	}
 	target.AddDataDir(cmd)
+	cmd.Flags().BoolVar(&detach, "detach", false, "exit at once, and let the work continue in the background")
 	cmd.Flags().BoolVar(&isKeeper, background.KeeperFlag, false, "follow the work that standard input describes")
 	cmd.Flag(background.KeeperFlag).Hidden = true
 	return cmd
@@ -93,8 +98,9 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 	}
 }
 
-// reportRest warns of the work that could not be resumed. It fails if that is not for want of credentials.
+// reportRest warns of a logout, and of work that could not be resumed. It fails unless that work lacks credentials.
 func reportRest(ctx context.Context, a *cli.App, folder background.Folder) (err error) {
+	folder.WarnOfLogout(ctx, a.Warn)
 	idle, _ := folder.Idle() // a ticket that cannot be read was reported, and a restart would not repair it
 	var reasons []string
 	for _, t := range idle {

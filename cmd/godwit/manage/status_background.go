@@ -39,6 +39,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	if !ok {
 		return b
 	}
+	folder.WarnOfLogout(ctx, a.Warn)
 	idle, err := folder.Idle()
 	if err != nil {
 		a.Warn("some background work is not shown: " + err.Error())
@@ -122,7 +123,7 @@ func (b *backgroundStatus) describe(row *pb.StatusRow, interrupted bool) *pb.Sta
 	case !stalled || row.GetNextStep() == "" || (!interrupted && !why.denied):
 	case why.resumable:
 		row.Description += "; " + why.reason
-		row.NextStep = b.app.CommandLine("background")
+		row.NextStep = b.app.CommandLine("background", "--detach")
 	default:
 		row.Description += "; " + why.reason
 		row.NextStep += " --detach"

@@ -30,6 +30,8 @@ const (
 	Ends
 	// Works is for commands that do work. They also resume what a crash or a reboot has interrupted.
 	Works
+	// Resumes is like Works, but also resumes what a signal has stopped.
+	Resumes
 )
 
 // settleTimeout bounds the search for ended background work when a command exits.
@@ -56,7 +58,7 @@ func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
 	return &backgroundWork{
 		app:      a,
 		folder:   background.Folder{DataDir: dataDir},
-		launcher: background.Launcher{Program: program, Warn: a.Warn},
+		launcher: background.Launcher{Program: program},
 		role:     t.Role,
 		quiet:    t.Quiet || a.Format == cli.JSON,
 	}
@@ -123,10 +125,10 @@ func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*nod
 
 // revive resumes the background work that a crash or a reboot has interrupted, if the role of the command allows that.
 func (b *backgroundWork) revive(ctx context.Context) background.Revival {
-	if b.role != Works {
+	if b.role < Works {
 		return background.Revival{}
 	}
-	revival, err := b.folder.Revive(ctx, b.launcher, func(t *background.Ticket) bool { return t.Resumable(ctx, false) })
+	revival, err := b.folder.Revive(ctx, b.launcher, func(t *background.Ticket) bool { return t.Resumable(ctx, b.role == Resumes) })
 	if err != nil && ctx.Err() == nil {
 		b.app.Warn("some background work was not resumed: " + err.Error())
 	}
@@ -203,6 +205,7 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 		return nil
 	}
 	b.note("The work continues in the background. To see it: " + b.statusCommand())
+	b.folder.WarnOfLogout(ctx, b.app.Warn)
 	if names := b.work.Needs.Variables; len(names) > 0 {
 		b.note("godwit does not store " + strings.Join(names, ", ") + ": after a reboot, the work waits for a command that has them.")
 	}
