@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -318,4 +319,40 @@ func TestAmbiguousNameCancelsNothing(t *testing.T) {
 	l.release()
 	l.awaitQuiet()
 	l.has("one/a", "two/a")
+}
+
+func TestStatusSaysHowLong(t *testing.T) {
+	l := newLaptop(t)
+	l.write("tree/big")
+	l.run("godwit get --detach --id download --limit-rate 100K $URL/free-big; godwit sync tree/ copy/ --detach --limit-rate 100K")
+	l.until("both rows have a speed and the time left", func() bool {
+		return strings.Count(l.run("godwit status"), "iB/s, ETA ") == 2
+	})
+}
+
+func TestStatusSaysHowToGiveAFreshLink(t *testing.T) {
+	l := newLaptop(t)
+	l.run("godwit get --detach --id plain $URL/missing ./plain; godwit get --detach --id signed $URL/missing?sig=1 ./free")
+	l.awaitQuiet()
+	status := l.run("godwit status")
+	l.says(status, "godwit transfer set signed --url NEW_URL")
+	if strings.Contains(status, "set plain") {
+		t.Errorf("a URL that has never worked and has no signature counts as expired:\n%s", status)
+	}
+	l.run("godwit transfer set signed --url $URL/free?sig=2; godwit transfer retry signed")
+	l.has("free")
+}
+
+// TestLoginFindsTheProgram runs the shell commands of the systemd unit and the launchd agent after "go install".
+func TestLoginFindsTheProgram(t *testing.T) {
+	l := newLaptop(t)
+	l.writeText("go/bin/godwit", "#!/bin/sh\necho found \"$@\"")
+	// The folders of the system are left out, because godwit may be installed there.
+	expand := strings.NewReplacer("%h", l.home, "$$", "$", "/usr/", "/none/", "/opt/", "/none/")
+	for _, name := range []string{"systemd/godwit-background.service", "launchd/godwit.background.plist"} {
+		text, err := os.ReadFile("../deploy/" + name)
+		l.check(err)
+		l.writeText("login", expand.Replace(regexp.MustCompile(`PATH=.* exec godwit background`).FindString(string(text))))
+		l.says(l.run("env -i HOME=$HOME PATH=/none /bin/sh login"), "found background")
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
+	"godwit/internal/panics"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -47,6 +48,7 @@ command that dismisses it. The command starts and resumes nothing.`,
 			return err
 		}
 		report := shortReport(rows)
+		panics.ForEach(ctx, session.MaxCalls, report.GetRows(), func(_ int, row *pb.StatusRow) { addPace(ctx, s, row) })
 		if report.Summary, err = s.Summary(ctx); err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
+	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
@@ -115,6 +116,9 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 	switch {
 	case t.GetAttention() != nil:
 		transferSteps(t).advise(a, row)
+		if mayHaveExpired(t) {
+			row.Description += "; if the link has expired, give a fresh one before you retry: " + a.CommandLine(kindTransfer, "set", t.GetId(), "--url", "NEW_URL")
+		}
 	case client.Terminal(t.GetStatus()):
 		row.Section = pb.StatusRow_ENDED
 	case t.GetStatus() == pb.Transfer_PAUSED, t.GetStatus() == pb.Transfer_IDLE:
@@ -124,6 +128,27 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 		row.Section = pb.StatusRow_RUNNING
 	}
 	return row
+}
+
+// addPace adds the speed and the time left to the row of work that runs. The API has no speed, so this takes a second.
+func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
+	amount := func() (done, total int64, runs bool) { // work that cannot be read does not run
+		if row.GetKind() == kindTransfer {
+			t, _ := s.Get(ctx, row.GetId())
+			return progress.Position(t), progress.Total(t), t.GetStatus() == pb.Transfer_RUNNING
+		}
+		m, _ := s.Sync(ctx, row.GetId())
+		p := m.GetProgress()
+		return p.GetBytesDone(), p.GetBytesTotal(), m.GetStatus() == pb.Sync_RUNNING && !p.GetListing()
+	}
+	before, _, runs := amount()
+	began := time.Now()
+	if !runs || retry.Sleep(ctx, time.Second) != nil {
+		return
+	}
+	if done, total, runs := amount(); runs {
+		row.Description = cli.JoinParts(row.GetDescription(), progress.Pace(began, before, done, total))
+	}
 }
 
 // doubtText returns why a completed transfer needs attention, or "".

@@ -2,6 +2,7 @@ package manage
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"godwit/client"
@@ -58,6 +59,14 @@ func transferSteps(t *pb.Transfer) steps {
 		return steps{"explain", "ack"}
 	}
 	return steps{"retry", "ack"}
+}
+
+// mayHaveExpired reports whether a web server refuses a source that may be a signed link, or that has worked before.
+func mayHaveExpired(t *pb.Transfer) bool {
+	refusals := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN", "NOT_FOUND", "GONE"}
+	e := t.GetError()
+	refused := e.GetCode() == string(errcode.WebPage) || (e.GetCode() == string(errcode.Status) && slices.Contains(refusals, e.GetWebErrorStatus()))
+	return refused && t.GetDirection() == pb.Transfer_DOWNLOAD && (t.GetSource().GetQueryHidden() || t.GetProgress().GetBytesDone() > 0)
 }
 
 // syncSteps returns the steps for a sync that needs attention.

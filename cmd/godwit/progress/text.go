@@ -95,6 +95,13 @@ func etaText(m *meter, total int64) string {
 	return "ETA " + cli.ShortDuration(left)
 }
 
+// Pace returns a text like "1.5 MiB/s, ETA 3m20s" for work that has got from one position to another since a time.
+func Pace(since time.Time, from, to, total int64) string {
+	m := meter{at: since, position: min(from, to)}
+	m.observe(time.Now(), to)
+	return cli.JoinParts(rateText(&m), etaText(&m, total))
+}
+
 // answerDue returns a text for an upload that has sent all bytes and waits for the response, else
 // "".
 func answerDue(t *pb.Transfer) string {
