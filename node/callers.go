@@ -29,6 +29,7 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 		Umask:   file.Umask(),
 		Hub:     hf.ForUser(),
 		Cookies: cfg.Cookies,
+		View:    attach.OwnView(),
 
 		Keeper:      cfg.Keeper,
 		HandsOverTo: cfg.HandsOverTo,
@@ -49,6 +50,7 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 // Settings returns an encoding of all that this process would tell the node about itself. It includes secrets.
 func (cfg *EmbedConfig) Settings() ([]byte, error) {
 	settings, _ := cfg.ownSettings()
+	settings.View.Mounts = nil // they change whenever a disk is plugged in
 	return json.Marshal(settings)
 }
 

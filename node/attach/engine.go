@@ -50,6 +50,9 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 		}
 		return do()
 	}
+	if err := c.backends.Reaches(spec.Places()...); err != nil {
+		return err
+	}
 	spec.Settings = c.settings.fingerprint(spec)
 	first := !e.registry.hasOtherWorker(c, spec.ID)
 	if !first {
@@ -90,6 +93,8 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	there, err := e.Get(ctx, id)
 	switch {
 	case err != nil: // the command reports it
+	case runs && !isActive(there) && c.backends.Reaches(there.State.Spec.Places()...) != nil:
+		return nil, c.backends.Reaches(there.State.Spec.Places()...)
 	case !c.isStranger(&there.State.Spec):
 		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
 		e.registry.assign(c, id, runs && !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle))

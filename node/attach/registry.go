@@ -64,6 +64,8 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 	if err != nil {
 		return "", nil, err
 	}
+	own := OwnView()
+	backends.Reaches = func(places ...place.Place) error { return settings.View.check(own, places...) }
 	settings.local = settings.localHash()
 	c := &caller{id: rand.Text(), settings: settings, backends: backends}
 	r.mu.Lock()

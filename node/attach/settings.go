@@ -5,8 +5,8 @@
 // creates stores and clients for each command, and a transfer uses the stores and clients of the
 // command that works on it. Secrets stay with the command until they are needed. The node then
 // requests them over the connection of the attachment, so that a credential_process runs in the
-// environment of its command. Only hashes of the settings are recorded. A service does not use this
-// package.
+// environment of its command. Only hashes of the settings are recorded. A command cannot lend its
+// namespaces, so it is refused the places that the node sees differently; see [View]. A service does not use this package.
 //
 // This package is not a supported API, and may change in any release.
 package attach
@@ -75,6 +75,7 @@ type Settings struct {
 	Cookies Cookies
 	Trust   Trust
 	Umask   fs.FileMode
+	View    View
 	// Keeper is the name of a command that follows background work. HandsOverTo is the name of the keeper
 	// that takes the work of this command. Other commands have neither.
 	Keeper, HandsOverTo string

@@ -6,6 +6,7 @@ import (
 	"godwit/actors/record"
 	"godwit/node/api"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 	"godwit/transfer/syncs"
 )
 
@@ -19,11 +20,14 @@ type callerSyncs struct {
 }
 
 // assign assigns a sync to the command that made the request. The command replaces other commands
-// if it sets the sync's settings.
-func (s callerSyncs) assign(ctx context.Context, name string, first bool) error {
+// if it sets the sync's settings. It is refused if the node does not reach its places.
+func (s callerSyncs) assign(ctx context.Context, name string, first bool, places ...place.Place) error {
 	c := callerOf(ctx)
 	if c == nil {
 		return errcode.Errorf(errcode.State, "%s", otherVersion)
+	}
+	if err := c.backends.Reaches(places...); err != nil {
+		return err
 	}
 	s.registry.assign(c, record.SyncWorkID(name), first)
 	return nil
@@ -39,7 +43,7 @@ func (s callerSyncs) then(ctx context.Context, name string, request func(context
 
 // Create implements [api.Syncs].
 func (s callerSyncs) Create(ctx context.Context, spec *syncs.Spec, replace, run bool) (*syncs.State, error) {
-	if err := s.assign(ctx, spec.Name, replace && !spec.DryRun); err != nil {
+	if err := s.assign(ctx, spec.Name, replace && !spec.DryRun, spec.Template.Places()...); err != nil {
 		return nil, err
 	}
 	return s.Syncs.Create(ctx, spec, replace, run)

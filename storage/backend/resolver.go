@@ -21,6 +21,8 @@ type Driver func(at Location, guard Guard) (Backend, error)
 type Resolver struct {
 	// Rules returns an error for a URL that users may not name. If Rules is nil, all are allowed.
 	Rules func(url string) *errcode.Error
+	// Reaches, if not nil, returns an error if this process would not find at some places what the requester does.
+	Reaches func(...place.Place) error
 	// Hidden returns a function that reports whether a path below a folder belongs to the node
 	// itself, such as the node's state. Hidden may be nil, and may return nil.
 	Hidden func(folderURL string) func(path string) bool
@@ -80,6 +82,11 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	if r.Rules != nil && !at.Admitted {
 		if e := r.Rules(at.URL()); e != nil {
 			return nil, e
+		}
+	}
+	if r.Reaches != nil {
+		if err := r.Reaches(at.Place); err != nil {
+			return nil, err
 		}
 	}
 	scheme, _, _ := strings.Cut(at.URL(), "://")

@@ -82,6 +82,7 @@ var codeTable = [...]Info{
 	{ShuttingDown, Transient, "SERVICE_UNAVAILABLE", exitUnreachable, 503, "Try another node, or try again when this node is back."},
 	{NotOwner, Transient, "SERVICE_UNAVAILABLE", exitUnreachable, 503, "Try again in a moment."},
 	{NeedsServer, Refused, "CONFLICT", exitUnreachable, 409, "Pass the URL of that service with --server, or another folder with --data-dir."},
+	{Isolated, Refused, "CONFLICT", exitConflict, 409, "Wait until the other process has ended, or choose another folder with --data-dir."},
 
 	{GroupNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit group ls'."},
 	{CompletionNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the ID with 'godwit completion ls', or create the completion group first."},

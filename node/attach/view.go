@@ -1,0 +1,74 @@
+package attach
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+
+	"godwit/storage/backend"
+	"godwit/storage/filemove"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// View is how a process sees the machine. Only Linux has namespaces, and a command of release 0.6.0 sends no View.
+type View struct {
+	Mount, Network, User string // the IDs of the namespaces
+	UID                  int
+	Mounts               map[string]string // the device and the folder that each mount point shows
+}
+
+// OwnView returns the View of this process.
+func OwnView() View {
+	v := View{UID: os.Geteuid(), Mounts: map[string]string{}}
+	v.Mount, _ = os.Readlink("/proc/self/ns/mnt")
+	v.Network, _ = os.Readlink("/proc/self/ns/net")
+	v.User, _ = os.Readlink("/proc/self/ns/user")
+	mounts, _ := mountinfo.GetMounts(nil)
+	for _, m := range mounts {
+		v.Mounts[m.Mountpoint] = fmt.Sprint(m.Major, ":", m.Minor, m.Root)
+	}
+	return v
+}
+
+// check returns an error unless all places mean the same to a command as to the process that runs the node. Other
+// namespaces alone are no reason to refuse, because a sandbox shares most folders with its surroundings.
+func (v View) check(node View, places ...place.Place) error {
+	const message = "another godwit process does the work of this data folder, and would reach %s through another %s namespace"
+	for _, p := range places {
+		switch local := p.Scheme().IsLocal(); {
+		case p.IsZero(), v.Mount == "", node.Mount == "":
+		case !local && v.Network != node.Network:
+			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "network")
+		case local && v.User != node.User && v.UID != node.UID:
+			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "user")
+		case local && v.Mount != node.Mount && !v.sharesFiles(node, p):
+			return errcode.Errorf(errcode.Isolated, message, p.Shown(), "mount")
+		}
+	}
+	return nil
+}
+
+// sharesFiles reports whether both views have the same files at a local place and below it.
+func (v View) sharesFiles(node View, p place.Place) bool {
+	folder, _ := filemove.RealPath(context.Background(), filemove.File{At: backend.At(p.URL())}) // a local place has no error
+	points := slices.AppendSeq(slices.Collect(maps.Keys(v.Mounts)), maps.Keys(node.Mounts))
+	return !slices.ContainsFunc(append(points, filepath.Clean(folder)), func(path string) bool {
+		return strings.HasPrefix(path+"/", folder) && v.locate(path) != node.locate(path)
+	})
+}
+
+// locate returns the device that holds a path, and the path on that device.
+func (v View) locate(path string) string {
+	point := path
+	for v.Mounts[point] == "" && point != filepath.Dir(point) {
+		point = filepath.Dir(point)
+	}
+	return filepath.Join(v.Mounts[point], strings.TrimPrefix(path, point))
+}

@@ -1,0 +1,66 @@
+package attach
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"godwit/transfer/place"
+)
+
+func TestPlacesThatAViewShares(t *testing.T) {
+	home, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Mkdir(home+"/opt", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink("opt", home+"/link"); err != nil {
+		t.Fatal(err)
+	}
+	host := View{Mount: "m", Network: "n", User: "u", UID: 1000, Mounts: map[string]string{"/": "8:1/"}}
+	with := func(change func(*View)) View {
+		v := host
+		v.Mounts = maps.Clone(host.Mounts)
+		change(&v)
+		return v
+	}
+	// A sandbox has a user namespace, a private folder, and the home folder mounted onto itself.
+	sandbox := with(func(v *View) {
+		v.Mount = "other"
+		v.User = "other"
+		v.Mounts[home] = "8:1" + home
+		v.Mounts[home+"/opt"] = "0:30/"
+	})
+	vpn := with(func(v *View) { v.Network = "other" })
+	container := with(func(v *View) {
+		v.User = "other"
+		v.UID = 0
+	})
+	local := func(name string) string { return place.FileURL(home + "/" + name) }
+	for name, tc := range map[string]struct {
+		view         View
+		url, differs string
+	}{
+		"second terminal after a mount": {with(func(v *View) { v.Mounts[home] = "8:17/" }), local("a"), ""},
+		"sudo":                          {with(func(v *View) { v.UID = 0 }), local("a"), ""},
+		"earlier release":               {View{}, "https://example.com/a", ""},
+		"shared file":                   {sandbox, local("optional"), ""},
+		"shared network":                {sandbox, "https://example.com/a", ""},
+		"private file":                  {sandbox, local("opt/new/a"), "mount"},
+		"link to a private folder":      {sandbox, local("link/a"), "mount"},
+		"folder around a private one":   {sandbox, local(""), "mount"},
+		"server beside a VPN":           {vpn, "s3://bucket/a", "network"},
+		"file beside a VPN":             {vpn, local("a"), ""},
+		"root of a container":           {container, local("a"), "user"},
+	} {
+		for _, err := range []error{tc.view.check(host, place.Place{}, place.Of(tc.url)), host.check(tc.view, place.Of(tc.url))} {
+			if (err != nil) != (tc.differs != "") || (err != nil && !strings.Contains(err.Error(), tc.differs+" namespace")) {
+				t.Errorf("%s: the error is %v; want one for the namespace %q", name, err, tc.differs)
+			}
+		}
+	}
+}
