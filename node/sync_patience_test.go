@@ -183,9 +183,11 @@ func (a absence) check(t *testing.T) {
 	remote := newAbsentPlace(t, a.scheme)
 	remote.portal = a.portal
 	local := newAbsentPlace(t, "file")
-	from, to := remote, local
+	from := remote
+	to := local
 	if a.upload {
-		from, to = local, remote
+		from = local
+		to = remote
 	}
 	files := map[string][]byte{}
 	for i := range 6 {

@@ -158,6 +158,10 @@ func (m *machine) handlePaused(ev Event) {
 		m.onMustWait(ev)
 	case MayRun:
 		m.onMayRun()
+	case HostAway:
+		m.onHostAway(ev)
+	case Flowing:
+		m.Overdue = false
 	}
 }
 
@@ -200,7 +204,7 @@ func (m *machine) onBodyLost(ev BodyLost) {
 		return
 	}
 	m.recordAttempt(0, ev.Err)
-	if m.Spec.BetweenServers() {
+	if m.Spec.BetweenServers() || m.Outlasts(ev.Err) {
 		m.onSourceLost(ev.Err)
 		return
 	}
@@ -402,6 +406,7 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 	m.Pauses = nil
 	m.CancelWanted = false
 	m.clearAttention()
+	m.Overdue = false
 	if (p != PhaseCompleted || m.Skipped) && !m.keepsBytes(err) {
 		m.addGarbage()
 	}

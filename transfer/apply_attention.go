@@ -30,8 +30,7 @@ func backoffBetween(first, most time.Duration, tries int, random float64) time.D
 // offline pauses the transfer until a network is available. The outage does not count as a failure
 // of a server.
 func (m *machine) offline(err *errcode.Error) {
-	m.Err = err
-	m.Outages++
+	m.countOutage(err) // the wait has no limit, whatever the patience
 	m.NotBefore = m.c.Now.Add(backoffBetween(minOfflineWait, maxOfflineWait, m.Outages, m.c.Random))
 	m.nextSource()
 	m.addPause(PauseNoNetwork)

@@ -95,10 +95,14 @@ func (m *machine) onResume() *errcode.Error {
 	case m.Phase.Terminal():
 		return m.conflict("resume", "it has ended; retry it if it failed")
 	case m.Phase != PhasePaused:
+		m.tryAtOnce()
 		return nil
 	}
 	m.Failures = 0
-	m.Outages = 0
+	m.Overdue = false
+	if !m.held() || m.Spec.RetryFor == 0 { // a restart must not move the deadline
+		m.endOutage()
+	}
 	m.SourcesTried = 0
 	m.clearAttention()
 	m.stopWaiting() // it is told again if it must
@@ -148,7 +152,7 @@ func (m *machine) onRetry() *errcode.Error {
 		m.Announced = false
 		m.clearAttention()
 		m.Failures = 0
-		m.Outages = 0
+		m.endOutage()
 		m.SourcesTried = 0
 		m.Changes = 0
 		m.SessionsLost = 0

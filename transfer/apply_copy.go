@@ -49,7 +49,7 @@ func (m *machine) openedWhole() bool {
 func (m *machine) onSourceOpenFailed(err *errcode.Error) {
 	refused := err.Code == errcode.Range || (err.Status != 0 && err.Code.Class() == errcode.Permanent)
 	switch {
-	case refused && !m.openedWhole():
+	case refused && !m.openedWhole() && !m.Outlasts(err):
 		m.openSource(true) // some servers refuse only ranges
 	case err.Code.Class() == errcode.Restart && !m.openedWhole():
 		m.onSourceLost(err)
@@ -133,7 +133,7 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 	case err.Code == errcode.Mismatch:
 		m.end(PhaseFailed, err)
 		return
-	case err.Code.Class() == errcode.Transient && !newTag && !m.hasFailedTooOften():
+	case m.Outlasts(err), err.Code.Class() == errcode.Transient && !newTag && !m.hasFailedTooOften():
 		// Retry: the host name may lead to several servers, and another one may still have the
 		// recorded version of the source.
 		m.Session.Sent = m.Session.Sent && m.Spec.Outgoing.InPlace

@@ -116,7 +116,17 @@ func (m *machine) asksWhole() bool {
 	if m.wantOffset() > 0 {
 		return false
 	}
-	return m.Spec.MayGrow(m.Server()) || m.fallback(FallbackWhole) != nil || (m.Failures > 0 && m.Failures%2 == 0 && m.Err != nil && m.Err.Status >= http.StatusBadRequest)
+	if m.Spec.MayGrow(m.Server()) || m.fallback(FallbackWhole) != nil {
+		return true
+	}
+	if m.Err == nil || m.Err.Status < http.StatusBadRequest || m.intercepted(m.Err) {
+		return false
+	}
+	failures := m.Failures
+	if m.Outlasts(m.Err) {
+		failures = m.Outages
+	}
+	return failures > 0 && failures%2 == 0
 }
 
 // askedWhole reports whether the last request had no range.
@@ -150,8 +160,10 @@ func (m *machine) partRefused(err *errcode.Error) bool {
 		return false // a list may have thousands of dead links
 	case err.Code == errcode.Range:
 		return m.wantOffset() == 0 || m.hasFailedTooOften()
-	case err.Status < http.StatusBadRequest, slices.Contains(m.Spec.Recoverable, err.Status):
+	case err.Status < http.StatusBadRequest, slices.Contains(m.Spec.Recoverable, err.Status), m.intercepted(err):
 		return false
+	case m.Outlasts(err): // only once, because each attempt would otherwise be two requests
+		return m.wantOffset() > 0 && m.Outages == max(m.Spec.Retries, 1) && m.movedBytes() <= m.HighWater
 	case err.Code.Class() == errcode.Transient:
 		return m.wantOffset() > 0 && m.Failures >= max(m.Spec.Retries, 1) && m.movedBytes() <= m.HighWater
 	}

@@ -104,7 +104,7 @@ func (m *machine) onPublished(ev Published) {
 	m.Gen.Upload = UploadRef{}
 	m.Gen.Hashed = nil
 	m.Failures = 0
-	m.Outages = 0
+	m.endOutage()
 	m.CancelWanted = false
 	m.CanceledBy = ""
 	m.CancelReason = ""
@@ -136,10 +136,12 @@ func (m *machine) onRemoveFailed(ev RemoveFailed) {
 
 // FailsWithHost reports whether the transfer fails before its retries are used up if its host is found to be dead.
 // That applies to a download from one server that has stored nothing, unless the user has said how long to try.
+// With patience, it applies only to the members of a list, because a list must end.
 func (s *State) FailsWithHost() bool {
 	spec := &s.Spec
 	plain := spec.Direction != request.Upload && spec.Source.Scheme().HasHost() && len(spec.Mirrors) == 0 && s.Gen.Ledger.Bytes() == 0
-	return plain && spec.Retries == request.DefaultRetries && spec.Source.Network.FirstByteTimeout == 0
+	impatient := spec.RetryFor == 0 || spec.RefusePage
+	return plain && impatient && spec.Retries == request.DefaultRetries && spec.Source.Network.FirstByteTimeout == 0
 }
 
 func (m *machine) onOpenFailed(ev OpenFailed) {
@@ -176,7 +178,7 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 		m.fewerConnections(ev)
 	case ev.Err.Code == errcode.Range && m.partRefused(ev.Err):
 		m.requestWhole(ev.Err)
-	case m.Gen.Resumable && again && !m.retriesExhausted(m.Spec.Retries):
+	case m.Gen.Resumable && again && !m.Outlasts(ev.Err) && !m.retriesExhausted(m.Spec.Retries):
 		m.requeue(ev.Err)
 	default:
 		m.onSourceFailed(ev.Err)
@@ -232,16 +234,20 @@ func (m *machine) restart(err *errcode.Error) {
 // retryLater releases the slot and retries after a backoff, or fails the transfer if there were
 // too many failures. Progress resets the count.
 func (m *machine) retryLater(err *errcode.Error, budget int) {
-	if m.retriesExhausted(budget) {
+	switch {
+	case m.Outlasts(err):
+		m.awaitReturn(err)
+	case m.retriesExhausted(budget):
 		m.end(PhaseFailed, err)
-		return
+	default:
+		m.requeue(err)
 	}
-	m.requeue(err)
 }
 
 // requeue releases the slot and retries after a backoff.
 func (m *machine) requeue(err *errcode.Error) {
 	m.Err = err
+	m.Overdue = false // the server is back
 	m.nextSource()
 	delay := max(err.RetryAfter, errcode.Backoff(m.Failures, m.c.Random))
 	m.halt()
@@ -261,13 +267,17 @@ func (m *machine) noteProgress() {
 	if done := m.movedBytes(); done > m.HighWater {
 		m.HighWater = done
 		m.Failures = 0
-		m.Outages = 0
+		m.endOutage()
 	}
 }
 
 // onRefused handles a permanent error: it uses the next mirror, pauses for a recoverable status,
 // or fails the transfer.
 func (m *machine) onRefused(err *errcode.Error) {
+	if m.Outlasts(err) && !slices.Contains(m.Spec.Recoverable, err.Status) {
+		m.retrySources(err)
+		return
+	}
 	m.SourcesTried++
 	switch {
 	case m.SourcesTried < m.usableSources():
@@ -314,7 +324,9 @@ func (m *machine) onStoreFailed(ev StoreFailed) {
 		m.retryLater(ev.Err, max(m.Spec.Retries, minStoreRetries))
 	case ev.PartLost:
 		m.retryLater(ev.Err, max(m.Spec.Retries, minStoreRetries))
-	case ev.Err.Code.Class() != errcode.Transient:
+	case m.intercepted(ev.Err) && m.Phase != PhaseCompleting:
+		m.awaitReturn(ev.Err)
+	case ev.Err.Code.Class() != errcode.Transient && !m.Outlasts(ev.Err):
 		m.end(PhaseFailed, ev.Err)
 	case m.Phase == PhaseCompleting:
 		m.completeLater(ev.Err)
@@ -327,14 +339,16 @@ func (m *machine) onStoreFailed(ev StoreFailed) {
 // failure of the source, and does not switch sources.
 func (m *machine) waitForStore(err *errcode.Error) {
 	m.noteProgress()
-	m.Outages++
-	if m.Outages > maxStoreOutages {
+	delay, patient := m.countOutage(err)
+	if !patient && m.Outages > maxStoreOutages {
 		m.end(PhaseFailed, err)
 		return
 	}
-	m.Err = err
+	if !patient || err.Code == errcode.StoreFull {
+		delay = m.storeBackoff(err)
+	}
 	m.halt()
-	m.queue(m.c.Now.Add(m.storeBackoff(err)))
+	m.queue(m.c.Now.Add(delay))
 }
 
 // maxStoreBackoff lets a transfer resume soon after its store responds again or has free space.
@@ -362,7 +376,16 @@ func (m *machine) retrySearch(err *errcode.Error) {
 // completeLater repeats the Complete effect later. The last attempt may have published the result,
 // so the transfer cannot do anything else.
 func (m *machine) completeLater(err *errcode.Error) {
-	m.Err = err
-	m.Outages++
-	m.do(After{Delay: m.storeBackoff(err), Effect: m.completeEffect(true)})
+	delay, patient := m.countOutage(err)
+	if !patient {
+		delay = m.storeBackoff(err)
+	}
+	if !m.Outlasts(err) || m.Outages == 1 { // small content is only in memory, and is lost with the slot
+		m.do(After{Delay: delay, Effect: m.completeEffect(true)})
+		return
+	}
+	m.halt()
+	m.NotBefore = m.c.Now.Add(delay)
+	m.persist()
+	m.do(Queue{NotBefore: m.NotBefore})
 }

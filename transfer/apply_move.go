@@ -123,6 +123,8 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 	case ev.Outdated:
 		m.forgetDelivery()
 		m.end(PhaseFailed, ev.Err)
+	case m.Outlasts(ev.Err) && !m.CancelWanted:
+		m.awaitReturn(ev.Err)
 	case ev.Err.Code.Class() != errcode.Transient:
 		m.end(PhaseFailed, ev.Err)
 	case m.CancelWanted || m.retriesExhausted(m.Spec.Retries):

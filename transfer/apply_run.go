@@ -72,6 +72,7 @@ func (m *machine) interrupted() bool {
 func (m *machine) onGranted() {
 	switch m.Phase {
 	case PhaseCompleting:
+		m.NotBefore = time.Time{}
 		if m.Delivered {
 			m.do(RemoveSource{Check: true})
 		} else {
@@ -169,7 +170,7 @@ func (m *machine) onOpened(ev Opened) {
 	}
 	m.Response = ev.Response
 	m.recordAttempt(ev.Response.StatusCode, nil)
-	if m.Err != nil && m.Err.Code == errcode.Offline {
+	if m.Err != nil && m.Err.Code == errcode.Offline && m.Spec.RetryFor == 0 {
 		m.Outages = 0 // an outage of the store may go on
 	}
 	m.answeredWhole(&ev)

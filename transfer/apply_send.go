@@ -248,7 +248,7 @@ func (m *machine) onAnswered(ev Answered) {
 	m.CRC64 = ev.CRC64
 	m.HasCRC64 = true
 	m.Failures = 0
-	m.Outages = 0
+	m.endOutage()
 	// The uploaded object belongs to the user from now on.
 	m.choose(m.Session.Protocol, m.Session.Reason)
 	m.delivered(false)

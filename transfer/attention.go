@@ -10,7 +10,7 @@ import (
 // result, and have no rule of their own.
 
 // Attention returns why a person should look at the transfer, or nil. The transfer has failed, has completed with
-// a doubt, or does not continue until somebody acts.
+// a doubt, does not continue until somebody acts, or has waited unusually long for something that is away.
 func (s *State) Attention() *errcode.Error {
 	if problem := s.Problem(); problem != nil || s.Phase.Terminal() {
 		return problem
@@ -34,6 +34,8 @@ func (s *State) Problem() *errcode.Error {
 		return nil
 	case s.Phase == PhaseCompleted:
 		return s.Doubt()
+	case s.Overdue && s.Err != nil && !slices.Contains(s.Pauses, PauseApplication) && !s.held():
+		return s.Err
 	case s.Phase != PhaseFailed && (s.Phase != PhasePaused || !slices.Contains(s.Pauses, PauseRecoverableError)):
 		return nil
 	case s.Err == nil || s.Err.Code == "":

@@ -64,10 +64,15 @@
 //     destination of a download is full or unavailable, it waits for about a day. Neither uses up retries. In
 //     COMPLETING, publishing is repeated without a limit after a temporary error, because the last attempt may have
 //     succeeded.
+//   - A transfer with patience counts the errors that [errcode.Patience] outlasts separately from its retries, and
+//     fails only when they have gone on for that long without progress. It waits in QUEUED, or in COMPLETING without a
+//     slot. Once the usual retries would have ended, it needs attention until bytes flow again. Patience never
+//     shortens the waits above.
 //
 // A failed transfer usually keeps resumable bytes for [Retry], but drops them after some errors, such as a wrong
 // checksum, a wrong size or a destination that exists. A canceled transfer removes them. [State.Attention] says why a
-// person should look at a transfer: it has failed, has completed with a doubt, or continues only if somebody acts.
+// person should look at a transfer: it has failed, has completed with a doubt, waits unusually long, or continues only if
+// somebody acts.
 //
 // # Crashes
 //

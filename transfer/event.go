@@ -227,6 +227,10 @@ type (
 	}
 	// MayRun ends the pause of MustWait.
 	MayRun struct{}
+	// HostAway takes the place of Granted if other transfers have found the host away for [errcode.LaterPause].
+	HostAway struct{ Err *errcode.Error }
+	// Flowing reports that a running attempt keeps moving bytes, even if none is confirmed yet.
+	Flowing struct{}
 	// Resolved is the response to Resolve. Found means that the resolver returned a result. Nil
 	// fields do not change, and Headers replaces all headers.
 	Resolved struct {
@@ -357,6 +361,8 @@ func (Woken) event()             {}
 func (Announced) event()         {}
 func (MustWait) event()          {}
 func (MayRun) event()            {}
+func (HostAway) event()          {}
+func (Flowing) event()           {}
 func (Resolved) event()          {}
 func (Probed) event()            {}
 func (SessionOpened) event()     {}

@@ -38,6 +38,7 @@ func TestCommandsTravel(t *testing.T) {
 		transfer.Update{RateLimit: &rate, Priority: &low},
 		transfer.Update{RateSchedule: "08:00,1M"},
 		transfer.Update{Source: &source},
+		transfer.Update{RetryFor: new(time.Hour)},
 		transfer.Update{Headers: &all, AppendHeaders: all},
 		transfer.Update{Headers: &[]place.Header{}},
 		transfer.Update{SetHeaders: all},

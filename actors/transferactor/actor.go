@@ -112,6 +112,8 @@ type transferActor struct {
 	// firstResponse is when the run got its first response. The speed that is reported to admission is
 	// measured from then on.
 	firstResponse firstResponse
+	// flow is what the last tick has seen of a patient transfer.
+	flow flow
 
 	// What watchers, the shard, the log and traces are told (show.go, log.go).
 
@@ -342,6 +344,7 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 		t.partsKnown = true
 	}
 	t.countTakeover(ev)
+	t.reportAttempt(ctx, ev, before)
 	t.logChange(before)
 	for _, e := range effects {
 		if _, ok := e.(transfer.Halt); ok {

@@ -92,6 +92,7 @@ func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 		Rank:      request.Rank(t.state.Spec.Priority, t.state.Created),
 		Started:   hasRun(&t.state),
 		NotBefore: e.NotBefore,
+		Patient:   t.state.SharesProbes(),
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -50,4 +51,54 @@ func (t *transferActor) failWithHost(ctx actor.Context, verdict *errcode.Error) 
 	}
 	_ = t.apply(ctx, transfer.OpenFailed{Err: verdict, Final: true})
 	return true
+}
+
+// reportAttempt tells admission whether an event of a patient transfer shows that its host is away or back.
+func (t *transferActor) reportAttempt(ctx actor.Context, ev transfer.Event, before *transfer.State) {
+	s := &t.state
+	if !s.SharesProbes() || s.Spec.HostKey() == "" {
+		return
+	}
+	report := &admission.Attempted{ID: t.ID, Host: string(s.Spec.HostKey())}
+	switch ev.(type) {
+	case transfer.HostAway:
+		return
+	case transfer.Flowing, transfer.Resume, transfer.Retry: // the user may know that the host is back
+		ctx.Send(t.cfg.Admission, report)
+		return
+	}
+	away := s.Err != nil && s.Outlasts(s.Err) && s.Phase != transfer.PhaseCompleted
+	ended := s.Phase.Terminal() && s.Phase != before.Phase && s.Phase != transfer.PhaseCanceled && !s.Skipped
+	switch {
+	case away && s.Outages > before.Outages && !isLocal(s.Err.Code):
+		report.Err = s.Err
+		ctx.Send(t.cfg.Admission, report)
+	case !away && (ended || s.Failures > before.Failures):
+		ctx.Send(t.cfg.Admission, report)
+	}
+}
+
+// isLocal reports whether an error concerns the network or a disk of this machine, and not a host.
+func isLocal(code errcode.Code) bool {
+	return code == errcode.Offline || code == errcode.StoreFull || code == errcode.DestUnmounted || code == errcode.SourceUnmounted
+}
+
+// flow has the bytes that a run had moved at a tick. reported means that they have grown since an earlier tick.
+type flow struct {
+	run      *fetch.Run
+	bytes    int64
+	reported bool
+}
+
+// checkFlow applies [transfer.Flowing] once per run. It needs two ticks, because an attempt may read or send some
+// bytes before it finds its destination away.
+func (t *transferActor) checkFlow(ctx actor.Context) {
+	moved := t.state.OnWire + t.run.OnWire()
+	switch {
+	case t.flow.run != t.run:
+		t.flow = flow{run: t.run, bytes: moved}
+	case t.state.Spec.RetryFor > 0 && moved > t.flow.bytes && !t.flow.reported:
+		t.flow.reported = true
+		_ = t.apply(ctx, transfer.Flowing{})
+	}
 }

@@ -54,6 +54,10 @@ func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		return
 	}
+	if msg.Away != nil && t.state.TakesHostError(msg.Away) {
+		_ = t.apply(ctx, transfer.HostAway{Err: msg.Away})
+		return
+	}
 	t.connections = msg.Connections
 	t.deadHostErr = msg.Verdict
 	t.run.Share(msg.Connections, nil)

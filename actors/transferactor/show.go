@@ -18,12 +18,13 @@ type outline struct {
 	group, completionGroup string
 	size                   int64
 	waits, whileAttached   bool
+	patient, overdue       bool
 	far, labels            string
 	priority               request.Priority
 }
 
 func outlineOf(s *transfer.State) outline {
-	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.Spec.Server().URL(), request.LabelText(s.Spec.Labels), s.Spec.Priority}
+	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.SharesProbes(), s.Overdue, s.Spec.Server().URL(), request.LabelText(s.Spec.Labels), s.Spec.Priority}
 }
 
 // visibleState returns the state to show. The end of a transfer is not shown before it is
@@ -94,6 +95,7 @@ func (t *transferActor) onTick(ctx actor.Context) {
 			_ = t.apply(ctx, transfer.Lingered{})
 		}
 		t.run.Sample()
+		t.checkFlow(ctx)
 		t.checkLinks(ctx)
 		t.reportProgress(ctx, false)
 		t.publishProgress(ctx)

@@ -106,7 +106,7 @@ func TestConfigKeysAreTheServeFlags(t *testing.T) {
 		"state-store", "slots", "memory-budget", "file-root", "egress-allow", "keys-dir", "api-token-file",
 		"tls-cert", "tls-key", "tls-ca", "gossip-key-file", "secrets-key-file", "insecure",
 		"gossip-probe-interval", "gossip-probe-timeout", "gossip-suspicion", "retention", "proxy", "no-proxy", "known-hosts", "log-level", "no-ui", "limit-rate", "min-free-disk", "min-free-memory", "audit-log",
-		"host-connections", "request-rate",
+		"host-connections", "request-rate", "retry-for",
 		"commands", "channels", "links", "hosts", "issuers", // no flags
 	}
 	got := configFields(reflect.ValueOf(&Config{}).Elem())

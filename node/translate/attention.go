@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"cmp"
+
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/namespace"
@@ -15,7 +17,7 @@ import (
 func fillAfter(m *pb.Transfer, st *transfer.State) {
 	spec := &st.Spec
 	m.Notifications = fromNotifications(spec.Notifications)
-	m.AttentionDeadline = moment(st.AttentionDeadline)
+	m.AttentionDeadline = moment(cmp.Or(st.GivesUpAt(), st.AttentionDeadline))
 	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
 	if !spec.BodySource.IsZero() {
 		m.BodySource = ShownEndpoint(spec.BodySource.URL())

@@ -30,6 +30,8 @@ type Location struct {
 	Side hostgate.Side
 	// Patience is the value for [hostgate.Call].
 	Patience time.Duration
+	// ChecksNames means that the work needs to know why a name was not found; see network.WithNameCheck.
+	ChecksNames bool
 	// Disk must be mounted for each call.
 	Disk Disk
 }
@@ -38,6 +40,7 @@ type Location struct {
 // were checked when the request was accepted.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), Patience: patienceOf(spec, end)}
+	at.ChecksNames = spec.RetryFor > 0
 	switch end.Place {
 	case spec.Destination.Place:
 		at.Disk = Disk{spec.DestinationMount, errcode.DestUnmounted}

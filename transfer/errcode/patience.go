@@ -52,11 +52,12 @@ func (p Patience) Next(s Streak, now time.Time, random float64) (Step, time.Dura
 		return TryAgain, max(delay, s.Err.RetryAfter)
 	}
 	if away >= firstHour {
-		delay = laterPause
+		delay = LaterPause
 	}
 	delay = max(min(delay, LongestPause(away), p.For-away), s.Err.RetryAfter)
 	// Patient work has shorter delays, so it uses up its retries before other work would have failed.
-	if quick || (s.Err.Code.Retryable() && away < usualTime(p.Retries)) {
+	// Work that takes turns with other work has fewer attempts, and may never use them up.
+	if (quick && away < LaterPause) || (s.Err.Code.Retryable() && away < usualTime(p.Retries)) {
 		return TryAgain, delay
 	}
 	return KeepWaiting, delay
@@ -66,7 +67,8 @@ func (p Patience) Next(s Streak, now time.Time, random float64) (Step, time.Dura
 const (
 	firstHour  = time.Hour
 	earlyPause = 50 * time.Second
-	laterPause = 9 * time.Minute
+	// LaterPause is the time between two attempts after the first hour.
+	LaterPause = 9 * time.Minute
 )
 
 // LongestPause returns the longest time between two attempts of patient work whose other side has been away so long.
@@ -74,7 +76,7 @@ func LongestPause(away time.Duration) time.Duration {
 	if away < firstHour {
 		return earlyPause
 	}
-	return laterPause
+	return LaterPause
 }
 
 // usualTime returns how long the delays of so many retries take on average without patience.

@@ -22,6 +22,7 @@ func TestPatienceNext(t *testing.T) {
 		"no patience, certificate":   {Patience{Retries: 10}, &Error{Code: TLSVerify}, 1, 0, GiveUp, 0},
 		"quick attempts are closer":  {patient, refused, 10, time.Minute, TryAgain, 50 * time.Second},
 		"others would still try":     {patient, refused, 11, 4 * time.Minute, TryAgain, 50 * time.Second},
+		"few attempts":               {patient, refused, 2, 10 * time.Minute, KeepWaiting, time.Second},
 		"first hour":                 {patient, refused, 20, 59 * time.Minute, KeepWaiting, 50 * time.Second},
 		"later":                      {patient, refused, 80, time.Hour, KeepWaiting, 9 * time.Minute},
 		"last attempt at the end":    {patient, refused, 2000, 14*day - time.Second, KeepWaiting, time.Second},

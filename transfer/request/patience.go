@@ -25,5 +25,5 @@ func (s *Spec) Patience() errcode.Patience {
 // interceptable reports whether a portal can respond in place of the server of an end.
 func interceptable(e *place.End) bool {
 	scheme := e.Scheme()
-	return scheme.OverHTTP() && (e.Network.InsecureTLS || scheme.Over == "http")
+	return scheme.OverHTTP() && (e.Network.InsecureTLS || !scheme.TLS)
 }

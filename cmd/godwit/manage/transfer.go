@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/request"
 )
 
 // NewTransfer makes the commands.
@@ -169,6 +171,10 @@ func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []str
 	if w.target.Detach.On {
 		return eachTransfer(w.a, ids, func(id string) (*pb.Transfer, error) {
 			t, err := do(s, ctx, id)
+			if err == nil && s.Embedded() && t.GetRetryFor() == nil && t.GetRetries() == request.DefaultRetries {
+				// The transfer may have ended meanwhile, and then needs no patience.
+				_, _ = s.Update(ctx, &pb.UpdateTransferRequest{Id: id, RetryFor: durationpb.New(request.BackgroundRetryFor)})
+			}
 			if err == nil {
 				s.Keep(t.GetId(), t.GetStatus(), t)
 			}

@@ -86,6 +86,9 @@
 //     one at a time. It is dead after 10 minutes, or after 210 s if it has never responded while other hosts have. Its
 //     downloads then fail without a request, except those that have stored bytes, have mirrors, or have their own
 //     number of retries or timeout for the first byte. Failures that a lost network may have caused do not count.
+//   - Patient transfers give up only a host that has never responded. On every node, they share one probe once 12 of
+//     their attempts in a row have found a host away. A job that has been held for nine minutes is granted the host's
+//     last error in place of an attempt. The first attempt that moves bytes or gets a final response ends the hold.
 //
 // # Invariants
 //

@@ -81,12 +81,15 @@ func (all *outages) responded(host string, now time.Time) {
 }
 
 // failed counts an attempt that began at the given time, and has had no response.
-func (all *outages) failed(host string, err *errcode.Error, began, now time.Time) {
+func (all *outages) failed(host string, err *errcode.Error, patient bool, began, now time.Time) {
 	if err.Code == errcode.DNS { // such a download fails at once
 		return
 	}
 	if all.mayBeOffline(host, err, began, now) {
 		delete(all.of, host) // otherwise a lost network would fail a whole list at once
+		return
+	}
+	if patient && !all.isStranger(host) {
 		return
 	}
 	if o := all.of[host]; o != nil && !o.unrouted.IsZero() {
@@ -201,6 +204,14 @@ func (all *outages) verdict(host string) *errcode.Error {
 	return nil
 }
 
+// verdictFor is like verdict, but a patient job gives up only a host that has never responded while others have.
+func (all *outages) verdictFor(r *Request) *errcode.Error {
+	if r.Patient && !all.isStranger(r.Host) {
+		return nil
+	}
+	return all.verdict(r.Host)
+}
+
 // requestFailed applies the report of a running job.
 func (s *scheduler) requestFailed(msg *RequestFailed, now time.Time) {
 	switch g := s.running[msg.ID]; {
@@ -210,7 +221,7 @@ func (s *scheduler) requestFailed(msg *RequestFailed, now time.Time) {
 	case msg.Listed && msg.Err.Code == errcode.Offline:
 		s.outages.noRoute(g.Host, msg.Err, now)
 	default:
-		s.outages.failed(g.Host, msg.Err, g.since, now)
+		s.outages.failed(g.Host, msg.Err, g.Patient, g.since, now)
 	}
 }
 
@@ -225,7 +236,7 @@ func (s *scheduler) reviewOutages(now time.Time) (hopeless []*grant) {
 			s.outages.begin(g.Host, now).verdict = errcode.Errorf(errcode.Timeout,
 				"the server %s has not responded to any request for minutes; pass --first-byte-timeout to wait longer", g.Host)
 		}
-		if !g.hasResponse() && s.outages.verdict(g.Host) != nil {
+		if !g.hasResponse() && s.outages.verdictFor(&g.Request) != nil {
 			hopeless = append(hopeless, g)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/internal/hostgate"
+	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -38,5 +39,22 @@ func TestOnlyASilentHostOfAListIsGivenUp(t *testing.T) {
 				t.Errorf("%s: after %v, %d jobs were given up, want %d", name, tc.after, got, tc.want)
 			}
 		})
+	}
+}
+
+func TestPatientJobsGiveUpOnlyAHostThatHasNeverResponded(t *testing.T) {
+	for responder, want := range map[string]bool{"other": true, "h": false, localDisks: false} {
+		all := newOutages()
+		now := at(0)
+		for range minResponses {
+			all.responded(responder, now)
+		}
+		for range 2 * downAfter {
+			now = now.Add(time.Minute)
+			all.failed("h", errcode.Errorf(errcode.Connect, "refused"), true, now, now)
+		}
+		if got := all.verdictFor(&Request{Host: "h", Patient: true}) != nil; got != want {
+			t.Errorf("after responses of %q, the host is given up: %t", responder, got)
+		}
 	}
 }

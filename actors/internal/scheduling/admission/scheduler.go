@@ -3,6 +3,7 @@ package admission
 import (
 	"cmp"
 	"container/heap"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -56,6 +57,7 @@ type scheduler struct {
 	// loginKey is the key of the pseudonyms in pauses.
 	loginKey func() []byte
 	outages  outages
+	absences absences
 	// inClass counts the running jobs, and lightLimit is the current limit for the light ones.
 	inClass    [classes]int
 	lightLimit int
@@ -79,6 +81,8 @@ type waiter struct {
 	login string
 	// retryAt is the NotBefore with which the request came, which is zero unless an attempt has failed.
 	retryAt time.Time
+	// arrived is when the request came.
+	arrived time.Time
 	// since is when the job began to wait for a slot.
 	since time.Time
 	index int
@@ -119,6 +123,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		waiting:     newQueue(),
 		delayed:     &waiters{before: byTime},
 		held:        map[int]*waiters{},
+		absences:    absences{of: map[absenceKey]*absence{}},
 	}
 }
 
@@ -132,6 +137,7 @@ func (s *scheduler) add(w Request) {
 	e := &waiter{request: w, tenant: s.join(w.ID), host: s.host(w.Host), shard: record.ShardOf(w.ID)}
 	e.login = pseudonym(s.loginKey, w.Login)
 	e.retryAt = w.NotBefore
+	e.arrived = time.Now()
 	e.host.jobs++
 	s.update(e.host)
 	s.byID[w.ID] = e
@@ -334,11 +340,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 
 // notBefore returns the time until which a job must leave its host alone.
 func (s *scheduler) notBefore(e *waiter) time.Time {
-	paused := e.pausedUntil()
-	if held := s.outages.heldUntil(e); held.After(paused) {
-		return held
-	}
-	return paused
+	return slices.MaxFunc([]time.Time{e.pausedUntil(), s.outages.heldUntil(e), s.awayUntil(e)}, time.Time.Compare)
 }
 
 // start runs a job that has left the queue.
@@ -346,6 +348,7 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
 	s.expirePauses(e.host, now)
 	s.countQueued(e, -1)
+	s.takeTurn(e, now)
 	g := &grant{
 		Request:   e.request,
 		tenant:    e.tenant,
@@ -391,7 +394,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 			why += " from this login or remote"
 		}
 		return why
-	case s.outages.heldUntil(e).After(now):
+	case s.outages.heldUntil(e).After(now), s.awayUntil(e).After(now):
 		return "the host " + e.request.Host + " does not respond, so its transfers try one at a time"
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)

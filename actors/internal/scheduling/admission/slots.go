@@ -90,6 +90,10 @@ type (
 		Size int64
 		// MaxConnections is how many connections a batch can use. It is 0 for a transfer.
 		MaxConnections int
+		// Patient means that the job waits for a host that is away, and reports its attempts with Attempted.
+		Patient bool
+		// away is the value for Granted.Away.
+		away *errcode.Error
 	}
 	// Release withdraws a request, and frees its slot.
 	Release struct{ ID string }
@@ -105,6 +109,13 @@ type (
 		Connections int
 		// Verdict is nil unless the host is dead.
 		Verdict *errcode.Error
+		// Away is nil unless the host is away and it is not this job's turn to try. The job then sends no request.
+		Away *errcode.Error
+	}
+	// Attempted reports the error with which a patient job has found its host away, or nil if the host may be back.
+	Attempted struct {
+		ID, Host string
+		Err      *errcode.Error
 	}
 	// HostDead tells a job that waits for its first response that the host is dead.
 	HostDead struct {
@@ -261,6 +272,10 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.scheduler.hostBusy(msg, time.Now())
 	case *RequestFailed:
 		s.scheduler.requestFailed(msg, time.Now())
+	case *Attempted:
+		if s.scheduler.attempted(msg, time.Now()) {
+			s.admit(ctx)
+		}
 	case *slotDue:
 		s.admit(ctx)
 	case *Progress:
@@ -368,7 +383,7 @@ func (s *slots) admit(ctx actor.Context) {
 		now := time.Now()
 		for _, w := range s.scheduler.admit(now) {
 			share := s.scheduler.connectionsChanged(w.ID, now)
-			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, Verdict: s.scheduler.outages.verdict(w.Host)})
+			ctx.Send(w.ReplyTo, &Granted{ID: w.ID, Connections: share.Connections, Verdict: s.scheduler.outages.verdictFor(&w), Away: w.away})
 		}
 		again = s.demand(ctx, s.scheduler.takeUrgent(now))
 	}

@@ -73,6 +73,8 @@ type common struct {
 	// untouched means that the transfer has made no request, and does not depend on a client
 	// following it.
 	untouched bool
+	// patient means that the transfer shares its attempts with others while its host is away.
+	patient bool
 }
 
 // EntryOf returns the entry for a transfer.
@@ -90,6 +92,7 @@ func EntryOf(s *transfer.State) Entry {
 			takenFrom:       s.TakenFrom(),
 			attention:       attentionOf(s),
 			labels:          request.LabelText(s.Spec.Labels),
+			patient:         s.SharesProbes(),
 			untouched:       s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
 		}),
 		created:      nanoseconds(s.Created),
@@ -142,6 +145,9 @@ func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
 
 // Host returns the name of the transfer's server, to which per-host limits apply.
 func (e *Entry) Host() string { return e.common.Value().host }
+
+// Patient is the result of [transfer.State.SharesProbes].
+func (e *Entry) Patient() bool { return e.common.Value().patient }
 
 // Login returns the credentials of the transfer for its host.
 func (e *Entry) Login() request.Login { return e.common.Value().login }

@@ -1,0 +1,133 @@
+package admission
+
+import (
+	"container/heap"
+	"maps"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// Patient transfers may wait for days. If each of them kept trying, a thousand would send a host that is away
+// 200,000 requests a day. They therefore share one probe.
+
+// absence is a series of attempts of patient jobs that have all found their host away.
+type absence struct {
+	failures int
+	// err is the error of the last attempt.
+	err *errcode.Error
+	// since is when the first attempt has failed, and probed when the last has begun.
+	since, probed time.Time
+}
+
+// absenceKey keeps namespaces apart, because each has its own proxies and trusts its own CAs.
+type absenceKey struct{ namespace, host string }
+
+func absenceKeyOf(id, host string) absenceKey { return absenceKey{namespace.Of(id), host} }
+
+// absences has the hosts that are away for patient jobs.
+type absences struct {
+	of map[absenceKey]*absence
+	// swept is when absences without recent probes were last forgotten.
+	swept time.Time
+}
+
+// failed counts an attempt that has found its host away.
+func (all *absences) failed(key absenceKey, err *errcode.Error, now time.Time) {
+	if now.Sub(all.swept) > errcode.LaterPause {
+		all.swept = now
+		maps.DeleteFunc(all.of, func(_ absenceKey, a *absence) bool { return now.Sub(a.probed) > 2*errcode.LaterPause })
+	}
+	if all.of[key] == nil {
+		all.of[key] = &absence{since: now}
+	}
+	a := all.of[key]
+	a.failures++
+	a.err = err
+	if a.failures <= downAfter {
+		a.probed = now
+	}
+}
+
+// absenceOf returns the absence that holds a job back, or nil. It holds no job whose host was given up.
+func (s *scheduler) absenceOf(r *Request) *absence {
+	if !r.Patient {
+		return nil
+	}
+	if a := s.absences.of[absenceKeyOf(r.ID, r.Host)]; a != nil && a.failures >= downAfter && s.outages.verdictFor(r) == nil {
+		return a
+	}
+	return nil
+}
+
+// dueAt returns when a job would start if nothing held it back.
+func (w *waiter) dueAt() time.Time {
+	if w.retryAt.After(w.arrived) {
+		return w.retryAt
+	}
+	return w.arrived
+}
+
+// turnOf returns when a job may probe the host.
+func (a *absence) turnOf(e *waiter) time.Time {
+	// A user who adds a transfer may know that the host is back. The members of a group are not new when they arrive.
+	if e.retryAt.IsZero() && e.request.Group == "" && e.arrived.After(a.probed) {
+		return a.probed.Add(minProbePause)
+	}
+	away := a.probed.Sub(a.since)
+	next := a.probed.Add(min(max(away/2, minProbePause), errcode.LongestPause(away)))
+	// The job that has waited longest goes first, by less than a second. Otherwise one broken URL could be the only
+	// probe of a host that is back.
+	return next.Add(max(e.dueAt().Sub(a.probed), -errcode.LaterPause) / 2000)
+}
+
+// awayUntil returns the time until which a job waits for a host that is away, or zero. After [errcode.LaterPause] the
+// job starts even without its turn, and is then only told that the host is away.
+func (s *scheduler) awayUntil(e *waiter) time.Time {
+	a := s.absenceOf(&e.request)
+	if a == nil {
+		return time.Time{}
+	}
+	told := e.dueAt().Add(errcode.LaterPause)
+	if turn := a.turnOf(e); turn.Before(told) {
+		return turn
+	}
+	return told
+}
+
+// takeTurn makes a starting job the probe of a host that is away, or else gives it the last error of that host.
+func (s *scheduler) takeTurn(e *waiter, now time.Time) {
+	switch a := s.absenceOf(&e.request); {
+	case a == nil:
+	case a.turnOf(e).After(now):
+		e.request.away = a.err
+	default:
+		a.probed = now
+	}
+}
+
+// attempted applies the report of a patient job. If its host is back, the jobs that wait for it may run.
+func (s *scheduler) attempted(msg *Attempted, now time.Time) (woken bool) {
+	key := absenceKeyOf(msg.ID, msg.Host)
+	if msg.Err != nil {
+		s.absences.failed(key, msg.Err, now)
+		return false
+	}
+	a := s.absences.of[key]
+	delete(s.absences.of, key)
+	if a == nil || a.failures < downAfter {
+		return false
+	}
+	for _, e := range s.delayed.all {
+		switch {
+		case !e.request.Patient || e.request.Host != msg.Host:
+		case now.Sub(a.since) < errcode.LaterPause: // a few broken URLs must not be retried after each success
+			e.request.NotBefore = e.retryAt
+		default:
+			e.request.NotBefore = now
+		}
+	}
+	heap.Init(s.delayed)
+	return true
+}

@@ -1,0 +1,124 @@
+package transfer
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// patientRun is a running download with patience, and its clock.
+type patientRun struct {
+	*testing.T
+	State
+	now time.Time
+}
+
+func newPatientRun(t *testing.T, patience time.Duration) *patientRun {
+	r := &patientRun{T: t, now: time.Unix(1e9, 0)}
+	r.Spec = request.Spec{Source: place.EndAt("http://origin/x"), Size: content.UnknownSize, Retries: request.DefaultRetries, RetryFor: patience}
+	r.Traits.Limits = parts.Limits{MinPart: 1, MaxPart: 1 << 30, PreferredPart: 10, MaxParts: 100}
+	r.Phase = PhaseRunning
+	return r
+}
+
+func (r *patientRun) apply(ev Event) []Effect {
+	effects, err := r.Apply(ev, Context{Now: r.now, Random: 0.5})
+	if err != nil {
+		r.Fatal(err)
+	}
+	return effects
+}
+
+// failFor repeats a failure for some time, or until the transfer has ended. It returns the time that has passed.
+func (r *patientRun) failFor(d time.Duration, failure Event) time.Duration {
+	began := r.now
+	for r.apply(failure); !r.Phase.Terminal() && r.now.Sub(began) < d; r.apply(failure) {
+		r.now = r.NotBefore
+		r.apply(Woken{})
+		r.apply(Granted{})
+	}
+	return r.now.Sub(began)
+}
+
+var cannotConnect = OpenFailed{Err: errcode.Errorf(errcode.Connect, "the server cannot be reached")}
+
+func TestOutageUsesNoRetries(t *testing.T) {
+	r := newPatientRun(t, request.BackgroundRetryFor)
+	r.failFor(24*time.Hour, cannotConnect)
+	if r.Attention() != cannotConnect.Err {
+		t.Errorf("the attention is %v", r.Attention())
+	}
+	r.apply(Granted{})
+	r.apply(OpenFailed{Err: errcode.Errorf(errcode.UploadLocked, "the earlier connection is still open")})
+	if r.Phase != PhaseQueued || r.Attention() != nil {
+		t.Errorf("after another error the transfer is %s, with the attention %v", r.Phase, r.Attention())
+	}
+}
+
+func TestPatienceEnds(t *testing.T) {
+	const patience = 3 * time.Hour
+	unmounted := errcode.Errorf(errcode.DestUnmounted, "the disk is not mounted")
+	for name, failure := range map[string]Event{
+		"server":      cannotConnect,
+		"certificate": OpenFailed{Err: errcode.Errorf(errcode.TLSVerify, "unknown CA")},
+		"portal":      OpenFailed{Err: &errcode.Error{Code: errcode.Status, Status: 511}},
+		"disk":        StoreFailed{Err: unmounted},
+		"source":      BodyLost{Err: errcode.Errorf(errcode.SourceUnmounted, "the disk is not mounted")},
+	} {
+		r := newPatientRun(t, patience)
+		if took := r.failFor(2*patience, failure); r.Phase != PhaseFailed || took != patience {
+			t.Errorf("%s: the transfer is %s after %s", name, r.Phase, took)
+		}
+	}
+}
+
+// Patience must not end a wait that has no limit without it, or make a watching command give up.
+func TestPatienceShortensNoWait(t *testing.T) {
+	for _, failure := range []Event{
+		OpenFailed{Err: errcode.Errorf(errcode.Offline, "there is no route")},
+		StoreFailed{Err: errcode.Errorf(errcode.StoreFull, "the disk is full")},
+	} {
+		r := newPatientRun(t, 2*time.Hour)
+		r.failFor(5*time.Hour, failure)
+		if r.Phase.Terminal() || r.Attention() == nil || !r.GivesUpAt().IsZero() || r.NotBefore.Sub(r.now) > time.Minute {
+			t.Errorf("%v: the transfer is %s until %s, with the attention %v", failure, r.Phase, r.NotBefore, r.Attention())
+		}
+	}
+}
+
+func TestDeadlineAfterPause(t *testing.T) {
+	for _, byUser := range []bool{false, true} {
+		r := newPatientRun(t, 3*time.Hour)
+		r.failFor(time.Hour, cannotConnect)
+		deadline := r.GivesUpAt()
+		r.apply(Pause{Unattended: !byUser})
+		if r.Problem() != nil {
+			t.Errorf("a paused transfer has the problem %v", r.Problem())
+		}
+		r.apply(Resume{})
+		r.apply(Granted{})
+		r.failFor(time.Hour, cannotConnect)
+		if moved := r.GivesUpAt().After(deadline); moved != byUser || r.GivesUpAt().IsZero() {
+			t.Errorf("by a user: %t; the deadline was %s and is %s", byUser, deadline, r.GivesUpAt())
+		}
+	}
+}
+
+func TestPublishingAwaitsItsStoreWithoutASlot(t *testing.T) {
+	r := newPatientRun(t, time.Hour)
+	r.Phase = PhaseCompleting
+	failure := StoreFailed{Err: errcode.Errorf(errcode.StoreUnavailable, "the store does not respond")}
+	r.apply(failure)
+	if effects := r.apply(failure); r.Phase != PhaseCompleting || !slices.Contains(effects, Effect(Release{})) {
+		t.Fatalf("the transfer is %s, with the effects %v", r.Phase, effects)
+	}
+	if e, ok := r.apply(Granted{})[0].(Complete); !ok || !e.Check {
+		t.Errorf("the next attempt does not check the last one: %v", e)
+	}
+}
