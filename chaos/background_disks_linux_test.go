@@ -75,6 +75,35 @@ func TestWorkResumesOnlyOnItsDisks(t *testing.T) {
 	}
 }
 
+func TestMissingDiskOnlyDelays(t *testing.T) {
+	for name, c := range map[string]struct{ kind, command, source, result string }{
+		"a file to it":     {"transfer", "mv a usb/to/", "a", "disk/to/a"},
+		"a file from it":   {"transfer", "mv usb/a to/", "disk/a", "to/a"},
+		"a folder to it":   {"sync", "mv -r from/ usb/to/", "from/a", "disk/to/a"},
+		"a folder from it": {"sync", "mv -r usb/from/ to/", "disk/from/a", "to/a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLaptopWithDisk(t)
+			l.write(c.source)
+			l.withDisk("godwit " + c.command + " --limit-rate 16K --detach --then 'echo $GODWIT_STATUS >>ended' >id")
+			l.crash()
+			// Without the resume, the next attempt could be 50 s away.
+			l.writeText("login", `
+				godwit background &
+				until godwit status | grep -q 'is not mounted'; do sleep 0.1; done
+				test -z "$(ls -A usb)"
+				test ! -e ended
+				mount --bind disk usb
+				godwit `+c.kind+` resume $(cat id) --detach
+				wait $!`)
+			l.run("unshare --map-root-user --mount sh -e login")
+			l.has(c.result)
+			l.lacks(c.source)
+			l.reads("ended", "COMPLETED\n")
+		})
+	}
+}
+
 func TestMissingDiskKeepsTheBytes(t *testing.T) {
 	l := newLaptopWithDisk(t)
 	l.withDisk(`
