@@ -265,6 +265,7 @@ func (s *System) admissionConfig() admission.Config {
 		Node:            s.cfg.Node,
 		Slots:           s.cfg.Slots,
 		Elastic:         s.cfg.elastic(),
+		SlotsOf:         s.cfg.SlotsOf,
 		GivesUpHosts:    s.cfg.OnDemand,
 		HostRules:       s.cfg.HostRules,
 		Gates:           s.cfg.Gates,

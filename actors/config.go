@@ -87,6 +87,8 @@ type Config struct {
 	Tracer trace.Tracer
 	// Slots is how many transfers run at a time; 32 by default.
 	Slots int
+	// SlotsOf, if not nil, returns the command that works on a job, and how many jobs that command may run at a time.
+	SlotsOf func(id, group string) (command string, slots int)
 	// FixedSlots means that small files need a slot too. That is always so with fewer than 32 slots.
 	FixedSlots bool
 	// Links have the limits that transfers share; nil for none.

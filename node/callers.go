@@ -34,6 +34,9 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 		Keeper:      cfg.Keeper,
 		HandsOverTo: cfg.HandsOverTo,
 	}
+	if !cfg.Library { // a library has its node to itself
+		s.Slots = cfg.Slots
+	}
 	for _, path := range cfg.SSH.KnownHosts {
 		s.SSH.KnownHosts = append(s.SSH.KnownHosts, attach.Absolute(path))
 	}

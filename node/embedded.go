@@ -56,7 +56,7 @@ type EmbedConfig struct {
 	// Version is shown to users; Logger may be nil.
 	Version string
 	Logger  *slog.Logger
-	// Slots and MemoryBudget are as in [config.Config].
+	// Slots and MemoryBudget are as in [config.Config], but Slots limits only the work of this attachment.
 	Slots        int
 	MemoryBudget config.ByteSize
 	// Login, if not nil, returns the user's login at a host that a mirror or redirect leads to.
@@ -152,7 +152,8 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 		}
 		if lock != nil {
 			silence.Stop()
-			r := role{foreground: true, keeper: cfg.Keeper != "", fixedSlots: cfg.Slots > 0, lock: lock}
+			full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit is only for the work of this process
+			r := role{foreground: true, keeper: cfg.Keeper != "", lock: lock}
 			return host(ctx, full, r, settings, secrets, socket)
 		}
 		a, err := joinHolder(ctx, full.DataDir, socket, settings, secrets)

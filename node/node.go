@@ -134,8 +134,6 @@ type role struct {
 	library bool
 	// keeper marks a foreground node in a process that follows background work; see [EmbedConfig.Keeper].
 	keeper bool
-	// fixedSlots marks the node of a command whose user has said how many files run at a time.
-	fixedSlots bool
 	// lock is released after everything else has ended, so that its next holder finds all records
 	// released.
 	lock io.Closer
@@ -458,7 +456,6 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Logger:           n.cfg.Logger,
 		Tracer:           n.traces.Tracer(),
 		Slots:            n.cfg.Slots,
-		FixedSlots:       n.role.fixedSlots,
 		Links:            n.links,
 		HostRules:        n.hostRules.Load,
 		Shortage:         n.whyWait,
@@ -485,6 +482,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	if n.role.foreground {
 		cfg.Callers = n.callers
+		cfg.SlotsOf = n.callers.SlotsOf
 	} else {
 		cfg.Scopes = n.scopes
 		cfg.OnRenewed = n.lastSeen.setLease

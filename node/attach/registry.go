@@ -8,9 +8,11 @@ import (
 	"sync"
 
 	"godwit/actors"
+	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/syncs"
 )
 
 // Opener creates the backends for the settings of a command.
@@ -168,6 +170,21 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 		return r.byDefault.backends, true
 	}
 	return r.nobody, false
+}
+
+// SlotsOf returns the command that works on a transfer, and its limit. The group of a batch names the sync of that batch.
+func (r *Registry) SlotsOf(id, group string) (command string, slots int) {
+	if name, ok := syncs.SyncOfTransfer(id); ok {
+		id = record.SyncWorkID(name)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range slices.Concat(r.workers[id], r.workers[group]) {
+		if r.isAttached(c) {
+			return c.id, c.settings.Slots
+		}
+	}
+	return "", 0
 }
 
 // isAttached must be called with mu held.

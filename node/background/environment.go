@@ -20,7 +20,7 @@ type Environment struct {
 	Variables map[string]string `json:"variables,omitempty"`
 	// Secrets has a short hash of each variable with a secret. It tells whether a later command has the same.
 	Secrets map[string]string `json:"secrets,omitempty"`
-	// Slots and MemoryBudget are for the node, if the keeper runs it. Zero selects the default.
+	// Slots limits the work of the keeper. MemoryBudget is for the node, if the keeper runs it. Zero selects the default.
 	Slots        int   `json:"slots,omitempty"`
 	MemoryBudget int64 `json:"memoryBudget,omitempty"`
 }

@@ -93,7 +93,7 @@ func (r Request) key() (string, error) {
 		}
 		return isSetting(name) || classOf(name) == ofLogin
 	})
-	limits := fmt.Sprint(r.Config.Slots, r.Config.MemoryBudget)
+	limits := fmt.Sprint(r.Config.Slots, r.Config.MemoryBudget, node.Niceness())
 	return digest(machineID(), versionOf(r.Program), versionOf(r.Config.Netrc), settings, variables.list(), limits), nil
 }
 

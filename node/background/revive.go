@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -100,7 +101,7 @@ func (f Folder) Revive(ctx context.Context, l Launcher, selects func(*Ticket) bo
 // group is the same for the tickets that can share a keeper.
 func (t *Ticket) group() string {
 	e := t.Environment
-	return digest(e.Umask.String(), Variables(e.Variables).list(), Variables(e.Secrets).list(), t.cookies)
+	return digest(e.Umask.String(), strconv.Itoa(e.Slots), Variables(e.Variables).list(), Variables(e.Secrets).list(), t.cookies)
 }
 
 // setup returns the settings of a keeper that resumes the work of a ticket.

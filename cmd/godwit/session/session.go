@@ -105,13 +105,12 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 		dataDir: dir,
 		join:    func(ctx context.Context) (attachment, error) { return b.attach(ctx, t.embedConfig(a, dir)) },
 	}
-	joined, err := m.current(ctx)
-	if err != nil {
+	if _, err := m.current(ctx); err != nil {
 		b.close()
 		return nil, err
 	}
-	if t.Slots > 0 && !joined.Hosting() && !t.Detach.On {
-		a.Warn("--slots has no effect while another command works in this data folder; use --host-connections, or another --data-dir")
+	if why := node.IgnoredSetting(dir, int(t.Slots)); why != "" && t.Role == Works {
+		a.Warn(why)
 	}
 	// The process that runs the node may be killed during a call. This process then takes over the
 	// node, and the call is repeated.

@@ -33,7 +33,7 @@ type Target struct {
 	CertFile string
 	keyFile  string
 	logLevel string
-	// Slots is how many files an embedded node in this process copies at a time; 0 means automatic.
+	// Slots is how many files of this command an embedded node copies at a time; 0 means automatic.
 	Slots int32
 	// Cookies are passed to an embedded node; nil for none.
 	Cookies *login.Cookies

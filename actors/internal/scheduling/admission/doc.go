@@ -17,7 +17,8 @@
 //     namespace's slots, a group without a running job gets a slot for a job of default priority.
 //  3. That job may be unable to start. If its shard is moving to another node, it is held. If its host has asked for a
 //     pause, it is delayed until the end of the pause. If its host has no free connection, it is blocked until one is
-//     free. In each case the scheduler continues with the next job, so a full host does not hold up other hosts.
+//     free. If its command has reached a limit of its own ([Config.SlotsOf]), it is parked. In each case the scheduler
+//     continues with the next job, so a full host or command does not hold up the others.
 //  4. Otherwise the job gets [Granted], and runs. It reports its [Progress] once its host has responded.
 //  5. The running jobs of a host divide its connections: namespaces by weight, and the jobs of a namespace equally.
 //     When another job needs a connection, a job gets [ConnectionsChanged] with a lower number. Its connections go to
@@ -92,7 +93,7 @@
 //
 // # Invariants
 //
-//   - A job either runs, or is in exactly one of four places: delayed, waiting for a slot, blocked, or held.
+//   - A job either runs, or is in exactly one of five places: delayed, waiting for a slot, blocked, held, or parked.
 //   - No job starts beyond the quota of its namespace, or without a free connection to its host. A lower limit takes
 //     effect as jobs close connections or end.
 //   - The counters of the node, of each host and of each namespace follow from the jobs. Tests check that with

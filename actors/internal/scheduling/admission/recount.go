@@ -37,6 +37,9 @@ func (s *scheduler) recountNode() error {
 	for _, held := range s.held {
 		inQueues += held.Len()
 	}
+	for _, parked := range s.parked {
+		inQueues += parked.Len()
+	}
 	sets := scheduler{hosts: hostSet{}, inUse: hostSet{}, withSlots: hostSet{}, heldBack: hostSet{}}
 	for _, h := range s.hosts {
 		sets.update(h)

@@ -40,10 +40,11 @@ type scheduler struct {
 	unneeded []string
 	// quotaDemands are the demands for quotas to send now.
 	quotaDemands []demand
-	// Jobs that are not running are in one of four places: waiting if they need a slot, [hostState.blocked]
-	// if they wait for their host, delayed if their start time is in the future, and held if their
-	// shard is moving.
+	// Jobs that are not running are in one of five places: waiting if they need a slot, [hostState.blocked]
+	// if they wait for their host, delayed if their start time is in the future, held if their
+	// shard is moving, and parked if their command has reached its limit.
 	waiting *queue
+	parked  map[command]*queue
 	delayed *waiters
 	held    map[int]*waiters
 	byID    map[string]*waiter
@@ -121,6 +122,7 @@ func newScheduler(slots, hostConnections int) *scheduler {
 		queuedIn:    map[int]int{},
 		queuedSizes: map[*waiter]int{},
 		waiting:     newQueue(),
+		parked:      map[command]*queue{},
 		delayed:     &waiters{before: byTime},
 		held:        map[int]*waiters{},
 		absences:    absences{of: map[absenceKey]*absence{}},
@@ -202,6 +204,9 @@ func (s *scheduler) countSlot(g *grant, n int) {
 	}
 	t.usage.add(g.path(), n)
 	s.waiting.reorder(g, n > 0)
+	for _, jobs := range s.parked {
+		jobs.reorder(g, n > 0)
+	}
 	for _, h := range s.heldBack {
 		if h.blocked != nil {
 			h.blocked.reorder(g, n > 0)
@@ -302,6 +307,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 	var out []Request
 	asked := s.unanswered(now)
 	for asked+len(s.toAsk) < s.slots {
+		s.unpark()
 		t := s.waiting.choose(func(t *tenant) (int, bool) { return t.running, !t.capped() })
 		if t == nil {
 			break
@@ -319,6 +325,8 @@ func (s *scheduler) admit(now time.Time) []Request {
 			s.countQueued(e, -1)
 			s.unneeded = append(s.unneeded, h.name)
 			s.postpone(e)
+		case s.isFull(e.request.command, false):
+			s.park(e)
 		case !s.mayStart(e):
 			h.noRoom = cmp.Or(h.noRoom, e)
 			s.block(e)
@@ -402,6 +410,8 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return "the transfer is moving to another node"
 	case e.tenant.capped():
 		return e.tenant.whyCapped()
+	case s.isFull(e.request.command, false):
+		return "all slots of its command are in use (--slots)"
 	case !s.mayStart(e):
 		return "all slots of this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
 	case !s.hasConnection(e.tenant, e.host, now):

@@ -67,6 +67,9 @@ func (s *scheduler) mayStart(e *waiter) bool {
 	if s.crowded() && e.host.pending >= min(maxPending, s.slots)+e.host.quick {
 		return false
 	}
+	if c := e.request.command; e.host.pending >= min(maxPending, c.slots) && s.isFull(c, true) {
+		return false // or a host that is slow to respond would get any number of the command's jobs
+	}
 	return s.hasSlot() || s.mayStartLight(e) || s.deservesSlot(e.host)
 }
 

@@ -25,6 +25,8 @@ type Config struct {
 	Slots int
 	// Elastic lets small files run without a slot, and gives a slot to a host that has none.
 	Elastic bool
+	// SlotsOf, if not nil, returns the command that works on a job, and the limit of that command.
+	SlotsOf func(id, group string) (command string, slots int)
 	// GivesUpHosts makes the downloads from a dead host fail together; see outages.go.
 	GivesUpHosts bool
 	// HostRules returns the current limits of hosts. It may be nil.
@@ -94,6 +96,8 @@ type (
 		Patient bool
 		// away is the value for Granted.Away.
 		away *errcode.Error
+		// command is set on arrival, from [Config.SlotsOf].
+		command command
 	}
 	// Release withdraws a request, and frees its slot.
 	Release struct{ ID string }
@@ -252,6 +256,9 @@ func (s *slots) Receive(ctx actor.Context) {
 		stop(&s.tick)
 	case *Request:
 		s.refreshPolicy()
+		if s.cfg.SlotsOf != nil {
+			msg.command.id, msg.command.slots = s.cfg.SlotsOf(msg.ID, msg.Group)
+		}
 		s.scheduler.add(*msg)
 		s.admit(ctx)
 	case *Release:

@@ -1,0 +1,49 @@
+package admission
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// addOfCommand adds jobs of a command that has one slot, in the order of their names.
+func addOfCommand(s *scheduler, host string, jobs int) {
+	for i := range jobs {
+		s.add(newRequest(fmt.Sprint(host, i), func(r *Request) {
+			r.Host = host
+			r.command = command{id: "list", slots: 1}
+		}))
+	}
+}
+
+func wantStarted(t *testing.T, s *scheduler, second int, want ...string) {
+	t.Helper()
+	s.lendSlots(at(second))
+	got := idsOf(s.admit(at(second)))
+	if _, err := s.recount(); err != nil || !slices.Equal(got, want) {
+		t.Fatalf("at second %d, %q have started (%v), want %q", second, got, err, want)
+	}
+}
+
+func TestLimitOfACommandHoldsOnlyItsJobs(t *testing.T) {
+	s := elasticScheduler(0, 0)
+	addOfCommand(s, "h", 4)
+	wantStarted(t, s, 0, "h0")
+	s.setProgress(&Progress{ID: "h0"})
+	s.add(newRequest("other"))
+	wantStarted(t, s, 60, "other")
+	s.remove("other")
+	s.remove("h1")
+	wantStarted(t, s, 61)
+	s.remove("h0")
+	wantStarted(t, s, 62, "h2")
+}
+
+func TestSilentJobLendsItsCommandsSlotToOtherHosts(t *testing.T) {
+	s := elasticScheduler(0, 0)
+	addOfCommand(s, "silent", 3)
+	wantStarted(t, s, 0, "silent0")
+	wantStarted(t, s, 10)
+	addOfCommand(s, "sound", 2)
+	wantStarted(t, s, 11, "sound0")
+}
