@@ -54,6 +54,33 @@ func TestCommandsDoNotWaitForAPatientSync(t *testing.T) {
 	}
 }
 
+func TestCommandsDoNotWaitForPatientTransfers(t *testing.T) {
+	l := newLaptop(t)
+	login := l.behindPortal()
+	const list = "godwit get -i list all/"
+	const one = "godwit get $SITE/c ./c --id c --completion-group g"
+	l.run(`printf '%s\n' $SITE/a $SITE/b >list; godwit completion create g`)
+	l.runOnTerminal("DISPLAY=:0 " + list + " --detach --then 'echo $GODWIT_STATUS >>ended' >/dev/null")
+	l.run(one + " --detach; godwit completion enable g")
+	for _, script := range []string{"godwit transfer watch c", one, "godwit transfer resume c", "godwit transfer cat c", "godwit completion wait g"} {
+		l.says(l.exits(1, script), "511", "continues automatically")
+	}
+	for _, script := range []string{"godwit transfer watch", list} {
+		l.says(l.exits(7, script), "511", "continues automatically")
+	}
+	l.exits(10, one+" --retry-for 1h --timeout 1s")
+	l.lacks("ended")
+	login()
+	l.run(one)
+	l.run(list)
+	l.awaitQuiet()
+	l.has("all/a", "all/b", "c")
+	l.reads("ended", "COMPLETED\n")
+	if n := l.toldOfWaiting(); n != 1 {
+		t.Errorf("%d notifications say that the work waits, want 1", n)
+	}
+}
+
 // The mount point is writable, so a run that did not wait would fill it.
 func TestSyncWaitsForItsDisk(t *testing.T) {
 	speedtest.Program(t, "unshare")

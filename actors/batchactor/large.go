@@ -104,6 +104,9 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 		if e := batch.Outage(s); e != nil && !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries) {
 			outage = e
 			stopWatching()
+		} else if s.Overdue && s.Err != nil { // the run waits in its place, so that it has the attention and the deadline
+			outage = s.Err
+			stopWatching()
 		}
 	})
 	if err == nil {

@@ -42,9 +42,9 @@
 // resets the count of failures.
 //
 // The batch gives up after a permanent problem, after more failures in a row than the sync's retries allow, or when
-// a transfer has used up its own retries for a problem. It then pauses its transfers, and ends with the error and a
-// result page that still has pending entries. If a transfer cannot be reached because a node or the state store is
-// down, the batch tries again every 3 s, and that does not count as a failure.
+// a transfer has used up its own retries for a problem, even if patience keeps it from failing. It then pauses its
+// transfers, and ends with the error and a result page that still has pending entries. If a transfer cannot be reached
+// because a node or the state store is down, the batch tries again every 3 s, and that does not count as a failure.
 //
 // # Interruptions
 //
