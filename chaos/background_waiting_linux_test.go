@@ -131,3 +131,20 @@ func TestMoveOfAFolderWaitsForItsDisk(t *testing.T) {
 	l.lacks("from/a")
 	l.reads("ended", "COMPLETED\n")
 }
+
+func TestCommandsDoNotWaitForAPatientTransfer(t *testing.T) {
+	l := newLaptop(t)
+	login := l.behindPortal()
+	const command = "godwit get $SITE/a a"
+	l.runOnTerminal("DISPLAY=:0 " + command + " --detach --then 'echo $GODWIT_STATUS >>ended' >id")
+	for _, script := range []string{"godwit transfer watch $(cat id)", command, "godwit transfer resume $(cat id)"} {
+		l.says(l.exits(1, script), "511", "continues automatically")
+	}
+	l.says(l.run("godwit status"), "Needs attention", "511")
+	l.lacks("ended")
+	login()
+	l.run(command)
+	l.awaitQuiet()
+	l.has("a")
+	l.reads("ended", "COMPLETED\n")
+}
