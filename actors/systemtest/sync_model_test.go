@@ -422,7 +422,7 @@ func (c *modelCase) command(last bool) {
 }
 
 // mayHaveLeftFolder reports whether an unfinished run may have emptied a folder without removing it,
-// and the source now spells that folder differently. No later run removes it (docs/sync-reference.md).
+// and the source now spells that folder differently. No later run removes it.
 func (c *modelCase) mayHaveLeftFolder(destination, source files) bool {
 	all := files{}
 	maps.Copy(all, destination)

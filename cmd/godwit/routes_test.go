@@ -135,7 +135,7 @@ var faults = []fault{
 		want:  outcome{errcode.SourceMissing, "old"},
 		codes: map[string]errcode.Code{"http": errcode.Status, "index": errcode.Status},
 		differences: []difference{
-			{commands: []string{"sync"}, want: outcome{"", "old"}, page: "sync-reference.md", heading: "Missing files and disks"},
+			{commands: []string{"sync"}, want: outcome{"", "old"}, page: "sync.md", heading: "Missing files and disks"},
 		},
 	},
 }
