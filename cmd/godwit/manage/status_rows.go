@@ -15,6 +15,7 @@ import (
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
 )
 
 // The values of [pb.StatusRow.Kind], which are also the commands for each kind.
@@ -57,8 +58,8 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]*pb.Stat
 			}
 		}
 	}
-	syncs, err := syncsWithFailures(ctx, s)
-	for _, m := range syncs {
+	all, err := syncsWithFailures(ctx, s)
+	for _, m := range all {
 		rows = append(rows, inBackground.describe(syncStatus(a, m, now), isInterrupted(m)))
 	}
 	return rows, err
@@ -83,19 +84,19 @@ func firstOwnTransfers(ctx context.Context, s *session.Session, filter *pb.ListT
 // syncsWithFailures returns all syncs, those with the latest run first. A list lacks the failed files, so
 // they are requested for as many syncs as can be shown.
 func syncsWithFailures(ctx context.Context, s *session.Session) ([]*pb.Sync, error) {
-	syncs, err := session.Collect(s.Syncs(ctx))
-	slices.SortStableFunc(syncs, func(x, y *pb.Sync) int { return y.GetRunTime().AsTime().Compare(x.GetRunTime().AsTime()) })
+	all, err := session.Collect(s.Syncs(ctx))
+	slices.SortStableFunc(all, func(x, y *pb.Sync) int { return y.GetRunTime().AsTime().Compare(x.GetRunTime().AsTime()) })
 	left := statusSections[pb.StatusRow_NEEDS_ATTENTION].rows
-	for i, m := range syncs {
+	for i, m := range all {
 		if m.GetStatus() != pb.Sync_INCOMPLETE || left == 0 {
 			continue
 		}
 		left--
 		if whole, err := s.Sync(ctx, m.GetName()); err == nil { // it may have been removed meanwhile
-			syncs[i] = whole
+			all[i] = whole
 		}
 	}
-	return syncs, err
+	return all, err
 }
 
 // transferStatus returns the row of a transfer.
@@ -106,6 +107,9 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 		Destination: progress.Destination(t),
 		Description: progress.StatusLine(t, now),
 		Time:        cmp.Or(t.GetFinishTime(), t.GetCreateTime()),
+	}
+	if session.WouldHaveFailed(t) {
+		row.Description += ", retried until " + cli.Stamp(t.GetAttentionDeadline())
 	}
 	if client.Terminal(t.GetStatus()) {
 		row.Description = cli.JoinParts(endedText(progress.StatusText(t), row, now), progress.Reason(t), doubtText(t))
@@ -139,7 +143,8 @@ func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
 		}
 		m, _ := s.Sync(ctx, row.GetId())
 		p := m.GetProgress()
-		return p.GetBytesDone(), p.GetBytesTotal(), m.GetStatus() == pb.Sync_RUNNING && !p.GetListing()
+		copies := m.GetStatus() == pb.Sync_RUNNING && !p.GetListing() && !awaitsReturn(m)
+		return p.GetBytesDone(), p.GetBytesTotal(), copies
 	}
 	before, _, runs := amount()
 	began := time.Now()
@@ -202,6 +207,8 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 		return status + ", has not run yet"
 	case isInterrupted(m):
 		return status + " (interrupted), " + progress.SyncAmount(m.GetProgress())
+	case awaitsReturn(m):
+		return "waiting, " + progress.SyncAmount(m.GetProgress())
 	case client.SyncActive(m):
 		return status + ", " + progress.SyncAmount(m.GetProgress())
 	case m.GetStatus() == pb.Sync_NEEDS_APPROVAL:
@@ -230,11 +237,16 @@ func isInterrupted(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
+// awaitsReturn reports whether a patient run waits for a place that is away. Its reason has the cause and the deadline.
+func awaitsReturn(m *pb.Sync) bool {
+	return m.GetStatus() == pb.Sync_RUNNING && syncs.IsOutageReason(m.GetReason())
+}
+
 // stateShows reports whether the description of the state of a sync already tells why it needs attention. It does
 // not tell a doubt, or the failure of an earlier run.
 func stateShows(m *pb.Sync, cause *pb.Error) bool {
 	ofSchedule := []errcode.Code{errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
-	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(calmStatuses, m.GetStatus())
+	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(calmStatuses, m.GetStatus()) || awaitsReturn(m)
 }
 
 // endedText returns a text like "completed 3m12s ago".

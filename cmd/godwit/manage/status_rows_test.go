@@ -1,0 +1,42 @@
+package manage
+
+import (
+	"testing"
+	"time"
+
+	"godwit/actors/record"
+	"godwit/cmd/godwit/cli"
+	"godwit/node/translate"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/syncs"
+)
+
+func TestStatusOfPatientWorkThatWaits(t *testing.T) {
+	now := time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
+	since := now.Add(-time.Hour)
+	cause := errcode.Errorf(errcode.Connect, "no route")
+	spec := request.Spec{ID: "a", RetryFor: 24 * time.Hour}
+
+	snap := &record.Snapshot{State: transfer.State{
+		Spec:         spec,
+		Phase:        transfer.PhaseQueued,
+		Err:          cause,
+		Overdue:      true,
+		FailingSince: since,
+		NotBefore:    now.Add(40 * time.Second),
+	}}
+	want := "queued, " + cause.Text() + ", next try in 40s, retried until 2026-05-05T11:00:00Z"
+	if got := transferStatus(&cli.App{}, translate.ToMessage(snap), now).GetDescription(); got != want {
+		t.Errorf("the transfer is %q, want %q", got, want)
+	}
+
+	state := &syncs.State{Spec: syncs.Spec{Name: "s", Template: spec}, Outage: syncs.Outage{Since: since, Err: cause}}
+	run := &syncs.Run{Number: 1, Status: syncs.StatusRunning}
+	state.ShowPause(run)
+	want = "waiting, 0/0 files, 0 B/0 B, the run is retried until 2026-05-05T11:00:00Z: " + cause.Text()
+	if got := syncStatus(&cli.App{}, translate.ToSync(state, run), now).GetDescription(); got != want {
+		t.Errorf("the sync is %q, want %q", got, want)
+	}
+}
