@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
+
+	"godwit/transfer/request"
 )
 
 // addOfCommand adds jobs of a command that has one slot, in the order of their names.
@@ -46,4 +49,30 @@ func TestSilentJobLendsItsCommandsSlotToOtherHosts(t *testing.T) {
 	wantStarted(t, s, 10)
 	addOfCommand(s, "sound", 2)
 	wantStarted(t, s, 11, "sound0")
+}
+
+func TestUrgentJobDisplacesOneOfItsOwnCommand(t *testing.T) {
+	s := elasticScheduler(0, 0)
+	add := func(id string, priority request.Priority, c command) {
+		s.add(newRequest(id, func(r *Request) {
+			r.Priority = priority
+			r.command = c
+		}))
+	}
+	queue := command{id: "queue", slots: 1}
+	add("low", request.PriorityLow, queue)
+	wantStarted(t, s, 0, "low")
+	add("other", request.PriorityLow, command{})
+	wantStarted(t, s, 1, "other")
+	for _, id := range []string{"low", "other"} {
+		s.setProgress(&Progress{ID: id, Priority: request.PriorityLow, Resumable: true, Left: time.Hour})
+	}
+	add("urgent", request.PriorityHigh, queue)
+	wantStarted(t, s, 2)
+	if victims := s.preempt(at(4)); len(victims) != 1 || victims[0].ID != "low" {
+		t.Fatalf("%d jobs are preempted, want only the job of the same command", len(victims))
+	}
+	s.remove("low")
+	add("low", request.PriorityLow, queue)
+	wantStarted(t, s, 4, "urgent")
 }

@@ -81,6 +81,13 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 			add(t, s.fullHost(q.high.first, now))
 		}
 	}
+	for c, jobs := range s.parked {
+		for _, q := range jobs.of {
+			if overdue(q) && s.isFull(c, false) {
+				victims = append(victims, s.victim(now, func(g *grant) bool { return g.command == c && g.preemptible() })...)
+			}
+		}
+	}
 	for _, h := range s.heldBack {
 		if h.blocked == nil {
 			continue
