@@ -234,11 +234,7 @@ func strictSize(m proto.Message) int {
 // strictUnary calls a method in JSON, so that the server refuses fields that it does not know.
 func (s *server) strictUnary(ctx context.Context, req proto.Message) (*connect.Response[message], error) {
 	strict := s.newMethod(schemaOf(req.ProtoReflect().Descriptor()), connect.WithProtoJSON())
-	response, err := strict.CallUnary(ctx, newUnaryRequest(ctx, req))
-	if field, refused := unknownField(ctx, err); refused {
-		return nil, s.outdated(field)
-	}
-	return response, err
+	return strict.CallUnary(ctx, newUnaryRequest(ctx, req))
 }
 
 // outdated returns the refusal that the server cannot give itself.

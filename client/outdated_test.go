@@ -2,14 +2,17 @@ package client_test
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
@@ -140,5 +143,36 @@ func TestEarlierServerDoesNotTurnAFeedIntoAMirror(t *testing.T) {
 	wantOutdated(t, err)
 	if got := executed.Load(); got != 0 {
 		t.Errorf("the earlier server executed %d requests, want 0", got)
+	}
+}
+
+// Release 0.6.0 knows max_size, which makes the request strict, but not auto_name.
+func TestEarlierServerMayIgnoreAHintBesideAnOptionThatItKnows(t *testing.T) {
+	var executed atomic.Int64
+	earlier := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		for _, field := range []string{"autoName", "retryFor", "zzProbe"} {
+			if bytes.Contains(body, []byte(`"`+field+`"`)) {
+				unknown := connect.NewError(connect.CodeInvalidArgument, errors.New("unknown field"))
+				detail, _ := connect.NewErrorDetail(&pb.Error{Code: "request.json", Field: field, Message: "unknown field"})
+				unknown.AddDetail(detail)
+				_ = connect.NewErrorWriter().Write(w, r, unknown)
+				return
+			}
+		}
+		executed.Add(1)
+		w.Header().Set("Content-Type", "application/proto")
+	}))
+	defer earlier.Close()
+	c := connectIn(t, "default", earlier.URL)
+	want := &pb.Transfer{AutoName: new(true), MaxSize: new(int64(1))}
+	if _, err := c.Create(t.Context(), want, true); err != nil {
+		t.Error(err)
+	}
+	want.RetryFor = durationpb.New(time.Hour)
+	_, err := c.Create(t.Context(), want, true)
+	wantOutdated(t, err)
+	if got := executed.Load(); got != 1 {
+		t.Errorf("the earlier server executed %d requests, want 1", got)
 	}
 }

@@ -95,7 +95,11 @@ func newAnswer(spec connect.Spec, answer any) error {
 func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Response[message], error) {
 	if options := outlineOf(req); options != nil {
 		if strictSize(req) > 0 {
-			return s.strictUnary(ctx, req)
+			response, err := s.strictUnary(ctx, req)
+			// In JSON, a server also refuses the fields that it may ignore. The outline has only those that matter.
+			if _, refused := unknownField(ctx, err); !refused {
+				return response, err
+			}
 		}
 		if err := s.checkOptions(ctx, req, options); err != nil {
 			return nil, err
