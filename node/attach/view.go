@@ -28,6 +28,9 @@ type View struct {
 func OwnView() View {
 	v := View{UID: os.Geteuid(), Mounts: map[string]string{}}
 	v.Mount, _ = os.Readlink("/proc/self/ns/mnt")
+	if v.Mount == "" {
+		return v // macOS would ask each file system for the list of mounts, and wait for a server that is away
+	}
 	v.Network, _ = os.Readlink("/proc/self/ns/net")
 	v.User, _ = os.Readlink("/proc/self/ns/user")
 	mounts, _ := mountinfo.GetMounts(nil)
