@@ -36,7 +36,11 @@ func TestStatusOfPatientWorkThatWaits(t *testing.T) {
 	run := &syncs.Run{Number: 1, Status: syncs.StatusRunning}
 	state.ShowPause(run)
 	want = "waiting, 0/0 files, 0 B/0 B, the run is retried until 2026-05-05T11:00:00Z: " + cause.Text()
-	if got := syncStatus(&cli.App{}, translate.ToSync(state, run), now).GetDescription(); got != want {
+	row := syncStatus(&cli.App{}, translate.ToSync(state, run), now)
+	if got := row.GetDescription(); got != want {
 		t.Errorf("the sync is %q, want %q", got, want)
+	}
+	if row.GetNextStep() != "godwit sync resume s" || row.GetDismissStep() != "godwit sync cancel s" {
+		t.Errorf("the steps are %q and %q, want resume and cancel", row.GetNextStep(), row.GetDismissStep())
 	}
 }

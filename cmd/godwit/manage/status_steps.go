@@ -76,7 +76,7 @@ func syncSteps(m *pb.Sync) steps {
 	switch code := errcode.Code(m.GetAttention().GetCode()); {
 	case isSetAside(m.GetError()):
 		return steps{"explain", "rm"}
-	case m.GetStatus() == pb.Sync_PAUSED:
+	case m.GetStatus() == pb.Sync_PAUSED, awaitsReturn(m):
 		return steps{"resume", "cancel"}
 	case code == errcode.WorkPaused:
 		return steps{"resume", "rm"}
