@@ -37,7 +37,8 @@ var optionFields = map[string]string{
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
 		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
-		CompletionGroup Resolver MaxSize MaxTime RefusePage AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy`,
+		CompletionGroup Resolver MaxSize MaxTime RefusePage AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
+		SourceMount DestinationMount`,
 }
 
 func singleRun(changes ...func(*syncs.Spec)) *syncs.Spec {
