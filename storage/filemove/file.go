@@ -14,6 +14,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 // File is a location together with its backend.
@@ -150,7 +151,9 @@ func isMissing(err error) bool {
 }
 
 // isTemporary reports whether the call that returned an error may succeed if it is repeated. Other errors can pass
-// for a refusal or a missing file, so a move from an unmounted disk would take its source for removed.
+// for a refusal or a missing file, so a move from an unmounted disk would take its source for removed, and a move
+// behind a portal would not wait.
 func isTemporary(err error) bool {
-	return backend.IsTransient(err) || errcode.IsUnmounted(err)
+	patient := errcode.Patience{For: request.MaxRetryFor}
+	return err != nil && (backend.IsTransient(err) || patient.Outlasts(backend.AsError(err), true))
 }

@@ -4,6 +4,7 @@ package filemove
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -173,6 +174,27 @@ func TestMoveDoesNotEndWithoutItsDisks(t *testing.T) {
 		end.Backend, err = end.Backend.(*file.Backend).Bind(end.At, backend.Guard{})
 		must(t, err)
 		expectCode(t, Resume(t.Context(), src), code)
+		expectNames(t, dir, "a copy")
+	}
+}
+
+// intercepted is a backend in whose place a portal responds.
+type intercepted struct {
+	backend.Backend
+	err error
+}
+
+func (b intercepted) Stat(context.Context, backend.Location) (backend.Info, error) {
+	return backend.Info{}, b.err
+}
+
+func TestPortalIsNoRefusalOfAMove(t *testing.T) {
+	for _, err := range []*errcode.Error{{Code: errcode.TLSVerify}, {Code: errcode.Status, Status: 511}, {Code: errcode.DNS}} {
+		dir := t.TempDir()
+		src := copied(t, dir+"/a", "one")
+		src.Copy = copied(t, dir+"/copy", "one").File
+		src.Copy.Backend = intercepted{src.Copy.Backend, err}
+		expectCode(t, Resume(t.Context(), src), err.Code)
 		expectNames(t, dir, "a copy")
 	}
 }
