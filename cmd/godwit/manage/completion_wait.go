@@ -79,7 +79,8 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	open := m.GetTotal() - m.GetCompleted() - m.GetFailed() - m.GetCanceled()
-	for t := range s.List(ctx, &pb.ListTransfersRequest{CompletionGroup: g.GetId(), NeedsAttention: true}) { // after an error, the next poll asks again
+	waiting := &pb.ListTransfersRequest{CompletionGroup: g.GetId(), NeedsAttention: true, Statuses: []pb.Transfer_Status{pb.Transfer_QUEUED}}
+	for t := range s.List(ctx, waiting) { // after an error, the next poll asks again
 		if session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
 			open--
 			if open == 0 {
