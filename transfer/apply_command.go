@@ -100,7 +100,8 @@ func (m *machine) onResume() *errcode.Error {
 	}
 	m.Failures = 0
 	m.Overdue = false
-	if !m.held() || m.Spec.RetryFor == 0 { // a restart must not move the deadline
+	// A restart must not move the deadline. If that has passed while nothing ran, the first failure would be the last.
+	if !m.held() || m.c.Now.Sub(m.FailingSince) >= m.Spec.RetryFor {
 		m.endOutage()
 	}
 	m.SourcesTried = 0
@@ -124,6 +125,7 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 			m.CanceledBy = ev.By
 			m.CancelReason = ev.Reason
 			m.persist()
+			m.tryAtOnce()
 		}
 		return nil
 	case PhaseCompleted, PhaseCanceled:
@@ -134,6 +136,11 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 			m.persist()
 			m.removeAll(left)
 		}
+		return nil
+	}
+	// A move waits to remove its source, which it may have set aside. Only a failed move says so, and can be finished.
+	if m.Delivered && !m.Renames && !m.FailingSince.IsZero() && m.Err != nil {
+		m.end(PhaseFailed, errSourceLeft(m.Err))
 		return nil
 	}
 	m.CanceledBy = ev.By

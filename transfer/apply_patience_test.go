@@ -122,3 +122,62 @@ func TestPublishingAwaitsItsStoreWithoutASlot(t *testing.T) {
 		t.Errorf("the next attempt does not check the last one: %v", e)
 	}
 }
+
+func TestPatienceIsRenewedAfterALongInterruption(t *testing.T) {
+	r := newPatientRun(t, 3*time.Hour)
+	r.failFor(time.Hour, cannotConnect)
+	r.apply(Pause{Unattended: true})
+	r.now = r.now.Add(24 * time.Hour)
+	r.apply(Resume{})
+	r.apply(Granted{})
+	if took := r.failFor(time.Hour, cannotConnect); r.Phase != PhaseQueued {
+		t.Errorf("the transfer is %s after %s", r.Phase, took)
+	}
+}
+
+func TestFreshLinkIsTriedAtOnce(t *testing.T) {
+	r := newPatientRun(t, 3*time.Hour)
+	r.failFor(2*time.Hour, cannotConnect)
+	r.apply(Update{Source: new("http://other/x")})
+	if !r.NotBefore.IsZero() || r.Attention() != nil {
+		t.Errorf("the transfer waits until %s, with the attention %v", r.NotBefore, r.Attention())
+	}
+}
+
+func TestRequestWithoutPatienceChangesOnlyAFailedTransfer(t *testing.T) {
+	for phase, want := range map[Phase]bool{PhaseQueued: false, PhaseFailed: true, PhaseCompleted: false} {
+		r := newPatientRun(t, time.Hour)
+		r.Phase = phase
+		if got := r.TakesPatienceOf(&request.Spec{}); got != want {
+			t.Errorf("%s: %t", phase, got)
+		}
+	}
+}
+
+func TestCancelDoesNotWaitForTheNextPublication(t *testing.T) {
+	r := newPatientRun(t, time.Hour)
+	r.Phase = PhaseCompleting
+	failure := StoreFailed{Err: errcode.Errorf(errcode.DestUnmounted, "the disk is not mounted")}
+	r.apply(failure)
+	r.apply(failure)
+	r.apply(Cancel{})
+	if !r.NotBefore.IsZero() {
+		t.Errorf("the transfer waits until %s", r.NotBefore)
+	}
+	r.apply(Granted{})
+	if r.apply(failure); r.Phase != PhaseCanceled {
+		t.Errorf("the transfer is %s", r.Phase)
+	}
+}
+
+func TestCanceledMoveSaysThatItsSourceIsLeft(t *testing.T) {
+	r := newPatientRun(t, time.Hour)
+	r.Spec.RemoveSource = true
+	r.Phase = PhaseCompleting
+	r.Delivered = true
+	r.apply(SourceRemoved{Err: cannotConnect.Err})
+	r.apply(Cancel{})
+	if r.Phase != PhaseFailed || r.Err.Code != errcode.NotRemoved {
+		t.Errorf("the move is %s, with the error %v", r.Phase, r.Err)
+	}
+}

@@ -68,14 +68,17 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if m.Phase == PhaseQueued {
 		m.do(Queue{NotBefore: m.NotBefore})
 	}
+	if m.Phase == PhaseQueued && ev.changesRequest() { // the failures were those of the old request
+		m.tryAtOnce()
+	}
 	return nil
 }
 
 // TakesPatienceOf reports whether a repeated request changes how long the transfer keeps trying. A request without
-// patience changes nothing, because a command that only joins background work must not make that work fail sooner.
+// patience changes only a failed transfer, because a command that joins background work must not make it fail sooner.
 func (s *State) TakesPatienceOf(repeated *request.Spec) bool {
-	mayRun := !s.Purging && (!s.Phase.Terminal() || s.Phase == PhaseFailed)
-	return mayRun && repeated.RetryFor != 0 && repeated.RetryFor != s.Spec.RetryFor
+	takes := s.Phase == PhaseFailed || (!s.Phase.Terminal() && repeated.RetryFor != 0)
+	return takes && !s.Purging && repeated.RetryFor != s.Spec.RetryFor
 }
 
 // headersFor returns the headers that a transfer keeps with a new URL; url is nil if the URL does

@@ -269,6 +269,10 @@ func (m *machine) resume() {
 	if m.OnDemand && m.Queued {
 		m.QueuedScope.Requested = true
 	}
+	// A restart must not move the deadline. If that has passed while nothing ran, the first failure would be the last.
+	if m.Paused || m.reached(m.outageDeadline()) {
+		m.Outage.Since = time.Time{}
+	}
 	m.unpause()
 	m.Interrupted = false
 	m.Outage.Err = nil

@@ -102,12 +102,13 @@ func (m *machine) keepPatience(ev *Create) (err *errcode.Error) {
 	return err
 }
 
+func (s *State) outageDeadline() time.Time { return s.Outage.Since.Add(s.Spec.Template.RetryFor) }
+
 const outageReason = "the run is retried until "
 
 // outageReason returns the reason of a run that waits for the end of an outage.
 func (s *State) outageReason() string {
-	deadline := s.Outage.Since.Add(s.Spec.Template.RetryFor)
-	return fmt.Sprintf("%s%s: %s", outageReason, deadline.Format(time.RFC3339), s.Outage.Err.Text())
+	return fmt.Sprintf("%s%s: %s", outageReason, s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
 }
 
 // IsOutageReason reports whether the reason of an unfinished run says that it would have ended without patience.

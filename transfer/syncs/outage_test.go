@@ -134,3 +134,40 @@ func TestProgressRenewsPatience(t *testing.T) {
 	w.pass(90 * time.Minute)
 	w.wantFirstRun("in the second outage", syncs.StatusRunning, errAway.Code, 0)
 }
+
+func TestPatienceIsRenewedAfterAStop(t *testing.T) {
+	for name, c := range map[string]struct {
+		stop    syncs.Event
+		lasts   time.Duration
+		renewed bool
+	}{
+		"a pause":              {syncs.Pause{}, time.Minute, true},
+		"a short interruption": {syncs.Interrupt{}, time.Minute, false},
+		"a long interruption":  {syncs.Interrupt{}, 24 * time.Hour, true},
+	} {
+		w := startPatientRun(t)
+		w.listingErr = errAway
+		w.pass(90 * time.Minute)
+		since := w.sync.Outage.Since
+		w.apply(c.stop)
+		w.pass(c.lasts)
+		w.apply(syncs.Resume{})
+		w.pass(time.Minute)
+		w.wantFirstRun("after "+name, syncs.StatusRunning, errAway.Code, 0)
+		if renewed := w.sync.Outage.Since.After(since); renewed != c.renewed {
+			t.Errorf("after %s, the patience is renewed: %t", name, renewed)
+		}
+	}
+}
+
+func TestPreviewDoesNotEndARepeatedRun(t *testing.T) {
+	w := startPatientRun(t)
+	w.fileErr = errAway
+	w.pass(90 * time.Minute)
+	state := *w.sync.Shown()
+	state.StartPreview(&state.Spec, nil, w.now)
+	state.Preview.Run.Status = syncs.StatusSucceeded
+	if run := state.Numbered(1); run.Status != syncs.StatusRunning {
+		t.Errorf("the follower of the first run sees run %d, which is %s", run.Number, run.Status)
+	}
+}

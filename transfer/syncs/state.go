@@ -256,8 +256,8 @@ func (s *State) Requested() *Run {
 }
 
 // Numbered returns the run with a number. A run that was dropped before its start is canceled. For 0,
-// and for a run that is too old to be kept, Numbered returns [State.Requested]. For a run that was repeated, it
-// returns the successor, so that whoever follows the run sees only the real end.
+// Numbered returns [State.Requested], and for a run that is too old to be kept, [State.Current]. For a run that was
+// repeated, it returns the successor, so that whoever follows the run sees only the real end.
 func (s *State) Numbered(number int64) *Run {
 	for _, run := range s.History() {
 		if run.Number == number && run.RepeatedBy != 0 {
@@ -269,8 +269,10 @@ func (s *State) Numbered(number int64) *Run {
 	}
 	tooOld := len(s.Runs) == MaxRuns && number < s.Runs[MaxRuns-1].Number
 	switch {
-	case number == 0, tooOld:
+	case number == 0:
 		return s.Requested()
+	case tooOld: // the follower of a run that was often repeated must not take a preview for its end
+		return s.Current()
 	case s.Queued && number == s.QueuedRun:
 		return s.queued()
 	}
