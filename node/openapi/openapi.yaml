@@ -7286,7 +7286,7 @@ components:
           description: Stores the result without the headers and the user metadata of the source. The modification time is still kept.
           type: boolean
         noShare:
-          description: Fetches everything from the source, even if another transfer is fetching the same URL; see docs/sharing.md.
+          description: Fetches everything from the source, even if another transfer is fetching the same URL; see docs/downloads.md.
           type: boolean
         notifications:
           description: Sent when the transfer has ended.
@@ -7332,7 +7332,7 @@ components:
           description: Output only.
           readOnly: true
         randomAccess:
-          description: Gives priority to the ranges that clients are reading while the download runs; see docs/streaming.md.
+          description: Gives priority to the ranges that clients are reading while the download runs; see docs/downloads.md.
           type: boolean
         recoverableStatuses:
           description: HTTP statuses (400 to 599) that pause the transfer instead of failing it.

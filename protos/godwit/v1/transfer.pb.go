@@ -564,7 +564,7 @@ type Transfer struct {
 	// HTTP statuses (400 to 599) that pause the transfer instead of failing it.
 	RecoverableStatuses []int32 `protobuf:"varint,30,rep,packed,name=recoverable_statuses,json=recoverableStatuses,proto3" json:"recoverable_statuses,omitempty"`
 	// Gives priority to the ranges that clients are reading while the download runs; see
-	// docs/streaming.md.
+	// docs/downloads.md.
 	RandomAccess bool `protobuf:"varint,31,opt,name=random_access,json=randomAccess,proto3" json:"random_access,omitempty"`
 	// The expected size in bytes. Content of a different size is refused.
 	ExpectedSize *int64 `protobuf:"varint,32,opt,name=expected_size,json=expectedSize,proto3,oneof" json:"expected_size,omitempty"`
@@ -625,7 +625,7 @@ type Transfer struct {
 	// reading its content. It is paused 30 s after the last such client has disconnected.
 	WhileAttached bool `protobuf:"varint,53,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	// Fetches everything from the source, even if another transfer is fetching the same URL; see
-	// docs/sharing.md.
+	// docs/downloads.md.
 	NoShare bool `protobuf:"varint,54,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
 	// Output only: possible problems with the result that do not fail the transfer, such as
 	// source.wrong_size.
