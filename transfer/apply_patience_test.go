@@ -130,7 +130,8 @@ func TestPatienceIsRenewedAfterALongInterruption(t *testing.T) {
 	r.now = r.now.Add(24 * time.Hour)
 	r.apply(Resume{})
 	r.apply(Granted{})
-	if took := r.failFor(time.Hour, cannotConnect); r.Phase != PhaseQueued {
+	took := r.failFor(time.Hour, cannotConnect)
+	if r.Phase != PhaseQueued {
 		t.Errorf("the transfer is %s after %s", r.Phase, took)
 	}
 }
@@ -165,7 +166,8 @@ func TestCancelDoesNotWaitForTheNextPublication(t *testing.T) {
 		t.Errorf("the transfer waits until %s", r.NotBefore)
 	}
 	r.apply(Granted{})
-	if r.apply(failure); r.Phase != PhaseCanceled {
+	r.apply(failure)
+	if r.Phase != PhaseCanceled {
 		t.Errorf("the transfer is %s", r.Phase)
 	}
 }
