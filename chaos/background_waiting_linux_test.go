@@ -81,6 +81,20 @@ func TestCommandsDoNotWaitForPatientTransfers(t *testing.T) {
 	}
 }
 
+// Work with patience that only a command in the foreground runs stops with that command.
+func TestWaitingWorkOutsideTheBackgroundDoesNotClaimToContinue(t *testing.T) {
+	l := newLaptop(t)
+	login := l.behindPortal()
+	l.exits(10, "godwit get $SITE/a a --id a --retry-for 1h --timeout 1s")
+	l.says(l.exits(1, "godwit transfer resume a"), "511", "godwit transfer resume a --detach")
+	l.exits(10, "godwit sync $SITE/ mirror/ --name m --retry-for 1h --timeout 1s")
+	l.says(l.exits(1, "godwit sync resume m"), "511", "godwit sync resume m --detach")
+	login()
+	l.run("godwit transfer resume a --detach; godwit sync resume m --detach")
+	l.awaitQuiet()
+	l.has("a", "mirror/c")
+}
+
 // The mount point is writable, so a run that did not wait would fill it.
 func TestSyncWaitsForItsDisk(t *testing.T) {
 	speedtest.Program(t, "unshare")

@@ -9,6 +9,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -59,10 +60,17 @@ func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"body", t.GetBodySource().GetUrl()},
 		{"resolver", t.GetResolver().GetUrl()},
 		{"webhook", t.GetWebhook().GetUrl()},
-		{"fails unless resumed by", cli.Stamp(t.GetAttentionDeadline())},
+		{deadlineLabel(t), cli.Stamp(t.GetAttentionDeadline())},
 		{"etag", t.GetEtag()},
 	})
 	attemptTable(w, t.GetAttemptHistory())
+}
+
+func deadlineLabel(t *pb.Transfer) string {
+	if session.WouldHaveFailed(t) {
+		return "retried until"
+	}
+	return "fails unless resumed by"
 }
 
 // attemptTable shows the last requests to the source, oldest first.

@@ -69,15 +69,27 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	w.printResult(last)
 	ended := slices.Collect(maps.Values(last))
 	slices.SortFunc(ended, func(x, y *pb.Transfer) int { return strings.Compare(x.GetId(), y.GetId()) })
+	inBackground := s.InBackground().Transfers
+	var failures []error
 	for _, t := range ended {
-		if v := submit.JudgeTransfer(t); v.Err == nil && v.Attention != nil {
+		v := submit.JudgeTransfer(t)
+		switch waits := session.WouldHaveFailed(t); {
+		case v.Err == nil && v.Attention != nil:
 			w.a.Warn(v.Name + ": " + progress.ErrorText(v.Attention))
-		} else if session.WouldHaveFailed(t) && len(ended) > 1 {
+		case waits && w.resume && !inBackground[t.GetId()]:
+			v.Err = submit.LeftWaiting(v.Attention, "godwit transfer resume "+cli.Quote(t.GetId())+" --detach")
+			if len(ended) > 1 {
+				w.a.Warn(v.Name + ": " + progress.ErrorText(v.Attention))
+			}
+		case waits && len(ended) > 1:
 			w.a.Warn(v.String())
+		}
+		if v.Err != nil {
+			failures = append(failures, v.Err)
 		}
 	}
 	submit.MarkSeen(ctx, w.a, s, ended...)
-	return resultError(last)
+	return resultError(failures, len(ended))
 }
 
 // ids returns the named ids, or else the ids of all transfers in progress.
@@ -191,23 +203,15 @@ func (w *watchCommand) printResult(last map[string]*pb.Transfer) {
 }
 
 // resultError returns the error of a single transfer, or how many of several failed.
-func resultError(last map[string]*pb.Transfer) error {
-	failed := 0
-	var one error
-	for _, t := range last {
-		if err := submit.JudgeTransfer(t).Err; err != nil {
-			failed++
-			one = err
-		}
-	}
+func resultError(failures []error, transfers int) error {
 	switch {
-	case failed == 0:
+	case len(failures) == 0:
 		return nil
-	case len(last) == 1:
-		return one
+	case transfers == 1:
+		return failures[0]
 	}
 	return &cli.Error{
 		Code:    cli.CodeSomeFailed,
-		Message: fmt.Sprintf("%d of %d transfers failed or were canceled", failed, len(last)),
+		Message: fmt.Sprintf("%d of %d transfers failed or were canceled", len(failures), transfers),
 	}
 }

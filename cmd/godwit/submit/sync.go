@@ -463,6 +463,9 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_COMPLETED:
 		return nil
 	case pb.Sync_RUNNING:
+		if f.works && f.session.Embedded() && !f.session.InBackground().Syncs[name] {
+			return LeftWaiting(m.GetAttention(), f.command("resume", name, "--detach"))
+		}
 		return stillWaiting(m.GetAttention(), f.command("cancel", name))
 	case pb.Sync_IDLE:
 		return &cli.Error{

@@ -44,6 +44,17 @@ func stillWaiting(cause *pb.Error, stop string) error {
 	return cli.WithExit(e, cli.ExitOf(client.CodeCanceled))
 }
 
+// LeftWaiting replaces the error of stillWaiting if the work is not in the background. Such work stops with its command,
+// so a user who walked away would find it unfinished. The argument resume is the command that hands it over.
+func LeftWaiting(cause *pb.Error, resume string) error {
+	e := &cli.Error{
+		Code:    cause.GetCode(),
+		Message: cause.GetMessage(),
+		Advice:  "To keep trying in the background: " + resume,
+	}
+	return cli.WithExit(e, cli.ExitOf(client.CodeCanceled))
+}
+
 // JudgeRun returns the verdict on a run that has ended or has stopped.
 func (r *Runner) JudgeRun(m *pb.Sync) Verdict {
 	_, destination := progress.SyncEnds(m)
