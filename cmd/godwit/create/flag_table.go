@@ -947,8 +947,8 @@ func (inv *invocation) flagTable() []flagGroup {
 				name:  "retry-for",
 				value: cli.DurationValue(&inv.retryFor),
 				field: "template.retry_for",
-				in:    fileCmds | syncCmd,
-				usage: "keep retrying for this long without progress while a server, the network or a disk is away " +
+				in:    fileCmds | syncCmds,
+				usage: "keep retrying for at least this long without progress while a server, the network or a disk is away " +
 					"(default 14d with --detach, unless --server or --retries is given)",
 			},
 			{name: "timeout", in: fileCmds | syncCmd},
