@@ -134,26 +134,39 @@ func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) *pb.StatusRow {
 	return row
 }
 
-// addPace adds the speed and the time left to the row of work that runs. The API has no speed, so this takes a second.
+// addPace adds the speed and the time left to the row of work that runs. Work that cannot be read gets neither.
 func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
-	amount := func() (done, total int64, runs bool) { // work that cannot be read does not run
-		if row.GetKind() == kindTransfer {
-			t, _ := s.Get(ctx, row.GetId())
-			return progress.Position(t), progress.Total(t), t.GetStatus() == pb.Transfer_RUNNING
-		}
-		m, _ := s.Sync(ctx, row.GetId())
-		p := m.GetProgress()
-		copies := m.GetStatus() == pb.Sync_RUNNING && !p.GetListing() && !awaitsReturn(m)
-		return p.GetBytesDone(), p.GetBytesTotal(), copies
+	pace := syncPace
+	if row.GetKind() == kindTransfer {
+		pace = transferPace
 	}
-	before, _, runs := amount()
+	row.Description = cli.JoinParts(row.GetDescription(), pace(ctx, s, row.GetId()))
+}
+
+// transferPace takes a second, because the API has no speed. A transfer that repeats a failed request has no pace:
+// it may read the same bytes again and again.
+func transferPace(ctx context.Context, s *session.Session, id string) string {
+	flows := func(t *pb.Transfer) bool { return t.GetStatus() == pb.Transfer_RUNNING && t.GetWaitReason() == "" }
+	before, _ := s.Get(ctx, id)
 	began := time.Now()
-	if !runs || retry.Sleep(ctx, time.Second) != nil {
-		return
+	if !flows(before) || retry.Sleep(ctx, time.Second) != nil {
+		return ""
 	}
-	if done, total, runs := amount(); runs {
-		row.Description = cli.JoinParts(row.GetDescription(), progress.Pace(began, before, done, total))
+	after, _ := s.Get(ctx, id)
+	if !flows(after) {
+		return ""
 	}
+	return progress.Pace(began, progress.Position(before), progress.Position(after), progress.Total(after))
+}
+
+// syncPace is the average of the run. A sync counts its bytes only every few seconds, so most seconds would show none.
+func syncPace(ctx context.Context, s *session.Session, name string) string {
+	m, _ := s.Sync(ctx, name)
+	p := m.GetProgress()
+	if m.GetStatus() != pb.Sync_RUNNING || p.GetListing() || p.GetBytesDone() == 0 || awaitsReturn(m) {
+		return ""
+	}
+	return progress.Pace(m.GetRunTime().AsTime(), 0, p.GetBytesDone(), p.GetBytesTotal())
 }
 
 // doubtText returns why a completed transfer needs attention, or "".
