@@ -147,6 +147,10 @@ func (p *trip) copy() (outcome, string) {
 	if p.fault.retries > 0 {
 		options = append(options, "--retries", strconv.Itoa(p.fault.retries))
 	}
+	// The sources have plain HTTP, where background work takes a page for a portal's and waits; see TestPortalOnlyDelays.
+	if p.fault.trouble == sendsPage && (p.way == detached || p.way == crashed) {
+		options = append(options, "--retry-for", "0")
+	}
 	var exit int
 	var output string
 	switch {

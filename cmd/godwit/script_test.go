@@ -193,17 +193,21 @@ func stopServer(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(ts.Value(serversKey{}).(map[string]*background)[args[0]].stop())
 }
 
-// runManual runs the first shell script of a page of the manual, in which distribute sends SIGHUP to a
-// server: manual PAGE VARIABLE.
+// runManual runs the first shell script below a heading of the manual, in which distribute sends SIGHUP to a
+// server: manual PAGE HEADING VARIABLE.
 func runManual(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: manual PAGE VARIABLE")
+	if neg || len(args) != 3 {
+		ts.Fatalf("usage: manual PAGE HEADING VARIABLE")
 	}
 	page, err := os.ReadFile(filepath.Join("../../docs", args[0]))
 	ts.Check(err)
-	_, script, _ := strings.Cut(string(page), "```sh\n")
+	_, section, _ := strings.Cut(string(page), "# "+args[1]+"\n")
+	_, script, found := strings.Cut(section, "```sh\n")
+	if !found {
+		ts.Fatalf("%s has no script below the heading %q", args[0], args[1])
+	}
 	script, _, _ = strings.Cut(script, "```")
-	pid := ts.Value(serversKey{}).(map[string]*background)[args[1]].cmd.Process.Pid
+	pid := ts.Value(serversKey{}).(map[string]*background)[args[2]].cmd.Process.Pid
 	ts.Check(ts.Exec("sh", "-ec", fmt.Sprintf("distribute() { kill -HUP %d; }\n%s", pid, script)))
 }
 
