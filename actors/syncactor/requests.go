@@ -92,7 +92,7 @@ func (s *Requests) create(ctx context.Context, spec *syncs.Spec, call *recordpb.
 	if len(call.GetBasedOn()) == 0 { // an update keeps the servers, whatever the environment of its command
 		own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
 	}
-	s.Stores.RecordMounts(&own.Template)
+	s.Stores.RecordMounts(&own.Template, own.Template.Destination.Path())
 	sealed, err := record.SealSync(&own, syncAt(own.Name).Key(), s.Sealer)
 	if err != nil {
 		return nil, backend.AsError(err)

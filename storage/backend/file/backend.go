@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"godwit/storage"
@@ -39,7 +40,8 @@ type Backend struct {
 	mounts Mounts
 	disk   backend.Disk
 	// anchors are the real paths of the configured roots and of the data folder.
-	anchors []string
+	anchors   []string
+	lastMount *atomic.Pointer[knownMount]
 	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
 	roots, excluded []string
 	buffers         *backend.BufferPool
@@ -83,14 +85,15 @@ func New(cfg Config) (*Backend, error) {
 	}
 	mask := Umask()
 	return &Backend{
-		roots:    cfg.Roots,
-		mounts:   cfg.Mounts,
-		anchors:  anchors,
-		buffers:  cfg.Buffers,
-		syncs:    newDirSync(),
-		folders:  newFolders(),
-		umask:    mask,
-		ownUmask: mask,
+		roots:     cfg.Roots,
+		mounts:    cfg.Mounts,
+		anchors:   anchors,
+		lastMount: new(atomic.Pointer[knownMount]),
+		buffers:   cfg.Buffers,
+		syncs:     newDirSync(),
+		folders:   newFolders(),
+		umask:     mask,
+		ownUmask:  mask,
 	}, nil
 }
 

@@ -55,17 +55,19 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 }
 
 // RecordMounts gives new work the mount points of its local ends. A large file of a sync keeps those of its sync.
-func (s Stores) RecordMounts(spec *request.Spec) {
-	spec.SourceMount = cmp.Or(spec.SourceMount, s.mountPoint(spec.Source.Place))
-	spec.DestinationMount = cmp.Or(spec.DestinationMount, s.mountPoint(spec.Destination.Place))
+// The argument folder is the path into which the work writes.
+func (s Stores) RecordMounts(spec *request.Spec, folder string) {
+	spec.SourceMount = cmp.Or(spec.SourceMount, s.mountPoint(spec.Source.Place, spec.Source.Path()))
+	spec.DestinationMount = cmp.Or(spec.DestinationMount, s.mountPoint(spec.Destination.Place, folder))
 }
 
-func (s Stores) mountPoint(p place.Place) string {
+// mountPoint returns the mount point of a path in the store of a place, or "" if that store is not local.
+func (s Stores) mountPoint(p place.Place, name string) string {
 	if !p.Scheme().IsLocal() {
 		return ""
 	}
 	if files, ok := s.At(p.URL()).(interface{ MountPoint(path string) string }); ok {
-		return files.MountPoint(p.Path())
+		return files.MountPoint(name)
 	}
 	return ""
 }

@@ -3,6 +3,7 @@ package intake
 import (
 	"cmp"
 	"context"
+	"path"
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/ends"
@@ -78,7 +79,7 @@ func (in *Intake) CreateAccepted(ctx context.Context, spec request.Spec, start, 
 		return nil, false, e
 	}
 	t.Spec.Site = in.siteOf(ctx, &t.Spec)
-	in.Stores.RecordMounts(&t.Spec)
+	in.Stores.RecordMounts(&t.Spec, path.Dir(t.Spec.Destination.Path()))
 	in.initialize(t, start)
 	check := in.checkDownload
 	if spec.Direction == request.Upload {
