@@ -34,6 +34,9 @@ func (s *System) AskName(ctx context.Context, spec request.Spec) (string, error)
 	return s.intake.AskName(ctx, spec)
 }
 
+// LockName locks a destination while it is checked and taken.
+func (s *System) LockName(destination string) (unlock func()) { return s.intake.LockName(destination) }
+
 // CheckName fails with name.collision if the destination of spec is the file of another source.
 func (s *System) CheckName(ctx context.Context, spec request.Spec) error {
 	return s.intake.CheckName(ctx, spec)

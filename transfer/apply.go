@@ -58,7 +58,7 @@ type machine struct {
 
 func (m *machine) handle(ev Event) *errcode.Error {
 	switch ev := ev.(type) {
-	case Start, Supply, Pause, Resume, Cancel, Retry, Acknowledge, Purge, Update, Replace:
+	case Start, Supply, Pause, Resume, Cancel, Retry, Acknowledge, Purge, Update, Replace, Named:
 		return m.handleCommand(ev)
 	case Recovered:
 		m.onRecovered(ev)
@@ -143,6 +143,8 @@ func (m *machine) handleCommand(ev Event) *errcode.Error {
 		return m.onUpdate(ev)
 	case Replace:
 		return m.onReplace(ev.Spec, ev.Nonce)
+	case Named:
+		return m.onNamed(ev)
 	}
 	return nil
 }

@@ -204,6 +204,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	digests := m.Digests()
 	spec.ID = old.ID
 	spec.Destination.Place = old.Destination.Place
+	spec.NameLater = old.NameLater
 	spec.Site = place.CompleteSite(old.Site, spec.Site)
 	spec.DestinationMount = cmp.Or(old.DestinationMount, spec.DestinationMount)
 	if spec.Source.Place == old.Source.Place {
@@ -230,6 +231,22 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	if !m.MaybeBegun { // else the upload is found by the old one
 		m.Nonce = nonce
 	}
+}
+
+// onNamed records the final destination before anything is written, so that a crash leaves no bytes under another name.
+func (m *machine) onNamed(ev Named) *errcode.Error {
+	if !m.running() || m.hasPlan() {
+		return m.conflict("name", "it does not wait for a name")
+	}
+	m.Spec.Destination.Place = ev.As.Spec.Destination.Place
+	m.Spec.NameLater = false
+	m.persist()
+	if ev.As.Skipped {
+		m.Gen = ev.As.Gen
+		m.Response = ev.As.Response
+		m.onDestinationExists()
+	}
+	return nil
 }
 
 // sameBeginning reports whether two specs agree in what is fixed once an object is begun: its headers and

@@ -24,7 +24,7 @@
 //  1. The transfer waits for a slot, the node's permission to run. If it is to keep an existing destination and finds
 //     one, it completes without a request. It fails instead if that file contradicts a declared checksum or size.
 //  2. It requests the first missing byte. The response has the size and a validator, such as an ETag, which names the
-//     version. A web page or an error text in place of the file counts as a refusal, and is not saved.
+//     version. A web page or an error text in place of the file counts as a refusal, and is not saved. See also [Named].
 //  3. It begins a [Generation]: one version of the content, with its own hidden object at the destination. That is
 //     resumable if the source has a size and ranges, and either a strong validator or a declared checksum. On a
 //     first attempt, small content stays in memory instead. The code also calls the hidden object an upload.

@@ -149,6 +149,8 @@ type (
 		CRC64       uint64
 		HasCRC64    bool
 	}
+	// Named ends [request.Spec.NameLater]. As is the transfer that the request would create under its final name.
+	Named struct{ As *State }
 	// DestinationFree is the response to CheckDestination if the destination does not exist.
 	DestinationFree struct{}
 	// Begun answers Begin.
@@ -345,6 +347,7 @@ func (DestinationExists) event() {}
 func (KeptExamined) event()      {}
 func (ResultFound) event()       {}
 func (DestinationFree) event()   {}
+func (Named) event()             {}
 func (Begun) event()             {}
 func (PartsFound) event()        {}
 func (PartStored) event()        {}

@@ -45,6 +45,7 @@ func TestFormatOfIgnorableOptions(t *testing.T) {
 		"no metadata": {syncs.Spec{Template: request.Spec{NoMetadata: true}}, 5, 5},
 		"azure":       {syncs.Spec{Options: syncs.Options{Update: true}, Template: request.Spec{Source: place.EndAt("az://c/")}}, 7, 7},
 		"digest":      {syncs.Spec{Template: request.Spec{Source: digest}}, 5, 5},
+		"name later":  {syncs.Spec{Template: request.Spec{NameLater: true}}, 12, 12},
 	} {
 		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec.Template}, owner, 1, testSealer{})
 		if err != nil || env.GetFormat() != c.transfer {

@@ -61,10 +61,12 @@ const (
 	formatHistory = formatStreams
 	// formatFeeds is the format of syncs with settings for a feed, which readers of format 10 would ignore.
 	formatFeeds = 11
+	// formatNameLater is the format of downloads that readers of format 11 would save under a temporary name.
+	formatNameLater = 12
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
 	LastReleaseFormat = formatFeeds
 	// NewestFormat is the newest format that this version knows.
-	NewestFormat = formatFeeds
+	NewestFormat = formatNameLater
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
@@ -103,6 +105,9 @@ func specFormat(s *request.Spec) uint32 {
 	var schemes uint32
 	for _, p := range s.Places() {
 		schemes = max(schemes, p.Scheme().Format)
+	}
+	if s.NameLater {
+		return formatNameLater
 	}
 	if s.Stream || s.Webhook != nil {
 		return max(schemes, formatStreams)

@@ -20,11 +20,12 @@ type outline struct {
 	waits, whileAttached   bool
 	patient, overdue       bool
 	far, labels            string
+	destination            string
 	priority               request.Priority
 }
 
 func outlineOf(s *transfer.State) outline {
-	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.SharesProbes(), s.Overdue, s.Spec.Server().URL(), request.LabelText(s.Spec.Labels), s.Spec.Priority}
+	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.SharesProbes(), s.Overdue, s.Spec.Server().URL(), request.LabelText(s.Spec.Labels), s.Spec.Destination.URL(), s.Spec.Priority}
 }
 
 // visibleState returns the state to show. The end of a transfer is not shown before it is

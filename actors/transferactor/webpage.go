@@ -3,12 +3,14 @@ package transferactor
 import (
 	"context"
 	"errors"
+	"path"
 
 	"godwit/actors/internal/copying/fetch"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/transfer"
+	"godwit/transfer/content"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 	"godwit/transfer/syncs"
@@ -34,6 +36,14 @@ func (t *transferActor) pageCheck(url string) *pageCheck {
 // judge adds the verdict on a response to the event that reports the response. It returns a
 // different event if no verdict is possible. The body still delivers all its bytes afterwards.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
+	if p.spec.NameLater { // the name comes with the content, because some links work only once
+		name := content.AnswerName(resp.Shown, p.spec.Source.URL())
+		if name == "" || webpage.Misnames(p.spec.Source, resp.Shown) {
+			name = p.spec.Source.NameInFolder()
+		}
+		folder, _ := path.Split(p.spec.Destination.URL())
+		p.spec.Destination.Place = place.Of(folder).Below(name)
+	}
 	var storeErr error
 	check := filecopy.PageCheck{
 		Spec: &p.spec,
@@ -49,6 +59,11 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	p.run.AwaitSource(1)
 	refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
+	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // a portal's page must not name the file
+		if e := p.cfg.Name(ctx, p.spec); e != nil {
+			return transfer.OpenFailed{Err: backend.AsError(e), Final: !backend.IsTransient(e)}
+		}
+	}
 	switch {
 	case storeErr != nil:
 		return storeFailed(storeErr)

@@ -44,7 +44,7 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 // create creates a transfer, or returns the one with its id unless the result of that one is gone.
 func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (snap *record.Snapshot, err error) {
 	if w.autoName {
-		unlock := s.nameLocks.lock(w.Destination.Qualified())
+		unlock := s.engine.LockName(w.Destination.Qualified())
 		defer unlock()
 		if err := s.checkName(ctx, w, replace); err != nil {
 			return nil, err
@@ -136,6 +136,8 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	if spec, e = request.Normalize(spec); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
+	isPlain := spec.Direction == request.Download && spec.ContinueFrom.IsZero() && len(spec.Mirrors) == 0 && !spec.RemoveSource
+	spec.NameLater = t.GetNameLater() && isPlain && spec.Source.Scheme().TakesHTTPOptions()
 	w.Spec = spec.In(caller.Namespace(ctx))
 	return w, nil
 }

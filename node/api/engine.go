@@ -34,6 +34,8 @@ type Engine interface {
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
 	// AskName returns the name that the server of the source gives to its file, or "" if there is none.
 	AskName(ctx context.Context, spec request.Spec) (string, error)
+	// LockName locks a destination while it is checked and taken.
+	LockName(destination string) (unlock func())
 	// CheckName fails with name.collision if the destination of spec is the file of another source.
 	CheckName(ctx context.Context, spec request.Spec) error
 	// FindResult finds the completed transfer whose result is current.

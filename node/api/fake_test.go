@@ -204,3 +204,5 @@ func (w fakeWatch) Next(ctx context.Context) (*record.Snapshot, error) {
 		return nil, fmt.Errorf("watch: %w", ctx.Err())
 	}
 }
+
+func (*fakeEngine) LockName(string) (unlock func()) { return func() {} }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"sync"
 
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -74,23 +73,4 @@ func (s *service) checkName(ctx context.Context, w *wanted, replace bool) error 
 		}
 	}
 	return err
-}
-
-// nameLocks has a lock for each destination that is being checked and taken. Without it, a small file could be
-// written between the check of another transfer and its creation. The zero value is ready to use.
-type nameLocks struct{ held sync.Map }
-
-func (l *nameLocks) lock(destination string) (unlock func()) {
-	own := make(chan struct{})
-	for {
-		other, isHeld := l.held.LoadOrStore(destination, own)
-		if !isHeld {
-			break
-		}
-		<-other.(chan struct{})
-	}
-	return func() {
-		l.held.Delete(destination)
-		close(own)
-	}
 }

@@ -35,7 +35,6 @@ type service struct {
 	localState bool
 	closing    <-chan struct{}
 	log        *slog.Logger
-	nameLocks  nameLocks
 
 	serviceRuns func() bool
 	retryFor    time.Duration

@@ -7274,6 +7274,10 @@ components:
           items:
             $ref: '#/components/schemas/Endpoint'
           type: array
+        nameLater:
+          description: 'Input only, for a download from a web server without mirrors, continue_from or remove_source: the name in the destination is temporary. When the source responds, the transfer takes the name that the server offers, or else the name in the URL. It may then fail with name.collision, or because that file exists.'
+          type: boolean
+          writeOnly: true
         namespace:
           description: Output only, and only in a list of all namespaces.
           readOnly: true

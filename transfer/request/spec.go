@@ -67,6 +67,8 @@ type Spec struct {
 	// Destination is a local file or an object for a download, and is on a server for an upload. Only the
 	// end that [Spec.Server] returns has headers and network settings, unless [Spec.BetweenServers].
 	Destination place.End
+	// NameLater means that the name in Destination is temporary, and is replaced when the source responds.
+	NameLater bool `record:"name_later"`
 	// Method is the HTTP method. The default is GET for a download and PUT for an upload, or POST
 	// for a form and for outgoing.ProtocolPost.
 	Method string `option:"method"`

@@ -50,6 +50,9 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 // nameAll names the downloads whose names are left to their servers. One that cannot be named is marked as failed.
 // The files of a slow host are named while the list runs, unless the command needs all names first.
 func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
+	if len(all) == 1 && dl.mayNameLater(all[0]) {
+		return dl.nameNowOrLater(ctx, s, all[0])
+	}
 	byHost := map[string][]*file{}
 	for _, f := range all {
 		if !f.nameless {
@@ -89,6 +92,59 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 		}
 	}
 	return dl.separateNameless(all)
+}
+
+// mayNameLater reports whether a single download can be created without its name, which some options need first.
+func (dl *downloader) mayNameLater(f *file) bool {
+	needsName := dl.input != "" || dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
+	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0 && !dl.CustomID
+	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName && dl.local()
+}
+
+// nameNowOrLater names a single download. Without an answer from the server, which --detach awaits for only a
+// second, the download joins unfinished work for its URL, or gets a temporary name that the node replaces.
+func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f *file) error {
+	t := f.request.Message()
+	t.NameLater = new(true)
+	later := dl.requests.Pack(t)
+	err := dl.setName(later, f.hashedName())
+	dl.LaterID = later.ID
+	earlier := dl.unfinishedName(ctx, s, f)
+	if err != nil || earlier == f.hashedName() { // an answer would now lead to a second transfer
+		f.request = later
+		return err
+	}
+	if dl.Detached() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Second)
+		defer cancel()
+	}
+	naming := dl.NewNameAsker(s, false, dl.retryPrinter()).Start(ctx, []*submit.Request{f.request})
+	naming.Await(context.WithoutCancel(ctx))
+	a := &naming.Answers[0]
+	isAway := a.Err != nil && !submit.IsBusy(a.Err) && errcode.Code(cli.Describe(a.Err).GetCode()).Retryable()
+	if isAway || (dl.Detached() && (a.Err != nil || a.Diverted)) {
+		if earlier == "" {
+			f.request = later
+			return nil
+		}
+		*a = submit.Answer{Name: earlier}
+	}
+	dl.useAnswers([]*file{f}, naming.Answers)
+	return nil
+}
+
+// unfinishedName returns the file name of an unfinished download of the file's URL into its folder, or "".
+func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) string {
+	unfinished := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
+	for t := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {
+		name := place.Of(t.GetDestination().GetUrl()).NameInFolder()
+		named := *f.request
+		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
+			return name
+		}
+	}
+	return ""
 }
 
 // lateNames names files while their list runs. It is safe for concurrent use.

@@ -90,8 +90,13 @@ func (dl *downloader) separateNameless(all []*file) error {
 }
 
 func (dl *downloader) addHash(f *file) error {
+	dl.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", f.name())
+	return dl.setName(f.request, f.hashedName())
+}
+
+// hashedName returns the name of the file with a hash of its URL.
+func (f *file) hashedName() string {
 	name := f.name()
-	dl.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", name)
 	stem := name
 	extension := ""
 	if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
@@ -99,7 +104,7 @@ func (dl *downloader) addHash(f *file) error {
 		extension = name[len(stem):]
 	}
 	sum := sha256.Sum256([]byte(f.request.Source))
-	return dl.setName(f.request, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension))
+	return fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)
 }
 
 // nameHint returns a function that produces a hint for a completed download that was named after

@@ -127,6 +127,8 @@ type acquirer struct {
 	asksServers bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
+	// laterID is [Runner.LaterID].
+	laterID string
 	// last holds the earlier downloads, or is nil if the server must be queried for each
 	// destination.
 	last lastDownloads

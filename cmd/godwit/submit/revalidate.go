@@ -43,7 +43,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 		return acquired{}, err
 	}
 	// Ids are derived from the source and the destination, so a matching id means the same URL.
-	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
+	sameURL := strings.HasPrefix(last.GetId(), want.GetId()) || numberInSeries(last.GetId(), q.laterID) > 0
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
 	if sameURL && !otherUser && !q.asksSource(last, want) {
 		return acquired{transfer: last, done: true}, nil

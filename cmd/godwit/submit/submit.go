@@ -45,6 +45,8 @@ type Runner struct {
 	InOrder bool
 	// ReportFile and FailedFile are the paths of --report and --save-failed, or "".
 	ReportFile, FailedFile string
+	// LaterID is the id that a single download has if it was created before its name was known, or "".
+	LaterID string
 	// Revise, if not nil, is called for each transfer of a list that got status 400, 401 or 403, after all
 	// transfers have ended. If Revise changes the request and returns true, the transfer runs once more.
 	Revise func(want *pb.Transfer) bool
@@ -91,6 +93,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		onlyNewer:    r.OnlyNewer,
 		asksServers:  r.AsksServers,
 		continueFile: r.ContinueFile,
+		laterID:      r.LaterID,
 	}
 	started := time.Now()
 	found, err := q.acquire(ctx, want)

@@ -663,7 +663,12 @@ type Transfer struct {
 	// Input only: the name in the destination was taken from the source, so the call fails with
 	// name.collision if another URL has that file. A destination that is a folder implies it, except
 	// on a web server, whose URL gets a name only with this field. Servers up to 0.6.0 ignore it.
-	AutoName      *bool `protobuf:"varint,190,opt,name=auto_name,json=autoName,proto3,oneof" json:"auto_name,omitempty"`
+	AutoName *bool `protobuf:"varint,190,opt,name=auto_name,json=autoName,proto3,oneof" json:"auto_name,omitempty"`
+	// Input only, for a download from a web server without mirrors, continue_from or remove_source:
+	// the name in the destination is temporary. When the source responds, the transfer takes the name
+	// that the server offers, or else the name in the URL. It may then fail with name.collision, or
+	// because that file exists.
+	NameLater     *bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3,oneof" json:"name_later,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1219,6 +1224,13 @@ func (x *Transfer) GetAttention() *Error {
 func (x *Transfer) GetAutoName() bool {
 	if x != nil && x.AutoName != nil {
 		return *x.AutoName
+	}
+	return false
+}
+
+func (x *Transfer) GetNameLater() bool {
+	if x != nil && x.NameLater != nil {
+		return *x.NameLater
 	}
 	return false
 }
@@ -5342,7 +5354,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x85\x1e\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb9\x1e\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5436,7 +5448,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x04line\x18\xa3\x01 \x01(\x05H\tR\x04line\x88\x01\x01\x12/\n" +
 	"\tattention\x18\xa4\x01 \x01(\v2\x10.godwit.v1.ErrorR\tattention\x12!\n" +
 	"\tauto_name\x18\xbe\x01 \x01(\bH\n" +
-	"R\bautoName\x88\x01\x01\x1a9\n" +
+	"R\bautoName\x88\x01\x01\x12#\n" +
+	"\n" +
+	"name_later\x18\xe6\x01 \x01(\bH\vR\tnameLater\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5478,7 +5492,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\f_refuse_pageB\a\n" +
 	"\x05_lineB\f\n" +
 	"\n" +
-	"_auto_name\"\xb8\x04\n" +
+	"_auto_nameB\r\n" +
+	"\v_name_later\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +

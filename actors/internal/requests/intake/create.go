@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"sync"
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/ends"
@@ -43,6 +44,8 @@ type Intake struct {
 	Node string
 
 	receiving openRequests
+	// names has a channel for each destination that [Intake.LockName] has locked.
+	names sync.Map
 }
 
 // Create records a new transfer and, if start is set, starts it. The spec must come from
@@ -161,7 +164,7 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 		return nil // this node lacks its file root; the node that runs the transfer looks again
 	}
 	// Look up the transfer last, because it may have been created and have ended a moment ago.
-	if _, missing := in.Router.Get(ctx, spec.ID); missing == nil {
+	if _, missing := in.Router.Get(ctx, spec.ID); missing == nil && !spec.NameLater {
 		return nil
 	}
 	if err != nil {

@@ -57,6 +57,47 @@ func (in *Intake) CheckName(ctx context.Context, spec request.Spec) error {
 		spec.Destination.NameInFolder(), other.Spec.ID)
 }
 
+// LockName locks a destination while it is checked and taken. Without the lock, a small file could be written
+// between the check of another transfer and its creation.
+func (in *Intake) LockName(destination string) (unlock func()) {
+	own := make(chan struct{})
+	for {
+		other, isHeld := in.names.LoadOrStore(destination, own)
+		if !isHeld {
+			break
+		}
+		<-other.(chan struct{})
+	}
+	return func() {
+		in.names.Delete(destination)
+		close(own)
+	}
+}
+
+// Name gives a running download the destination of spec, after the checks that a new download would get.
+func (in *Intake) Name(ctx context.Context, spec request.Spec) error {
+	defer in.LockName(spec.Destination.Qualified())()
+	if err := in.CheckName(ctx, spec); err != nil && (!spec.Replaces() || !errcode.Has(err, errcode.NameCollision)) {
+		return err
+	}
+	t := &transfer.State{Spec: spec}
+	writer, err := in.first(ctx, sameDestination(t), func(s *transfer.State) bool { return s.Spec.ID != spec.ID && !s.Phase.Terminal() })
+	switch {
+	case err != nil:
+	case writer != nil:
+		err = errcode.Errorf(errcode.DestBusy, "transfer %s is writing to %s", writer.State.Spec.ID, spec.Destination.NameInFolder())
+	case spec.IfExists == request.IfExistsFail:
+		err = in.checkFree(ctx, t)
+	case spec.IfExists == request.IfExistsSkip && !t.ExaminesKept(): // otherwise publishing examines the file
+		there, exists := in.Inspector.Destination(ctx, &spec)
+		t.Skipped = exists && !there.Hidden
+	}
+	if err == nil {
+		_, err = in.Router.Command(ctx, spec.ID, transfer.Named{As: t}, "")
+	}
+	return err
+}
+
 // sameSource reports whether two transfers ask for the same file, although it may have changed between them.
 func sameSource(earlier request.Spec, spec *request.Spec) bool {
 	earlier.BodyPin = spec.BodyPin

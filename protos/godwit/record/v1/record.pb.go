@@ -1704,7 +1704,9 @@ type Spec struct {
 	MaxTimeMs  int64 `protobuf:"varint,161,opt,name=max_time_ms,json=maxTimeMs,proto3" json:"max_time_ms,omitempty"`
 	RefusePage bool  `protobuf:"varint,162,opt,name=refuse_page,json=refusePage,proto3" json:"refuse_page,omitempty"`
 	// A node that ignores this field fails the work sooner and keeps its bytes, so it needs no newer format.
-	RetryForMs    int64 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
+	RetryForMs int64 `protobuf:"varint,200,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
+	// The name in the destination is replaced when the source responds.
+	NameLater     bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3" json:"name_later,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2129,6 +2131,13 @@ func (x *Spec) GetRetryForMs() int64 {
 		return x.RetryForMs
 	}
 	return 0
+}
+
+func (x *Spec) GetNameLater() bool {
+	if x != nil {
+		return x.NameLater
+	}
+	return false
 }
 
 // HostLimits are the limits that a user has set for the requests to a server or a bucket.
@@ -5969,7 +5978,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"end_reason\x18\t \x01(\tR\tendReason\x12\x1f\n" +
 	"\vlater_bytes\x18\n" +
 	" \x01(\x03R\n" +
-	"laterBytes\"\x89\x11\n" +
+	"laterBytes\"\xa9\x11\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -6039,7 +6048,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\vrefuse_page\x18\xa2\x01 \x01(\bR\n" +
 	"refusePage\x12!\n" +
 	"\fretry_for_ms\x18\xc8\x01 \x01(\x03R\n" +
-	"retryForMs\x1a9\n" +
+	"retryForMs\x12\x1e\n" +
+	"\n" +
+	"name_later\x18\xe6\x01 \x01(\bR\tnameLater\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
