@@ -181,6 +181,8 @@ func (m *machine) onRetry() *errcode.Error {
 		return m.conflict("retry", "only a failed transfer can be retried")
 	case PhaseIdle:
 		return m.conflict("retry", "it has not been started")
+	case PhaseQueued, PhaseCompleting:
+		m.tryAtOnce()
 	}
 	return nil
 }

@@ -183,3 +183,30 @@ func TestCanceledMoveSaysThatItsSourceIsLeft(t *testing.T) {
 		t.Errorf("the move is %s, with the error %v", r.Phase, r.Err)
 	}
 }
+
+func TestOtherOptionsKeepThePatience(t *testing.T) {
+	for _, direction := range []request.Direction{request.Download, request.Upload} {
+		for asked, want := range map[time.Duration]time.Duration{0: time.Hour, time.Minute: time.Minute} {
+			r := newPatientRun(t, time.Hour)
+			r.Phase = PhaseQueued
+			r.Spec.Direction = direction
+			repeated := r.Spec
+			repeated.RetryFor = asked
+			repeated.RateLimit = 1000
+			r.Spec.DestinationMount = "/mnt"
+			r.apply(Replace{Spec: repeated})
+			if got := r.Spec; got.RetryFor != want || got.RateLimit != 1000 || got.DestinationMount != "/mnt" {
+				t.Errorf("%v, %s: patience %s, rate %d, disk %q", direction, asked, got.RetryFor, got.RateLimit, got.DestinationMount)
+			}
+		}
+	}
+}
+
+func TestRetryTriesAtOnce(t *testing.T) {
+	r := newPatientRun(t, 3*time.Hour)
+	r.failFor(2*time.Hour, cannotConnect)
+	r.apply(Retry{})
+	if !r.NotBefore.IsZero() {
+		t.Errorf("the transfer waits until %s", r.NotBefore)
+	}
+}

@@ -184,6 +184,9 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	case m.active():
 		return m.conflict("replace", "pause it first")
 	}
+	if !m.TakesPatienceOf(&spec) {
+		spec.RetryFor = m.Spec.RetryFor
+	}
 	if m.uploads() {
 		m.Spec = m.Spec.WithOptionsOf(&spec)
 	} else {

@@ -92,11 +92,17 @@ func (m *machine) noteProgress(run *Run) {
 }
 
 // keepPatience gives the patience of an unfinished run to a request that has none. A command that is repeated without
-// --detach would otherwise make the background work fail.
+// --detach would otherwise make the background work fail. The request also gets the run's disks, which may be missing now.
 func (m *machine) keepPatience(ev *Create) (err *errcode.Error) {
 	unfinished := m.Active() != nil || m.Queued
-	if unfinished && len(ev.BasedOn) == 0 && ev.Spec.Template.RetryFor == 0 && m.Spec.Template.RetryFor > 0 {
-		ev.Spec.Template.RetryFor = m.Spec.Template.RetryFor
+	old := &m.Spec.Template
+	if unfinished && len(ev.BasedOn) == 0 && old.RetryFor > 0 {
+		repeated := &ev.Spec.Template
+		repeated.RetryFor = cmp.Or(repeated.RetryFor, old.RetryFor)
+		repeated.DestinationMount = cmp.Or(old.DestinationMount, repeated.DestinationMount)
+		if repeated.Source.Place == old.Source.Place {
+			repeated.SourceMount = cmp.Or(old.SourceMount, repeated.SourceMount)
+		}
 		ev.Sealed, err = m.Seal(ev.Spec)
 	}
 	return err

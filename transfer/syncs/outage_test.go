@@ -171,3 +171,21 @@ func TestPreviewDoesNotEndARepeatedRun(t *testing.T) {
 		t.Errorf("the follower of the first run sees run %d, which is %s", run.Number, run.Status)
 	}
 }
+
+func TestRepeatedCommandKeepsThePatienceAndTheDisks(t *testing.T) {
+	w := newSimulation(t, page{copies: 1})
+	first := settings()
+	first.Template.RetryFor = patience
+	first.Template.SourceMount = "/from"
+	first.Template.DestinationMount = "/to"
+	w.listingErr = errAway
+	w.apply(syncs.Create{Spec: &first, Run: true})
+	w.pass(time.Hour)
+	repeated := settings()
+	repeated.Template.RateLimit = 1000
+	w.apply(syncs.Create{Spec: &repeated, Replace: true, Run: true})
+	got := w.sync.Spec.Template
+	if got.RateLimit != 1000 || got.RetryFor != patience || got.SourceMount != "/from" || got.DestinationMount != "/to" {
+		t.Errorf("rate %d, patience %s, disks %q and %q", got.RateLimit, got.RetryFor, got.SourceMount, got.DestinationMount)
+	}
+}
