@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"bytes"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"godwit/internal/speedtest"
+	"godwit/storage/backend/s3/s3test"
 )
 
 // behindPortal serves the folder "served" as $SITE. Until login is called, a portal responds with status 511.
@@ -38,7 +40,7 @@ func TestCommandsDoNotWaitForAPatientSync(t *testing.T) {
 	login := l.behindPortal()
 	const command = "godwit sync $SITE/ mirror/"
 	l.runOnTerminal("DISPLAY=:0 " + command + " --detach --then 'echo $GODWIT_STATUS >>ended' >name")
-	for _, script := range []string{"godwit sync watch $(cat name)", command, "godwit sync resume $(cat name)"} {
+	for _, script := range []string{"godwit sync watch $(cat name)", command, command + " --limit-rate 9M", "godwit sync resume $(cat name)"} {
 		l.says(l.exits(1, script), "511", "continues automatically")
 	}
 	l.exits(10, command+" --retry-for 1h --timeout 1s")
@@ -65,7 +67,7 @@ func TestCommandsDoNotWaitForPatientTransfers(t *testing.T) {
 	for _, script := range []string{"godwit transfer watch c", one, "godwit transfer resume c", "godwit transfer cat c", "godwit completion wait g"} {
 		l.says(l.exits(1, script), "511", "continues automatically")
 	}
-	for _, script := range []string{"godwit transfer watch", list} {
+	for _, script := range []string{"godwit transfer watch", list, list + " --limit-rate 9M"} {
 		l.says(l.exits(7, script), "511", "continues automatically")
 	}
 	l.exits(10, one+" --retry-for 1h --timeout 1s")
@@ -151,7 +153,7 @@ func TestCommandsDoNotWaitForAPatientTransfer(t *testing.T) {
 	login := l.behindPortal()
 	const command = "godwit get $SITE/a a"
 	l.runOnTerminal("DISPLAY=:0 " + command + " --detach --then 'echo $GODWIT_STATUS >>ended' >id")
-	for _, script := range []string{"godwit transfer watch $(cat id)", command, "godwit transfer resume $(cat id)"} {
+	for _, script := range []string{"godwit transfer watch $(cat id)", command, command + " --limit-rate 9M", "godwit transfer resume $(cat id)"} {
 		l.says(l.exits(1, script), "511", "continues automatically")
 	}
 	l.says(l.run("godwit status"), "Needs attention", "511")
@@ -161,4 +163,40 @@ func TestCommandsDoNotWaitForAPatientTransfer(t *testing.T) {
 	l.awaitQuiet()
 	l.has("a")
 	l.reads("ended", "COMPLETED\n")
+}
+
+func TestWorkIsAcceptedWhileItsStoreIsAway(t *testing.T) {
+	l := newLaptop(t)
+	store := s3test.NewFake(t)
+	putObject(t, store, "bucket/down", heldContent("down"))
+	putObject(t, store, "bucket/taken", []byte("older"))
+	store.SetFaults(func(s3test.Call) s3test.Fault {
+		return s3test.Fault{Status: http.StatusNetworkAuthenticationRequired, Code: "Portal"}
+	})
+	l.env = append(l.env, "AWS_ENDPOINT_URL="+store.Endpoint, "AWS_REGION=us-east-1",
+		"AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
+	l.write("up")
+	l.run(`godwit cp up s3://bucket/up --detach --id up
+		godwit put up s3://bucket/taken --detach --id taken
+		godwit get s3://bucket/down --detach --id down`)
+	store.SetFaults(nil)
+	l.run("for id in up taken down; do godwit transfer retry $id --detach || true; done") // it may have ended
+	l.awaitQuiet()
+	l.has("down")
+	objects := store.Objects()
+	if !bytes.Equal(objects["bucket/up"], heldContent("up")) || string(objects["bucket/taken"]) != "older" {
+		t.Errorf("the new object has %d bytes, and the one that existed has %d", len(objects["bucket/up"]), len(objects["bucket/taken"]))
+	}
+	l.says(l.run("godwit status"), "dest.exists")
+}
+
+func TestWildcardNeedsItsServerAtTheStart(t *testing.T) {
+	l := newLaptop(t)
+	gone := httptest.NewServer(nil)
+	gone.Close()
+	output := l.exits(1, "godwit cp 'webdav://"+gone.Listener.Addr().String()+"/*.csv' to/ --detach")
+	l.says(output, "net.connect", "--include")
+	if strings.Contains(output, "next try") {
+		t.Errorf("the command has waited:\n%s", output)
+	}
 }

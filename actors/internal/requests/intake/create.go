@@ -169,6 +169,9 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	}
 	if err != nil {
 		e := backend.AsError(err)
+		if spec.Patience().Outlasts(e, false) {
+			return nil // the transfer waits for the store, and never replaces what it finds there
+		}
 		e.Field = "destination.url"
 		return e
 	}
