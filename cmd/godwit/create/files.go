@@ -8,6 +8,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	"godwit/internal/manifest"
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 )
 
@@ -79,6 +80,11 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 			return cli.Usagef("--dry-run lists files; it does not apply to forms, requests with a body, or standard input and output")
 		}
 	}
+	options := make([]*pb.Transfer, len(all))
+	for i, f := range all {
+		options[i] = f.request.Options
+	}
+	c.fitPatience(ctx, s, options...)
 	if r == downloads {
 		if all, err = c.downloader.inspectSources(ctx, s, all); err != nil {
 			return err

@@ -1,16 +1,20 @@
 package create
 
 import (
+	"context"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"godwit/client"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -89,14 +93,33 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 }
 
 // patience returns how long the work keeps retrying, or nil to leave that to the node.
-func (b *requestBuilder) patience() *durationpb.Duration {
+func (inv *invocation) patience() *durationpb.Duration {
 	switch {
-	case b.flagSet.Changed("retry-for"):
-		return durationpb.New(b.retryFor)
-	case b.Detached() && b.local() && !b.flagSet.Changed("retries"):
+	case inv.flagSet.Changed("retry-for"):
+		return durationpb.New(inv.retryFor)
+	case inv.Detached() && inv.local() && !inv.flagSet.Changed("retries"):
 		return durationpb.New(request.BackgroundRetryFor)
 	}
 	return nil
+}
+
+// fitPatience removes the patience from requests that a node of release 0.6.0 would refuse for it, unless the user
+// has asked for patience. After an upgrade, the background process of that release may run the node for days.
+func (inv *invocation) fitPatience(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
+	if inv.patience() == nil || inv.retryFor > 0 {
+		return
+	}
+	// This request has no source, so a node that knows the option refuses it too, but with another code.
+	_, err := s.Inspect(ctx, &pb.InspectSourceRequest{Transfer: &pb.Transfer{RetryFor: inv.patience()}})
+	if client.CodeOf(err) != string(errcode.NodeOutdated) {
+		return
+	}
+	for _, t := range all {
+		t.RetryFor = nil
+	}
+	if !inv.flagSet.Changed("retry-for") {
+		inv.warn(session.NotPatient)
+	}
 }
 
 // objectHeaders returns the headers of --s3-header and --storage-class.

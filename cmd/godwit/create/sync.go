@@ -67,6 +67,7 @@ func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
 	}
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[1])
+		c.fitPatience(ctx, s, want.GetTemplate())
 		if cli.IsTerminal(c.App.Stdin) {
 			if err := c.confirmReversal(ctx, s, want); err != nil {
 				return err
@@ -109,6 +110,7 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 	a := c.App
 	return c.Target.With(ctx, a, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[2])
+		c.fitPatience(ctx, s, want.GetTemplate())
 		if want.GetDryRun() {
 			return submit.RunSync(ctx, &c.Runner, s, want)
 		}

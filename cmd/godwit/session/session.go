@@ -29,6 +29,9 @@ const leaveTimeout = 30 * time.Second
 // PageSize is how many transfers are listed with one call.
 const PageSize = 500
 
+// NotPatient is the warning for background work on a node of release 0.6.0.
+const NotPatient = "an earlier version of godwit is using the data folder, so this work fails if its server is away for more than a few minutes"
+
 // rejoinTimeout is how long a call is repeated when the process that ran the
 // node has ended.
 const rejoinTimeout = time.Minute

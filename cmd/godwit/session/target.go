@@ -13,11 +13,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/login"
 	"godwit/node"
 	"godwit/node/config"
 	"godwit/node/secret"
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
 
@@ -189,6 +191,10 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 		return err
 	}
 	err = do(s)
+	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
+		err = cli.WithAdvice(err, "An earlier version of godwit is using the data folder. Omit the option, or repeat the command "+
+			"when the work in 'godwit status' has ended.")
+	}
 	t.opened = nil
 	err = cmp.Or(s.commit(ctx, err), err)
 	s.Settle(ctx)
