@@ -189,14 +189,3 @@ func TestWorkIsAcceptedWhileItsStoreIsAway(t *testing.T) {
 	}
 	l.says(l.run("godwit status"), "dest.exists")
 }
-
-func TestWildcardNeedsItsServerAtTheStart(t *testing.T) {
-	l := newLaptop(t)
-	gone := httptest.NewServer(nil)
-	gone.Close()
-	output := l.exits(1, "godwit cp 'webdav://"+gone.Listener.Addr().String()+"/*.csv' to/ --detach")
-	l.says(output, "net.connect", "--include")
-	if strings.Contains(output, "next try") {
-		t.Errorf("the command has waited:\n%s", output)
-	}
-}

@@ -95,13 +95,12 @@ func (m *machine) noteProgress(run *Run) {
 // --detach would otherwise make the background work fail. The request also gets the run's disks, which may be missing now.
 func (m *machine) keepPatience(ev *Create) (err *errcode.Error) {
 	unfinished := m.Active() != nil || m.Queued
-	old := &m.Spec.Template
-	if unfinished && len(ev.BasedOn) == 0 && old.RetryFor > 0 {
+	if unfinished && len(ev.BasedOn) == 0 && m.Spec.Template.RetryFor > 0 {
 		repeated := &ev.Spec.Template
-		repeated.RetryFor = cmp.Or(repeated.RetryFor, old.RetryFor)
-		repeated.DestinationMount = cmp.Or(old.DestinationMount, repeated.DestinationMount)
-		if repeated.Source.Place == old.Source.Place {
-			repeated.SourceMount = cmp.Or(old.SourceMount, repeated.SourceMount)
+		repeated.RetryFor = cmp.Or(repeated.RetryFor, m.Spec.Template.RetryFor)
+		repeated.DestinationMount = cmp.Or(m.Spec.Template.DestinationMount, repeated.DestinationMount)
+		if repeated.Source.Place == m.Spec.Template.Source.Place {
+			repeated.SourceMount = cmp.Or(m.Spec.Template.SourceMount, repeated.SourceMount)
 		}
 		ev.Sealed, err = m.Seal(ev.Spec)
 	}

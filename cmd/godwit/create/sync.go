@@ -110,7 +110,6 @@ func (c *syncCommand) createSync(ctx context.Context, args []string) error {
 	a := c.App
 	return c.Target.With(ctx, a, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[2])
-		c.fitPatience(ctx, s, want.GetTemplate())
 		if want.GetDryRun() {
 			return submit.RunSync(ctx, &c.Runner, s, want)
 		}

@@ -36,19 +36,12 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 
 // expands reports whether w should be treated as a pattern. That is the case if no entry has that
 // literal name and at least one file matches. It waits out an outage, as the transfer of a file with that
-// name would. A command that leaves patient work in the background does not keep its user waiting.
+// name would.
 func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
 	policy := retry.Policy{Retries: int(m.retries), Retryable: isOutage, Waiting: m.retryPrinter()}
-	leaves := m.Detached() && m.patience().AsDuration() > 0
-	if leaves {
-		policy.Retries = 0
-	}
 	expands, err := retry.Get(ctx, policy, func() (bool, error) { return m.expandsNow(ctx, s, w, to) })
-	switch {
-	case err != nil && ctx.Err() != nil:
+	if err != nil && ctx.Err() != nil {
 		return false, context.Cause(ctx)
-	case leaves && isOutage(err):
-		return false, cli.WithAdvice(err, "A wildcard needs its server at the start. Repeat the command later, or name the folder with -r and --include.")
 	}
 	return expands, err
 }

@@ -192,8 +192,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	}
 	err = do(s)
 	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
-		err = cli.WithAdvice(err, "An earlier version of godwit is using the data folder. Omit the option, or repeat the command "+
-			"when the work in 'godwit status' has ended.")
+		err = cli.WithAdvice(err, "An earlier version of godwit is using the data folder. Omit the option, or wait until its work has ended.")
 	}
 	t.opened = nil
 	err = cmp.Or(s.commit(ctx, err), err)

@@ -157,7 +157,8 @@ func (in *Intake) checkMove(ctx context.Context, spec *request.Spec) error {
 func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
 	there, err := in.Stores.For(ctx).DestinationStore(spec).Stat(ctx, backend.At(spec.Destination.URL()))
-	if ends.IsFree(err) {
+	// A patient transfer waits for a store that is away, and never replaces what it then finds there.
+	if ends.IsFree(err) || (err != nil && spec.Patience().Outlasts(backend.AsError(err), false)) {
 		return nil
 	}
 	if spec.Destination.Scheme().IsLocal() && backend.IsTransient(err) {
@@ -169,9 +170,6 @@ func (in *Intake) checkFree(ctx context.Context, t *transfer.State) error {
 	}
 	if err != nil {
 		e := backend.AsError(err)
-		if spec.Patience().Outlasts(e, false) {
-			return nil // the transfer waits for the store, and never replaces what it finds there
-		}
 		e.Field = "destination.url"
 		return e
 	}
