@@ -11,6 +11,7 @@ import (
 )
 
 var cgroupFile = "/proc/self/cgroup" // tests replace it
+
 var loginCgroup = regexp.MustCompile(`/user-(\d+)\.slice/(user@|session-)`)
 
 // login says where systemd keeps a process of a user: in a login session, or below the user's own manager, as with the

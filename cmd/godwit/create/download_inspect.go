@@ -107,12 +107,17 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 	t := f.request.Message()
 	t.NameLater = new(true)
 	later := dl.requests.Pack(t)
-	err := dl.setName(later, f.hashedName())
-	dl.LaterID = later.ID
-	earlier := dl.unfinishedName(ctx, s, f)
-	if err != nil || earlier == f.hashedName() { // an answer would now lead to a second transfer
-		f.request = later
+	if err := dl.setName(later, f.hashedName()); err != nil {
 		return err
+	}
+	dl.LaterID = later.ID
+	earlier, err := dl.unfinishedName(ctx, s, f)
+	if err != nil {
+		return err
+	}
+	if earlier == f.hashedName() { // an answer would now lead to a second transfer
+		f.request = later
+		return nil
 	}
 	if dl.Detached() {
 		var cancel context.CancelFunc
@@ -135,16 +140,19 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 }
 
 // unfinishedName returns the file name of an unfinished download of the file's URL into its folder, or "".
-func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) string {
+func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) (string, error) {
 	unfinished := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
-	for t := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {
+		if err != nil {
+			return "", err
+		}
 		name := place.Of(t.GetDestination().GetUrl()).NameInFolder()
 		named := *f.request
 		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
-			return name
+			return name, nil
 		}
 	}
-	return ""
+	return "", nil
 }
 
 // lateNames names files while their list runs. It is safe for concurrent use.

@@ -80,7 +80,10 @@ func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.Completio
 	m := g.GetMembers()
 	open := m.GetTotal() - m.GetCompleted() - m.GetFailed() - m.GetCanceled()
 	waiting := &pb.ListTransfersRequest{CompletionGroup: g.GetId(), NeedsAttention: true, Statuses: []pb.Transfer_Status{pb.Transfer_QUEUED}}
-	for t := range s.List(ctx, waiting) { // after an error, the next poll asks again
+	for t, err := range s.List(ctx, waiting) {
+		if err != nil {
+			break // the next poll asks again
+		}
 		if session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
 			open--
 			if open == 0 {

@@ -28,8 +28,8 @@ the first 64 KiB of the server's last response.`,
 				ctx, stop := context.WithCancelCause(cmd.Context())
 				defer stop(nil)
 				go func() {
-					for t := range s.Watch(ctx, args[0]) { // reading reports the errors
-						if session.WouldHaveFailed(t) {
+					for t, err := range s.Watch(ctx, args[0]) { // reading reports the errors
+						if err == nil && session.WouldHaveFailed(t) {
 							stop(submit.JudgeTransfer(t).Err)
 						}
 					}
