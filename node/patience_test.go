@@ -202,6 +202,56 @@ func TestPortalOnlyDelays(t *testing.T) {
 	}
 }
 
+func TestPortalDoesNotSwallowAnUpload(t *testing.T) {
+	speedtest.Slow(t)
+	loginPage := func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, "<html><form><input type=password></form></html>")
+	}
+	seeLogin := func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/login", http.StatusSeeOther) }
+	for name, c := range map[string]struct {
+		portal http.HandlerFunc
+		method string
+		want   pb.Transfer_Status
+	}{
+		"redirect":   {portalRedirect, http.MethodPut, pb.Transfer_QUEUED},
+		"login page": {loginPage, http.MethodPut, pb.Transfer_QUEUED},
+		"see login":  {seeLogin, http.MethodPut, pb.Transfer_QUEUED},
+		"other page": {portalPage, http.MethodPut, pb.Transfer_COMPLETED},
+		"post":       {seeLogin, http.MethodPost, pb.Transfer_FAILED},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				server := startUnsteadyServer(t, 0, func(w http.ResponseWriter, r *http.Request) {
+					_, _ = io.Copy(io.Discard, r.Body)
+					c.portal(w, r)
+				})
+				n := startPatientNode(t)
+				path := filepath.Join(n.root, "a")
+				if err := os.WriteFile(path, []byte("content"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				n.start(&pb.Transfer{Id: "a", Method: c.method, Source: &pb.Endpoint{Url: "file://" + path}, Destination: &pb.Endpoint{Url: server.url + "/a.bin"}})
+				time.Sleep(20 * time.Minute)
+				n.expect("a", c.want, true)
+				if c.want != pb.Transfer_QUEUED {
+					return
+				}
+				var stored atomic.Int64
+				server.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					size, _ := io.Copy(io.Discard, r.Body)
+					stored.Add(size)
+					w.WriteHeader(http.StatusCreated)
+				})))
+				time.Sleep(time.Minute)
+				n.expect("a", pb.Transfer_COMPLETED, false)
+				if stored.Load() != int64(len("content")) {
+					t.Errorf("the server has got %d bytes", stored.Load())
+				}
+			})
+		})
+	}
+}
+
 func TestResumeTriesAtOnce(t *testing.T) {
 	speedtest.Slow(t)
 	inVirtualTime(t, func(t *testing.T) {

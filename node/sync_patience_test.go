@@ -310,7 +310,8 @@ func TestSyncOutlastsAnOutageInEachStep(t *testing.T) {
 			cases[name+" at "+scheme] = absence{scheme: scheme, portal: portal, budget: 250_000}
 		}
 	}
-	delete(cases, "page at s3") // the retry rule assumes that an object store has a certificate
+	cases["page before the listing of s3"] = absence{scheme: "s3", portal: page}
+	cases["redirect before the listing of s3"] = absence{scheme: "s3", portal: redirect}
 	for name, c := range cases {
 		c.lasts = 20 * time.Minute
 		t.Run(name, func(t *testing.T) { inVirtualTime(t, c.check) })

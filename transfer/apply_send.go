@@ -9,6 +9,7 @@ import (
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
+	"godwit/transfer/webpage"
 )
 
 // An upload tracks its progress in a session, as a download does in a generation. Before anything
@@ -241,6 +242,12 @@ func (m *machine) onAnswered(ev Answered) {
 	if !m.running() {
 		return
 	}
+	doubt, refusal := webpage.JudgeUpload(m.SendURL(), m.WritesFile(), m.Spec.Patience().Interceptable, &ev.Response, ev.Body)
+	if refusal != nil { // Unknown keeps patient work from repeating a POST
+		m.onSendFailed(SendFailed{Err: refusal, Unknown: true, Response: ev.Response, Body: ev.Body, BodySize: ev.BodySize})
+		return
+	}
+	m.Gen.Warning = cmp.Or(m.Gen.Warning, doubt)
 	m.recordAttempt(ev.Response.StatusCode, nil)
 	m.Response = ev.Response
 	m.Answer = ev.Body

@@ -57,7 +57,7 @@ func PageError(status int) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Status,
 		Status:  status,
-		Message: "the server sent a web page instead of the file: the link may have expired or need a login",
+		Message: "the server sent a web page instead of the file: the link may have expired, or the server or a network's portal may need a login",
 	}
 }
 

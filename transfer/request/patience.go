@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"time"
 
 	"godwit/transfer/errcode"
@@ -18,12 +19,16 @@ func (s *Spec) Patience() errcode.Patience {
 	return errcode.Patience{
 		Retries:       s.Retries,
 		For:           s.RetryFor,
-		Interceptable: interceptable(&s.Source) || interceptable(&s.Destination),
+		Interceptable: s.interceptable(&s.Source, &s.Destination) || s.interceptable(&s.Destination, &s.Source),
 	}
 }
 
 // interceptable reports whether a portal can respond in place of the server of an end.
-func interceptable(e *place.End) bool {
+func (s *Spec) interceptable(e, other *place.End) bool {
 	scheme := e.Scheme()
+	// A web server at the other end decides alone, or a login page over HTTPS would count as a portal's.
+	if scheme.HasBuckets() && !other.Scheme().OverHTTP() {
+		scheme = place.SchemeOf(cmp.Or(e.Account.S3.Endpoint, scheme.ServerIn(s.Site)))
+	}
 	return scheme.OverHTTP() && (e.Network.InsecureTLS || !scheme.TLS)
 }

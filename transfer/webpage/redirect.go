@@ -2,11 +2,14 @@ package webpage
 
 import (
 	"bytes"
+	"net/http"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -17,6 +20,7 @@ var (
 	fileExtension = regexp.MustCompile(`(?i)\.[0-9]?[a-z][a-z0-9]{0,7}$`)
 	// fileScript matches a URL whose query selects a file.
 	fileScript = regexp.MustCompile(`(?i)/(dl|get|get-?file|file|fetch|export|attachment)(\.[a-z]+)?\?`)
+	loginForm  = regexp.MustCompile(`(?i)<input\s[^>]*type\s*=\s*["']?password`)
 )
 
 // neutralExtensions are those of temporary files, and of pages that a server generates.
@@ -49,4 +53,26 @@ func isFolderIndex(source string, response *Content) bool {
 	}
 	_, title, _ := bytes.Cut(bytes.ToLower(response.Head), []byte("<title>"))
 	return hasPrefixFold(title, "index of /") || hasPrefixFold(title, "directory listing for /")
+}
+
+// JudgeUpload returns a refusal if a login page or a portal has taken an upload to url, and a doubt if that may have
+// happened. An upload that writes no file at url, such as a POST, often ends in a page with its result.
+func JudgeUpload(url string, writesFile, interceptable bool, response *content.Response, body []byte) (doubt, refusal *errcode.Error) {
+	isPage := response.StatusCode == http.StatusOK && isHTML(body, response.Page()) // Apache adds a page to status 201
+	final := response.ActualURL
+	if response.StatusCode == http.StatusSeeOther {
+		final = response.Header("Location")
+	} else if !isPage {
+		return nil, nil
+	}
+	isLogin := isPage && nameKind(place.FileName(url)) != kindHTML && loginForm.Match(body) // a server may echo an uploaded page
+	lostName := isPage && place.FileName(final) != place.FileName(url)
+	switch {
+	case loginPath.MatchString(final) && !loginPath.MatchString(place.RedactURL(url)), writesFile && (isLogin || lostName):
+		refusal = errcode.Errorf(errcode.Status, "the upload has ended at a web page, %s; the server or a network's portal may need a login", final)
+		refusal.Status = response.StatusCode
+	case isLogin, writesFile && interceptable && (isPage || place.OriginOf(final) != place.OriginOf(url)):
+		doubt = errcode.Errorf(errcode.Protocol, "the response to the upload may be a login page or a network's portal; check that the file has arrived")
+	}
+	return doubt, refusal
 }

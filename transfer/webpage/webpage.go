@@ -1,5 +1,5 @@
 // Package webpage decides whether a response is a web page or an error message in place of the requested
-// file. Servers send login forms, quota notices and virus warnings with status 200.
+// file. Servers send login forms, quota notices and virus warnings with status 200. They do so for uploads too.
 //
 // This package is not a supported API, and may change in any release.
 package webpage
@@ -127,7 +127,7 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 		return Accept, nil
 	}
 	return Refuse, errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; nothing was saved. "+
-		"The link may have expired or need a login. If you want the page, give it a name that ends in .html, "+
+		"The link may have expired, or the server or a network's portal may need a login. If you want the page, give it a name that ends in .html, "+
 		"or send the header 'Accept: text/html'", reason)
 }
 
