@@ -50,7 +50,7 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 // nameAll names the downloads whose names are left to their servers. One that cannot be named is marked as failed.
 // The files of a slow host are named while the list runs, unless the command needs all names first.
 func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
-	if len(all) == 1 && dl.mayNameLater(all[0]) {
+	if len(all) == 1 && dl.mayNameLater(all[0]) && nodeKnows(ctx, s, &pb.Transfer{NameLater: new(true)}) {
 		return dl.nameNowOrLater(ctx, s, all[0])
 	}
 	byHost := map[string][]*file{}

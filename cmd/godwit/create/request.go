@@ -106,12 +106,7 @@ func (inv *invocation) patience() *durationpb.Duration {
 // fitPatience removes the patience from requests that a node of release 0.6.0 would refuse for it, unless the user
 // has asked for patience. After an upgrade, the background process of that release may run the node for days.
 func (inv *invocation) fitPatience(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
-	if inv.patience() == nil || inv.retryFor > 0 {
-		return
-	}
-	// This request has no source, so a node that knows the option refuses it too, but with another code.
-	_, err := s.Inspect(ctx, &pb.InspectSourceRequest{Transfer: &pb.Transfer{RetryFor: inv.patience()}})
-	if client.CodeOf(err) != string(errcode.NodeOutdated) {
+	if inv.patience() == nil || inv.retryFor > 0 || nodeKnows(ctx, s, &pb.Transfer{RetryFor: inv.patience()}) {
 		return
 	}
 	for _, t := range all {
@@ -120,6 +115,13 @@ func (inv *invocation) fitPatience(ctx context.Context, s *session.Session, all 
 	if !inv.flagSet.Changed("retry-for") {
 		inv.warn(session.NotPatient)
 	}
+}
+
+// nodeKnows reports whether the node knows some options of a transfer.
+func nodeKnows(ctx context.Context, s *session.Session, options *pb.Transfer) bool {
+	// This request has no source, so a node that knows the options refuses it too, but with another code.
+	_, err := s.Inspect(ctx, &pb.InspectSourceRequest{Transfer: options})
+	return client.CodeOf(err) != string(errcode.NodeOutdated)
 }
 
 // objectHeaders returns the headers of --s3-header and --storage-class.
