@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -141,7 +142,13 @@ func TestWatchOfNothingOutlastsAProxy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer time.AfterFunc(150*time.Second, func() { b.want("", createTransfer, b.transferOf("late", "")) }).Stop()
+		// The watch may see the transfer before its creator has the response, which the end of the test would cut off.
+		var creator sync.WaitGroup
+		defer creator.Wait()
+		creator.Go(func() {
+			time.Sleep(150 * time.Second)
+			b.want("", createTransfer, b.transferOf("late", ""))
+		})
 		for got, err := range c.Watch(t.Context()) {
 			if got.GetId() != "late" {
 				t.Errorf("a watch that was cut twice gives %v, %v; want the new transfer", got, err)
