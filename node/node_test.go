@@ -179,7 +179,7 @@ func checkMetrics(t *testing.T, n *Node) {
 		`godwit_transfers{direction="DOWNLOAD",state="COMPLETED"} 1`, `godwit_transfers{direction="DOWNLOAD",state="RUNNING"} 0`, `godwit_transfer_bytes_total{direction="DOWNLOAD"} `,
 		`godwit_state_writes_total{op=`, `godwit_cluster_members{state="ALIVE"} 1`, `godwit_fenced_writes_total 0`,
 		`godwit_transfers_ended_total{direction="DOWNLOAD",state="COMPLETED"} 1`, `godwit_transfer_seconds_count{direction="DOWNLOAD"} 1`,
-		`godwit_api_seconds_count{method="CreateTransfer"} 1`, `godwit_slots 32`, `godwit_disk_free_bytes{folder="` + n.cfg.DataDir + `"} `, `godwit_memory_in_use_bytes 0`,
+		`godwit_api_seconds_count{method="CreateTransfer"} 1`, `godwit_slots 32`, `godwit_disk_size_bytes{folder="` + n.cfg.DataDir + `"} `, `godwit_disk_free_bytes{folder="` + n.cfg.DataDir + `"} `, `godwit_memory_in_use_bytes 0`,
 		`godwit_state_write_seconds_count{op="create"} `, `godwit_queue_seconds_count{priority="DEFAULT"} 1`, `godwit_takeover_seconds_count `, `godwit_build_info{`,
 	} {
 		if !strings.Contains(text, want) {

@@ -97,7 +97,7 @@ func (n *Node) watchWarnings(ctx context.Context) error {
 
 func (n *Node) warnOfCertificate() {
 	if n.cert != nil {
-		n.metrics.CertificateExpiry(n.cert.Expiry())
+		n.metrics.Certificate(n.cert.Overdue(), n.cert.Expiry())
 		n.warn(warnCertificate, n.cert.Warning())
 	}
 }

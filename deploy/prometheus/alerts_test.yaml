@@ -18,6 +18,9 @@ tests:
       - {series: 'godwit_state_write_seconds_bucket{job="godwit",instance="n1",op="update",le="1"}', values: "0+598x180"}
       - {series: 'godwit_state_write_seconds_bucket{job="godwit",instance="n1",op="update",le="+Inf"}', values: "0+600x180"}
       - {series: 'godwit_disk_free_bytes{job="godwit",instance="n1",folder="/data"}', values: "900e9-1e8x180"}
+      - {series: 'godwit_disk_size_bytes{job="godwit",instance="n1",folder="/data"}', values: "20e12x180"}
+      - {series: 'godwit_disk_free_bytes{job="godwit",instance="n2",folder="/data"}', values: "1e9x180"}
+      - {series: 'godwit_disk_size_bytes{job="godwit",instance="n2",folder="/data"}', values: "1.02e9x180"}
       - {series: 'godwit_state_rollback_timestamp_seconds{job="godwit",instance="n1"}', values: "0x180"}
       - {series: 'godwit_fenced_writes_total{job="godwit",instance="n1"}', values: "0x60 3x120"}
       - {series: 'godwit_takeovers_total{job="godwit",instance="n2",reason="release"}', values: "0x60 5x120"}
@@ -192,6 +195,7 @@ tests:
       - {series: 'process_max_fds{job="godwit",instance="n1"}', values: "1024x180"}
       - {series: 'godwit_disk_free_bytes{job="godwit",instance="n1",folder="/data"}', values: "200e9-1e9x180"}
       - {series: 'godwit_disk_free_bytes{job="godwit",instance="n2",folder="/data"}', values: "5e8x180"}
+      - {series: 'godwit_disk_size_bytes{job="godwit",instance="n2",folder="/data"}', values: "6e9x180"}
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 178m
@@ -211,8 +215,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n1"}', values: 2500000x20}
-      - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n2"}', values: 2700000x20}
+      - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n2"}', values: 86400x20}
       - {series: 'godwit_certificate_expiry_timestamp_seconds{job="godwit",instance="n3"}', values: 0x20}
+      - {series: 'godwit_certificate_overdue_timestamp_seconds{job="godwit",instance="n1"}', values: 60x20}
+      - {series: 'godwit_certificate_overdue_timestamp_seconds{job="godwit",instance="n2"}', values: 77760x20}
+      - {series: 'godwit_certificate_overdue_timestamp_seconds{job="godwit",instance="n3"}', values: 0x20}
       - {series: 'godwit_config_reload_success{job="godwit",instance="n1"}', values: 0x20}
       - {series: 'godwit_config_reload_success{job="godwit",instance="n2"}', values: 1x20}
       - {series: 'godwit_config_hosts_differ{job="godwit",instance="n1"}', values: 1x20}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"godwit/internal/textfile"
 	"godwit/node/secret"
@@ -20,7 +19,8 @@ type Certificate struct {
 	current atomic.Pointer[tls.Certificate]
 	// authorities has the certificates of tls-ca, or is nil.
 	authorities *x509.CertPool
-	expiry      atomic.Pointer[time.Time]
+	// chain begins with the current certificate; see chainOf.
+	chain atomic.Pointer[[]*x509.Certificate]
 }
 
 // LoadCertificate loads the certificate of a configuration. It returns nil if the configuration has none.
@@ -50,7 +50,7 @@ func (c *Certificate) Reload() error {
 	if err != nil {
 		return &Error{Key: "tls-cert", Message: "cannot be used", Err: err}
 	}
-	c.expiry.Store(new(c.expiryOf(&pair)))
+	c.chain.Store(new(c.chainOf(&pair)))
 	c.current.Store(&pair)
 	return nil
 }

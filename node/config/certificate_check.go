@@ -8,17 +8,28 @@ import (
 	"time"
 )
 
-// expiryNotice is how long before its expiry a certificate causes a warning.
-const expiryNotice = 30 * 24 * time.Hour
+// overdueAt returns when a certificate begins to cause a warning: in the last tenth of its lifetime, but at most 30 days
+// before its end. Programs that renew certificates do so earlier, most when a third is left.
+func overdueAt(c *x509.Certificate) time.Time {
+	return c.NotAfter.Add(-min(c.NotAfter.Sub(c.NotBefore)/10, 30*24*time.Hour))
+}
+
+func byExpiry(a, b *x509.Certificate) int  { return a.NotAfter.Compare(b.NotAfter) }
+func byOverdue(a, b *x509.Certificate) int { return overdueAt(a).Compare(overdueAt(b)) }
+
+// Overdue returns when the renewal of the certificate or its CA becomes overdue.
+func (c *Certificate) Overdue() time.Time {
+	return overdueAt(slices.MinFunc(*c.chain.Load(), byOverdue))
+}
 
 // Expiry returns when the certificate expires, or its CA if that is earlier.
-func (c *Certificate) Expiry() time.Time { return *c.expiry.Load() }
+func (c *Certificate) Expiry() time.Time { return slices.MinFunc(*c.chain.Load(), byExpiry).NotAfter }
 
 // Check returns an error if no other node can accept the certificate: it has expired, or does not name
 // the advertised host.
 func (c *Certificate) Check() error {
 	if time.Now().After(c.Expiry()) {
-		return c.expiryError("expired")
+		return c.expiryError("expired", slices.MinFunc(*c.chain.Load(), byExpiry))
 	}
 	host, _, _ := net.SplitHostPort(c.cfg.AdvertisedAddr(c.cfg.RemoteAddr))
 	if err := c.Current().Leaf.VerifyHostname(host); err != nil && c.servesNodes() {
@@ -43,8 +54,8 @@ func (c *Certificate) Warning() error {
 			}
 		}
 	}
-	if time.Until(c.Expiry()) < expiryNotice {
-		return c.expiryError("expires")
+	if time.Now().After(c.Overdue()) {
+		return c.expiryError("expires", slices.MinFunc(*c.chain.Load(), byOverdue))
 	}
 	return nil
 }
@@ -52,30 +63,27 @@ func (c *Certificate) Warning() error {
 // servesNodes reports whether the certificate is meant for connections between nodes.
 func (c *Certificate) servesNodes() bool { return c.authorities != nil && !c.cfg.Standalone() }
 
-func (c *Certificate) expiryError(verb string) error {
-	when := c.Expiry().UTC().Format(time.RFC3339)
-	if c.Expiry().Before(c.Current().Leaf.NotAfter) {
+func (c *Certificate) expiryError(verb string, of *x509.Certificate) error {
+	when := of.NotAfter.UTC().Format(time.RFC3339)
+	if !of.Equal(c.Current().Leaf) {
 		return Errorf("tls-ca", "the certificate of the CA %s at %s: renew it, and restart the node", verb, when)
 	}
 	return Errorf("tls-cert", "the certificate %s at %s: renew it", verb, when)
 }
 
-// expiryOf returns the end of a certificate's longest-lived chain to tls-ca, or its own end if it has no
+// chainOf returns a certificate's longest-lived chain to tls-ca, or the certificate alone if it has no
 // such chain.
-func (c *Certificate) expiryOf(pair *tls.Certificate) time.Time {
+func (c *Certificate) chainOf(pair *tls.Certificate) []*x509.Certificate {
 	if c.authorities == nil {
-		return pair.Leaf.NotAfter
+		return []*x509.Certificate{pair.Leaf}
 	}
 	chains, err := c.verify(pair, x509.ExtKeyUsageAny)
 	if err != nil {
-		return pair.Leaf.NotAfter
+		return []*x509.Certificate{pair.Leaf}
 	}
-	var ends []time.Time
-	for _, chain := range chains {
-		first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-		ends = append(ends, first.NotAfter)
-	}
-	return slices.MaxFunc(ends, time.Time.Compare)
+	return slices.MaxFunc(chains, func(a, b []*x509.Certificate) int {
+		return byExpiry(slices.MinFunc(a, byExpiry), slices.MinFunc(b, byExpiry))
+	})
 }
 
 // verify returns the valid chains from a certificate to tls-ca.

@@ -4,4 +4,5 @@ package shortage
 
 import "errors"
 
-func FreeSpace(string) (float64, error) { return 0, errors.ErrUnsupported }
+// Space fails on this system.
+func Space(string) (free, size float64, err error) { return 0, 0, errors.ErrUnsupported }

@@ -4,11 +4,11 @@ package shortage
 
 import "syscall"
 
-// FreeSpace returns how many bytes an unprivileged program may still write.
-func FreeSpace(folder string) (float64, error) {
+// Space returns how many bytes an unprivileged program may still write to a folder, and the size of its disk.
+func Space(folder string) (free, size float64, err error) {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(folder, &st); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	return float64(st.Bavail) * float64(st.Bsize), nil
+	return float64(st.Bavail) * float64(st.Bsize), float64(st.Blocks) * float64(st.Bsize), nil
 }

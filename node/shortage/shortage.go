@@ -133,3 +133,9 @@ func (s *Watcher) Why(spec *request.Spec) string {
 	}
 	return ""
 }
+
+// FreeSpace returns the first result of [Space].
+func FreeSpace(folder string) (float64, error) {
+	free, _, err := Space(folder)
+	return free, err
+}

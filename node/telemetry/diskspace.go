@@ -17,11 +17,11 @@ import (
 // system does not block the other metrics.
 const diskTimeout = time.Second
 
-// diskSpace reports the free space in the folders to which a node writes.
+// diskSpace reports the free space and the size of the folders to which a node writes.
 type diskSpace struct {
-	desc    *prometheus.Desc
-	free    func(folder string) (bytes float64, err error)
-	folders []string
+	free, size *prometheus.Desc
+	space      func(folder string) (free, size float64, err error)
+	folders    []string
 	// asked marks, by index, the folders whose file systems have not responded yet.
 	asked []atomic.Bool
 }
@@ -34,22 +34,26 @@ func newDiskSpace(folders []string) *diskSpace {
 	slices.Sort(clean)
 	clean = slices.Compact(clean)
 	return &diskSpace{
-		desc:    prometheus.NewDesc("godwit_disk_free_bytes", "Room that is left in the data folder and the file roots.", []string{"folder"}, nil),
-		free:    shortage.FreeSpace,
+		free:    prometheus.NewDesc("godwit_disk_free_bytes", "Room that is left in the data folder and the file roots.", []string{"folder"}, nil),
+		size:    prometheus.NewDesc("godwit_disk_size_bytes", "Size of the disks of the data folder and the file roots.", []string{"folder"}, nil),
+		space:   shortage.Space,
 		folders: clean,
 		asked:   make([]atomic.Bool, len(clean)),
 	}
 }
 
 // Describe implements [prometheus.Collector].
-func (d *diskSpace) Describe(out chan<- *prometheus.Desc) { out <- d.desc }
+func (d *diskSpace) Describe(out chan<- *prometheus.Desc) {
+	out <- d.free
+	out <- d.size
+}
 
 // Collect implements [prometheus.Collector]. It omits values that are not available in time.
 func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
 	type answer struct {
-		folder string
-		bytes  float64
-		err    error
+		folder     string
+		free, size float64
+		err        error
 	}
 	answers := make(chan answer, len(d.folders))
 	wanted := 0
@@ -59,9 +63,9 @@ func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
 		}
 		wanted++
 		panics.Go(context.Background(), func() {
-			bytes, err := d.free(folder)
+			free, size, err := d.space(folder)
 			d.asked[i].Store(false)
-			answers <- answer{folder, bytes, err}
+			answers <- answer{folder, free, size, err}
 		})
 	}
 	late := time.After(diskTimeout)
@@ -69,7 +73,8 @@ func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
 		select {
 		case a := <-answers:
 			if a.err == nil {
-				out <- prometheus.MustNewConstMetric(d.desc, prometheus.GaugeValue, a.bytes, a.folder)
+				out <- prometheus.MustNewConstMetric(d.free, prometheus.GaugeValue, a.free, a.folder)
+				out <- prometheus.MustNewConstMetric(d.size, prometheus.GaugeValue, a.size, a.folder)
 			}
 		case <-late:
 			return

@@ -16,20 +16,20 @@ func TestDiskSpaceOfAFileSystemThatHangs(t *testing.T) {
 		d := newDiskSpace([]string{"/good", "/hangs", "/gone", "/good/"})
 		hangs := make(chan struct{})
 		calls := atomic.Int32{}
-		d.free = func(folder string) (float64, error) {
+		d.space = func(folder string) (free, size float64, err error) {
 			switch folder {
 			case "/hangs":
 				calls.Add(1)
 				<-hangs
 			case "/gone":
-				return 0, errors.New("no such folder")
+				return 0, 0, errors.New("no such folder")
 			}
-			return 7, nil
+			return 7, 9, nil
 		}
 		count := func() int {
 			out := make(chan prometheus.Metric, 8)
 			d.Collect(out)
-			return len(out)
+			return len(out) / 2 // the free space and the size
 		}
 		first := count()
 		second := count()

@@ -38,6 +38,7 @@ type Meter struct {
 	fenced      prometheus.Counter
 	rolledBack  prometheus.Gauge
 	expiry      prometheus.Gauge
+	overdue     prometheus.Gauge
 	reloaded    prometheus.Gauge
 	hostsDiffer prometheus.Gauge
 	stateWrites *prometheus.CounterVec
@@ -83,6 +84,7 @@ func NewMeter(version string) *Meter {
 	m.fenced = m.counter("godwit_fenced_writes_total", "Writes refused because another owner has the record.").WithLabelValues()
 	m.rolledBack = m.gauge("godwit_state_rollback_timestamp_seconds", "When the node last found that the state store had gone back in time, or 0.").WithLabelValues()
 	m.expiry = m.gauge("godwit_certificate_expiry_timestamp_seconds", "When the node's certificate or its CA expires, or 0 without TLS.").WithLabelValues()
+	m.overdue = m.gauge("godwit_certificate_overdue_timestamp_seconds", "When the renewal of the certificate or its CA becomes overdue, or 0 without TLS.").WithLabelValues()
 	m.reloaded = m.gauge("godwit_config_reload_success", "0 if the last reload has failed, otherwise 1.").WithLabelValues()
 	m.reloaded.Set(1)
 	m.hostsDiffer = m.gauge("godwit_config_hosts_differ", "1 unless most members have the same limits of hosts as this node.").WithLabelValues()
@@ -229,8 +231,11 @@ func (m *Meter) Fenced() { m.fenced.Inc() }
 // before its first scrape.
 func (m *Meter) RolledBack() { m.rolledBack.SetToCurrentTime() }
 
-// CertificateExpiry sets when the node's certificate expires.
-func (m *Meter) CertificateExpiry(at time.Time) { m.expiry.Set(float64(at.Unix())) }
+// Certificate sets when the renewal of the node's certificate becomes overdue, and when the certificate expires.
+func (m *Meter) Certificate(overdue, expiry time.Time) {
+	m.overdue.Set(float64(overdue.Unix()))
+	m.expiry.Set(float64(expiry.Unix()))
+}
 
 // Reloaded sets whether the last reload has succeeded.
 func (m *Meter) Reloaded(ok bool) { m.reloaded.Set(oneIf(ok)) }

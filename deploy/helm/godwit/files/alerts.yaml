@@ -52,12 +52,14 @@ groups:
           runbook: docs/monitoring.md#godwitstatewritesfail
 
       - alert: GodwitDiskFills
-        expr: godwit_disk_free_bytes < 2^30 or predict_linear(godwit_disk_free_bytes[1h], 4 * 3600) < 0
+        expr: |
+          godwit_disk_free_bytes < clamp_max(godwit_disk_size_bytes / 10, 2^30)
+            or predict_linear(godwit_disk_free_bytes[1h], 4 * 3600) < 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.folder }} of {{ $labels.instance }} fills up"
-          description: "Less than 1 GiB is left, or the folder will be full in four hours."
+          description: "Less than a tenth of the disk and less than 1 GiB is left, or the folder will be full in four hours."
           runbook: docs/monitoring.md#godwitdiskfills
 
       - alert: GodwitStateStoreSlow
@@ -235,11 +237,11 @@ groups:
           runbook: docs/monitoring.md#godwitsyncoverdue
 
       - alert: GodwitCertificateExpires
-        expr: (godwit_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400
+        expr: godwit_certificate_expiry_timestamp_seconds - time() and (godwit_certificate_overdue_timestamp_seconds > 0) < time()
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires within 30 days"
+          summary: "The certificate of {{ $labels.instance }} expires soon"
           description: "Clients and other nodes refuse an expired certificate. Time left: {{ $value | humanizeDuration }}."
           runbook: docs/monitoring.md#godwitcertificateexpires
 
