@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/speedtest"
 )
 
 // brokenMix returns the settings of a mix in which one node has a fault for a short time.
@@ -100,6 +101,31 @@ func TestAllNodesBroken(t *testing.T) {
 				t.Fatal(err)
 			}
 			wantHeld(t, r.Runs[0].Report, "L11")
+		})
+	}
+}
+
+// TestOrdinaryDays lets each ordinary day pass in a simulated cluster.
+func TestOrdinaryDays(t *testing.T) {
+	speedtest.Full(t)
+	for _, n := range ordinaryNemeses {
+		if n.Needs&needProcesses != 0 {
+			continue
+		}
+		t.Run(n.Kind, func(t *testing.T) {
+			t.Parallel()
+			o := brokenMix(n.Kind)
+			o.Secured = n.Needs&needSecured != 0
+			o.Transfers = 4
+			o.Size = 64 << 10
+			r, err := Simulate(t.Context(), SimulationOptions{Folder: t.ArtifactDir(), Seed: 1, Mix: o})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := r.Runs[0].Err; err != nil {
+				t.Fatal(err)
+			}
+			wantHeld(t, r.Runs[0].Report, "L12")
 		})
 	}
 }

@@ -104,7 +104,7 @@ func (o MixOptions) withDefaults() MixOptions {
 	o.PartSize = cmp.Or(o.PartSize, mixPart)
 	o.Objects = cmp.Or(o.Objects, 50)
 	o.Latency = cmp.Or(o.Latency, storeLatency)
-	for _, n := range brokenNemeses {
+	for _, n := range slices.Concat(brokenNemeses, ordinaryNemeses) {
 		named := n.Kind == o.Permanent || n.Kind == o.Everywhere || (len(o.Scenario.Kinds) > 0 && o.Scenario.has(n.Kind))
 		if named && n.Needs&needSecured != 0 {
 			o.Secured = true
@@ -287,10 +287,19 @@ func (m *mix) strikes(ctx context.Context) error {
 			waiting = append(waiting, choose(dice, table))
 		}
 		var s *strike
-		if s, waiting = m.decide(lasting, dice, waiting); s != nil {
-			left--
-			going.Go(func() { m.perform(ctx, lasting, s) })
+		if s, waiting = m.decide(lasting, dice, waiting); s == nil {
+			continue
 		}
+		left--
+		if !s.ordinary {
+			going.Go(func() { m.perform(ctx, lasting, s) })
+			continue
+		}
+		going.Wait()
+		if err := m.spendDay(ctx, s); err != nil {
+			m.fail(fmt.Errorf("%s: %w", s.kind, err))
+		}
+		calm = time.Since(m.began) + quietEvery
 	}
 	going.Wait()
 	return m.fault()

@@ -68,7 +68,7 @@ func TestNemeses(t *testing.T) {
 		kinds[n.Kind] = true
 	}
 	for _, s := range Scenarios {
-		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Size: 16 * mib, Scenario: s, OldBinary: "old"}, links: new(nodes.Network), machines: new(nodes.Network), proxy: new(proxy.Proxy), database: new(mixDatabase), replica: new(mixReplica)}
+		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Size: 16 * mib, Scenario: s, OldBinary: "old", Secured: true}, links: new(nodes.Network), machines: new(nodes.Network), proxy: new(proxy.Proxy), database: new(mixDatabase), replica: new(mixReplica)}
 		for _, kind := range s.Kinds {
 			if !slices.ContainsFunc(m.able(), func(n Nemesis) bool { return n.Kind == kind || strings.HasPrefix(n.Kind, kind+".") }) {
 				t.Errorf("%s wants %s, which is no fault", s.Name, kind)

@@ -87,6 +87,8 @@ type strike struct {
 	// side marks a fault of a server that nodes use. Such a fault does not count toward the limit
 	// of overlapping faults.
 	side bool
+	// ordinary marks an ordinary day, which uses only kind, nodes and begin.
+	ordinary bool
 	// afresh means that the affected transfers restart from the beginning. hit returns the affected
 	// transfers; it is set only for faults that affect just some of the unfinished transfers.
 	afresh bool
@@ -94,7 +96,7 @@ type strike struct {
 }
 
 // Nemeses lists all nemeses except those of a database, which cannot be simulated, and rollbacks.
-var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses, brokenNemeses)
+var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses, brokenNemeses, ordinaryNemeses)
 
 // have returns the requirements that this mix meets.
 func (m *mix) have() need {

@@ -47,6 +47,11 @@ var Scenarios = []Scenario{
 		Kinds: []string{faultBroken},
 	},
 	{
+		Name:  faultOrdinary,
+		About: "let ordinary days pass, which must impair no node",
+		Kinds: []string{faultOrdinary},
+	},
+	{
 		Name:  "store",
 		About: "have the store lose, refuse, throttle, delay and repeat calls, and be away",
 		Kinds: []string{"store", "cut.store"},

@@ -181,7 +181,7 @@ func plan(seed uint64, o MixOptions) simulatedMix {
 		o.Transfers = cmp.Or(o.Transfers, 4)
 		o.Size = cmp.Or(o.Size, 64<<10)
 	}
-	if o.Permanent != "" || o.Everywhere != "" || o.Scenario.Name == faultBroken {
+	if o.Permanent != "" || o.Everywhere != "" || o.Scenario.Name == faultBroken || o.Scenario.Name == faultOrdinary {
 		size = max(size, 3)
 	}
 	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, size)

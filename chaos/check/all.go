@@ -36,4 +36,5 @@ var All = []Check{
 	{"L9", "While a healthy node could do it, no work stands still for more than 60 s.", nothingStandsStill},
 	{"L10", "A repaired node completes work again.", workReturns},
 	{"L11", "While all nodes have the same fault, no shard moves more than twice.", shardsStay},
+	{"L12", "An ordinary day impairs no node, raises no warning, and leaves each node its share of the work.", daysDoNoHarm},
 }

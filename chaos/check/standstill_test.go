@@ -60,6 +60,8 @@ func TestPromisesAboutBrokenNodes(t *testing.T) {
 		{"L10", "work returns", Held, events{one, late, ended(230, "v", "b")}},
 		{"L10", "work stays away", Violated, events{one, first, late, ended(230, "v", "a"), ended(240, "t", "b")}},
 		{"L11", "there and back", Held, events{all, table(1, "a"), table(20, "b"), table(30, "a"), table(40, "a"), table(210, "b")}},
+		{"L12", "nothing happens", Held, events{at(10, history.Event{Day: &history.Day{}})}},
+		{"L12", "a node is impaired", Violated, events{at(10, history.Event{Day: &history.Day{Harm: []string{"a is cut off"}}})}},
 		{"L11", "in circles", Violated, events{all, table(1, "a"), table(20, "b"), table(30, "a"), table(40, "b")}},
 	} {
 		tc.check(t)

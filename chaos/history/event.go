@@ -24,6 +24,7 @@ type Event struct {
 
 	Run      *Run      `json:"run,omitempty"`
 	Fault    *Fault    `json:"fault,omitempty"`
+	Day      *Day      `json:"day,omitempty"`
 	Process  *Process  `json:"process,omitempty"`
 	Call     *Call     `json:"call,omitempty"`
 	Store    *Store    `json:"store,omitempty"`
@@ -110,6 +111,13 @@ const (
 // Is reports whether the fault has the given kind or a subkind of it.
 func (f *Fault) Is(kind string) bool {
 	return f.Kind == kind || strings.HasPrefix(f.Kind, kind+".")
+}
+
+// Day is an ordinary day. Unlike a [Fault], it excuses nothing.
+type Day struct {
+	Kind string `json:"kind"`
+	// Harm describes what the harness has seen go wrong.
+	Harm []string `json:"harm,omitempty"`
 }
 
 // The steps in the life of a process.

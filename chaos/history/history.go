@@ -15,7 +15,7 @@ type History struct {
 	Events []Event
 	// These fields hold the events of each kind, in the same order as Events. Faults are also
 	// ordered by start time.
-	Faults, Processes, Calls, Stores, Serves, Deliveries,
+	Faults, Days, Processes, Calls, Stores, Serves, Deliveries,
 	Looks, Samples, Transfers, Groups, Findings, Changes, Syncs, Advances, Accesses, Writes, Inboxes []*Event
 
 	lives map[string][]Life
@@ -55,6 +55,8 @@ func (h *History) file(e *Event) {
 		h.Run = *e.Run
 	case e.Fault != nil:
 		add(&h.Faults)
+	case e.Day != nil:
+		add(&h.Days)
 	case e.Process != nil:
 		add(&h.Processes)
 	case e.Call != nil:

@@ -19,6 +19,8 @@ import (
 const (
 	// longValidity outlasts every run and every wrong clock.
 	longValidity = 365 * 24 * time.Hour
+	// backdating lets a node whose clock is behind accept a new certificate.
+	backdating = 2 * time.Hour
 	// shortValidity gives a node the time to load a certificate before it expires.
 	shortValidity = 2 * time.Second
 )
@@ -58,7 +60,7 @@ func (a *authority) write(name, kind string, der []byte) error {
 // sign completes a certificate, and writes it under a name.
 func (a *authority) sign(name string, template *x509.Certificate, validity time.Duration) (*x509.Certificate, error) {
 	template.Subject = pkix.Name{CommonName: name}
-	template.NotBefore = time.Now().Add(-longValidity)
+	template.NotBefore = time.Now().Add(-backdating)
 	template.NotAfter = time.Now().Add(validity)
 	der, err := x509.CreateCertificate(rand.Reader, template, a.root, a.key.Public(), a.key)
 	if err != nil {
@@ -110,6 +112,11 @@ func (c *Cluster) ExpireCertificate(ctx context.Context, n *Node) error {
 
 // RenewCertificate gives a running node a valid certificate.
 func (c *Cluster) RenewCertificate(n *Node) error { return c.replaceCertificate(n, longValidity) }
+
+// ShortenCertificate gives a running node a new certificate with a short lifetime.
+func (c *Cluster) ShortenCertificate(n *Node, lifetime time.Duration) error {
+	return c.replaceCertificate(n, lifetime-backdating)
+}
 
 func (c *Cluster) replaceCertificate(n *Node, validity time.Duration) error {
 	if err := c.authority.issue(n, validity); err != nil {

@@ -19,8 +19,9 @@ type Member struct {
 		Running int `json:"running"`
 		Queued  int `json:"queued"`
 	} `json:"transfers"`
-	Version    string `json:"version"`
-	Impairment string `json:"impairment"`
+	Version    string   `json:"version"`
+	Impairment string   `json:"impairment"`
+	Warnings   []string `json:"warnings"`
 }
 
 // maxAnswer limits the size of a response that is read into memory, in bytes.

@@ -1,0 +1,157 @@
+package chaos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"godwit/chaos/history"
+	"godwit/chaos/nodes"
+	"godwit/client"
+	"godwit/transfer/errcode"
+)
+
+// An ordinary day is something that happens to healthy installations, and that a guard could mistake for a
+// fault. It takes its turn among the faults, but waits until the cluster has recovered from them, so that any harm
+// is its own. The load goes on meanwhile.
+
+const (
+	// faultOrdinary begins the kinds of ordinary days.
+	faultOrdinary = "ordinary"
+	// recoveredFor is how long a cluster must be healthy before a day, because a node may report a fault after
+	// its end. A day is left out if that does not happen within turnTimeout.
+	recoveredFor = 5 * time.Second
+	// dayLength is longer than a node takes to be impaired or to raise a warning.
+	dayLength = 25 * time.Second
+	// probesPerNode is how many transfers each node is asked for after a day. Their ids reach the shards of all nodes.
+	probesPerNode = 16
+)
+
+// ordinaryNemeses are the ordinary days.
+var ordinaryNemeses = []Nemesis{
+	ordinary("certificate", "a node gets a certificate that is valid for a day", needSecured, shortenCertificate),
+}
+
+// ordinary returns the nemesis of a day. begin gets a random node, and the day ends dayLength after begin has
+// returned. No other fault holds a node in that time.
+func ordinary(name, about string, needs need, begin injector) Nemesis {
+	return Nemesis{
+		Kind:   faultOrdinary + "." + name,
+		About:  about,
+		Needs:  needs,
+		Weight: 3,
+		Strike: func(m *mix, dice *mathrand.Rand) *strike {
+			n := m.c.Nodes()[dice.IntN(m.opts.Nodes)]
+			roll := dice.IntN(1 << 20)
+			return &strike{
+				ordinary: true,
+				nodes:    []*nodes.Node{n},
+				begin:    func(ctx context.Context) (undo, error) { return begin(ctx, m, n, roll) },
+			}
+		},
+	}
+}
+
+func shortenCertificate(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
+	return func(context.Context) error { return m.c.RenewCertificate(n) }, m.c.ShortenCertificate(n, 24*time.Hour)
+}
+
+// spendDay lets an ordinary day pass, and records its harm. No fault may be under way.
+func (m *mix) spendDay(ctx context.Context, s *strike) error {
+	if trouble := m.awaitRecovery(ctx); trouble != nil {
+		m.opts.Logf("%s is left out: %q", s.kind, trouble)
+		return nil
+	}
+	m.opts.Logf("%s [%s]", s.kind, s.nodes[0].Name)
+	began := m.rec.Now()
+	var alarms []string
+	var watcher sync.WaitGroup
+	watching, stop := context.WithCancel(ctx)
+	watcher.Go(func() {
+		for nodes.Idle(watching, watchEvery) == nil {
+			alarms = union(alarms, m.alarms(watching))
+		}
+	})
+	end, err := s.begin(ctx)
+	if err == nil {
+		err = nodes.Idle(ctx, dayLength)
+	}
+	stop()
+	watcher.Wait()
+	day := &history.Day{Kind: s.kind, Harm: union(alarms, m.troubles(ctx))}
+	if end != nil {
+		err = errors.Join(err, end(context.WithoutCancel(ctx)))
+	}
+	m.rec.Add(history.Event{At: began, End: m.rec.Now(), Day: day})
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.faults[s.kind]++
+	return err
+}
+
+// awaitRecovery waits until the cluster has had no troubles for recoveredFor. After turnTimeout, it returns
+// those that remain.
+func (m *mix) awaitRecovery(ctx context.Context) []string {
+	began := time.Now()
+	for since := began; time.Since(since) < recoveredFor; {
+		if troubles := union(m.alarms(ctx), m.troubles(ctx)); len(troubles) > 0 {
+			if time.Since(began) > turnTimeout {
+				return troubles
+			}
+			since = time.Now()
+		}
+		if err := nodes.Idle(ctx, 2*watchEvery); err != nil {
+			return []string{err.Error()}
+		}
+	}
+	return nil
+}
+
+// alarms returns the impairments and warnings that the nodes show. There must be none at any time of a day.
+func (m *mix) alarms(ctx context.Context) (found []string) {
+	for _, n := range m.c.Live() {
+		members, _ := n.Members(ctx) // the node may be restarting
+		for name, member := range members {
+			if member.Impairment != "" && member.State != "DEAD" {
+				found = append(found, fmt.Sprintf("%s has the impairment %s", name, member.Impairment))
+			}
+			if len(member.Warnings) > 0 && member.State != "DEAD" {
+				found = append(found, fmt.Sprintf("%s has the warnings %v", name, member.Warnings))
+			}
+		}
+	}
+	return found
+}
+
+// troubles returns what keeps nodes from doing their share. There must be none at the end of a day.
+func (m *mix) troubles(ctx context.Context) (found []string) {
+	live := m.c.Live()
+	for _, n := range live {
+		members, _ := n.Members(ctx) // an error leaves no member
+		if slices.ContainsFunc(live, func(other *nodes.Node) bool { return members[other.Name].State != "ALIVE" }) {
+			found = append(found, n.Name+" does not see all nodes as ALIVE")
+		}
+		if members[n.Name].Shards == 0 {
+			found = append(found, n.Name+" has no shards")
+		}
+		if err := probeShards(ctx, n); err != nil {
+			found = append(found, fmt.Sprintf("%s does not reach all shards: %v", n.Name, err))
+		}
+	}
+	return found
+}
+
+// probeShards asks a node for transfers that do not exist, which only the owners of their shards can know.
+func probeShards(ctx context.Context, n *nodes.Node) error {
+	for i := range probesPerNode {
+		_, err := n.Get(ctx, fmt.Sprint("absent-", i))
+		if refusal, ok := errors.AsType[*client.Error](err); !ok || refusal.Code != string(errcode.NotFound) {
+			return err
+		}
+	}
+	return nil
+}
