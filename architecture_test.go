@@ -220,6 +220,7 @@ var owners = map[string][]string{
 	"go.opentelemetry.io/otel":            {"actors", "node/telemetry"},
 	"github.com/coreos/go-oidc":           {"node/auth"},
 	"github.com/go-jose":                  {"node/auth"},
+	"github.com/KimMachineGun":            {"node/config"},
 	"github.com/aws":                      {"storage/backend/s3"},
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/sharding/ownership"
+	"godwit/actors/shardactor"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/hostlimit"
@@ -79,6 +80,11 @@ func (s *System) Hosts(ctx context.Context) ([]hostlimit.Status, error) { return
 
 // HostsHere is like [System.Hosts], with only this node's share and use of each host.
 func (s *System) HostsHere(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.Here(ctx) }
+
+// FitRetention returns a retention that fits if this node has nearly most ended transfers, and otherwise 0.
+func (s *System) FitRetention(ctx context.Context, most int) (time.Duration, error) {
+	return message.Ask[time.Duration](ctx, s.actors.Registry, &shardactor.FitRetention{Most: most})
+}
 
 // Links returns the network links of this node.
 func (s *System) Links() []LinkStatus { return s.cfg.Links.List() }

@@ -121,6 +121,9 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	if err != nil {
 		return nil, err
 	}
+	if cfg.MemoryBudget == 0 { // a program that states a budget knows its memory best
+		full.Memory = config.OwnMemory()
+	}
 	if err := os.MkdirAll(full.DataDir, 0o700); err != nil {
 		return nil, &config.Error{
 			Key:     "data-dir",

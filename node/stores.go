@@ -20,7 +20,8 @@ func (n *Node) openStores() (err error) {
 		n.cfg.Logger.Warn("a parameter of the state store has no effect", slog.String("reason", warning))
 	}
 	n.state.S3.Dial = n.cfg.Dialer()
-	n.buffers = backend.NewBufferPool(int64(n.cfg.MemoryBudget))
+	n.buffers = backend.NewBufferPool(int64(n.cfg.Buffers()))
+	n.buffers.SetLargest(int64(n.cfg.MemoryBudget)) // a smaller budget must not make transfers with large parts fail
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
 	observed := n.state // the lease judges the connections for records
 	observed.S3.Observer = n.servers.Observer(namespace.Default)

@@ -23,6 +23,7 @@ const (
 	warnRestart     = "restart-needed"
 	warnHosts       = "hosts-differ"
 	warnDataDir     = "data-dir-full"
+	warnHistory     = "history-large"
 )
 
 const (
@@ -86,6 +87,7 @@ func (n *Node) watchWarnings(ctx context.Context) error {
 			err := n.compareHostLimits()
 			n.metrics.HostsDiffer(err != nil)
 			n.warn(warnHosts, err)
+			n.warnOfHistory(ctx, n.cfg.MaxHistory())
 		}
 		select {
 		case <-ctx.Done():
@@ -100,6 +102,21 @@ func (n *Node) warnOfCertificate() {
 		n.metrics.Certificate(n.cert.Overdue(), n.cert.Expiry())
 		n.warn(warnCertificate, n.cert.Warning())
 	}
+}
+
+// warnOfHistory warns if the node has nearly the most ended transfers that fit into its memory.
+func (n *Node) warnOfHistory(ctx context.Context, most int) {
+	ctx, cancel := context.WithTimeout(ctx, warningInterval)
+	defer cancel()
+	fitting, err := n.engine.FitRetention(ctx, most)
+	if err != nil {
+		return // the next check decides
+	}
+	if fitting > 0 && fitting < n.cfg.Retention { // a restart with a shorter retention keeps expired records for some hours
+		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: set --retention %s, or give the node more memory", most, fitting)
+	}
+	n.metrics.HistoryLarge(err != nil)
+	n.warn(warnHistory, err)
 }
 
 // checkDataSpace returns an error if the disk of the data folder is known to be full.

@@ -81,6 +81,38 @@ func TestWarningsReachOtherNodes(t *testing.T) {
 	})
 }
 
+func TestLargeHistoryWarnsWithARetentionThatFits(t *testing.T) {
+	simulate(t, func(s *simulation) {
+		api := s.client(s.start(ip1))
+		n := s.nodes[ip1]
+		folder := s.serveFolder(s.TempDir(), func() int { return http.StatusNotFound })
+		end := func(ids ...string) {
+			for _, id := range ids {
+				s.after(api, time.Second, between(id, folder+id, "s3://results/"+id))
+			}
+		}
+		want := func(advice string, metric float64) {
+			s.Helper()
+			n.warnOfHistory(s.Context(), 5)
+			got := n.warnings.get()[warnHistory]
+			if (got == "") != (advice == "") || !strings.Contains(got, advice) || s.sample(ip1, "godwit_history_large") != metric {
+				s.Errorf("the warning is %q, want %q and the metric %v", got, advice, metric)
+			}
+		}
+		end("a", "b", "c")
+		time.Sleep(5 * time.Minute)
+		end("d")
+		s.must(api.Create(s.Context(), between("waits", folder+"waits", "s3://results/waits"), false))
+		want("", 0)
+		end("e")
+		want("--retention 4m0s,", 1)
+		time.Sleep(time.Hour)
+		want("--retention 1h0m0s,", 1)
+		n.cfg.Retention = time.Hour
+		want("", 0)
+	})
+}
+
 func TestCertificatesAreChecked(t *testing.T) {
 	const day = 24 * time.Hour
 	for name, tc := range map[string]struct {

@@ -63,6 +63,8 @@ func (r *registry) receiveSets(ctx actor.Context) {
 		r.onMayMove(ctx, msg)
 	case *Status:
 		r.onStatus(ctx, msg)
+	case *FitRetention:
+		ctx.Respond(r.fitRetention(msg.Most))
 	case *ordersReceived:
 		r.onOrders(ctx, msg)
 	case *verified:

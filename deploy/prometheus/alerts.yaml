@@ -245,6 +245,15 @@ groups:
           description: "Clients and other nodes refuse an expired certificate. Time left: {{ $value | humanizeDuration }}."
           runbook: docs/monitoring.md#godwitcertificateexpires
 
+      - alert: GodwitHistoryLarge
+        expr: godwit_history_large == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Ended transfers are about to fill the memory of {{ $labels.instance }}"
+          description: "godwit doctor and the node's log name a retention that fits."
+          runbook: docs/monitoring.md#godwithistorylarge
+
       - alert: GodwitReloadFailed
         expr: godwit_config_reload_success == 0
         labels: {severity: warning}

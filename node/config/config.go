@@ -62,7 +62,7 @@ type Config struct {
 	Retention time.Duration `yaml:"retention"`
 	// RetryFor is the patience of transfers and syncs that specify neither their own nor their retries.
 	RetryFor time.Duration `yaml:"retry-for"`
-	// MemoryBudget bounds the buffers of parts in flight, 256M by default.
+	// MemoryBudget bounds the buffers of parts in flight, 256M by default. See also [Config.Buffers].
 	MemoryBudget ByteSize `yaml:"memory-budget"`
 	// FileRoots are the folders below which file:// destinations are allowed. Without roots,
 	// file:// is refused altogether.
@@ -131,6 +131,8 @@ type Config struct {
 	// Version is shown to users; Logger may be nil.
 	Version string       `yaml:"-"`
 	Logger  *slog.Logger `yaml:"-"`
+	// Memory is [OwnMemory], or zero if the node is to ignore it.
+	Memory Memory `yaml:"-"`
 	// Host is nil except in a simulation.
 	Host Host `yaml:"-"`
 }
@@ -221,7 +223,7 @@ func (c Config) Validate() (Config, error) {
 	for _, step := range []func(*Config) error{
 		(*Config).fillDefaults,
 		(*Config).checkRoots, (*Config).checkEgress, (*Config).checkCommands, (*Config).checkChannels, (*Config).checkLinks,
-		(*Config).checkHosts, (*Config).checkSecrets, (*Config).checkExposure,
+		(*Config).checkHosts, (*Config).checkSecrets, (*Config).checkExposure, (*Config).checkMemory,
 	} {
 		if err := step(&c); err != nil {
 			return Config{}, err

@@ -41,6 +41,7 @@ type Meter struct {
 	overdue     prometheus.Gauge
 	reloaded    prometheus.Gauge
 	hostsDiffer prometheus.Gauge
+	history     prometheus.Gauge
 	stateWrites *prometheus.CounterVec
 	members     *prometheus.GaugeVec
 	impaired    *prometheus.GaugeVec
@@ -88,6 +89,7 @@ func NewMeter(version string) *Meter {
 	m.reloaded = m.gauge("godwit_config_reload_success", "0 if the last reload has failed, otherwise 1.").WithLabelValues()
 	m.reloaded.Set(1)
 	m.hostsDiffer = m.gauge("godwit_config_hosts_differ", "1 unless most members have the same limits of hosts as this node.").WithLabelValues()
+	m.history = m.gauge("godwit_history_large", "1 if ended transfers are about to fill the memory of the node.").WithLabelValues()
 	m.stateWrites = m.counter("godwit_state_writes_total", "Writes to the state store, by operation and result.", "op", "result")
 	m.storeTimes = m.histogram("godwit_state_write_seconds", "Duration of writes to the state store, by operation.", shortTimes, "op")
 	m.calls = m.histogram("godwit_api_seconds", "Duration of API calls, by method.", shortTimes, "method")
@@ -242,6 +244,9 @@ func (m *Meter) Reloaded(ok bool) { m.reloaded.Set(oneIf(ok)) }
 
 // HostsDiffer sets whether the node's limits of hosts differ from those of its cluster.
 func (m *Meter) HostsDiffer(differ bool) { m.hostsDiffer.Set(oneIf(differ)) }
+
+// HistoryLarge records whether the node keeps too many ended transfers.
+func (m *Meter) HistoryLarge(large bool) { m.history.Set(oneIf(large)) }
 
 // StateWrite implements [actors.Meter].
 func (m *Meter) StateWrite(op, result string, took time.Duration) {

@@ -16,8 +16,8 @@ import (
 // Returned buffers are kept for reuse and count against the budget, so that used and idle buffers
 // together never exceed it. A pool is safe for concurrent use.
 type BufferPool struct {
-	budget int64
-	sem    *semaphore.Weighted
+	budget, largest int64
+	sem             *semaphore.Weighted
 
 	mu sync.Mutex
 	// inUse and idle are the bytes in use and those kept for reuse, guarded
@@ -33,14 +33,19 @@ type BufferPool struct {
 // NewBufferPool returns a pool that lends at most budgetBytes at a time.
 func NewBufferPool(budgetBytes int64) *BufferPool {
 	return &BufferPool{
-		budget: budgetBytes,
-		sem:    semaphore.NewWeighted(budgetBytes),
-		free:   make(map[int][][]byte),
+		budget:  budgetBytes,
+		largest: budgetBytes,
+		sem:     semaphore.NewWeighted(budgetBytes),
+		free:    make(map[int][][]byte),
 	}
 }
 
 // Budget is the number of bytes the pool lends at most.
 func (p *BufferPool) Budget() int64 { return p.budget }
+
+// SetLargest allows a buffer of up to size bytes, which is lent alone if it exceeds the budget. It must be called
+// before the pool is used.
+func (p *BufferPool) SetLargest(size int64) { p.largest = size }
 
 // SetOverhead makes memory outside the pool count against the budget. The function returns its current size in
 // bytes, and must not block. Buffers are never taken back, and a single buffer may have the whole budget.
@@ -77,23 +82,23 @@ func (p *BufferPool) InUse() int64 {
 }
 
 // Get waits until the budget has capacity and returns a buffer of length n, whose content is
-// arbitrary. It returns [storage.ErrInvalid] if n is negative or exceeds the whole budget, and
+// arbitrary. It returns [storage.ErrInvalid] if n is negative or exceeds the largest size, and
 // [storage.ErrUnavailable] if ctx ends first.
 func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
-	if n < 0 || int64(n) > p.budget {
+	if n < 0 || int64(n) > p.largest {
 		return nil, &storage.Error{
 			Op:   "get buffer",
 			Name: fmt.Sprint(n),
 			Kind: storage.ErrInvalid,
-			Err:  fmt.Errorf("the budget is %d bytes", p.budget),
+			Err:  fmt.Errorf("the budget is %d bytes", p.largest),
 		}
 	}
 	if n == 0 {
 		return nil, nil
 	}
-	size := min(BufferSize(n), int(p.budget))
+	size := max(n, min(BufferSize(n), int(p.budget)))
 	p.release(0) // the overhead may have changed
-	if err := p.sem.Acquire(ctx, int64(size)); err != nil {
+	if err := p.sem.Acquire(ctx, min(int64(size), p.budget)); err != nil {
 		return nil, &storage.Error{Op: "get buffer", Name: fmt.Sprint(n), Kind: storage.ErrUnavailable, Err: err}
 	}
 	if buf := p.take(size); buf != nil {
@@ -114,7 +119,7 @@ func (p *BufferPool) Put(buf []byte) {
 	p.idle += int64(size)
 	p.free[size] = append(p.free[size], buf[:0])
 	p.mu.Unlock()
-	p.release(int64(size))
+	p.release(min(int64(size), p.budget))
 }
 
 // take adds size to the bytes in use and returns an idle buffer of that size. If there is none, it

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"godwit/internal/speedtest"
 	"godwit/storage"
@@ -129,4 +130,27 @@ func TestLargeBuffersShareFewSizes(t *testing.T) {
 	if len(sizes) > 2 {
 		t.Errorf("%d sizes of buffers between 16 and 32 MiB, want at most 2", len(sizes))
 	}
+}
+
+func TestBufferBeyondTheBudgetIsLentAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const budget, largest = 1 << 20, 3 << 20
+		pool := backend.NewBufferPool(budget)
+		pool.SetLargest(largest)
+		if _, err := pool.Get(t.Context(), largest+1); !errors.Is(err, storage.ErrInvalid) {
+			t.Errorf("a buffer beyond the largest size: %v", err)
+		}
+		for _, size := range []int{largest, budget + 1, budget} {
+			buf, err := pool.Get(t.Context(), size)
+			if err != nil || len(buf) != size {
+				t.Fatalf("got %d bytes, %v; want %d", len(buf), err, size)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			if _, err := pool.Get(ctx, 1); err == nil {
+				t.Errorf("a second buffer was lent beside one of %d bytes", size)
+			}
+			cancel()
+			pool.Put(buf)
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/node"
+	"godwit/node/config"
 )
 
 // NewDoctor makes the command that checks a configuration.
@@ -27,6 +28,7 @@ The check writes small test records and objects and removes them.`,
 			if err != nil {
 				return err
 			}
+			cfg.Memory = config.OwnMemory()
 			report := node.Doctor(cmd.Context(), node.DoctorConfig{Config: cfg, Buckets: buckets})
 			if err := printReport(a, report); err != nil {
 				return err

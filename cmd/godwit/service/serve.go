@@ -49,6 +49,7 @@ same shared folders as --file-root.`,
 			if err != nil {
 				return err
 			}
+			cfg.Memory = config.OwnMemory()
 			warnOfProxyVariables(cmd.Context(), a, &cfg)
 			n, err := node.New(cfg)
 			if err != nil {

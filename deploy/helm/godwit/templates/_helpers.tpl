@@ -110,6 +110,7 @@ capabilities:
 
 {{/* What no schema can say. */}}
 {{- define "godwit.check" -}}
+{{- include "godwit.checkMemory" . -}}
 {{- if not .Values.stateStore -}}
 {{- fail "stateStore: say where the state is, s3://bucket/prefix?endpoint=https://… or postgres://user@host/database" -}}
 {{- end -}}

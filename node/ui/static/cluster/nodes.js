@@ -32,6 +32,7 @@ const warnings = {
   'restart-needed': 'A changed setting needs a restart.',
   'hosts-differ': 'Its limits for hosts differ from those of other nodes.',
   'data-dir-full': 'Its data folder is full.',
+  'history-large': 'Ended transfers are about to fill its memory.',
 };
 const cordonHint = 'Cordon and Drain move the transfers of a node to the other nodes. If no other node can take them, '
   + 'a cordoned node finishes the running transfers and pauses the rest.';

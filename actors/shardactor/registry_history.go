@@ -1,0 +1,42 @@
+package shardactor
+
+import (
+	"math/bits"
+	"time"
+
+	"godwit/actors/internal/sharding/index"
+	"godwit/transfer/namespace"
+)
+
+// FitRetention requests the result of [registry.fitRetention] for a node with room for Most ended transfers.
+type FitRetention struct{ Most int }
+
+// fitRetention returns 0 unless ended transfers take more than four fifths of their room. It then returns a retention
+// that keeps at most half. That is a power of two of minutes or hours, so that the advice seldom changes.
+func (r *registry) fitRetention(most int) time.Duration {
+	large := most - most/5
+	if r.index.Len() <= large {
+		return 0
+	}
+	var byAge [64]int // by the number of bits of the age in minutes
+	ended := 0
+	now := time.Now()
+	r.index.Each(&index.Query{Namespace: namespace.All}, func(e *index.Entry) bool {
+		if at := e.Finished(); !at.IsZero() {
+			byAge[bits.Len(uint(max(now.Sub(at)/time.Minute, 0)))]++
+			ended++
+		}
+		return true
+	})
+	if ended <= large {
+		return 0
+	}
+	n := 0
+	for kept := byAge[0] + byAge[1]; kept <= most/2; kept += byAge[n+1] {
+		n++
+	}
+	if n >= 6 {
+		return time.Hour << (n - 6)
+	}
+	return time.Minute << n
+}
