@@ -33,15 +33,21 @@ func compareRelease(ctx context.Context, o options, s *stage, selected []row, w 
 		if err != nil {
 			return fmt.Errorf("row %s: %w", r.name, err)
 		}
+		failures = errors.Join(failures, r.verdict(o.scale, both))
+		if r.figures != nil {
+			r.reportFigures(w, o.scale, both)
+			continue
+		}
 		t.add(append([]string{r.name, source.String()}, ratioCells(release, current)...)...)
 		for _, e := range both {
 			if e.err != nil {
 				fmt.Fprintf(&notes, "\n- %s cannot run the row %s: %v\n", e.name, r.name, e.err)
 			}
 		}
-		failures = errors.Join(failures, r.verdict(both))
 	}
-	fmt.Fprintf(w, "\n### This build against %s (a ratio below 1 is better)\n\n%s%s", label, t.String(), notes.String())
+	if len(t.rows) > 0 {
+		fmt.Fprintf(w, "\n### This build against %s (a ratio below 1 is better)\n\n%s%s", label, t.String(), notes.String())
+	}
 	return failures
 }
 

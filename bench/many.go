@@ -179,12 +179,7 @@ func (c *cluster) cpu() (used [manyNodes]float64) {
 // memory returns the total memory of all nodes, in MiB.
 func (c *cluster) memory() (total int) {
 	for _, node := range c.nodes {
-		if _, rest, found := strings.Cut(node.proc("status"), "VmRSS:"); found {
-			kib, err := strconv.Atoi(strings.Fields(rest)[0])
-			if err == nil {
-				total += kib >> 10
-			}
-		}
+		total += int(node.memory("VmRSS") / mib)
 	}
 	return total
 }

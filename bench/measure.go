@@ -24,6 +24,8 @@ type sample struct {
 	rss int64
 	// counted is the count of the row's gauge.
 	counted int64
+	// figures replace all other fields in a row that has them.
+	figures []figure
 }
 
 // command is a process to run, with its program, arguments and additional environment variables.

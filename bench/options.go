@@ -62,7 +62,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&o.dir, "dir", "", "existing `folder` to work in (default the system's temporary folder)")
 	fs.BoolVar(&o.keep, "keep", false, "leave the work folder, with the logs of servers and tools, in place")
 	fs.DurationVar(&o.rtt, "rtt", 40*time.Millisecond, "round trip time to distant servers")
-	fs.DurationVar(&o.timeout, "timeout", 10*time.Minute, "longest time for one command")
+	fs.DurationVar(&o.timeout, "timeout", 10*time.Minute, fmt.Sprintf("longest time for one command; the rows on sizing get %d times as long", longRows))
 	fs.Int64Var(&o.killSize, "kill-size", 1024, "MiB of the file of the kill scenario")
 	fs.Int64Var(&o.killRate, "kill-rate", 100, "MiB a second that the origin of the kill scenario serves in all")
 	fs.IntVar(&o.transfers, "transfers", 1_000_000, "transfers of the many scenario")

@@ -20,11 +20,13 @@ type row struct {
 	onRequest bool
 	// direct, if not nil, measures a row that copies no files. Its tool has no command.
 	direct func(ctx context.Context, p programs, work workload, scale float64) (sample, error)
+	// figures, if not nil, measures a row that reports figures of its own. Its tool has no command.
+	figures func(ctx context.Context, p programs, work workload, scale float64) ([]figure, error)
 }
 
 // rows returns the rows of the speed scenario, in the order of the report.
 func rows() []row {
-	return slices.Concat(fileRows(), batchRows(), treeRows(), listRows(), cloudRows(), pageRows())
+	return slices.Concat(fileRows(), batchRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows())
 }
 
 func rowNames() []string {

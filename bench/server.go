@@ -34,6 +34,19 @@ type server struct {
 // startServer starts a process and waits until addr accepts connections. The output goes to a file
 // in the folder logs.
 func startServer(ctx context.Context, name, addr, logs string, c command) (*server, error) {
+	s, err := startProcess(ctx, name, logs, c)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.awaitListening(ctx, addr); err != nil {
+		s.stop()
+		return nil, fmt.Errorf("start %s: %w (see %s with -keep)", name, err, s.log.Name())
+	}
+	return s, nil
+}
+
+// startProcess is like startServer, but does not wait.
+func startProcess(ctx context.Context, name, logs string, c command) (*server, error) {
 	log, err := os.Create(filepath.Join(logs, name+".log"))
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
@@ -47,10 +60,6 @@ func startServer(ctx context.Context, name, addr, logs string, c command) (*serv
 		s.cmd.Wait() //nolint:errcheck // it ends by a signal
 		close(s.ended)
 	}()
-	if err := s.awaitListening(ctx, addr); err != nil {
-		s.stop()
-		return nil, fmt.Errorf("start %s: %w (see %s with -keep)", name, err, log.Name())
-	}
 	return s, nil
 }
 
@@ -99,6 +108,44 @@ func (s *server) cpu() time.Duration {
 		return 0
 	}
 	return time.Duration(user+system) * tick
+}
+
+// memory returns a size in /proc/PID/status in bytes, such as VmRSS or its peak VmHWM, or 0 if the process has exited.
+func (s *server) memory(field string) int64 {
+	_, rest, found := strings.Cut(s.proc("status"), field+":")
+	if !found {
+		return 0
+	}
+	size, _ := strconv.ParseInt(strings.Fields(rest)[0], 10, 64)
+	return size * kib
+}
+
+// await polls until done returns true. It fails if the process ends first.
+func (s *server) await(ctx context.Context, done func() (bool, error)) error {
+	for {
+		gone := s.hasEnded()
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		if gone {
+			var output tail
+			log, _ := os.ReadFile(s.log.Name()) // the log only adds to the message
+			_, _ = output.Write(log)
+			return fmt.Errorf("the process has ended: %v: %s", s.cmd.ProcessState, output.String())
+		}
+		if err := sleep(ctx, 100*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *server) hasEnded() bool {
+	select {
+	case <-s.ended:
+		return true
+	default:
+		return false
+	}
 }
 
 // proc reads a /proc file of the process. It returns "" if s is nil or has exited.

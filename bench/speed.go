@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +25,12 @@ func compareSpeed(ctx context.Context, o options, s *stage, selected []row, w io
 		if err != nil {
 			return fmt.Errorf("row %s: %w", r.name, err)
 		}
-		r.report(w, source, entrants)
-		failures = errors.Join(failures, r.verdict(entrants))
+		if r.figures != nil {
+			r.reportFigures(w, o.scale, entrants)
+		} else {
+			r.report(w, source, entrants)
+		}
+		failures = errors.Join(failures, r.verdict(o.scale, entrants))
 	}
 	var own syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err != nil {
@@ -48,11 +53,12 @@ type entrant struct {
 }
 
 // verdict returns the failures of the entrants that must pass. A missing server is no failure.
-func (r row) verdict(entrants []*entrant) error {
+func (r row) verdict(scale float64, entrants []*entrant) error {
 	var failures error
 	for _, e := range entrants {
-		if e.mustPass && e.err != nil && !errors.Is(e.err, errNotInstalled) {
-			failures = errors.Join(failures, fmt.Errorf("row %s: %s: %w", r.name, e.name, e.err))
+		err := cmp.Or(e.err, checkFigures(medianFigures(e.samples), scale))
+		if e.mustPass && err != nil && !errors.Is(err, errNotInstalled) && !errors.Is(err, errSkipped) {
+			failures = errors.Join(failures, fmt.Errorf("row %s: %s: %w", r.name, e.name, err))
 		}
 	}
 	return failures
@@ -70,6 +76,7 @@ func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entr
 	if err != nil && !errors.Is(err, errNotInstalled) {
 		return tree{}, err
 	}
+	work.shared = parent.files
 	for _, e := range entrants {
 		e.err = errors.Join(err, e.programs.require(e.needs...))
 	}
@@ -125,6 +132,12 @@ func (r row) prepare(ctx context.Context, s *stage, scale float64) (work workloa
 func (r row) once(ctx context.Context, o options, e *entrant, work workload) (sample, error) {
 	if err := work.reset(); err != nil {
 		return sample{}, err
+	}
+	if r.figures != nil {
+		ctx, cancel := context.WithTimeout(ctx, longRows*o.timeout)
+		defer cancel()
+		figures, err := r.figures(ctx, e.programs, work, o.scale)
+		return sample{figures: figures}, err
 	}
 	if r.direct != nil {
 		ctx, cancel := context.WithTimeout(ctx, o.timeout)

@@ -151,6 +151,10 @@ func (s *stage) progress(row string, round int, name string, took sample, err er
 		s.note("%s: round %d: %s: %v", row, round+1, name, err)
 		return
 	}
+	if took.figures != nil {
+		s.note("%s: round %d: %s: done", row, round+1, name)
+		return
+	}
 	s.note("%s: round %d: %s: %v, CPU %v, %d MiB", row, round+1, name,
 		took.wall.Round(time.Millisecond), took.cpu.Round(time.Millisecond), took.rss>>20)
 }

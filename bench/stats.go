@@ -38,6 +38,7 @@ func medianSample(samples []sample) sample {
 		cpu:     median(cpus, halfway),
 		rss:     median(rss, halfway),
 		counted: median(counted, halfway),
+		figures: medianFigures(samples),
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -61,7 +62,7 @@ func TestMedianSampleTakesEachQuantityByItself(t *testing.T) {
 		{wall: 3 * time.Second, cpu: 10 * time.Second, rss: 100},
 		{wall: 2 * time.Second, cpu: 20 * time.Second, rss: 300},
 	})
-	if want := (sample{wall: 2 * time.Second, cpu: 20 * time.Second, rss: 200}); got != want {
+	if want := (sample{wall: 2 * time.Second, cpu: 20 * time.Second, rss: 200}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

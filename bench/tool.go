@@ -16,6 +16,8 @@ type workload struct {
 	from, to *site
 	// state is an empty folder for the tool's other files, and is its home directory.
 	state string
+	// shared is a folder in which a row can leave files for a later row.
+	shared string
 	// cert is the PEM file of the origin's CA.
 	cert string
 	// self is the path of this program.
@@ -70,7 +72,11 @@ func find(names ...string) programs {
 	return found
 }
 
-var errNotInstalled = errors.New("not installed")
+// Neither of these errors is a failure of godwit.
+var (
+	errNotInstalled = errors.New("not installed")
+	errSkipped      = errors.New("skipped")
+)
 
 // require returns errNotInstalled if one of the programs is missing.
 func (p programs) require(names ...string) error {

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+)
+
+// The origin of the sizing rows has two files. It serves largeName for each URL below largeFolder, and fileName for all others.
+const (
+	largeName   = "large.bin"
+	largeFolder = "large/"
+	tinySize    = 100
+	largeSize   = 64 * mib
+)
+
+// sizingRows measure what many transfers cost, and check the formulas of docs/sizing.md.
+func sizingRows() []row {
+	godwit := []tool{{name: "godwit", needs: []string{"godwit"}}}
+	return []row{
+		{
+			name:    "history",
+			title:   "A node and commands beside many ended transfers",
+			files:   sizingFiles,
+			from:    webAnyName,
+			to:      local,
+			tools:   godwit,
+			figures: measureHistory,
+		},
+		{
+			name:    "container",
+			title:   "A node with a memory limit runs many small transfers, and large copies to S3",
+			files:   sizingFiles,
+			from:    webAnyName,
+			to:      versity,
+			tools:   godwit,
+			figures: measureContainer,
+		},
+		{
+			name:    "long-list",
+			title:   "The start of a long list",
+			files:   sizingFiles,
+			from:    webAnyName,
+			to:      local,
+			tools:   godwit,
+			figures: measureListStart,
+		},
+		{
+			name:      "long-list-end",
+			title:     "A long list to its end",
+			files:     sizingFiles,
+			from:      webAnyName,
+			to:        local,
+			tools:     godwit,
+			figures:   measureListEnd,
+			onRequest: true,
+		},
+	}
+}
+
+func sizingFiles(_ context.Context, folder string, scale float64) error {
+	return errors.Join(
+		makeFile(filepath.Join(folder, fileName), generated(1, tinySize)),
+		makeFile(filepath.Join(folder, largeName), generated(2, scaledSize(largeSize, scale))),
+	)
+}
+
+// webAnyName serves the files of sizingFiles under any number of names.
+func webAnyName(ctx context.Context, s *stage, folder string) (*site, error) {
+	settings := fmt.Sprintf("; location /%s { try_files /%s =404; } try_files /%s =404", largeFolder, largeName, fileName)
+	addr, err := startNginx(ctx, s, folder, settings)
+	return webSite(folder, "http://"+addr+"/"), err
+}
+
+// tinyFile returns the URL of the tiny file with a number, and the relative path of its copy.
+func (work workload) tinyFile(i int) (url, path string) {
+	return fmt.Sprintf("%simages/2026/%08d.jpg", work.from.url, i), fmt.Sprintf("%04d/%08d.jpg", i/1000, i)
+}
+
+// checkTinyFiles returns an error unless a folder has the copies of the first tiny files.
+func (work workload) checkTinyFiles(folder string, count int) error {
+	buffer := make([]byte, 4*tinySize)
+	for i := range count {
+		_, path := work.tinyFile(i)
+		if err := sameContent(filepath.Join(work.from.folder, fileName), filepath.Join(folder, path), buffer); err != nil {
+			return fmt.Errorf("wrong result: %w", err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// longListLines is the length of the long list, in the scale 1.
+const longListLines = 1_000_000
+
+// longList writes the list, and returns the command that downloads it.
+func longList(p programs, work workload, lines int) (command, error) {
+	f, err := os.Create(filepath.Join(filepath.Dir(work.state), "long.list"))
+	if err != nil {
+		return command{}, err
+	}
+	w := bufio.NewWriter(f)
+	for i := range lines {
+		url, path := work.tinyFile(i)
+		fmt.Fprintf(w, "%s\t%s\n", url, filepath.Join(work.to.folder, path))
+	}
+	argv := []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", work.state, "-i", f.Name(), work.to.url}
+	return command{argv: argv, env: work.defaultCollector()}, errors.Join(w.Flush(), f.Close())
+}
+
+// measureListStart runs the list until its first file appears. A second run is interrupted after a third of that time.
+func measureListStart(ctx context.Context, p programs, work workload, scale float64) ([]figure, error) {
+	lines := scaledCount(longListLines, scale)
+	c, err := longList(p, work, lines)
+	if err != nil {
+		return nil, err
+	}
+	first, err := startProcess(ctx, "list", work.state, c)
+	if err != nil {
+		return nil, err
+	}
+	defer first.stop()
+	began := time.Now()
+	err = first.await(ctx, func() (bool, error) {
+		found, _ := readTree(work.to.folder) // a file may be renamed during the walk
+		return len(found.files) > 0, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	start := sample{wall: time.Since(began), cpu: first.cpu(), rss: first.memory("VmHWM")}
+	afterStart := first.interrupt()
+	if err := work.reset(); err != nil {
+		return nil, err
+	}
+	second, err := startProcess(ctx, "list", work.state, c)
+	if err != nil {
+		return nil, err
+	}
+	defer second.stop()
+	if err := sleep(ctx, start.wall/3); err != nil {
+		return nil, err
+	}
+	beforeStart := second.interrupt()
+	return []figure{
+		{name: "lines", value: float64(lines)},
+		{name: "CPU until the first byte, s", value: start.cpu.Seconds(), most: 15},
+		{name: "peak memory until then, MiB", value: float64(start.rss) / mib, most: 300},
+		{name: "Ctrl-C before the first byte, s", value: beforeStart.Seconds(), most: 1},
+		{name: "Ctrl-C after the first byte, s", value: afterStart.Seconds()},
+	}, ctx.Err()
+}
+
+// interrupt sends SIGINT, and returns how long the process took to end.
+func (s *server) interrupt() time.Duration {
+	began := time.Now()
+	_ = s.cmd.Process.Signal(os.Interrupt) // a short list may have ended
+	<-s.ended
+	return time.Since(began)
+}
+
+// measureListEnd runs the list to its end, and checks every file.
+func measureListEnd(ctx context.Context, p programs, work workload, scale float64) ([]figure, error) {
+	lines := scaledCount(longListLines, scale)
+	c, err := longList(p, work, lines)
+	if err != nil {
+		return nil, err
+	}
+	took, err := measure(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return []figure{
+		{name: "files, all checked", value: float64(lines)},
+		{name: "time, s", value: took.wall.Seconds()},
+		{name: "CPU, s", value: took.cpu.Seconds()},
+		{name: "peak memory, MiB", value: float64(took.rss) / mib, most: 1024},
+	}, work.checkTinyFiles(work.to.folder, lines)
+}
