@@ -34,6 +34,7 @@ const (
 // ordinaryNemeses are the ordinary days.
 var ordinaryNemeses = []Nemesis{
 	ordinary("certificate", "a node gets a certificate that is valid for a day", needSecured, shortenCertificate),
+	ordinary("addresses", "two nodes restart with each other's addresses, and DNS is late", needSimulation|needMany, swapAddresses),
 }
 
 // ordinary returns the nemesis of a day. begin gets a random node, and the day ends dayLength after begin has
@@ -58,6 +59,24 @@ func ordinary(name, about string, needs need, begin injector) Nemesis {
 
 func shortenCertificate(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 	return func(context.Context) error { return m.c.RenewCertificate(n) }, m.c.ShortenCertificate(n, 24*time.Hour)
+}
+
+// dnsLag is how long names keep their former addresses. After twice that time, a node is rightly cut off.
+const dnsLag = 5 * time.Second
+
+func swapAddresses(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
+	pair := []*nodes.Node{n, m.c.Nodes()[n.Number%m.opts.Nodes]}
+	restart := &history.Fault{Kind: history.FaultRestart, Nodes: []string{pair[0].Name, pair[1].Name}, Graceful: true}
+	began := m.rec.Now()
+	for _, one := range pair {
+		if err := m.terminate(ctx, one); err != nil {
+			return nil, err
+		}
+	}
+	time.AfterFunc(dnsLag, m.simulation.Swap(pair[0], pair[1]))
+	err := m.c.Each(ctx, pair, (*nodes.Node).Start)
+	m.rec.Add(history.Event{At: began, End: m.rec.Now(), Fault: restart})
+	return nil, err
 }
 
 // spendDay lets an ordinary day pass, and records its harm. No fault may be under way.

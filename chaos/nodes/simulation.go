@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,9 @@ type Simulation struct {
 	nodes, lives atomic.Int64
 	// peerWrites counts the writes of nodes to the connections that they have opened to each other.
 	peerWrites atomic.Int64
+
+	// misdirected has the address at which a dial arrives, by the address that was meant.
+	misdirected atomic.Pointer[map[string]string]
 
 	mu sync.Mutex // guards cuts
 	// cuts counts the faults that keep each link cut.
@@ -125,6 +129,13 @@ func (s *Simulation) Fill(number int) func(context.Context) error {
 	}
 }
 
+// Swap makes the new connections for calls to one of two nodes arrive at the other, until restore is called. That
+// happens when pods have each other's former addresses and DNS is late. Gossip uses no names.
+func (s *Simulation) Swap(a, b *Node) (restore func()) {
+	s.misdirected.Store(&map[string]string{a.Remote: b.Remote, b.Remote: a.Remote})
+	return func() { s.misdirected.Store(nil) }
+}
+
 // Messages returns how many datagrams and requests the nodes have sent to each other. A request counts once for
 // each write that it needs. The pings that check idle connections do not count.
 func (s *Simulation) Messages() int64 {
@@ -199,6 +210,9 @@ func (p *simulated) run(ctx context.Context) {
 func (p *simulated) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if "http://"+addr == SimulatedS3 {
 		addr = p.s3
+	}
+	if wrong := p.simulation.misdirected.Load(); wrong != nil {
+		addr = cmp.Or((*wrong)[addr], addr)
 	}
 	conn, err := p.Host.Dial(ctx, addr)
 	if err == nil && strings.HasSuffix(addr, ":"+networkRemote) {

@@ -54,17 +54,19 @@ const (
 // execute the request. After any other error the request may have been executed.
 var ErrNotCarriedOut = errors.New("the request was not carried out")
 
+var errMisdirected = errors.New("the process at its address is not the incarnation that was meant; if that lasts, check DNS")
+
 // FailedError is the error with which the other node has responded.
 type FailedError string
 
 func (e FailedError) Error() string { return string(e) }
 
-// unansweredError is why a request has got no complete response.
+// unansweredError is why a request has got no complete response from the node that was meant.
 type unansweredError struct{ error }
 
 func (e unansweredError) Unwrap() error { return e.error }
 
-// Unanswered returns the cause of an error of [Client.Call] if the other node has not responded, and otherwise nil.
+// Unanswered returns the cause of an error of [Client.Call] if the node that was meant has not responded, and otherwise nil.
 func Unanswered(err error) error {
 	e, _ := errors.AsType[unansweredError](err)
 	return e.error
@@ -144,6 +146,10 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 	case err != nil:
 		return nil, unansweredError{err}
 	}
+	if res.StatusCode == http.StatusMisdirectedRequest {
+		// A node ends the connection itself, but the last release and some proxies do not.
+		defer c.transport.CloseIdleConnections()
+	}
 	return answer(res)
 }
 
@@ -156,6 +162,8 @@ func answer(res *http.Response) ([]byte, error) {
 		return nil, fmt.Errorf("read the response: %w", unansweredError{err})
 	case res.StatusCode == http.StatusOK:
 		return body, nil
+	case res.StatusCode == http.StatusMisdirectedRequest:
+		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, unansweredError{errMisdirected})
 	case res.StatusCode < http.StatusInternalServerError:
 		return nil, fmt.Errorf("%w: %s", ErrNotCarriedOut, text)
 	}

@@ -9,9 +9,11 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -185,6 +187,35 @@ func TestIncarnations(t *testing.T) {
 	answers(t, a, b, "", "a kind: ")
 }
 
+// A name still has its former address, at which another node now runs.
+func TestMisdirectedCallIsDialedAgain(t *testing.T) {
+	lastRelease := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "the node is not the incarnation that was meant", http.StatusMisdirectedRequest)
+	}))
+	lastRelease.Config.Protocols = onlyHTTP2()
+	lastRelease.Start()
+	defer lastRelease.Close()
+	for name, wrong := range map[string]string{"this version": start(t, "wrong", echo).addr, "the last release": lastRelease.Listener.Addr().String()} {
+		t.Run(name, func(t *testing.T) { misdirect(t, wrong) })
+	}
+}
+
+func misdirect(t *testing.T, wrong string) {
+	right := start(t, "right", echo)
+	var dials atomic.Int32
+	a := &node{Client: NewClient("a", nil, func(ctx context.Context, _ string) (net.Conn, error) {
+		if dials.Add(1) == 1 {
+			return new(net.Dialer).DialContext(ctx, "tcp", wrong)
+		}
+		return new(net.Dialer).DialContext(ctx, "tcp", right.addr)
+	})}
+	defer a.Client.Close()
+	if _, err := a.ask(t.Context(), right, "kind", ""); Unanswered(err) == nil || !errors.Is(err, ErrNotCarriedOut) {
+		t.Errorf("the call to the wrong node: %v, want no response and ErrNotCarriedOut", err)
+	}
+	answers(t, a, right, "", "a kind: ")
+}
+
 func TestRequestsInProgressAreBounded(t *testing.T) {
 	begun := make(chan struct{})
 	finish := make(chan struct{})
@@ -194,8 +225,12 @@ func TestRequestsInProgressAreBounded(t *testing.T) {
 		<-finish
 		return nil, nil
 	})
-	// A refused call opens a connection. Otherwise each request would open its own.
-	refused(t, a, &node{addr: b.addr}, "not the incarnation")
+	// This call opens a connection. Otherwise each request would open its own.
+	go func() {
+		<-begun
+		finish <- struct{}{}
+	}()
+	answers(t, a, b, "", "")
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

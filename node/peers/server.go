@@ -84,6 +84,9 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.Header.Get(incarnationHeader) != *s.incarnation.Load() {
+		// The caller may have dialed a name while that still had the former address of its node. It would keep
+		// the connection for ever, and never look up the name again.
+		w.Header().Set("Connection", "close")
 		http.Error(w, "the node is not the incarnation that was meant", http.StatusMisdirectedRequest)
 		return
 	}

@@ -138,7 +138,7 @@ func (ms *Members) startEchoes(ctx context.Context) {
 	}
 }
 
-// echo tests a path. Any response counts, even an error.
+// echo tests a path. Any response of the member counts, even an error, but not one of another process at its address.
 func (ms *Members) echo(ctx context.Context, p *path) {
 	soon, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
