@@ -53,7 +53,7 @@ func (e *ForeignError) Error() string {
 }
 
 // KeyMismatchError reports that a seed was reached but cannot communicate with this node. Either
-// the keys or labels differ, or the address is not a gossip address.
+// the keys differ, or the address is not a gossip address.
 type KeyMismatchError struct {
 	// Seed is the address as configured.
 	Seed string

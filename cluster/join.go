@@ -20,14 +20,10 @@ import (
 const (
 	// otherSeedsTimeout is how long Start keeps waiting for other seeds after joining one.
 	otherSeedsTimeout = 500 * time.Millisecond
-	// A seed that closes the connection may be shutting down. It is tried hangUps times,
-	// hangUpPause apart, before it is considered incompatible.
-	hangUps     = 3
-	hangUpPause = 200 * time.Millisecond
 	// Each round joins at most maxRejoins addresses, rejoinsAtOnce at a time.
 	maxRejoins    = 16
 	rejoinsAtOnce = 4
-	// resolveEvery is how long the resolved addresses of a seed are cached.
+	// resolveEvery is how long the resolved addresses of a seed are cached, unless the node is alone.
 	resolveEvery = 30 * time.Second
 )
 
@@ -123,8 +119,7 @@ func (c *Cluster) firstJoin() error {
 
 // tryJoin joins one address and judges the outcome.
 func (c *Cluster) tryJoin(ctx context.Context, configured, addr string) joinResult {
-	policy := retry.Policy{Retries: hangUps - 1, Retryable: hasHungUp, Backoff: func(int) time.Duration { return hangUpPause }}
-	err := retry.Do(ctx, policy, func() error { return c.join(addr) })
+	err := c.join(addr)
 	switch {
 	case err == nil:
 		return joinResult{joined: true}
@@ -134,7 +129,7 @@ func (c *Cluster) tryJoin(ctx context.Context, configured, addr string) joinResu
 	if foreign := c.foreign(err); foreign != nil {
 		return joinResult{err: foreign}
 	}
-	if hasHungUp(err) || isUndecodable(err) {
+	if isUndecodable(err) && !hasHungUp(err) {
 		return joinResult{err: &KeyMismatchError{Seed: configured, Err: err}}
 	}
 	c.log.InfoContext(ctx, "a seed cannot be reached", slog.String("seed", configured), slog.String("addr", addr), slog.String("error", err.Error()))
@@ -165,8 +160,8 @@ func (c *Cluster) foreign(err error) error {
 	return nil
 }
 
-// hasHungUp reports whether the remote end closed the connection, as a node does that has a
-// different label or is shutting down.
+// hasHungUp reports whether the remote end closed the connection. That proves nothing about keys: a node
+// does so when it stops, and a sidecar while its node is down. A node with another key sends an error first.
 func hasHungUp(err error) bool {
 	return slices.ContainsFunc([]string{"EOF", "connection reset by peer", "broken pipe"}, func(end string) bool {
 		return strings.HasSuffix(err.Error(), end)
@@ -235,11 +230,11 @@ func (c *Cluster) rejoin() {
 }
 
 // joinAbsent joins absent peers, or a random subset if there are many, and reports whether any are
-// absent.
+// absent, or may be.
 func (c *Cluster) joinAbsent() (any bool) {
 	absent := c.instances.absent(c.seedAddrs())
 	if len(absent) == 0 {
-		return false
+		return c.isAlone()
 	}
 	rand.Shuffle(len(absent), func(i, j int) { absent[i], absent[j] = absent[j], absent[i] })
 	absent = absent[:min(len(absent), maxRejoins)]
@@ -261,11 +256,18 @@ func (c *Cluster) joinAbsent() (any bool) {
 	return true
 }
 
+// isAlone reports whether the node has seeds and has met nobody. It then looks up the seeds in each round,
+// because pods that start together appear in DNS some seconds later.
+func (c *Cluster) isAlone() bool { return len(c.seeds) > 0 && len(c.instances.others(c.id)) == 0 }
+
 func (c *Cluster) seedAddrs() []string {
 	ctx, stop := context.WithTimeout(c.ctx, c.cfg.JoinTimeout)
 	defer stop()
 	var all []string
 	for i := range c.seeds {
+		if c.isAlone() {
+			c.seeds[i].addrs = nil
+		}
 		addrs, err := c.seeds[i].resolve(ctx)
 		if err != nil {
 			c.log.Debug("cannot look up a seed", slog.String("seed", c.seeds[i].configured), slog.String("error", err.Error()))

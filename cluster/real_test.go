@@ -176,10 +176,6 @@ func TestOnSocketsRefusals(t *testing.T) {
 	for name, change := range map[string]func(*cluster.Config){
 		"another key": secured(strings.Repeat("x", 32)),
 		"no key":      func(*cluster.Config) {},
-		"another label": func(c *cluster.Config) {
-			c.Label = "x"
-			c.Key = []byte(strings.Repeat("k", 32))
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := cluster.Config{Name: "n2", BindAddr: "127.0.0.1:0", Seeds: []string{seedOf(n1)}, Meta: identity}

@@ -118,11 +118,6 @@ func TestWhoCannotBeUnderstoodIsRefused(t *testing.T) {
 		{"another key", secured(one), secured(two)},
 		{"no key", secured(one), func(*cluster.Config) {}},
 		{"a key that others lack", func(*cluster.Config) {}, secured(one)},
-		{"another label", func(*cluster.Config) {}, func(c *cluster.Config) { c.Label = "other" }},
-		{"another label and a key", secured(one), func(c *cluster.Config) {
-			c.Label = "other"
-			c.Key = []byte(one)
-		}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			inBubble(t, 22, func(t *testing.T, w *world) {
@@ -185,11 +180,40 @@ func TestSeedThatIsEnding(t *testing.T) {
 	})
 }
 
+// TestSeedBehindASidecar covers a proxy that accepts connections, and closes them while its node is down.
+func TestSeedBehindASidecar(t *testing.T) {
+	inBubble(t, 30, func(t *testing.T, w *world) {
+		sidecar, err := w.network.Listen("10.0.0.1:7482")
+		if err != nil {
+			t.Fatal(err)
+		}
+		go func() {
+			for conn, err := sidecar.Accept(); err == nil; conn, err = sidecar.Accept() {
+				conn.Close()
+			}
+		}()
+		n3 := w.start("n3", 1)
+		time.Sleep(time.Minute)
+		sidecar.Close()
+		nodes := []*process{w.start("n1", 1), n3}
+		w.within(convergence, "n3 has kept trying", func() bool { return all(nodes, "n1 n3") })
+	})
+}
+
+func TestOtherLabelStaysApart(t *testing.T) {
+	inBubble(t, 31, func(t *testing.T, w *world) {
+		undisturbed(w, together(w, 3), func() {
+			if n9 := w.start("n9", 1, func(c *cluster.Config) { c.Label = "other" }); view(n9.Topology()) != "n9" {
+				t.Errorf("n9 sees %s", view(n9.Topology()))
+			}
+		})
+	})
+}
+
 func TestOneGoodSeedIsEnough(t *testing.T) {
 	for name, change := range map[string]func(*cluster.Config){
-		"another cluster":     func(c *cluster.Config) { c.Meta.ClusterID = "c2" },
-		"another key":         secured(strings.Repeat("k", 32)),
-		"a closed connection": func(c *cluster.Config) { c.Label = "other" },
+		"another cluster": func(c *cluster.Config) { c.Meta.ClusterID = "c2" },
+		"another key":     secured(strings.Repeat("k", 32)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 29, func(t *testing.T, w *world) {

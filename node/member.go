@@ -222,6 +222,7 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	m.clusterID = clusterID
 	m.self = self
 	cfg := &m.node.cfg
+	m.node.readiness.apart.Store(len(cfg.Join) > 0)
 	var transport cluster.Transport
 	var err error
 	if cfg.Host != nil {
@@ -396,6 +397,9 @@ func (m *member) onTopology(t cluster.Topology) {
 	m.mu.Lock()
 	m.gossiped = t
 	m.mu.Unlock()
+	if len(t.Others(m.node.cfg.Name)) > 0 {
+		m.node.readiness.apart.Store(false)
+	}
 	m.publishTopology()
 }
 

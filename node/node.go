@@ -573,6 +573,7 @@ func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID str
 		return nil, errors.Join(err, n.member.close(ctx))
 	}
 	n.member.admit(system)
+	n.member.findEarlierNodes(cfg.Incarnation)
 	if err := system.AwaitLoaded(ctx); err != nil {
 		return nil, errors.Join(err, n.stopSystem(ctx, system))
 	}

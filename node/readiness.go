@@ -10,6 +10,7 @@ import (
 var (
 	errStarting = errcode.Errorf(errcode.ShuttingDown, "the node is starting")
 	errDraining = errcode.Errorf(errcode.ShuttingDown, "the node is draining")
+	errApart    = errcode.Errorf(errcode.ShuttingDown, "the node has not yet joined the nodes that run")
 	errStopping = errcode.Errorf(errcode.ShuttingDown, "the node is stopping")
 )
 
@@ -18,6 +19,8 @@ var (
 type readiness struct {
 	reason   atomic.Pointer[errcode.Error]
 	draining atomic.Bool
+	// apart is set from the start until the node has met another one, or knows that it is the first.
+	apart atomic.Bool
 	// impaired is why callers should use another node, or nil.
 	impaired atomic.Pointer[errcode.Error]
 	// became is closed when the node becomes ready.
@@ -66,6 +69,9 @@ func (r *readiness) check() error {
 	}
 	if r.draining.Load() {
 		return errDraining
+	}
+	if r.apart.Load() {
+		return errApart
 	}
 	if reason := r.impaired.Load(); reason != nil {
 		return reason
