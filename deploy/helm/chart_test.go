@@ -145,6 +145,7 @@ func TestPods(t *testing.T) {
 		}
 	}
 	want("replicas", at(t, set, "spec", "replicas"), 3)
+	want("pause of a rollout", at(t, set, "spec", "minReadySeconds"), 30)
 	want("policy", at(t, set, "spec", "podManagementPolicy"), "Parallel")
 	headless := text(t, set, "spec", "serviceName")
 	want("headless", at(t, objects["Service/"+headless], "spec", "clusterIP"), "None")
@@ -173,6 +174,65 @@ func TestPods(t *testing.T) {
 	}
 	if objects["PodDisruptionBudget/trial-godwit"] == nil || objects["NetworkPolicy/trial-godwit"] == nil {
 		t.Error("no budget, or no policy")
+	}
+}
+
+func TestSecurityContexts(t *testing.T) {
+	const rest = "fsGroupChangePolicy:OnRootMismatch runAsNonRoot:true seccompProfile:map[type:RuntimeDefault]"
+	for set, want := range map[string]struct{ pod, container string }{
+		"podSecurityContext.runAsUser=1000680000,securityContext.readOnlyRootFilesystem=false":                 {"runAsUser:1000680000", "readOnlyRootFilesystem:false"},
+		"podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null": {"map[" + rest + "]", "drop:[ALL]"},
+		"podSecurityContext=null,securityContext=null":                                                         {"map[]", "map[]"},
+	} {
+		objects := render(t, "--values", "godwit/ci/minimal-values.yaml", "--set", set)
+		for _, pod := range []any{at(t, objects["StatefulSet/trial-godwit"], "spec", "template", "spec"), at(t, objects["Pod/trial-godwit-test"], "spec")} {
+			if got := fmt.Sprint(at(t, pod, "securityContext")); !strings.Contains(got, want.pod) {
+				t.Errorf("with %s, a pod has %s, want %s", set, got, want.pod)
+			}
+			if got := fmt.Sprint(at(t, pod, "containers", 0, "securityContext")); !strings.Contains(got, want.container) {
+				t.Errorf("with %s, a container has %s, want %s", set, got, want.container)
+			}
+		}
+	}
+}
+
+func TestAsSubchart(t *testing.T) {
+	parent := t.TempDir()
+	const chart = "{apiVersion: v2, name: parent, version: 1.0.0, dependencies: [{name: godwit, version: '>0.0.0-0', condition: godwit.enabled}]}"
+	const values = "godwit: {stateStore: 's3://state/godwit', keys: {existingSecret: k}, tls: {existingSecret: t}, podSecurityContext: {runAsUser: null}}"
+	err := errors.Join(
+		os.CopyFS(filepath.Join(parent, "charts", "godwit"), os.DirFS("godwit")),
+		os.WriteFile(filepath.Join(parent, "Chart.yaml"), []byte(chart), 0o600),
+		os.WriteFile(filepath.Join(parent, "values.yaml"), []byte(values), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, enabled := range []bool{true, false} {
+		out, trouble, err := helm(t, "template", "trial", parent, "--kube-version", kubeVersion, "--set", fmt.Sprint("godwit.enabled=", enabled))
+		if err != nil || strings.Contains(out, "kind: StatefulSet") != enabled || strings.Contains(out, "runAsUser: 65532") {
+			t.Errorf("helm template with enabled=%t: %v, want a StatefulSet only if it is true, and no user\n%s%s", enabled, err, trouble, out)
+		}
+	}
+}
+
+// TestCommandsInAPodCallItsNode checks that the variables for commands agree with the configuration, which they override.
+func TestCommandsInAPodCallItsNode(t *testing.T) {
+	for scheme, set := range map[string]string{"https": "tls.cert=own.crt,keys.token=own", "http": "tls.enabled=false"} {
+		objects := render(t, "--values", "godwit/ci/minimal-values.yaml", "--set", set)
+		env := map[string]any{}
+		for _, e := range at(t, objects["StatefulSet/trial-godwit"], "spec", "template", "spec", "containers", 0, "env").([]any) {
+			env[text(t, e, "name")] = at(t, e, "value")
+		}
+		var want map[string]any
+		if err := yaml.Unmarshal([]byte(text(t, objects["ConfigMap/trial-godwit"], "data", "godwit.yaml")), &want); err != nil {
+			t.Fatal(err)
+		}
+		want["server"] = scheme + "://$(GODWIT_ADVERTISE):7480"
+		for _, flag := range []string{"server", "api-token-file", "tls-ca", "tls-cert", "tls-key"} {
+			if name := "GODWIT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_")); env[name] != want[flag] {
+				t.Errorf("with %s, %s is %v, want %v", set, name, env[name], want[flag])
+			}
+		}
 	}
 }
 
@@ -216,6 +276,8 @@ func TestRefusedValues(t *testing.T) {
 		"keys.existingSecret=":               "keys.existingSecret",
 		"tls.existingSecret=":                "existingSecret or enable certManager",
 		"tls.certManager.enabled=true":       "issuerRef",
+		"enabled=false":                      "condition",
+		"minReadySeconds=-1":                 "minReadySeconds",
 		"replica=3":                          "replica",
 		"replicas=0":                         "replicas",
 		"config.join=elsewhere":              "config.join",
@@ -270,7 +332,8 @@ func TestAlerts(t *testing.T) {
 // With --reuse-values, an upgrade has no defaults for the values that the installed chart lacks.
 func TestValuesOfTheFirstChartSuffice(t *testing.T) {
 	const values = "godwit/ci/minimal-values.yaml"
-	const added = "caBundle=null,knownHosts=null,extraVolumes=null,extraVolumeMounts=null,extraInitContainers=null"
+	const added = "caBundle=null,knownHosts=null,extraVolumes=null,extraVolumeMounts=null,extraInitContainers=null," +
+		"enabled=null,minReadySeconds=null,podSecurityContext=null,securityContext=null"
 	got := fmt.Sprint(render(t, "--values", values, "--set", added))
 	if want := fmt.Sprint(render(t, "--values", values)); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

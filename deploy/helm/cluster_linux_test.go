@@ -201,12 +201,6 @@ func (r *release) startNode() *process {
 func (r *release) expect(command string, exit int, want ...string) {
 	r.Helper()
 	cmd := r.pod.main.command(strings.Fields("/usr/local/bin/godwit " + command)...)
-	cmd.Env = append(cmd.Env,
-		"GODWIT_SERVER=https://"+nodeName+":7480",
-		"GODWIT_API_TOKEN_FILE=/etc/godwit/keys/token",
-		"GODWIT_TLS_CA=/etc/godwit/tls/ca.crt",
-		"GODWIT_TLS_CERT=/etc/godwit/tls/tls.crt",
-		"GODWIT_TLS_KEY=/etc/godwit/tls/tls.key")
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != exit {
 		r.Fatalf("godwit %s: %v, want exit code %d\n%s\n%s", command, err, exit, out, r.node.output())

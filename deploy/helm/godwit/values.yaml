@@ -1,6 +1,9 @@
 # Values of godwit's chart; README.md has a table of them. values.schema.json
 # refuses what is unknown.
 
+# For a parent chart, whose dependency has "condition: godwit.enabled".
+enabled: true
+
 nameOverride: ""
 fullnameOverride: ""
 
@@ -126,6 +129,27 @@ resources:
 # at most. Before it the pod waits until Services have forgotten it.
 terminationGracePeriodSeconds: 60
 preStopSleepSeconds: 5
+
+# A rollout waits this long after each pod, until DNS has its new address everywhere.
+minReadySeconds: 30
+
+# These defaults meet the Pod Security level "restricted", and also apply to the pod
+# of helm test. The value null removes a field, or a whole context. A node reads its
+# keys through fsGroup, so remove that only where the platform sets one.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  runAsNonRoot: true
+  capabilities:
+    drop: [ALL]
 
 podDisruptionBudget:
   enabled: true

@@ -60,13 +60,28 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if .Values.tls.enabled }}https{{ else }}http{{ end -}}
 {{- end -}}
 
-{{/* What the Pod Security level "restricted" requires of a container. */}}
+{{/*
+A security context from the values. After --reuse-values from a chart that had no such values, the defaults
+are missing too, and a pod without its group could not read its keys. The value null must still mean none.
+*/}}
+{{- define "godwit.context" -}}
+{{- $context := get .values .name | default dict -}}
+{{- if not (and (hasKey .values "enabled") (hasKey .values "minReadySeconds")) -}}
+{{- $context = mergeOverwrite .former $context -}}
+{{- end -}}
+{{- toYaml $context -}}
+{{- end -}}
+
+{{- define "godwit.podSecurityContext" -}}
+{{- $former := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532
+  "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- include "godwit.context" (dict "values" .Values "name" "podSecurityContext" "former" $former) -}}
+{{- end -}}
+
 {{- define "godwit.securityContext" -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-runAsNonRoot: true
-capabilities:
-  drop: [ALL]
+{{- $former := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "runAsNonRoot" true
+  "capabilities" (dict "drop" (list "ALL")) -}}
+{{- include "godwit.context" (dict "values" .Values "name" "securityContext" "former" $former) -}}
 {{- end -}}
 
 {{/* The configuration file: what the chart knows, and what it was told besides. */}}
@@ -111,6 +126,9 @@ capabilities:
 {{/* What no schema can say. */}}
 {{- define "godwit.check" -}}
 {{- include "godwit.checkMemory" . -}}
+{{- if and (hasKey .Values "enabled") (not .Values.enabled) -}}
+{{- fail "enabled: false needs \"condition: godwit.enabled\" in the dependencies of the parent chart" -}}
+{{- end -}}
 {{- if not .Values.stateStore -}}
 {{- fail "stateStore: say where the state is, s3://bucket/prefix?endpoint=https://… or postgres://user@host/database" -}}
 {{- end -}}

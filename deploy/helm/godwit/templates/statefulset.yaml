@@ -7,8 +7,9 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "godwit.headless" . }}
-  # Nodes wait for nobody when they start.
+  # Nodes may start in any order.
   podManagementPolicy: Parallel
+  minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 30 }}
   updateStrategy:
     type: RollingUpdate
   selector:
@@ -31,14 +32,7 @@ spec:
       # A Service named godwit would become GODWIT_… variables, which are flags.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+      securityContext: {{- include "godwit.podSecurityContext" . | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -94,6 +88,19 @@ spec:
             # Below the volume, which belongs to a group: what the node makes is its own.
             - name: GODWIT_DATA_DIR
               value: /data/node
+            # Commands of kubectl exec call this node. The programs of tasks do not get these variables.
+            - name: GODWIT_SERVER
+              value: {{ include "godwit.scheme" . }}://$(GODWIT_ADVERTISE):7480
+            - name: GODWIT_API_TOKEN_FILE
+              value: /etc/godwit/keys/{{ .Values.keys.token }}
+            {{- if .Values.tls.enabled }}
+            - name: GODWIT_TLS_CA
+              value: /etc/godwit/tls/{{ .Values.tls.ca }}
+            - name: GODWIT_TLS_CERT
+              value: /etc/godwit/tls/{{ .Values.tls.cert }}
+            - name: GODWIT_TLS_KEY
+              value: /etc/godwit/tls/{{ .Values.tls.key }}
+            {{- end }}
             {{- if $privateCA }}
             # SSL_CERT_FILE and AWS_CA_BUNDLE would replace the public CAs.
             - name: SSL_CERT_DIR

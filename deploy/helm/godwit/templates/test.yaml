@@ -15,13 +15,7 @@ spec:
   serviceAccountName: {{ include "godwit.serviceAccount" . }}
   automountServiceAccountToken: false
   enableServiceLinks: false
-  securityContext:
-    runAsNonRoot: true
-    runAsUser: 65532
-    runAsGroup: 65532
-    fsGroup: 65532
-    seccompProfile:
-      type: RuntimeDefault
+  securityContext: {{- include "godwit.podSecurityContext" . | nindent 4 }}
   {{- with .Values.image.pullSecrets }}
   imagePullSecrets: {{- toYaml . | nindent 4 }}
   {{- end }}
