@@ -227,6 +227,7 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	}
 	m.load.lastLooks(ctx)
 	heal()
+	m.sweep(ctx)
 	report, err := m.judge()
 	return report, errors.Join(err, m.fault())
 }

@@ -25,6 +25,7 @@ var All = []Check{
 	{"S21", "Each arrival is announced, under one event id.", ofInbox(announcedOnce)},
 	{"S22", "A stated limit of a host is never exceeded.", withinStatedLimits},
 	{"S23", "A node without the share completes no download to a file.", onlyInTheShare},
+	{"S24", "No partial file or journal stays beside the results.", nothingLeft},
 	{"L1", "A transfer that can complete does so after the faults.", allComplete},
 	{"L2", "A transfer that cannot succeed fails.", doomedFail},
 	{"L3", "Each task is delivered, or visibly given up.", delivered},

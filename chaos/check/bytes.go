@@ -57,3 +57,14 @@ func neverPartial(v *view) Result {
 	}
 	return r.of(len(v.Looks), "looks at destinations")
 }
+
+// nothingLeft checks promise S24: no partial file or journal stays beside the results.
+func nothingLeft(v *view) Result {
+	var r Result
+	for _, e := range v.Sweeps {
+		for _, path := range e.Sweep.Leftovers {
+			r.violate(e.At, path, "it is still there after all work has ended")
+		}
+	}
+	return r.of(len(v.Sweeps), "searches of the file root")
+}

@@ -44,6 +44,8 @@ func TestPromisesAboutBrokenNodes(t *testing.T) {
 		{"S23", "another node completes it", Held, events{unmounted, toFile, completes(30, "a"), completes(40, "b")}},
 		{"S23", "the share is back", Held, events{unmounted, toFile, completes(210, "b")}},
 		{"S23", "the share is gone", Violated, events{unmounted, toFile, completes(30, "b")}},
+		{"S24", "nothing is left", Held, events{at(10, history.Event{Sweep: &history.Sweep{}})}},
+		{"S24", "a journal is left", Violated, events{at(10, history.Event{Sweep: &history.Sweep{Leftovers: []string{".t.1.godwit-journal"}}})}},
 		{"L9", "it moves in time", Held, events{one, first, seen(69, "t", "RUNNING", "a", 1), ended(120, "t", "a")}},
 		{"L9", "it moves late", Violated, events{one, first, ended(71, "t", "a")}},
 		{"L9", "it waits for the repair", Violated, events{one, first, seen(20, "t", "RUNNING", "b", 1)}},

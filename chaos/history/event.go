@@ -31,6 +31,7 @@ type Event struct {
 	Serve    *Serve    `json:"serve,omitempty"`
 	Delivery *Delivery `json:"delivery,omitempty"`
 	Look     *Look     `json:"look,omitempty"`
+	Sweep    *Sweep    `json:"sweep,omitempty"`
 	Sample   *Sample   `json:"sample,omitempty"`
 	Transfer *Transfer `json:"transfer,omitempty"`
 	Group    *Group    `json:"group,omitempty"`
@@ -276,6 +277,12 @@ type Look struct {
 	Wrong      string `json:"wrong,omitempty"`
 	// Final is the last look at the end of the run, which reads every byte.
 	Final bool `json:"final,omitempty"`
+}
+
+// Sweep is a search of the file root after all work has ended.
+type Sweep struct {
+	// Leftovers are the paths of temporary files that no transfer needs.
+	Leftovers []string `json:"leftovers,omitempty"`
 }
 
 // Sample is the resource usage of a node's process at one moment.

@@ -16,7 +16,7 @@ type History struct {
 	// These fields hold the events of each kind, in the same order as Events. Faults are also
 	// ordered by start time.
 	Faults, Days, Processes, Calls, Stores, Serves, Deliveries,
-	Looks, Samples, Transfers, Groups, Findings, Changes, Syncs, Advances, Accesses, Writes, Inboxes []*Event
+	Looks, Sweeps, Samples, Transfers, Groups, Findings, Changes, Syncs, Advances, Accesses, Writes, Inboxes []*Event
 
 	lives map[string][]Life
 }
@@ -69,6 +69,8 @@ func (h *History) file(e *Event) {
 		add(&h.Deliveries)
 	case e.Look != nil:
 		add(&h.Looks)
+	case e.Sweep != nil:
+		add(&h.Sweeps)
 	case e.Sample != nil:
 		add(&h.Samples)
 	case e.Transfer != nil:

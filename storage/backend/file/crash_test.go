@@ -77,6 +77,35 @@ func completeAfter(t *testing.T, done int, replace, noXattr bool) {
 	}
 }
 
+// A node is frozen in the middle of a part, and goes on after another node has published the file.
+func TestLatePartLeavesNoJournal(t *testing.T) {
+	for _, number := range []int{1, 2} {
+		folder := t.TempDir()
+		o, err := New(Config{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		up, parts, opts := finished(t, o, filepath.Join(folder, "file"), "the content")
+		late, err := o.OpenPart(t.Context(), up, number, 0, opts.Size)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := late.ReadFrom(strings.NewReader("the content")); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := o.Complete(t.Context(), up, parts, opts); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := late.Commit(t.Context()); !errors.Is(err, backend.ErrNoUpload) {
+			t.Errorf("Commit of part %d after Complete = %v, want ErrNoUpload", number, err)
+		}
+		late.Discard()
+		if entries, err := os.ReadDir(folder); err != nil || len(entries) != 1 {
+			t.Errorf("after part %d the folder has %v, %v; want only the result", number, entries, err)
+		}
+	}
+}
+
 // die executes the first steps of Complete.
 func die(t *testing.T, o *Backend, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions, done int) {
 	t.Helper()

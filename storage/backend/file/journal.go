@@ -1,6 +1,7 @@
 package file
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -84,9 +85,14 @@ func (o *Backend) addEntry(p *objectFolder, partial *os.File, id string, part ba
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if info, err := partial.Stat(); err != nil {
+	// While this process was frozen, another one may have published or removed the file. A new journal would stay
+	// beside the result for ever.
+	opened, openedErr := partial.Stat()
+	named, namedErr := p.Lstat(id)
+	if err := cmp.Or(openedErr, namedErr); err != nil {
 		return err
-	} else if isUnlinked(info) {
+	}
+	if !os.SameFile(opened, named) {
 		return fs.ErrNotExist
 	}
 	if part.Number == 1 {

@@ -148,12 +148,6 @@ func mountOf(f *os.File) string {
 	return fmt.Sprintf("%s/%x", bytes.TrimSpace(boot), stat.Mnt_id)
 }
 
-// isUnlinked reports whether a file has no name any more.
-func isUnlinked(info fs.FileInfo) bool {
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	return ok && stat.Nlink == 0
-}
-
 // identity returns the inode of a file and the time of its last change of any kind, in
 // nanoseconds.
 func identity(info fs.FileInfo) (inode uint64, changed int64) {

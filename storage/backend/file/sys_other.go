@@ -51,9 +51,6 @@ func cloneOwnerAndAttrs(*os.File, string, fs.FileInfo) {}
 // mountOf returns "", because this platform does not identify mounts.
 func mountOf(*os.File) string { return "" }
 
-// isUnlinked returns false, because the information is unavailable on this platform.
-func isUnlinked(fs.FileInfo) bool { return false }
-
 // identity returns only the modification time on this platform.
 func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }
 
