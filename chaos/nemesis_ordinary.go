@@ -35,6 +35,8 @@ const (
 var ordinaryNemeses = []Nemesis{
 	ordinary("certificate", "a node gets a certificate that is valid for a day", needSecured, shortenCertificate),
 	ordinary("addresses", "two nodes restart with each other's addresses, and DNS is late", needSimulation|needMany, swapAddresses),
+	ordinary("cleanup", "old files are removed from the share while a node restarts", 0, cleanByAge),
+	ordinary("hidden", "the hidden files at the top of the share are removed", 0, removeMarkers),
 }
 
 // ordinary returns the nemesis of a day. begin gets a random node, and the day ends dayLength after begin has

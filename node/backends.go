@@ -33,7 +33,7 @@ func RegisterStore(scheme place.Scheme, provider account.Provider) {
 }
 
 // newResolver returns a resolver with all backends, using the settings of the node, of a namespace
-// or of one command. files is nil if the node may not use any files.
+// or of one command.
 func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Backend, own accounts, files *file.Backend) *backend.Resolver {
 	config := routes.Config()
 	r := &backend.Resolver{
@@ -45,9 +45,7 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 		Gates:     n.gates,
 		Namespace: rules.Namespace(),
 	}
-	if files != nil {
-		r.Register(files.Bind, "file")
-	}
+	r.Register(files.Bind, "file")
 	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), config, objects)), "s3")
 	webClient := web.New(routes)
 	ftpClient := ftp.New(config)

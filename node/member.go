@@ -400,6 +400,7 @@ func (m *member) onTopology(t cluster.Topology) {
 	if len(t.Others(m.node.cfg.Name)) > 0 {
 		m.node.readiness.apart.Store(false)
 	}
+	m.node.roots.MembersChanged()
 	m.publishTopology()
 }
 

@@ -17,9 +17,9 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Two nodes that take over from each other must be able to read each other's secrets and must have
-// file roots at the same paths. A starting node checks this with every member, and refuses to run if the
-// check fails, because it would fail the transfers that other nodes had begun.
+// Two nodes that take over from each other must be able to read each other's secrets. A starting node
+// checks this with every member, and refuses to run if the check fails, because it would fail the transfers that
+// other nodes had begun.
 
 const (
 	kindHello = "hello"
@@ -28,6 +28,8 @@ const (
 	// markerPrefix is the name prefix of the marker files with which nodes check that they see the
 	// same folders.
 	markerPrefix = ".godwit-hello-"
+	// waitsForRoots is the record format of the first version whose work waits for a file root that the node lacks.
+	waitsForRoots = 12
 )
 
 // checkMembers sends a hello to every member. Its error describes what to change on this node.
@@ -55,7 +57,7 @@ func (m *member) checkMembers(ctx context.Context) error {
 				slog.String("node", other.Name), slog.Any("error", err))
 			continue
 		}
-		if err := compare(other.Name, n.cfg.FileRoots, hello, &res); err != nil {
+		if err := compare(other, n.cfg.FileRoots, hello, &res); err != nil {
 			return err
 		}
 	}
@@ -73,21 +75,14 @@ func (m *member) askMember(ctx context.Context, to actors.Member, body []byte, r
 }
 
 // compare returns an error if a member differs in a setting that must be the same on all nodes.
-func compare(node string, roots []string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
-	if err := compareKeys(node, hello, res); err != nil {
+func compare(other actors.Member, roots []string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
+	if err := compareKeys(other.Name, hello, res); err != nil {
 		return err
 	}
-	ours := cleaned(roots)
+	// A node of 0.6.0 fails the work for a root that it lacks, and does not start again beside a node with other roots.
 	theirs := cleaned(res.GetRoots())
-	for _, root := range ours {
-		if !slices.Contains(theirs, root) {
-			return config.Errorf("file-root", "node %s does not have %s: give all nodes the same folders", node, root)
-		}
-	}
-	for _, root := range theirs {
-		if !slices.Contains(ours, root) {
-			return config.Errorf("file-root", "node %s has %s and this one does not: give all nodes the same folders", node, root)
-		}
+	if other.Format < waitsForRoots && !slices.Equal(cleaned(roots), theirs) {
+		return config.Errorf("file-root", "node %s has the folders %q: upgrade all nodes before you change them", other.Name, theirs)
 	}
 	return nil
 }
@@ -97,7 +92,8 @@ func cleaned(roots []string) []string {
 	for i, root := range roots {
 		out[i] = filepath.Clean(root)
 	}
-	return out
+	slices.Sort(out)
+	return slices.Compact(out)
 }
 
 // onHello responds to a node that starts, or that compares its keys or its file roots.
@@ -113,7 +109,7 @@ func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%q is not a valid marker name", hello.GetMarker())
 	}
 	if hello.GetRootsChanged() {
-		_ = n.roots.Load(ctx) // a node reads again as long as the others do not see its folder
+		_ = n.roots.Load(ctx) // a node reads again as long as it has lost a root
 	}
 	res.RootSeverity = n.roots.Severity()
 	for _, root := range cleaned(hello.GetRoots()) {

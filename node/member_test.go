@@ -158,8 +158,6 @@ func TestForeignersAreRefused(t *testing.T) {
 		"another state store": {func(c *config.Config, other pair) { c.StateStore = other.state }, "--state-store"},
 		"another secrets key": {func(c *config.Config, other pair) { c.SecretsKeyFile = other.key }, "secrets-key-file"},
 		"another gossip key":  {func(c *config.Config, other pair) { c.GossipKeyFile = other.key }, "gossip key"},
-		"another root":        {func(c *config.Config, other pair) { c.FileRoots = []string{other.root} }, "file-root"},
-		"no root":             {func(c *config.Config, _ pair) { c.FileRoots = nil }, "file-root"},
 		"the same name":       {func(c *config.Config, _ pair) { c.Name = "n1" }, "--name"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -202,7 +200,10 @@ func TestCompareNodes(t *testing.T) {
 		"one not shared":  {&clusterpb.HelloResult{SameKey: true, Roots: []string{"/a", "/b"}, Shared: []string{"/a"}}, ""},
 		"an empty answer": {&clusterpb.HelloResult{}, "secrets-key-file"},
 	} {
-		err := compare("n2", ours.GetRoots(), ours, tc.res)
+		err := compare(actors.Member{Name: "n2", Format: waitsForRoots - 1}, ours.GetRoots(), ours, tc.res)
+		if current := compare(actors.Member{Format: record.NewestFormat}, ours.GetRoots(), ours, tc.res); (current == nil) != tc.res.GetSameKey() {
+			t.Errorf("%s: %v beside a node of this version, want only another key refused", name, current)
+		}
 		var ce *config.Error
 		if (tc.key == "" && err != nil) || (tc.key != "" && (!errors.As(err, &ce) || ce.Key != tc.key)) {
 			t.Errorf("%s: %v, want %q", name, err, tc.key)

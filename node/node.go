@@ -551,7 +551,11 @@ func (n *Node) awaitStore(ctx context.Context, step func() error) error {
 // startActors examines the file roots, and starts the system.
 func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *actors.System, err error) {
 	n.roots.Ask = n.member.askAboutRoots
-	n.roots.Start(ctx)
+	n.roots.AskEach = n.member.askEach
+	n.roots.Members = n.member.others
+	if !n.role.foreground {
+		n.roots.Start(ctx)
+	}
 	err = n.awaitStore(ctx, func() error {
 		system, err = actors.Start(ctx, cfg)
 		return err

@@ -26,14 +26,17 @@ func (n *Node) reportRoots(ctx context.Context, system *actors.System) {
 
 // askAboutRoots sends a hello to all other members, and returns the responses that arrive. m may be nil.
 func (m *member) askAboutRoots(ctx context.Context, hello *clusterpb.Hello) []*clusterpb.HelloResult {
+	return slices.DeleteFunc(m.askEach(ctx, m.others(), hello), func(res *clusterpb.HelloResult) bool { return res == nil })
+}
+
+// askEach sends a hello to some members. It returns their responses in the same order, with nil for each that is missing.
+func (m *member) askEach(ctx context.Context, others []actors.Member, hello *clusterpb.Hello) []*clusterpb.HelloResult {
 	hello.Format = record.NewestFormat
 	hello.Marker = cmp.Or(hello.GetMarker(), markerPrefix)
 	body, err := proto.Marshal(hello)
-	if err != nil || m == nil || m.gossip == nil {
+	if err != nil || len(others) == 0 {
 		return nil
 	}
-	topology := m.gossip.Topology()
-	others := topology.Others(m.node.cfg.Name)
 	results := make([]*clusterpb.HelloResult, len(others))
 	panics.ForEach(ctx, len(others), others, func(i int, other actors.Member) {
 		res := &clusterpb.HelloResult{}
@@ -41,5 +44,5 @@ func (m *member) askAboutRoots(ctx context.Context, hello *clusterpb.Hello) []*c
 			results[i] = res
 		}
 	})
-	return slices.DeleteFunc(results, func(res *clusterpb.HelloResult) bool { return res == nil })
+	return results
 }

@@ -26,7 +26,11 @@ const (
 	unmounted     = "is not mounted"
 	frozenMount   = "does not respond"
 	readOnlyMount = "is read-only"
+	copiedMount   = "is a copy"
 )
+
+// acceptance is the name of the file with which an operator accepts a folder.
+const acceptance = fileroot.MarkerPrefix + "accept"
 
 // mount is a host whose file root can have a fault.
 type mount struct {
@@ -52,7 +56,7 @@ func (m *mount) Mount(root string, write bool) (string, error) {
 		time.Sleep(time.Second)
 	}
 	switch {
-	case m.fault.Load() == unmounted:
+	case m.fault.Load() == unmounted, m.fault.Load() == copiedMount:
 		return m.local, nil
 	case m.fault.Load() == readOnlyMount && write:
 		return "", syscall.EROFS
@@ -209,9 +213,13 @@ func TestFirstNodeOfANewClusterLacksTheShare(t *testing.T) {
 		s.start(ip1, m.attach)
 		s.start(ip2)
 		s.start(ip3)
-		if err := s.nodes[ip1].roots.Check(s.shared.root, true); err == nil {
-			s.Error("the first node may still write to its own disk, although two others share a folder")
+		time.Sleep(15 * time.Second)
+		s.wantFault(ip2, unmounted)
+		if left, err := os.ReadDir(s.shared.root); len(left) > 0 {
+			s.Errorf("the share has %v, %v; want it unused while the first node uses its own disk", left, err)
 		}
+
+		s.writeInRoot(acceptance)
 		time.Sleep(15 * time.Second)
 		s.wantFault(ip1, unmounted)
 		s.wantFault(ip2, mounted)
@@ -220,7 +228,7 @@ func TestFirstNodeOfANewClusterLacksTheShare(t *testing.T) {
 			s.Errorf("the share has %v, %v; want one marker", left, err)
 		}
 
-		// The identity is final now, so a majority does not replace it.
+		// A majority does not replace the identity.
 		other := &mount{local: m.local}
 		other.fault.Store(unmounted)
 		s.kills[ip2]()
@@ -237,11 +245,7 @@ func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
 		origin := webtest.New(s, webtest.Options{Size: 1, Addr: ":80", Listen: s.servers.Listen})
 		api := s.client(s.start(ip1))
 		root := "file://" + s.shared.root + "/"
-		markers, _ := filepath.Glob(filepath.Join(s.shared.root, fileroot.MarkerPrefix+"*"))
-		if len(markers) != 1 {
-			s.Fatalf("the root has the markers %v, want one", markers)
-		}
-		marker := filepath.Base(markers[0])
+		marker := filepath.Base(s.marker())
 		s.writeInRoot("f")
 		s.runSync(api, &pb.Sync{Name: "out", Template: between("", root, "s3://results/"), Delete: pb.Sync_ALL, MaxDelete: "off"})
 		time.Sleep(10 * time.Second)
@@ -258,12 +262,12 @@ func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
 			s.Fatal(err)
 		}
 		s.after(api, 5*time.Minute, between("t", origin.URL("/t"), root+"t"))
-		s.wantFault(ip1, marker)
-		if _, reasons, err := api.Explain(s.Context(), "t"); !strings.Contains(fmt.Sprint(reasons), marker) {
-			s.Errorf("the transfer is explained with %q, %v; want the missing marker", reasons, err)
+		s.wantFault(ip1, unmounted)
+		if _, reasons, err := api.Explain(s.Context(), "t"); !strings.Contains(fmt.Sprint(reasons), acceptance) {
+			s.Errorf("the transfer is explained with %q, %v; want the repair", reasons, err)
 		}
-		if got, err := api.ExplainSync(s.Context(), "out"); !strings.Contains(got.String(), marker) {
-			s.Errorf("the sync is explained with %v, %v; want the missing marker", got, err)
+		if got, err := api.ExplainSync(s.Context(), "out"); !strings.Contains(got.String(), unmounted) {
+			s.Errorf("the sync is explained with %v, %v; want the lost root", got, err)
 		}
 		if _, kept := s.store.Objects()["results/f"]; !kept {
 			s.Error("the sync has taken the lost root for an empty folder")
@@ -273,7 +277,7 @@ func TestSingleNodeWaitsUntilAReplacedRootIsAccepted(t *testing.T) {
 		}
 
 		s.writeInRoot("f")
-		s.writeInRoot(marker)
+		s.writeInRoot(acceptance)
 		time.Sleep(15 * time.Second)
 		s.wantFault(ip1, mounted)
 		s.wantSynced(api, "out", "t")
@@ -294,39 +298,12 @@ func TestAcceptedRootDiffersFromItsMountPoint(t *testing.T) {
 		if len(hidden) != 1 {
 			s.Fatalf("the mount point has %v, %v; want one marker", hidden, err)
 		}
-		s.writeInRoot(hidden[0].Name())
+		s.writeInRoot(acceptance)
 		for _, fault := range []string{mounted, unmounted, mounted} {
 			m.fault.Store(fault)
 			time.Sleep(15 * time.Second)
 			s.wantFault(ip1, fault)
 		}
-	})
-}
-
-func TestFirstNodeAfterAnUpgradeLacksTheShare(t *testing.T) {
-	speedtest.Slow(t)
-	simulate(t, func(s *simulation) {
-		// Nodes without roots leave their leases and no identity, as those of version 0.5.0 do.
-		for _, ip := range []string{ip1, ip2} {
-			s.start(ip, func(cfg *config.Config) { cfg.FileRoots = nil })
-		}
-		s.kills[ip1]()
-		s.kills[ip2]()
-		s.writeInRoot("in/earlier")
-		m := newMount(s.T)
-		m.fault.Store(unmounted)
-		if err := os.Mkdir(filepath.Join(m.local, "in"), 0o700); err != nil {
-			s.Fatal(err)
-		}
-
-		s.start(ip1, m.attach)
-		if err := s.nodes[ip1].roots.Check(s.shared.root, true); err == nil {
-			s.Error("the first node may write to its empty mount point, want it to wait for another node")
-		}
-		s.start(ip2)
-		time.Sleep(20 * time.Second)
-		s.wantFault(ip1, unmounted)
-		s.wantFault(ip2, mounted)
 	})
 }
 

@@ -104,10 +104,7 @@ func (s *scopes) open(ns string, g grant) *scope {
 	if err != nil {
 		panic(err) // the node has started with the same proxy
 	}
-	files := n.fileStore
-	if files != nil {
-		files = files.Within(made.rules.Roots, g.foreign)
-	}
+	files := n.fileStore.Within(made.rules.Roots, g.foreign)
 	made.backends = n.newResolver(made.rules, routes, n.serviceSSH(), hub, n.objects, n.accounts, files)
 	return made
 }

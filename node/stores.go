@@ -49,17 +49,16 @@ func (n *Node) openFiles() error {
 		roots = append(roots, filepath.Clean(root))
 	}
 	cfg := file.Config{Buffers: n.buffers, DataDir: n.cfg.DataDir}
-	switch {
-	case n.role.foreground:
-	case len(roots) == 0:
-		return nil
-	default:
+	if !n.role.foreground {
 		cfg.Roots = roots
 		cfg.Mounts = n.roots
 	}
 	files, err := file.New(cfg)
 	if err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
+	}
+	if !n.role.foreground && len(roots) == 0 {
+		files = files.Within(nil, nil) // allows no file, but work waits in it for a root that other nodes have
 	}
 	n.fileStore = files
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/panics"
+	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/storage/disk"
 	"godwit/transfer/place"
@@ -18,18 +19,22 @@ import (
 // rootOf returns the deepest root that contains a path, or nil.
 func (w *Watcher) rootOf(path string) (found *root) {
 	for _, r := range w.roots {
-		rest, inside := strings.CutPrefix(path, strings.TrimSuffix(r.path, "/"))
-		if inside && (rest == "" || rest[0] == '/') && (found == nil || len(r.path) > len(found.path)) {
+		if contains(r.path, path) && (found == nil || len(r.path) > len(found.path)) {
 			found = r
 		}
 	}
 	return found
 }
 
+func contains(folder, path string) bool {
+	rest, inside := strings.CutPrefix(path, strings.TrimSuffix(folder, "/"))
+	return inside && (rest == "" || rest[0] == '/')
+}
+
 // HoldsRoot implements file.Mounts.
 func (w *Watcher) HoldsRoot(folder string) bool {
 	for _, r := range w.roots {
-		if strings.HasPrefix(r.path+"/", folder+"/") && hasMarker(r.state.Load().ID) {
+		if contains(folder, r.path) && hasMarker(r.state.Load().ID) {
 			return true
 		}
 	}
@@ -50,7 +55,7 @@ func (w *Watcher) check(r *root, path string, test writeTest) error {
 	s := *r.state.Load()
 	write := test != nil
 	if !w.blocks(&s, write) {
-		s.fault = w.examine(r.path, s.ID, test)
+		s.fault = w.examine(r.path, &s, test)
 		if !w.blocks(&s, write) {
 			return nil
 		}
@@ -80,6 +85,11 @@ func (w *Watcher) Check(path string, write bool) error {
 func (w *Watcher) Await(ctx context.Context, path string, write bool) error {
 	r := w.rootOf(path)
 	if r == nil {
+		for why := w.lacks(path); why != "" && actors.IsWork(ctx); why = w.lacks(path) {
+			if retry.Sleep(ctx, interval) != nil {
+				return unavailable(path, fault{lost, why})
+			}
+		}
 		return nil
 	}
 	var test writeTest
@@ -136,13 +146,15 @@ func (w *Watcher) Why(spec *request.Spec) string {
 }
 
 func (w *Watcher) why(end place.End, write bool) string {
-	if len(w.roots) == 0 || !end.Scheme().IsLocal() {
+	if len(w.roots)+len(*w.lacked.Load()) == 0 || !end.Scheme().IsLocal() {
 		return ""
 	}
-	if r := w.rootOf(end.Path()); r != nil {
-		if s := r.state.Load(); w.blocks(s, write) {
-			return s.text
-		}
+	r := w.rootOf(end.Path())
+	if r == nil {
+		return w.lacks(end.Path())
+	}
+	if s := r.state.Load(); w.blocks(s, write) {
+		return s.text
 	}
 	return ""
 }

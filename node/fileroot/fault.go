@@ -3,6 +3,7 @@ package fileroot
 import (
 	"errors"
 	"io/fs"
+	"strings"
 	"syscall"
 )
 
@@ -10,6 +11,9 @@ import (
 type Error string
 
 func (e Error) Error() string { return string(e) }
+
+// errCopy means that a folder has the marker, but the other nodes use another one.
+var errCopy = errors.New("the folder is a copy")
 
 // condition is what is known about a root.
 type condition int
@@ -40,14 +44,21 @@ func faultOf(path, id string, err error) fault {
 		return fault{}
 	case errors.Is(err, syscall.EROFS):
 		return newFault(readOnly, path, "is read-only")
-	case !errors.Is(err, fs.ErrNotExist):
-		return newFault(lost, path, "cannot be read: "+err.Error())
-	case id == "" || id == emptyID:
-		return newFault(lost, path, "is not known to be shared with the other nodes; mount the same folder on all, "+
-			"or create any file in it if it is the right one and empty")
+	case errors.Is(err, errCopy):
+		return newFault(lost, path, "is a copy of the shared folder"+howToAccept(path, id))
+	case errors.Is(err, fs.ErrNotExist):
+		return newFault(lost, path, "is not mounted, or was replaced"+howToAccept(path, id))
 	}
-	return newFault(lost, path, "is not mounted, or was replaced: it lacks the file "+MarkerPrefix+id+
-		" (create that file only if this is the right folder)")
+	return newFault(lost, path, "cannot be read: "+err.Error())
+}
+
+// howToAccept names a command that works in the image, which has no other program. Any file would do as its source.
+// A node that cannot write to a root could not remove an acceptance, so it gets the marker itself.
+func howToAccept(path, id string) string {
+	if !strings.HasPrefix(id, inodePrefix) {
+		id = acceptID
+	}
+	return "; only if it is the right one, run there: godwit cp --server= /etc/group " + folder(path).marker(id)
 }
 
 // severity is 0 without a fault, 1 if the root can only be read, and otherwise 2.

@@ -1,6 +1,7 @@
 package fileroot
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -9,7 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
+	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/storage/disk"
 )
@@ -18,12 +21,17 @@ import (
 // ".godwit-hello-". With another prefix, syncs would copy or delete the marker.
 const MarkerPrefix = ".godwit-hello-root-"
 
-// markerText is the content of a marker that a node has created. It keeps cleanups of empty files from removing
-// the marker, and tells it from one that an operator has created with touch.
+// markerText keeps cleanups of empty files from removing a marker.
 const markerText = "godwit recognizes its file root by this file. Do not remove or copy it.\n"
 
-// bareID is the id with which a node asks another whether its folder has no files. It is never stored.
-const bareID = "bare"
+const (
+	// acceptID names the file with which an operator accepts a folder.
+	acceptID = "accept"
+	// copySuffix follows the id in the name of the file that marks a folder as a copy.
+	copySuffix = "-copy"
+	// renewAfter is the age at which a marker is written again, so that no cleanup by age removes it.
+	renewAfter = time.Hour
+)
 
 // The ids of folders in which no marker can be created.
 const (
@@ -43,9 +51,6 @@ func (f folder) marker(id string) string { return filepath.Join(string(f), Marke
 
 // verify returns nil if the folder has an identity, and fs.ErrNotExist if it is another folder.
 func (f folder) verify(id string) error {
-	if id == bareID && f.isBare() {
-		return nil
-	}
 	_, err := os.Lstat(f.marker(id))
 	if !errors.Is(err, fs.ErrNotExist) || hasMarker(id) {
 		return err
@@ -55,9 +60,7 @@ func (f folder) verify(id string) error {
 		return err
 	}
 	// Inode numbers may differ among nodes and mounts, so a read-only folder is also judged by its content.
-	switch {
-	case !disk.IsReadOnly(string(f)):
-	case id == emptyID && f.isEmpty(), id != emptyID && !f.isBare():
+	if disk.IsReadOnly(string(f)) && f.isEmpty() == (id == emptyID) {
 		return nil
 	}
 	return fs.ErrNotExist
@@ -66,24 +69,84 @@ func (f folder) verify(id string) error {
 // mark returns a new id for the folder, and creates its marker if that is possible.
 func (f folder) mark() (id string, err error) {
 	id = record.NewNonce()
-	if os.WriteFile(f.marker(id), []byte(markerText), 0o644) == nil {
+	if f.write(id) == nil {
 		_ = disk.SyncDir(string(f)) // some file systems cannot sync a folder
 		return id, nil
 	}
-	_ = f.unmark(id) // a full disk may have accepted the name
+	_ = f.remove(id) // a full disk may have accepted the name
 	if disk.IsReadOnly(string(f)) && f.isEmpty() {
 		return emptyID, nil
 	}
 	return f.inodeID()
 }
 
-// unmark removes the marker of an id that is not in the store.
-func (f folder) unmark(id string) error { return os.Remove(f.marker(id)) }
+func (f folder) write(id string) error { return os.WriteFile(f.marker(id), []byte(markerText), 0o644) }
 
-// wasAccepted reports whether an operator has created the marker of an id.
-func (f folder) wasAccepted(id string) bool {
-	info, err := os.Lstat(f.marker(id))
-	return err == nil && info.Size() == 0
+func (f folder) remove(id string) error { return os.Remove(f.marker(id)) }
+
+// unmark removes the marker of an id, and what a denial has left. Other markers may belong to another cluster.
+func (f folder) unmark(id string) error {
+	names, err := fs.Glob(os.DirFS(string(f)), MarkerPrefix+id+"-*")
+	for _, name := range names {
+		err = errors.Join(err, os.Remove(filepath.Join(string(f), name)))
+	}
+	return errors.Join(err, f.remove(id))
+}
+
+// takeAcceptance returns nil if an operator has accepted the folder, and on only one of the nodes that share it.
+func (f folder) takeAcceptance() error { return f.remove(acceptID) }
+
+// knownFolder is a folder in which this node has found the marker.
+type knownFolder struct {
+	info fs.FileInfo
+	// born is zero if the file system does not tell when it created the folder.
+	born time.Time
+	// since is when the node found the folder. witnesses have seen a fresh file in it; only the root's goroutine uses them.
+	since     time.Time
+	witnesses []actors.Member
+}
+
+// recognize returns the folder if it has the marker of an id.
+func (f folder) recognize(id string) (*knownFolder, error) {
+	info, err := os.Stat(string(f))
+	known := &knownFolder{info: info, born: disk.BirthTime(string(f)), since: time.Now()}
+	return known, cmp.Or(err, f.verify(id))
+}
+
+// isStill returns nil if the path leads to a known folder, whether or not a cleanup has removed its marker.
+func (f folder) isStill(known *knownFolder, id string) error {
+	info, err := os.Stat(string(f))
+	switch {
+	case err != nil:
+		return err
+	case !os.SameFile(info, known.info) || !disk.BirthTime(string(f)).Equal(known.born):
+		return fs.ErrNotExist
+	case known.born.Unix() > 0:
+		return nil
+	}
+	// The numbers alone are weak evidence: they are reused, and FUSE keeps them when its server loses the disk.
+	if err := f.verify(id); !errors.Is(err, fs.ErrNotExist) || f.isEmpty() {
+		return err
+	}
+	return nil
+}
+
+// renewMarker writes the marker of a known folder again if it is old or missing. It fails only for another folder.
+func (f folder) renewMarker(known *knownFolder, id string) error {
+	if info, err := os.Lstat(f.marker(id)); err == nil && time.Since(info.ModTime()) < renewAfter {
+		return f.isStill(known, id)
+	}
+	// A mount that is lost after the check would leave the marker in the mount point, were the folder not open.
+	dir, err := os.OpenRoot(string(f))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if err := f.isStill(known, id); err != nil {
+		return err
+	}
+	_ = dir.WriteFile(MarkerPrefix+id, []byte(markerText), 0o644) // a read-only or full disk works without
+	return nil
 }
 
 func (f folder) inodeID() (string, error) {
@@ -95,36 +158,13 @@ func (f folder) inodeID() (string, error) {
 }
 
 func (f folder) isEmpty() bool {
-	_, err := firstEntries(string(f), 1)
-	return errors.Is(err, io.EOF)
-}
-
-// isBare reports whether the folder looks like a mount point without its mount. Such a folder has no files, but an
-// installation may have created a few subfolders in it.
-func (f folder) isBare() bool {
-	const maxEntries = 32
-	folders := []string{string(f)}
-	for i := 0; i < len(folders); i++ {
-		entries, _ := firstEntries(folders[i], maxEntries) // an unreadable folder shows no files
-		for _, entry := range entries {
-			switch {
-			case entry.IsDir() && len(folders) < maxEntries:
-				folders = append(folders, filepath.Join(folders[i], entry.Name()))
-			case !strings.HasPrefix(entry.Name(), MarkerPrefix):
-				return false
-			}
-		}
-	}
-	return true
-}
-
-func firstEntries(path string, n int) ([]fs.DirEntry, error) {
-	dir, err := os.Open(path)
+	dir, err := os.Open(string(f))
 	if err != nil {
-		return nil, err
+		return false
 	}
 	defer dir.Close()
-	return dir.ReadDir(n)
+	_, err = dir.ReadDir(1)
+	return errors.Is(err, io.EOF)
 }
 
 // A writeTest reports whether the file system of a root is read-only. It changes nothing.

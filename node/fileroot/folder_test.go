@@ -36,15 +36,18 @@ func TestNodeConfirmsNoIdentityThatItLacks(t *testing.T) {
 	}
 }
 
-func TestMarkerOfAnOperatorIsNoWitness(t *testing.T) {
-	path := t.TempDir()
-	w := New(config.Config{FileRoots: []string{path}, Logger: slog.New(slog.DiscardHandler)}, func() {})
-	for text, want := range map[string]bool{markerText: true, "": false} {
-		if err := os.WriteFile(folder(path).marker("1"), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got := w.Sees(path, MarkerPrefix+"1"); got != want {
-			t.Errorf("the node confirms a marker with the content %q: %v, want %v", text, got, want)
-		}
+// TestMarkerReturnsOnlyToTheSameFolder removes no marker: a folder that never had one looks the same.
+func TestMarkerReturnsOnlyToTheSameFolder(t *testing.T) {
+	f := folder(t.TempDir())
+	known, err := f.recognize("1")
+	if !errors.Is(err, fs.ErrNotExist) {
+		t.Fatalf("recognizing a folder without the marker: %v, want it refused", err)
+	}
+	other := folder(t.TempDir())
+	if err := other.renewMarker(known, "1"); err == nil || !other.isEmpty() {
+		t.Errorf("renewing the marker in another folder: %v, want it refused and the folder empty", err)
+	}
+	if err := errors.Join(os.WriteFile(string(f)+"/file", nil, 0o600), f.renewMarker(known, "1"), f.verify("1")); err != nil {
+		t.Errorf("renewing the marker in the same folder: %v", err)
 	}
 }

@@ -1,7 +1,9 @@
 package fileroot
 
 import (
+	"cmp"
 	"context"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"sync"
@@ -9,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
+	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/internal/panics"
-	"godwit/internal/retry"
 	"godwit/node/config"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
@@ -30,13 +32,19 @@ type Watcher struct {
 	Records storage.RecordStore
 	// Ask sends a hello to the other members, and returns the responses that arrive. It must be set before Start.
 	Ask func(context.Context, *clusterpb.Hello) []*clusterpb.HelloResult
+	// Members returns the other members. AskEach returns their responses in the same order, with nil for each
+	// that is missing. Both must be set before Start.
+	Members func() []actors.Member
+	AskEach func(context.Context, []actors.Member, *clusterpb.Hello) []*clusterpb.HelloResult
 
 	roots   []*root
 	host    config.Host
 	logger  *slog.Logger
 	changed func()
-	// standalone means that the node has no settings of a cluster.
-	standalone bool
+	// lacked are the roots that only other members have.
+	lacked atomic.Pointer[[]string]
+	// met is closed and replaced when the members change.
+	met atomic.Pointer[chan struct{}]
 	// judgeSoon signals that a fault has begun or ended.
 	judgeSoon chan struct{}
 	// sidelined means that the node's work is moving to a node whose roots are in a better condition.
@@ -54,13 +62,17 @@ type root struct {
 type state struct {
 	record.RootIdentity
 	fault
+	// inUse is the folder that the node takes for a root with a marker, or nil.
+	inUse *knownFolder
 	// replaced is closed when the root has a newer state.
 	replaced chan struct{}
 }
 
 // New returns a Watcher for the roots of a configuration. It calls changed when a fault begins or ends.
 func New(cfg config.Config, changed func()) *Watcher {
-	w := &Watcher{host: cfg.Host, logger: cfg.Logger, changed: changed, standalone: cfg.Standalone(), judgeSoon: make(chan struct{}, 1)}
+	w := &Watcher{host: cfg.Host, logger: cfg.Logger, changed: changed, judgeSoon: make(chan struct{}, 1)}
+	w.lacked.Store(new([]string))
+	w.met.Store(new(make(chan struct{})))
 	for _, path := range cfg.FileRoots {
 		r := &root{path: filepath.Clean(path)}
 		r.state.Store(&state{fault: newFault(unchecked, r.path, "has not been checked yet"), replaced: make(chan struct{})})
@@ -73,23 +85,36 @@ func New(cfg config.Config, changed func()) *Watcher {
 // for their end, because a call into a frozen mount cannot be canceled.
 func (w *Watcher) Start(ctx context.Context) {
 	for _, r := range w.roots {
-		panics.Go(ctx, func() { w.watch(ctx, r) })
+		panics.Go(ctx, func() { w.repeat(ctx, func() { w.watch(ctx, r) }) })
 	}
+	known := w.learnRoots(ctx, nil)
+	panics.Go(ctx, func() { w.repeat(ctx, func() { known = w.learnRoots(ctx, known) }) })
 	for _, r := range w.roots {
 		r.awaitState(ctx, func(s *state) bool { return s.condition != unchecked })
 	}
 }
 
-func (w *Watcher) watch(ctx context.Context, r *root) {
-	for {
-		if err := w.settle(ctx, r); err != nil && r.state.Load().condition == unchecked {
-			w.logger.WarnContext(ctx, "identity of a file root not stored", slog.String("root", r.path), slog.Any("error", err))
-		}
-		w.look(r)
-		if retry.Sleep(ctx, interval) != nil {
-			return
+// MembersChanged makes the node compare its roots with those of new members at once, before work moves.
+func (w *Watcher) MembersChanged() { close(*w.met.Swap(new(make(chan struct{})))) }
+
+// repeat calls step at each interval, and when the members change.
+func (w *Watcher) repeat(ctx context.Context, step func()) {
+	for ctx.Err() == nil {
+		met := *w.met.Load()
+		step()
+		select {
+		case <-met:
+		case <-time.After(interval):
+		case <-ctx.Done():
 		}
 	}
+}
+
+func (w *Watcher) watch(ctx context.Context, r *root) {
+	if err := w.settle(ctx, r); err != nil && r.state.Load().condition == unchecked {
+		w.logger.WarnContext(ctx, "identity of a file root not stored", slog.String("root", r.path), slog.Any("error", err))
+	}
+	w.look(r)
 }
 
 // look examines a root. Only look ends a fault.
@@ -100,7 +125,7 @@ func (w *Watcher) look(r *root) {
 		test = refusesWriter
 	}
 	timer := w.startTimer(r)
-	found := w.examine(r.path, before.ID, test)
+	found := w.examine(r.path, before, test)
 	if timer.Stop() { // otherwise a very slow mount would get work after each response
 		w.setFault(r, found)
 	}
@@ -131,19 +156,34 @@ func (w *Watcher) folder(path string, write bool) (_ folder, err error) {
 }
 
 // examine returns the fault that a root has now. If test is nil, the root need not be writable.
-func (w *Watcher) examine(path, id string, test writeTest) fault {
+func (w *Watcher) examine(path string, s *state, test writeTest) fault {
 	f, err := w.folder(path, test != nil)
-	if err == nil {
-		err = f.verify(id)
+	switch {
+	case err != nil:
+	case s.inUse != nil:
+		err = f.isStill(s.inUse, s.ID)
+	case !hasMarker(s.ID):
+		err = f.verify(s.ID)
+	case f.verify(s.ID+copySuffix) == nil:
+		err = errCopy
+	case w.Members == nil: // for Diagnose, the marker is enough
+		err = f.verify(s.ID)
+	default:
+		err = cmp.Or(f.verify(s.ID), fs.ErrNotExist)
 	}
-	if err == nil && test != nil && test(f, id) {
+	if err == nil && test != nil && test(f, s.ID) {
 		err = syscall.EROFS
 	}
-	return faultOf(path, id, err)
+	return faultOf(path, s.ID, err)
 }
 
 func (w *Watcher) setFault(r *root, f fault) {
-	before := r.update(func(s *state) { s.fault = f })
+	before := r.update(func(s *state) {
+		s.fault = f
+		if f.condition == lost { // a copy that is mounted next may get the same numbers
+			s.inUse = nil
+		}
+	})
 	switch {
 	case before.fault == f:
 		return
