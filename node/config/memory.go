@@ -12,10 +12,10 @@ const (
 	// BaseMemory is what a node needs besides its memory budget and its transfers, including garbage.
 	BaseMemory ByteSize = 100 << 20
 	// MemoryPerQueued and MemoryPerEnded are for each transfer that waits or has ended.
-	MemoryPerQueued ByteSize = 2560
+	MemoryPerQueued ByteSize = 3 << 10
 	MemoryPerEnded  ByteSize = 700
-	// DiskPerTransfer is the size of the state in a folder just before it is compacted.
-	DiskPerTransfer ByteSize = 2560
+	// DiskPerTransfer is reached while a state folder is compacted: it then has each record three times.
+	DiskPerTransfer ByteSize = 4 << 10
 )
 
 // minHistory is the number of ended transfers that fit into the slack of BaseMemory.
