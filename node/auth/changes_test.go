@@ -199,13 +199,13 @@ func TestProblems(t *testing.T) {
 	r := open(t, storagetest.NewMemory(), root)
 	must(r.CreateNamespace(t.Context(), &pb.Namespace{Name: "ml", Roots: []string{root}, Commands: []string{"scan"}}))
 	must(r.CreateBinding(t.Context(), "ml", &pb.Binding{Issuer: "k8s", Subject: "*", Role: "viewer"}))
-	must(r.CreateToken(t.Context(), "ml", "root", &pb.CreateTokenRequest{Name: "ci", Role: "viewer", Ttl: durationpb.New(2 * expiryWarning)}))
+	must(r.CreateToken(t.Context(), "ml", "root", &pb.CreateTokenRequest{Name: "ci", Role: "viewer", Ttl: durationpb.New(24 * time.Hour)}))
 	m := must(r.Current(t.Context())).record
 	if got := TeamsProblems(r.cfg, m, time.Now()); len(got) > 0 {
 		t.Errorf("with the same configuration: %q", got)
 	}
 	none := func(string) bool { return false }
-	if got := TeamsProblems(RegistryConfig{HasCommand: none, HasIssuer: none}, m, time.Now().Add(2*expiryWarning)); len(got) != 4 {
+	if got := TeamsProblems(RegistryConfig{HasCommand: none, HasIssuer: none}, m, time.Now().Add(23*time.Hour)); len(got) != 4 {
 		t.Errorf("want the root, the command, the issuer and the token: %q", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// expiryWarning is how long before its expiry a token is reported.
+// expiryWarning is how long before its expiry a token is reported, but only in the last tenth of its lifetime.
 const expiryWarning = 7 * 24 * time.Hour
 
 // TeamsProblems returns the conflicts between a record and the configuration of a node, and the tokens
@@ -36,7 +36,9 @@ func TeamsProblems(cfg RegistryConfig, m *recordpb.Teams, now time.Time) []strin
 		}
 	}
 	for _, t := range m.GetTokens() {
-		if expires := t.GetExpires().AsTime(); t.Expires != nil && expires.Before(now.Add(expiryWarning)) {
+		expires := t.GetExpires().AsTime()
+		notice := min(expires.Sub(t.GetCreated().AsTime())/10, expiryWarning)
+		if t.Expires != nil && expires.Before(now.Add(notice)) {
 			report("token %s of namespace %s is valid only until %s", t.GetName(), home(t.GetNamespace()), expires.Format(time.RFC3339))
 		}
 	}
