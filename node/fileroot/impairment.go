@@ -3,20 +3,11 @@ package fileroot
 import (
 	"context"
 	"slices"
-	"time"
 
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
-	"godwit/internal/retry"
+	"godwit/node/verdict"
 	clusterpb "godwit/protos/godwit/cluster/v1"
-)
-
-const (
-	// confirmAfter is how long a new verdict must hold. By then all nodes have noticed the beginning or the end
-	// of a fault that they share. Otherwise shards would move to the last node that notices its beginning.
-	confirmAfter = 2*interval + time.Second
-	// askAgainAfter is how often a node with a lasting fault compares itself with the others.
-	askAgainAfter = 10 * time.Second
 )
 
 // Verdict is the impairment that follows from the roots of a node, if any, and its cause.
@@ -71,33 +62,11 @@ func (w *Watcher) Report(ctx context.Context, report func(Verdict)) {
 	if len(w.roots) == 0 {
 		return
 	}
-	var current Verdict
 	adopt := func(v Verdict) {
-		current = v
 		w.sidelined.Store(v.Impairment == placement.NoRoot)
 		report(v)
 	}
-	adopt(w.judge(ctx))
-	panics.Go(ctx, func() {
-		for w.pause(ctx) == nil {
-			next := w.judge(ctx)
-			for next != current && retry.Sleep(ctx, confirmAfter) == nil {
-				again := w.judge(ctx)
-				if again == next {
-					adopt(next)
-				}
-				next = again
-			}
-		}
-	})
-}
-
-// pause waits until the next verdict is due.
-func (w *Watcher) pause(ctx context.Context) error {
-	select {
-	case <-w.judgeSoon:
-	case <-time.After(askAgainAfter):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
+	first := w.judge(ctx)
+	adopt(first)
+	panics.Go(ctx, func() { verdict.Follow(ctx, first, w.judgeSoon, w.judge, adopt) })
 }

@@ -1,0 +1,57 @@
+// Package verdict confirms what a node finds when it compares itself with other nodes, for its file roots and for
+// the servers that it connects to.
+//
+// This package is not a supported API, and may change in any release.
+package verdict
+
+import (
+	"context"
+	"time"
+
+	"godwit/internal/retry"
+)
+
+const (
+	// A new verdict must hold for minRounds comparisons and for minTime. By then all nodes have noticed the beginning
+	// or the end of a fault that they share. A server that restarts or fails at random hardly ever passes.
+	minRounds  = 3
+	minTime    = 5 * time.Second
+	roundPause = 500 * time.Millisecond
+	// followInterval is how often Follow compares without a signal.
+	followInterval = 10 * time.Second
+)
+
+// Confirm calls judge until it returns current, or has returned another verdict for long enough, and returns
+// that verdict. If ctx ends, it returns current.
+func Confirm[V comparable](ctx context.Context, current V, judge func(context.Context) V) V {
+	since := time.Now()
+	next := judge(ctx)
+	for rounds := 1; next != current && (rounds < minRounds || time.Since(since) < minTime); rounds++ {
+		if retry.Sleep(ctx, roundPause) != nil {
+			return current
+		}
+		if again := judge(ctx); again != next {
+			next = again
+			since = time.Now()
+			rounds = 0
+		}
+	}
+	return next
+}
+
+// Follow calls report with each confirmed change of a verdict until ctx ends. It judges regularly, and after each
+// signal on soon.
+func Follow[V comparable](ctx context.Context, current V, soon <-chan struct{}, judge func(context.Context) V, report func(V)) {
+	for {
+		select {
+		case <-soon:
+		case <-time.After(followInterval):
+		case <-ctx.Done():
+			return
+		}
+		if next := Confirm(ctx, current, judge); next != current {
+			current = next
+			report(next)
+		}
+	}
+}
