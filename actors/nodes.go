@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/shardactor"
 	"godwit/cluster/placement"
@@ -41,6 +42,13 @@ func (s *System) SetAlone() {
 func (s *System) SetImpaired(i placement.Impairment, cause string) {
 	s.actors.Lease.Send(&ownership.SetImpaired{Impairment: i, Impaired: cause != "", Cause: cause})
 }
+
+// Stuck is work that waits for a server which only another node reaches.
+type Stuck = admission.Stuck
+
+// Divert moves the shards of stuck work to the nodes that it names, except for shards whose other work would have
+// to start over. It must be called again while the work is stuck, and does not block.
+func (s *System) Divert(work []Stuck) { s.actors.Slots.Send(admission.Divert(work)) }
 
 // announce passes a topology to the parts that keep their own copy.
 func (s *System) announce(t *Topology) {

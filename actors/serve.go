@@ -57,6 +57,11 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, func(ctx context.Context, c *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 			return message.Ask[*clusterpb.HostLimitResult](ctx, s.actors.Slots, &admission.LeaseRequest{From: from, Call: c})
 		})
+	case router.KindKeep:
+		return serve(ctx, body, func(_ context.Context, c *clusterpb.KeepCall) (*clusterpb.KeepCall, error) {
+			s.actors.Slots.Send(admission.Keep(c.GetDiversions()))
+			return nil, nil // an empty result
+		})
 	case router.KindRelay:
 		return serve(ctx, body, func(ctx context.Context, c *clusterpb.RelayCall) (*clusterpb.RelayResult, error) {
 			return s.router.ServeRelay(ctx, c, s.Serve)

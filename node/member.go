@@ -132,6 +132,9 @@ func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]
 	if kind == kindConnect {
 		return nil, m.onConnect(ctx, body)
 	}
+	if kind == kindUsed {
+		return m.onUsed()
+	}
 	if kind == kindTeams {
 		_ = m.node.teams.Reload(ctx) // the node reads the record again when it needs it
 		return nil, nil
@@ -319,6 +322,7 @@ func (m *member) admit(system *actors.System) {
 	m.admitted = true
 	m.system.Store(system)
 	m.loops.Go(panics.Guard(m.running, func() { m.paths.Watch(m.running) }))
+	m.node.servers.Logger = m.node.cfg.Logger
 	m.loops.Go(panics.Guard(m.running, func() { m.node.servers.Watch(m.running, m) }))
 	if m.topology != nil {
 		system.SetTopology(*m.topology)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors"
 	"godwit/cluster/placement"
 	"godwit/internal/network"
 	"godwit/node/reach"
@@ -17,29 +17,29 @@ import (
 
 // A node that cannot connect to a server asks other members to try. Package reach compares the results.
 
-const kindConnect = "connect"
+const (
+	kindConnect = "connect"
+	kindUsed    = "used"
+)
 
-// Witnesses implements [reach.Cluster]. Members that lack a route themselves come last. Without them, the
-// last node without an impairment would keep all work, including the work that only they can do.
-func (m *member) Witnesses() []string {
+// Witnesses implements [reach.Cluster]. Their order is random.
+func (m *member) Witnesses() (names []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.topology == nil {
 		return nil
 	}
 	others := m.topology.Others(m.node.cfg.Name)
-	var healthy, limited []string
 	for _, i := range rand.Perm(len(others)) {
-		switch other := others[i]; {
-		case other.State != placement.Alive || other.Cordoned:
-		case other.Impairment == "" || other.Impairment == placement.NoRootAnywhere:
-			healthy = append(healthy, other.Name)
-		case other.Impairment == placement.NoRoute:
-			limited = append(limited, other.Name)
+		if o := others[i]; o.State == placement.Alive && !o.Cordoned && (o.Impairment == "" || !m.topology.Sidelined(&o)) {
+			names = append(names, o.Name)
 		}
 	}
-	return slices.Concat(healthy, limited)
+	return names
 }
+
+// Divert implements [reach.Cluster].
+func (m *member) Divert(work []actors.Stuck) { m.system.Load().Divert(work) }
 
 // SetNoRoute implements [reach.Cluster].
 func (m *member) SetNoRoute(cause string) { m.system.Load().SetImpaired(placement.NoRoute, cause) }
@@ -58,22 +58,32 @@ func (m *member) Connect(ctx context.Context, to reach.Target) error {
 
 // ConnectFrom implements [reach.Cluster].
 func (m *member) ConnectFrom(ctx context.Context, witness string, to reach.Target) error {
+	body, err := proto.Marshal(encodeTarget(to))
+	if err == nil {
+		_, err = m.callWitness(ctx, witness, kindConnect, body)
+	}
+	return err
+}
+
+// UsedBy implements [reach.Cluster]. A witness that does not respond, or has version 0.6.0, names no server.
+func (m *member) UsedBy(ctx context.Context, witness string) (used []reach.Target) {
+	var res clusterpb.UsedResult
+	if body, err := m.callWitness(ctx, witness, kindUsed, nil); err != nil || proto.Unmarshal(body, &res) != nil {
+		return nil
+	}
+	for _, server := range res.GetServers() {
+		used = append(used, decodeTarget(server))
+	}
+	return used
+}
+
+func (m *member) callWitness(ctx context.Context, witness, kind string, body []byte) ([]byte, error) {
 	topology := m.gossip.Topology()
 	other := topology.Member(witness)
 	if other == nil {
-		return errors.New("the node has left")
+		return nil, errors.New("the node has left")
 	}
-	body, err := proto.Marshal(&clusterpb.ConnectCall{
-		Namespace: to.Namespace,
-		Scheme:    to.Scheme,
-		Address:   to.Address,
-		NoProxy:   to.NoProxy,
-		OwnStore:  to.OwnStore,
-	})
-	if err == nil {
-		_, err = m.Call(ctx, *other, kindConnect, body)
-	}
-	return err
+	return m.Call(ctx, *other, kind, body)
 }
 
 // onConnect makes a test connection for another member.
@@ -82,6 +92,23 @@ func (m *member) onConnect(ctx context.Context, body []byte) error {
 	if err := proto.Unmarshal(body, &call); err != nil {
 		return errors.New("the request is not readable")
 	}
+	return m.Connect(ctx, decodeTarget(&call))
+}
+
+// onUsed tells another member which servers this node uses.
+func (m *member) onUsed() ([]byte, error) {
+	var res clusterpb.UsedResult
+	for _, to := range m.node.servers.Used() {
+		res.Servers = append(res.Servers, encodeTarget(to))
+	}
+	return proto.Marshal(&res)
+}
+
+func encodeTarget(to reach.Target) *clusterpb.ConnectCall {
+	return &clusterpb.ConnectCall{Namespace: to.Namespace, Scheme: to.Scheme, Address: to.Address, NoProxy: to.NoProxy, OwnStore: to.OwnStore}
+}
+
+func decodeTarget(call *clusterpb.ConnectCall) reach.Target {
 	to := network.Target{Scheme: call.GetScheme(), Address: call.GetAddress(), NoProxy: call.GetNoProxy(), OwnStore: call.GetOwnStore()}
-	return m.Connect(ctx, reach.Target{Namespace: call.GetNamespace(), Target: to})
+	return reach.Target{Namespace: call.GetNamespace(), Target: to}
 }

@@ -109,6 +109,13 @@ func (c *trio) createMany(source string, webhook *pb.Webhook) (ids []string) {
 	return ids
 }
 
+// createAtTwoServers is createMany for two servers on the same machine.
+func (c *trio) createAtTwoServers() []string {
+	c.Helper()
+	second := webtest.New(c, webtest.Options{Size: 1, Addr: ":81", Listen: c.servers.Listen})
+	return slices.Concat(c.createMany(c.origin.URL("/"), nil), c.createMany(second.URL("/"), nil))
+}
+
 func (c *trio) wantStatus(want pb.Transfer_Status, after time.Duration, ids []string) {
 	c.Helper()
 	time.Sleep(after)
@@ -173,7 +180,7 @@ func TestWorkLeavesANodeWithoutARoute(t *testing.T) {
 	var f faults
 	inTrio(t, func(c *trio) {
 		f.noRoute.Store(true)
-		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createMany(c.origin.URL("/"), nil))
+		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createAtTwoServers())
 		c.wantImpaired(placement.NoRoute, "there is no route")
 		must(c.client(ip1+":7480").Create(c.Context(), between("idle", c.origin.URL("/f"), "s3://results/f"), false))(c)
 		if _, reasons, _ := c.simulation.nodes[ip1].engine.Explain(c.Context(), "idle"); !strings.Contains(fmt.Sprint(reasons), "there is no route") {
@@ -182,6 +189,26 @@ func TestWorkLeavesANodeWithoutARoute(t *testing.T) {
 		f.noRoute.Store(false)
 		c.wantRecovered()
 	}, f.install)
+}
+
+// The two servers may merely admit some addresses, so the node must not stay out for longer than they are in use.
+func TestImpairmentEndsWhenTheNodeMayReachSomething(t *testing.T) {
+	speedtest.Full(t)
+	for name, then := range map[string]func(*trio){
+		"no work is left":        func(*trio) { time.Sleep(time.Minute) },
+		"another server is used": func(c *trio) { c.createMany(c.serveAt("10.0.1.2", 0).url, nil) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			var f faults
+			inTrio(t, func(c *trio) {
+				f.noRoute.Store(true)
+				c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createAtTwoServers())
+				c.wantImpaired(placement.NoRoute, "there is no route")
+				then(c)
+				c.wantRecovered()
+			}, f.install)
+		})
+	}
 }
 
 // No dial fails here, because the connections are already open.
@@ -200,7 +227,7 @@ func TestWorkLeavesANodeWhoseConnectionsFallSilent(t *testing.T) {
 		c.network.Cut(ip3, ip)
 		c.network.Cut(ip, ip3)
 		c.wantStatus(pb.Transfer_COMPLETED, 55*time.Second, ids)
-		c.wantImpaired(placement.NoRoute, "timed out")
+		c.wantNobodyImpaired()
 	})
 }
 
@@ -210,7 +237,7 @@ func TestWorkLeavesANodeWithADeadProxy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inTrio(t, func(c *trio) {
 				must(c.servers.Serve(":3129", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })))(c)
-				c.wantStatus(pb.Transfer_COMPLETED, 50*time.Second, c.createMany(c.origin.URL("/"), nil))
+				c.wantStatus(pb.Transfer_COMPLETED, 50*time.Second, c.createAtTwoServers())
 				c.wantImpaired(placement.NoRoute, "the proxy "+serversIP+port)
 			}, func(cfg *config.Config) {
 				if cfg.Name == ip3 {
@@ -235,7 +262,7 @@ func TestWebhooksLeaveANodeWithoutARoute(t *testing.T) {
 		if got := int(events.Load()); got != len(ids) {
 			c.Errorf("%d events have arrived, want %d", got, len(ids))
 		}
-		c.wantImpaired(placement.NoRoute, addr)
+		c.wantNobodyImpaired()
 	}, f.install)
 }
 
@@ -269,7 +296,7 @@ func TestSyncsLeaveANodeThatCannotReachABucket(t *testing.T) {
 				s.Errorf("a sync is %v, want its file in the bucket", got)
 			}
 		}
-		c.wantImpaired(placement.NoRoute, serversIP+":9000")
+		c.wantNobodyImpaired()
 	})
 }
 
@@ -291,22 +318,26 @@ func TestServersThatAreDownForAllMoveNothing(t *testing.T) {
 	})
 }
 
-// The server speaks none of these protocols, but a node that reaches it is still better off.
+// The server speaks none of these protocols, so each transfer fails, but only at a node that reaches it.
 func TestConnectionsOfAllProtocolsAreCompared(t *testing.T) {
 	speedtest.Full(t)
-	var f faults
-	inTrio(t, func(c *trio) {
-		for _, scheme := range []string{"https", "webdav", "ftp", "sftp"} {
-			c.Log(scheme)
-			f.noRoute.Store(true)
-			c.createMany(scheme+"://"+serversIP+":9000/", nil)
-			time.Sleep(15 * time.Second)
-			c.wantImpaired(placement.NoRoute, serversIP+":9000")
-			f.noRoute.Store(false)
-			c.wantRecovered()
-			c.tableWrites.Store(0)
-		}
-	}, f.install)
+	for _, scheme := range []string{"https", "webdav", "ftp", "sftp"} {
+		t.Run(scheme, func(t *testing.T) {
+			var f faults
+			inTrio(t, func(c *trio) {
+				f.noRoute.Store(true)
+				must(c.servers.Serve(":8080", http.NotFoundHandler()))(c)
+				ids := c.createMany(scheme+"://"+serversIP+":8080/", nil)
+				time.Sleep(20 * time.Second)
+				for _, id := range ids {
+					got := c.get(c.client(ip1+":7480"), id)
+					if c.ownerOf(id) == ip3 || strings.Contains(got.GetError().GetMessage(), "no route") {
+						c.Errorf("a transfer is %v, want it to have left the last node without an attempt", got)
+					}
+				}
+			}, f.install)
+		})
+	}
 }
 
 func TestConnectionForAnotherNodeObeysEgressRules(t *testing.T) {

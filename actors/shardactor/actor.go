@@ -164,7 +164,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *admission.HostDead:
 		s.toRunning(ctx, msg.ID, msg)
 	case *MayMove:
-		ctx.Respond(s.mayMove(msg.Resumable))
+		ctx.Respond(s.mayMove(msg))
 	case *transferactor.Changed:
 		s.onChanged(ctx, msg)
 	case *message.Answer:

@@ -51,6 +51,7 @@
 //
 // A node that has lost its lease, or finds that another node owns a shard, stops that work at once and writes
 // nothing. A shard moves to balance the load only if that interrupts nothing but batches and resumable transfers.
+// If some of its work is stuck at a server that only another node reaches, groups and syncs may be interrupted too.
 //
 // # Failures
 //

@@ -15,6 +15,8 @@ type (
 		Shard int
 		// Resumable are the running transfers that may be interrupted.
 		Resumable []string
+		// Stuck are the records whose work cannot go on on this node.
+		Stuck []string
 	}
 	// Movable is the response to MayMove.
 	Movable bool
@@ -24,9 +26,16 @@ type (
 // interrupt the delivery of a task, a group, or a transfer that is being published without a slot.
 // The shard also cannot move while a new record is being written, because the interrupted transfers
 // would have to wait for that write.
-func (s *shard) mayMove(resumable []string) Movable {
+//
+// Stuck work may be interrupted too. So may the groups and syncs beside it, which could be waiting for that work.
+func (s *shard) mayMove(msg *MayMove) Movable {
+	resumable := slices.Concat(msg.Resumable, msg.Stuck)
 	for _, r := range s.entities {
-		if r.pid != nil && r.at.Kind != record.KindBatch {
+		pins := r.at.Kind != record.KindBatch
+		if len(msg.Stuck) > 0 {
+			pins = r.at.Kind == record.KindTask && !slices.Contains(msg.Stuck, r.at.ID)
+		}
+		if r.pid != nil && pins {
 			return false
 		}
 	}

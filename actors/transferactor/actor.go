@@ -209,7 +209,7 @@ type (
 // New returns the actor of a transfer.
 func New(cfg *Config, start Start) actor.Actor {
 	t := &transferActor{Start: start, cfg: cfg}
-	t.Actor = owner.New(t, cfg.NewScope)
+	t.Actor = owner.New(start.ID, t, cfg.NewScope)
 	return t
 }
 

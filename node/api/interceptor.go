@@ -15,6 +15,7 @@ import (
 	"godwit/node/apigate"
 	"godwit/node/audit"
 	"godwit/node/fileroot"
+	"godwit/node/reach"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -70,6 +71,9 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	err = s.ownedByService(err)
 	if fault, ok := errors.AsType[fileroot.Error](err); ok {
 		err = errcode.Errorf(errcode.ShuttingDown, "%s", fault) // clients try another node only after this code
+	}
+	if fault, ok := errors.AsType[reach.Error](err); ok {
+		err = errcode.Errorf(errcode.ShuttingDown, "this node %s", fault)
 	}
 	event := audit.From(ctx)
 	event.Fail(err)

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
+	"maps"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"godwit/actors"
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
@@ -25,8 +28,6 @@ const (
 	forgetTime  = time.Minute
 	// maxComparisons is how many servers are compared at a time.
 	maxComparisons = 64
-	// handoverTime is how long the shards of an impaired node may take to leave.
-	handoverTime = 20 * time.Second
 	// minContent is the size in bytes from which a write counts as the progress of an upload.
 	minContent = 4 << 10
 )
@@ -38,20 +39,27 @@ type Target struct {
 }
 
 // Servers observes the connections of a node. When a server fails, Servers compares this node with others,
-// and impairs it if only they reach the server. The zero value compares nothing until Watch is called.
-// Servers is safe for concurrent use.
+// and diverts the work for that server if only they reach it. The zero value compares nothing until Watch is
+// called. Servers is safe for concurrent use.
 type Servers struct {
+	// Logger must be set before Watch.
+	Logger *slog.Logger
+
 	mu sync.Mutex
 	// ctx and cluster are the arguments of Watch.
 	ctx         context.Context
 	cluster     Cluster
 	servers     map[Target]*server
 	comparisons int
-	// impairedAt is zero unless the node is impaired.
-	impairedAt time.Time
-	// expiries counts the impairments in a row that have ended without a repair.
-	expiries int
+	// doubted is when a server last began to fail only here, or nil. judgeSoon signals that.
+	doubted   atomic.Pointer[time.Time]
+	judgeSoon chan struct{}
 }
+
+// Error is among the causes of a failed connection that another node could make. It names that node.
+type Error string
+
+func (e Error) Error() string { return string(e) }
 
 // server is the state of the connections to a target.
 type server struct {
@@ -60,16 +68,19 @@ type server struct {
 	progress atomic.Uint64
 
 	dialing, open int
+	// waiting has the dials and connections of work that has not ended.
+	waiting map[*observedConn]struct{}
 	// pass belongs to some request to the server, or is nil.
 	pass *hostgate.Pass
-	// silence is how long work has waited while progress was equal to seen.
-	silence time.Duration
-	seen    uint64
+	// silence is how long work has waited while progress was equal to seen, which it has been since responded.
+	silence   time.Duration
+	seen      uint64
+	responded time.Time
 	// comparing is nil, or is closed at the end of the current comparison. compared is when the last one ended.
 	comparing chan struct{}
 	compared  time.Time
-	// down means that no node reached the server in the last comparison, and that it has been silent since.
-	down bool
+	// finding is the result of the last comparison, if the server has been silent since.
+	finding
 }
 
 // Watch compares this node with the others until ctx ends.
@@ -78,22 +89,28 @@ func (ss *Servers) Watch(ctx context.Context, cluster Cluster) {
 	ss.ctx = ctx
 	ss.cluster = cluster
 	ss.servers = map[Target]*server{}
+	ss.judgeSoon = make(chan struct{}, 1)
 	ss.mu.Unlock()
-	everySecond(ctx, ss.findSilent)
+	panics.Go(ctx, func() { ss.followRoute(ctx) })
+	everySecond(ctx, ss.review)
 }
 
-func (ss *Servers) findSilent(context.Context) {
+// review compares the servers that are silent, and diverts the work for those that only other nodes reach.
+func (ss *Servers) review(context.Context) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
+	var stuck []actors.Stuck
 	for target, s := range ss.servers {
+		maps.DeleteFunc(s.waiting, func(c *observedConn, _ struct{}) bool { return c.work.Err() != nil })
 		switch progress := s.progress.Load(); {
 		case progress != s.seen:
 			s.seen = progress
 			s.silence = 0
-			s.down = false
+			s.responded = time.Now()
+			s.finding = finding{}
 		case s.dialing > 0 || (s.open > 0 && s.pass.HostIsAwaited()):
 			s.silence += time.Second
-		case s.open == 0 && s.comparing == nil && time.Since(s.compared) > forgetTime:
+		case s.open == 0 && s.comparing == nil && len(s.waiting) == 0 && min(time.Since(s.compared), time.Since(s.responded)) > forgetTime:
 			delete(ss.servers, target)
 		default:
 			s.silence = 0
@@ -101,23 +118,50 @@ func (ss *Servers) findSilent(context.Context) {
 		if s.silence >= slowResponse || (s.dialing > 0 && s.silence >= slowDial) {
 			ss.startComparison(s)
 		}
+		stuck = append(stuck, ss.stuckAt(s)...)
 	}
+	if len(stuck) > 0 {
+		ss.cluster.Divert(stuck)
+	}
+}
+
+// stuckAt returns the work that waits for a server which only other nodes reach. The caller holds ss.mu.
+func (ss *Servers) stuckAt(s *server) (stuck []actors.Stuck) {
+	switch {
+	case s.witness == "":
+		return nil
+	case len(s.waiting) > 0:
+		ss.startComparison(s) // the fault may end, and the witness may leave
+	case time.Since(s.compared) > verdictTime:
+		s.finding = finding{}
+	}
+	for c := range s.waiting {
+		stuck = append(stuck, actors.Stuck{ID: c.record, To: s.witness, GiveUp: c.release})
+	}
+	return stuck
 }
 
 // Observer returns the observer for the connections of a namespace.
 func (ss *Servers) Observer(namespace string) network.Observer {
 	return func(ctx context.Context, to network.Target, dial func() (net.Conn, error)) (net.Conn, error) {
-		s := ss.beginDial(Target{namespace, to}, hostgate.Latest(ctx))
-		if s == nil {
+		c := ss.beginDial(ctx, Target{namespace, to})
+		if c == nil {
 			return dial()
 		}
 		conn, err := dial()
-		ss.endDial(s, err)
+		ss.endDial(c.server, err)
 		if err == nil {
-			return &observedConn{Conn: conn, all: ss, server: s}, nil
+			c.Conn = conn
+			return c, nil
 		}
-		if ctx.Err() == nil && !isDenied(err) {
-			ss.delayFailure(ctx, s)
+		defer c.release()
+		if ctx.Err() != nil || isDenied(err) {
+			return nil, err
+		}
+		if cause := ss.delayFailure(ctx, c); cause != "" {
+			e := network.Describe(ctx, err, to.Address) // other errors lose their causes on the way
+			e.Err = errors.Join(e.Err, Error(cause))
+			return nil, e
 		}
 		return nil, err
 	}
@@ -130,7 +174,7 @@ func isDenied(err error) bool {
 }
 
 // beginDial returns nil before Watch.
-func (ss *Servers) beginDial(to Target, pass *hostgate.Pass) *server {
+func (ss *Servers) beginDial(ctx context.Context, to Target) *observedConn {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if ss.cluster == nil {
@@ -138,12 +182,19 @@ func (ss *Servers) beginDial(to Target, pass *hostgate.Pass) *server {
 	}
 	s := ss.servers[to]
 	if s == nil {
-		s = &server{target: to}
+		s = &server{target: to, waiting: map[*observedConn]struct{}{}}
 		ss.servers[to] = s
 	}
 	s.dialing++
-	s.pass = cmp.Or(pass, s.pass)
-	return s
+	s.pass = cmp.Or(hostgate.Latest(ctx), s.pass)
+	c := &observedConn{all: ss, server: s}
+	work, record := actors.WorkOf(ctx)
+	c.record = record
+	c.work, c.release = context.WithCancel(work)
+	if record != "" {
+		s.waiting[c] = struct{}{}
+	}
+	return c
 }
 
 func (ss *Servers) endDial(s *server, err error) {
@@ -155,32 +206,31 @@ func (ss *Servers) endDial(s *server, err error) {
 	}
 }
 
-// delayFailure returns when a failed dial is known not to be the fault of this node, or when the work has had
-// time to move. If the work got the error at once, a transfer without retries would fail, and a webhook would
-// wait for minutes on the next node.
-func (ss *Servers) delayFailure(ctx context.Context, s *server) {
-	ss.mu.Lock()
-	ss.startComparison(s)
-	comparing := s.comparing
-	down := s.down
-	ss.mu.Unlock()
-	if comparing != nil && !down {
+// delayFailure returns when a failed dial is known not to be the fault of this node, or when its work has moved or
+// will not move. If the work got the error at once, a transfer without retries would fail, and a webhook would
+// wait for minutes on the next node. It returns the cause if another node reaches the server.
+func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause string) {
+	for {
+		ss.mu.Lock()
+		ss.startComparison(c.server)
+		comparing := c.server.comparing
+		found := c.server.finding
+		ss.mu.Unlock()
+		undecided := comparing != nil && found == finding{}
+		if !undecided && (found.witness == "" || c.record == "") {
+			return found.cause
+		}
 		select {
 		case <-comparing:
+		case <-time.After(time.Second):
+		case <-c.work.Done():
+			return ""
 		case <-ctx.Done():
+			return ""
+		case <-ss.ctx.Done():
+			return ""
 		}
 	}
-	select {
-	case <-time.After(time.Until(ss.impairedSince().Add(handoverTime))):
-	case <-ctx.Done():
-	case <-ss.ctx.Done():
-	}
-}
-
-func (ss *Servers) impairedSince() time.Time {
-	ss.mu.Lock()
-	defer ss.mu.Unlock()
-	return ss.impairedAt
 }
 
 // startComparison compares this node with others, if that is due. The caller holds ss.mu.
@@ -191,13 +241,13 @@ func (ss *Servers) startComparison(s *server) {
 	s.comparing = make(chan struct{})
 	ss.comparisons++
 	panics.Go(ss.ctx, func() {
-		var v verdict
-		defer func() { ss.endComparison(s, v) }()
-		v = ss.compare(s)
+		var f finding
+		defer func() { ss.endComparison(s, f) }()
+		f = ss.compare(s)
 	})
 }
 
-func (ss *Servers) endComparison(s *server, v verdict) {
+func (ss *Servers) endComparison(s *server, f finding) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	ss.comparisons--
@@ -205,11 +255,10 @@ func (ss *Servers) endComparison(s *server, v verdict) {
 	s.comparing = nil
 	s.compared = time.Now()
 	s.silence = 0
-	s.down = v.down
-	if v.cause != "" && ss.impairedAt.IsZero() {
-		ss.impairedAt = time.Now()
-		panics.Go(ss.ctx, func() { ss.impair(s.target, v.cause) })
+	if f.witness != "" && s.witness == "" {
+		ss.Logger.Warn("work for a server moves to another node", slog.String("reason", "this node "+f.cause))
 	}
+	s.finding = f
 }
 
 // observedConn reports its progress to its server.
@@ -217,6 +266,11 @@ type observedConn struct {
 	net.Conn
 	all    *Servers
 	server *server
+	// record is the id of the record whose work has dialed, or "" for a call of the API. work ends with that
+	// work, or when release is called.
+	record  string
+	work    context.Context
+	release context.CancelFunc
 	// asked is set after the first write, and answered after the first read.
 	asked, answered, closed atomic.Bool
 }
@@ -248,6 +302,7 @@ func (c *observedConn) Write(p []byte) (int, error) {
 // still accept connections.
 func (c *observedConn) Close() error {
 	if !c.closed.Swap(true) {
+		c.release()
 		c.all.mu.Lock()
 		c.server.open--
 		// While other connections are open, this may be the data connection of an FTP upload.

@@ -2,13 +2,17 @@ package reach
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"net"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"godwit/actors"
 	"godwit/internal/network"
 )
 
@@ -17,8 +21,10 @@ import (
 type pair struct {
 	here, there func(time.Duration) bool
 	began       time.Time
-	impaired    atomic.Bool
-	observe     network.Observer
+	// used has the addresses that the other node uses. Both nodes reach open:1.
+	used     []string
+	impaired atomic.Bool
+	observe  network.Observer
 }
 
 func always(time.Duration) bool { return true }
@@ -32,18 +38,32 @@ func until(end time.Duration) func(time.Duration) bool {
 	return func(now time.Duration) bool { return now < end }
 }
 
-func startPair(t *testing.T, here, there func(time.Duration) bool) *pair {
-	var servers Servers
-	p := &pair{here: here, there: there, began: time.Now(), observe: servers.Observer("default")}
+func startPair(t *testing.T, here, there func(time.Duration) bool, used ...string) *pair {
+	servers := Servers{Logger: slog.New(slog.DiscardHandler)}
+	p := &pair{here: here, there: there, used: used, began: time.Now(), observe: servers.Observer("default")}
 	go servers.Watch(t.Context(), p)
 	synctest.Wait()
 	return p
 }
 
 func (p *pair) Witnesses() []string                               { return []string{"other"} }
-func (p *pair) Connect(context.Context, Target) error             { return p.result(p.here) }
+func (p *pair) Divert([]actors.Stuck)                             {}
 func (p *pair) ConnectFrom(context.Context, string, Target) error { return p.result(p.there) }
 func (p *pair) SetNoRoute(cause string)                           { p.impaired.Store(cause != "") }
+
+func (p *pair) Connect(_ context.Context, to Target) error {
+	if to.Address == "open:1" {
+		return nil
+	}
+	return p.result(p.here)
+}
+
+func (p *pair) UsedBy(context.Context, string) (used []Target) {
+	for _, address := range p.used {
+		used = append(used, Target{Target: network.Target{Address: address}})
+	}
+	return used
+}
 
 func (p *pair) result(reaches func(time.Duration) bool) error {
 	if reaches(time.Since(p.began)) {
@@ -52,49 +72,63 @@ func (p *pair) result(reaches func(time.Duration) bool) error {
 	return syscall.ECONNREFUSED
 }
 
-// failDial fails a dial, and returns for how many minutes that impairs the node, rounded up.
-func (p *pair) failDial(t *testing.T) (minutes int) {
-	go p.observe(t.Context(), network.Target{}, func() (net.Conn, error) { return nil, syscall.ECONNREFUSED })
-	time.Sleep(10 * time.Second)
-	for ; p.impaired.Load(); minutes++ {
-		time.Sleep(time.Minute)
-	}
-	return minutes
+// failDial fails a dial of the API, and reports whether its error names the other node.
+func (p *pair) failDial(t *testing.T) bool {
+	_, err := p.observe(t.Context(), network.Target{}, func() (net.Conn, error) { return nil, syscall.ECONNREFUSED })
+	return errors.As(err, new(Error))
 }
 
-func TestImpairmentLastsWhileOnlyThisNodeFails(t *testing.T) {
+func TestOnlyALastingDifferenceCounts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		here, there func(time.Duration) bool
-		minutes     []int
+		want        bool
 	}{
-		"one failure":          {always, always, []int{0}},
-		"down for all":         {never, never, []int{0}},
-		"back first elsewhere": {from(3 * time.Second), always, []int{0}},
-		"down later elsewhere": {never, until(3 * time.Second), []int{0}},
-		"repaired":             {from(150 * time.Second), always, []int{3}},
-		"server removed":       {never, until(90 * time.Second), []int{2}},
-		"never repaired":       {never, always, []int{15, 30, 60}},
+		"one failure":          {always, always, false},
+		"down for all":         {never, never, false},
+		"back first elsewhere": {from(3 * time.Second), always, false},
+		"down later elsewhere": {never, until(3 * time.Second), false},
+		"fails only here":      {never, always, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			p := startPair(t, tc.here, tc.there)
-			for _, want := range tc.minutes {
-				if got := p.failDial(t); got != want {
-					t.Errorf("%s: the node was impaired for %d minutes, want %d", name, got, want)
-				}
+			if got := p.failDial(t); got != tc.want {
+				t.Errorf("%s: the other node is better off: %v, want %v", name, got, tc.want)
+			}
+			time.Sleep(time.Minute)
+			if p.impaired.Load() {
+				t.Errorf("%s: one server has impaired the node", name)
 			}
 		})
 	}
 }
 
-func TestLimitForEachClientImpairsNobody(t *testing.T) {
+func TestLimitForEachClientIsNoFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startPair(t, never, always)
 		client, server := net.Pipe()
 		conn, _ := p.observe(t.Context(), network.Target{}, func() (net.Conn, error) { return client, nil })
 		go conn.Read(make([]byte, 1))
 		time.AfterFunc(2*time.Second, func() { server.Write([]byte{1}) })
-		if got := p.failDial(t); got != 0 {
-			t.Errorf("a node that still receives bytes was impaired for %d minutes, want 0", got)
+		if p.failDial(t) {
+			t.Error("a node that still receives bytes counts as unable to reach the server")
 		}
 	})
+}
+
+func TestOnlyANodeThatReachesNothingIsImpaired(t *testing.T) {
+	for used, want := range map[string]bool{
+		"a:80":             false,
+		"a:80 a:443":       false,
+		"a:80 b:80":        true,
+		"a:80 b:80 open:1": false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := startPair(t, never, always, strings.Fields(used)...)
+			p.failDial(t)
+			time.Sleep(time.Minute)
+			if got := p.impaired.Load(); got != want {
+				t.Errorf("while the other node uses %s, this one is impaired: %v, want %v", used, got, want)
+			}
+		})
+	}
 }

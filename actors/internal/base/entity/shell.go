@@ -59,7 +59,7 @@ type Shell struct {
 // New returns the actor that runs a logic.
 func New(cfg *Config, start Start, logic Logic) *Shell {
 	e := &Shell{Start: start, Read: cfg.Records.ReadEntity, cfg: cfg, logic: logic}
-	e.Actor = owner.New(e, cfg.NewScope)
+	e.Actor = owner.New(start.At.ID, e, cfg.NewScope)
 	return e
 }
 

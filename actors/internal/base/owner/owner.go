@@ -31,6 +31,7 @@ type Logic interface {
 
 // Actor owns one record. The type that implements [Logic] embeds it.
 type Actor struct {
+	id       string
 	logic    Logic
 	newScope func() *Scope
 
@@ -72,8 +73,8 @@ type (
 )
 
 // New returns the actor of a record; newScope creates the scope of an instance.
-func New(logic Logic, newScope func() *Scope) *Actor {
-	return &Actor{logic: logic, newScope: newScope}
+func New(id string, logic Logic, newScope func() *Scope) *Actor {
+	return &Actor{id: id, logic: logic, newScope: newScope}
 }
 
 // Receive implements actor.Actor.
@@ -107,6 +108,7 @@ func (a *Actor) Reload(ctx actor.Context) {
 		a.Scope.Stop()
 	}
 	a.Scope = supervised(ctx, a.newScope())
+	a.Scope.Record = a.id
 	a.owns = false
 	a.refusal = nil
 	a.awaiting = false

@@ -80,7 +80,7 @@ func inActor(t *testing.T, test func(c *counter, ask func(n int) *actor.Future))
 		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
 		c := &counter{}
 		pid := system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
-			c.Actor = New(c, func() *Scope { return NewScope(t.Context()) })
+			c.Actor = New("id", c, func() *Scope { return NewScope(t.Context()) })
 			return c
 		}))
 		asked := 0

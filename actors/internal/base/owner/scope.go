@@ -17,6 +17,24 @@ type Scope struct {
 	Stop context.CancelFunc
 	// Pool runs the scope's work; it may be nil.
 	Pool *Pool
+	// Record is the id of the actor's record, if it has one.
+	Record string
+}
+
+type scopeKey struct{}
+
+// Value implements [context.Context].
+func (s *Scope) Value(key any) any {
+	if key == (scopeKey{}) && s.Record != "" {
+		return s
+	}
+	return s.Context.Value(key)
+}
+
+// ScopeOf returns the scope of the record to whose work a context belongs, or nil.
+func ScopeOf(ctx context.Context) *Scope {
+	s, _ := ctx.Value(scopeKey{}).(*Scope)
+	return s
 }
 
 // NewScope begins a scope that ends with its parent at the latest.

@@ -75,6 +75,9 @@ type Gift struct {
 	To    ownership.Owner
 	// Running are its jobs that have a slot. All of them can resume.
 	Running []string
+	// Stuck are the records for which the shard is diverted, if it is. Diversions is then for the recipient.
+	Stuck      []string
+	Diversions Keep
 }
 
 type (
@@ -104,6 +107,7 @@ type balancer struct {
 	// movingUntil is the time until which the load of this node has the Moving flag.
 	movingUntil time.Time
 	borrowed    map[int]*stay
+	kept        map[int]*kept
 	// refused has the time until which a shard is not offered again.
 	refused map[int]time.Time
 	// placed counts the answers to Place since placedSince.
@@ -122,6 +126,7 @@ func newBalancer() *balancer {
 	return &balancer{
 		leaving:  map[int]time.Time{},
 		borrowed: map[int]*stay{},
+		kept:     map[int]*kept{},
 		refused:  map[int]time.Time{},
 		placed:   map[string]int{},
 	}
@@ -164,7 +169,11 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 		moves = s.returns(now)
 	}
 	s.cfg.Balancing.Gossip.SetLoad(load)
-	s.give(ctx, moves, running, now)
+	gifts := make([]Gift, len(moves))
+	for i, m := range moves {
+		gifts[i] = Gift{Shard: m.Shard, To: s.ownerNamed(m.To), Running: running[m.Shard]}
+	}
+	s.give(ctx, gifts, now)
 }
 
 // offerHelp adds the node's speed to its load, and the node that it would help. It updates loads too.
@@ -289,6 +298,13 @@ func (s *slots) followOwners(table ownership.Table, running map[int][]string, no
 			st.used = now
 		}
 	}
+	for shard, k := range b.kept {
+		if s.scheduler.queuedIn[shard] > 0 || len(running[shard]) > 0 {
+			k.used = now
+		} else if now.Sub(k.used) >= returnAfter {
+			delete(b.kept, shard)
+		}
+	}
 	maps.DeleteFunc(b.refused, func(_ int, until time.Time) bool { return now.After(until) })
 	return calm
 }
@@ -299,9 +315,9 @@ func (s *slots) keep(shard int) {
 	s.scheduler.unhold(shard)
 }
 
-// mayMove reports whether a shard has stayed long enough.
+// mayMove reports whether a shard has stayed long enough, and was not diverted to this node.
 func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
-	if _, refused := b.refused[w.Shard]; refused {
+	if _, refused := b.refused[w.Shard]; refused || b.kept[w.Shard] != nil {
 		return false
 	}
 	if w.Running > 0 && w.Left < finishOwn && now.Sub(b.helped) < minStay {
@@ -331,20 +347,13 @@ func (s *slots) returns(now time.Time) (moves []placement.Move) {
 }
 
 // give starts moves.
-func (s *slots) give(ctx actor.Context, moves []placement.Move, running map[int][]string, now time.Time) {
-	if len(moves) == 0 {
+func (s *slots) give(ctx actor.Context, gifts []Gift, now time.Time) {
+	if len(gifts) == 0 {
 		return
 	}
-	gifts := make([]Gift, len(moves))
-	for i, m := range moves {
-		to := s.coordinator.topology.Member(m.To)
-		gifts[i] = Gift{
-			Shard:   m.Shard,
-			To:      ownership.Owner{Node: to.Name, Incarnation: to.Incarnation},
-			Running: running[m.Shard],
-		}
-		s.balancer.leaving[m.Shard] = now.Add(moveTimeout)
-		s.scheduler.hold(m.Shard)
+	for _, g := range gifts {
+		s.balancer.leaving[g.Shard] = now.Add(moveTimeout)
+		s.scheduler.hold(g.Shard)
 	}
 	s.scope.Go(ctx, func(c context.Context) any { return &giftsRefused{s.cfg.Balancing.Give(c, gifts)} })
 }

@@ -293,6 +293,10 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.onTick(ctx)
 	case *Place:
 		ctx.Respond(&Placed{Node: s.place(time.Now())})
+	case Divert:
+		s.onDivert(ctx, msg, time.Now())
+	case Keep:
+		s.balancer.onKeep(msg, time.Now())
 	case *giftsRefused:
 		s.onGiftsRefused(ctx, msg)
 	case *gatesChanged:

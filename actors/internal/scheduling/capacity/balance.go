@@ -3,6 +3,7 @@ package capacity
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -14,6 +15,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/shardactor"
 	"godwit/internal/caller"
+	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
 // Balancer places new and waiting work on the nodes with the most free capacity. It is safe for
@@ -82,20 +84,29 @@ func (b *Balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refu
 	defer cancel()
 	recipients := map[int]ownership.Owner{}
 	counts := map[string]int{}
+	diversions := map[string]admission.Keep{}
 	for _, g := range gifts {
-		movable, err := message.Ask[shardactor.Movable](ctx, b.Registry, &shardactor.MayMove{Shard: g.Shard, Resumable: g.Running})
+		movable, err := message.Ask[shardactor.Movable](ctx, b.Registry, &shardactor.MayMove{Shard: g.Shard, Resumable: g.Running, Stuck: g.Stuck})
 		if err != nil || !bool(movable) || b.storeLags() {
 			refused = append(refused, g.Shard)
 			continue
 		}
 		recipients[g.Shard] = g.To
 		counts[g.To.Node]++
+		if diversions[g.To.Node] == nil {
+			diversions[g.To.Node] = admission.Keep{}
+		}
+		maps.Copy(diversions[g.To.Node], g.Diversions)
 	}
 	if len(recipients) > 0 {
 		b.Owners.Give(recipients, deadline)
 	}
 	for node, n := range counts {
 		b.Logger.InfoContext(ctx, "giving shards to another node", slog.String("to", node), slog.Int("shards", n))
+		if to := b.Router.Topology().Member(node); to != nil && len(diversions[node]) > 0 {
+			// If the call fails, as it does with version 0.6.0, a shard that comes back is diverted again.
+			_ = b.Router.Call(ctx, *to, router.KindKeep, &clusterpb.KeepCall{Diversions: diversions[node]}, &clusterpb.KeepCall{})
+		}
 	}
 	return refused
 }

@@ -46,6 +46,7 @@ const (
 	KindMembers  = "census"
 	KindHosts    = "hosts"
 	KindRates    = "rates"
+	KindKeep     = "keep"
 	KindRelay    = "relay"
 	KindRevoked  = "revoked"
 	KindLostPage = "lost-page"

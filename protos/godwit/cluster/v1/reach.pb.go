@@ -157,6 +157,97 @@ func (x *ConnectCall) GetOwnStore() bool {
 	return false
 }
 
+// UsedResult names some of the servers that have recently responded to a node.
+type UsedResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Servers       []*ConnectCall         `protobuf:"bytes,1,rep,name=servers,proto3" json:"servers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UsedResult) Reset() {
+	*x = UsedResult{}
+	mi := &file_godwit_cluster_v1_reach_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsedResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsedResult) ProtoMessage() {}
+
+func (x *UsedResult) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_reach_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsedResult.ProtoReflect.Descriptor instead.
+func (*UsedResult) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_reach_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *UsedResult) GetServers() []*ConnectCall {
+	if x != nil {
+		return x.Servers
+	}
+	return nil
+}
+
+// KeepCall announces shards that come to a node because it reaches a server that their work needs.
+type KeepCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How often each record has made its shard move, by id.
+	Diversions    map[string]uint32 `protobuf:"bytes,1,rep,name=diversions,proto3" json:"diversions,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeepCall) Reset() {
+	*x = KeepCall{}
+	mi := &file_godwit_cluster_v1_reach_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeepCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeepCall) ProtoMessage() {}
+
+func (x *KeepCall) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_reach_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeepCall.ProtoReflect.Descriptor instead.
+func (*KeepCall) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_reach_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *KeepCall) GetDiversions() map[string]uint32 {
+	if x != nil {
+		return x.Diversions
+	}
+	return nil
+}
+
 var File_godwit_cluster_v1_reach_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_reach_proto_rawDesc = "" +
@@ -170,7 +261,17 @@ const file_godwit_cluster_v1_reach_proto_rawDesc = "" +
 	"\x06scheme\x18\x02 \x01(\tR\x06scheme\x12\x18\n" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x19\n" +
 	"\bno_proxy\x18\x04 \x01(\bR\anoProxy\x12\x1b\n" +
-	"\town_store\x18\x05 \x01(\bR\bownStoreB+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
+	"\town_store\x18\x05 \x01(\bR\bownStore\"F\n" +
+	"\n" +
+	"UsedResult\x128\n" +
+	"\aservers\x18\x01 \x03(\v2\x1e.godwit.cluster.v1.ConnectCallR\aservers\"\x96\x01\n" +
+	"\bKeepCall\x12K\n" +
+	"\n" +
+	"diversions\x18\x01 \x03(\v2+.godwit.cluster.v1.KeepCall.DiversionsEntryR\n" +
+	"diversions\x1a=\n" +
+	"\x0fDiversionsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01B+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_godwit_cluster_v1_reach_proto_rawDescOnce sync.Once
@@ -184,17 +285,22 @@ func file_godwit_cluster_v1_reach_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_reach_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_reach_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_godwit_cluster_v1_reach_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_godwit_cluster_v1_reach_proto_goTypes = []any{
 	(*Echo)(nil),        // 0: godwit.cluster.v1.Echo
 	(*ConnectCall)(nil), // 1: godwit.cluster.v1.ConnectCall
+	(*UsedResult)(nil),  // 2: godwit.cluster.v1.UsedResult
+	(*KeepCall)(nil),    // 3: godwit.cluster.v1.KeepCall
+	nil,                 // 4: godwit.cluster.v1.KeepCall.DiversionsEntry
 }
 var file_godwit_cluster_v1_reach_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	1, // 0: godwit.cluster.v1.UsedResult.servers:type_name -> godwit.cluster.v1.ConnectCall
+	4, // 1: godwit.cluster.v1.KeepCall.diversions:type_name -> godwit.cluster.v1.KeepCall.DiversionsEntry
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_reach_proto_init() }
@@ -208,7 +314,7 @@ func file_godwit_cluster_v1_reach_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_reach_proto_rawDesc), len(file_godwit_cluster_v1_reach_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,246 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"godwit/actors/record"
+	"godwit/internal/speedtest"
+	"godwit/node/config"
+	pb "godwit/protos/godwit/v1"
+)
+
+// The servers of these tests.
+const partnerIP, secondPartnerIP, publicIP = "10.0.1.2", "10.0.1.3", "10.0.1.4"
+
+// allowlist has the only node that can connect to a server, by the address of that server.
+type allowlist map[string]string
+
+func (a allowlist) install(cfg *config.Config) { cfg.Host = listedHost{cfg.Host, cfg.Name, a} }
+
+type listedHost struct {
+	config.Host
+	ip      string
+	allowed allowlist
+}
+
+func (h listedHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	server, _, _ := net.SplitHostPort(addr)
+	if only, listed := h.allowed[server]; listed && only != h.ip {
+		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+	}
+	return h.Host.Dial(ctx, addr)
+}
+
+// slowServer sends a byte per second, and cannot resume. It accepts any upload.
+type slowServer struct {
+	url      string
+	requests atomic.Int32
+}
+
+func (c *trio) serveAt(ip string, seconds int) *slowServer {
+	server := &slowServer{url: "http://" + ip + "/"}
+	host := c.network.Host(ip)
+	c.kills[ip] = host.Kill
+	must(host.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		server.requests.Add(1)
+		w.Header().Set("Content-Length", fmt.Sprint(seconds+1))
+		io.WriteString(w, "x")
+		for i := 0; i < seconds && r.Context().Err() == nil; i++ {
+			w.(http.Flusher).Flush()
+			time.Sleep(time.Second)
+			io.WriteString(w, "x")
+		}
+	})))(c)
+	return server
+}
+
+func (s *slowServer) wantRequests(t testing.TB, want int) {
+	t.Helper()
+	if got := int(s.requests.Load()); got != want {
+		t.Errorf("%s has got %d requests, want %d", s.url, got, want)
+	}
+}
+
+// ownerOf asks the last node, from which the shards move. An idle node may have an older table.
+func (c *trio) ownerOf(id string) string {
+	return c.simulation.nodes[ip3].member.system.Load().Internals().Router.OwnerName(id)
+}
+
+// idWhere returns a new id with some property.
+func (c *trio) idWhere(fits func(id string) bool) string {
+	for {
+		c.made++
+		if id := fmt.Sprint("t", c.made); fits(id) {
+			return id
+		}
+	}
+}
+
+func (c *trio) idAt(ip string) string {
+	return c.idWhere(func(id string) bool { return c.ownerOf(id) == ip })
+}
+
+func (c *trio) idBeside(other string) string {
+	return c.idWhere(func(id string) bool { return record.ShardOf(id) == record.ShardOf(other) })
+}
+
+// fetch creates a download without retries, and returns its id.
+func (c *trio) fetch(id string, from *slowServer) string {
+	c.Helper()
+	t := between(id, from.url+id, "file://"+c.shared.root+"/"+id)
+	t.Retries = new(int32(0))
+	c.after(c.client(ip1+":7480"), 0, t)
+	return id
+}
+
+func (c *trio) wantNobodyImpaired() {
+	c.Helper()
+	for name, n := range c.nodes() {
+		if n.GetImpairment() != "" || n.GetShards() == 0 || !c.isReady(name) {
+			c.Errorf("a node is %v, want it ready and with shards", n)
+		}
+	}
+}
+
+func TestOneServerMovesOnlyItsShards(t *testing.T) {
+	speedtest.Slow(t)
+	inTrio(t, func(c *trio) {
+		partner := c.serveAt(partnerIP, 0)
+		public := c.serveAt(publicIP, 30)
+		unrelated := []string{c.fetch(c.idAt(ip2), public), c.fetch(c.idAt(ip3), public)}
+		before := c.nodes()[ip1].GetShards()
+		ids := []string{c.fetch(c.idAt(ip2), partner), c.fetch(c.idAt(ip3), partner)}
+		c.wantStatus(pb.Transfer_COMPLETED, 10*time.Second, ids)
+		c.wantNobodyImpaired()
+		if got := c.nodes()[ip1].GetShards(); got != before+2 {
+			c.Errorf("the first node has %d shards, want %d", got, before+2)
+		}
+		c.wantStatus(pb.Transfer_COMPLETED, 35*time.Second, unrelated)
+		public.wantRequests(c, len(unrelated))
+		if got := c.nodes()[ip1].GetShards(); got != before {
+			c.Errorf("without work the first node has %d shards, want %d again", got, before)
+		}
+	}, allowlist{partnerIP: ip1}.install)
+}
+
+func TestDivertedWorkWaitsForATransferThatCannotResume(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		partner := c.serveAt(partnerIP, 0)
+		public := c.serveAt(publicIP, 200)
+		long := c.fetch(c.idAt(ip3), public)
+		small := c.fetch(c.idBeside(long), partner)
+		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, []string{c.fetch(c.idAt(ip3), partner)})
+		c.wantStatus(pb.Transfer_COMPLETED, 200*time.Second, []string{long, small})
+		public.wantRequests(c, 1)
+	}, allowlist{partnerIP: ip1}.install)
+}
+
+// The other nodes have free slots all the time, so load would send the waiting transfers back.
+func TestDivertedShardsStayWhileTheyHaveWork(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		partner := c.serveAt(partnerIP, 40)
+		var ids []string
+		for range 3 {
+			ids = append(ids, c.fetch(c.idAt(ip3), partner))
+		}
+		time.Sleep(30 * time.Second)
+		c.tableWrites.Store(0)
+		time.Sleep(30 * time.Second)
+		if n := c.tableWrites.Load(); n > 0 {
+			c.Errorf("the table of owners was written %d times while the transfers waited, want 0", n)
+		}
+		c.wantStatus(pb.Transfer_COMPLETED, 90*time.Second, ids)
+	}, allowlist{partnerIP: ip1}.install, func(cfg *config.Config) { cfg.Slots = 1 })
+}
+
+func TestShardWithWorkForTwoNodes(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		first := c.serveAt(partnerIP, 60)
+		second := c.serveAt(secondPartnerIP, 60)
+		c.fetch(c.idAt(ip1), c.serveAt(publicIP, 200))
+		one := c.fetch(c.idAt(ip3), first)
+		other := c.fetch(c.idBeside(one), second)
+		time.Sleep(30 * time.Second)
+		c.wantNobodyImpaired()
+		c.wantStatus(pb.Transfer_COMPLETED, 120*time.Second, []string{one, other})
+		first.wantRequests(c, 1)
+		second.wantRequests(c, 1)
+	}, allowlist{partnerIP: ip1, secondPartnerIP: ip2}.install)
+}
+
+func TestWorkThatNoSingleNodeCanDoFails(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		second := c.serveAt(secondPartnerIP, 0)
+		host := c.network.Host(partnerIP)
+		c.kills[partnerIP] = host.Kill
+		must(host.Serve(":80", http.RedirectHandler(second.url, http.StatusFound)))(c)
+		c.fetch(c.idAt(ip1), c.serveAt(publicIP, 200))
+		id := c.fetch(c.idAt(ip3), &slowServer{url: "http://" + partnerIP + "/"})
+		c.wantStatus(pb.Transfer_FAILED, 2*time.Minute, []string{id})
+	}, allowlist{partnerIP: ip1, secondPartnerIP: ip2}.install)
+}
+
+func TestOnlyWitnessAmongMany(t *testing.T) {
+	speedtest.Full(t)
+	const last = "10.0.0.7"
+	allowed := allowlist{partnerIP: last}
+	inTrio(t, func(c *trio) {
+		for i := 4; i <= 7; i++ {
+			c.start(fmt.Sprint("10.0.0.", i), allowed.install)
+		}
+		time.Sleep(30 * time.Second)
+		c.tableWrites.Store(0)
+		c.wantStatus(pb.Transfer_COMPLETED, 15*time.Second, c.createMany(c.serveAt(partnerIP, 0).url, nil))
+	}, allowed.install)
+}
+
+// Without the only node that reaches it, the server is down for all, and the work gets its error.
+func TestOnlyWitnessLeaves(t *testing.T) {
+	speedtest.Full(t)
+	for name, leave := range map[string]func(*trio){
+		"drains": func(c *trio) { must(c.client(ip1+":7480").Drain(c.Context(), ip2))(c) },
+		"dies":   func(c *trio) { c.kills[ip2]() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inTrio(t, func(c *trio) {
+				partner := c.serveAt(partnerIP, 300)
+				public := c.serveAt(publicIP, 100)
+				long := c.fetch(c.idAt(ip3), public)
+				ids := []string{c.fetch(c.idBeside(long), partner), c.fetch(c.idAt(ip3), partner)}
+				time.Sleep(15 * time.Second)
+				if got := []string{c.ownerOf(ids[0]), c.ownerOf(ids[1])}; !slices.Equal(got, []string{ip3, ip2}) {
+					c.Fatalf("the transfers are at %v, want one that waits and one that has moved", got)
+				}
+				leave(c)
+				c.wantStatus(pb.Transfer_FAILED, 40*time.Second, ids)
+				c.wantStatus(pb.Transfer_COMPLETED, time.Minute, []string{long})
+				public.wantRequests(c, 1)
+			}, allowlist{partnerIP: ip2}.install)
+		})
+	}
+}
+
+func TestLookupGoesToAnotherNode(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		req := &pb.InspectSourceRequest{Transfer: between("", c.serveAt(partnerIP, 0).url+"f", "file://"+c.shared.root+"/f")}
+		must(c.client(ip3+":7480", ip1+":7480").Inspect(c.Context(), req))(c)
+		if _, err := c.client(ip3+":7480").Inspect(c.Context(), req); !strings.Contains(fmt.Sprint(err), "although node "+ip1+" can") {
+			c.Errorf("a lookup at the last node alone gives %v, want the name of the node that can do it", err)
+		}
+	}, allowlist{partnerIP: ip1}.install)
+}
