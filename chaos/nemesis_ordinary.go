@@ -37,6 +37,7 @@ var ordinaryNemeses = []Nemesis{
 	ordinary("addresses", "two nodes restart with each other's addresses, and DNS is late", needSimulation|needMany, swapAddresses),
 	ordinary("cleanup", "old files are removed from the share while a node restarts", 0, cleanByAge),
 	ordinary("hidden", "the hidden files at the top of the share are removed", 0, removeMarkers),
+	ordinary("url", "a URL that only one node reaches is downloaded", needMachines|needMany, admitOneNode),
 }
 
 // ordinary returns the nemesis of a day. begin gets a random node, and the day ends dayLength after begin has
