@@ -7,6 +7,7 @@ import (
 	"os"
 	"testing"
 
+	"godwit/actors/record"
 	"godwit/node/config"
 )
 
@@ -33,6 +34,18 @@ func TestNodeConfirmsNoIdentityThatItLacks(t *testing.T) {
 		if w.Sees(path, MarkerPrefix+"1") {
 			t.Errorf("in condition %d, the node confirms an identity that its root lacks", c)
 		}
+	}
+}
+
+func TestStartingNodeIsNoWitness(t *testing.T) {
+	path := t.TempDir()
+	w := New(config.Config{FileRoots: []string{path}, Logger: slog.New(slog.DiscardHandler)}, func() {})
+	w.roots[0].identify(record.RootIdentity{ID: "1"})
+	if err := folder(path).write("1"); err != nil {
+		t.Fatal(err)
+	}
+	if w.Sees(path, MarkerPrefix+"1") {
+		t.Error("the node claims to use a folder that it has not examined")
 	}
 }
 

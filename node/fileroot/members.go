@@ -121,7 +121,7 @@ func (w *Watcher) Sees(path, marker string) bool {
 		return false
 	}
 	if s := r.state.Load(); id == s.ID && hasMarker(id) {
-		return w.examine(path, s, deniesAccess).condition == usable
+		return s.inUse != nil && w.examine(path, s, deniesAccess).condition == usable
 	}
 	f, err := w.folder(path, false)
 	return err == nil && f.verify(id) == nil
