@@ -3,6 +3,7 @@ package create
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -87,6 +88,10 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 		c.places.TypedEndpoint = c.isTyped("source-endpoint-url")
 		c.places.TypedProfile = c.isTyped("source-profile")
 		return c.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			c.checks = listChecks{ctx: ctx, shown: time.Now()}
+			if c.input != "" && !c.Quiet.Quiet && !c.Quiet.NoProgress {
+				c.checks.progress = c.App.Stderr
+			}
 			if err := c.checkBackground(); err != nil {
 				return err
 			}

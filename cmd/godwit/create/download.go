@@ -131,7 +131,7 @@ func setDownloadID(t *pb.Transfer, form ...string) error {
 func (dl *downloader) distinct(all []*file) ([]*file, error) {
 	writers := make(map[string]*file, len(all))
 	kept := make([]*file, 0, len(all))
-	for _, f := range all {
+	for f := range dl.checks.each(all) {
 		key := f.destinationKey()
 		if f.nameless { // its destination is not final
 			key += "\n" + f.request.ID

@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -46,11 +47,11 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 	if err != nil {
 		return err
 	}
-	file, err := manifest.ParseChecksumFile(saved)
+	file, err := unlessStopped(ctx, manifest.ParseChecksumFile, saved)
 	if err != nil {
-		return cli.Unreadable("--checksum-file", err)
+		return cmp.Or(context.Cause(ctx), cli.Unreadable("--checksum-file", err))
 	}
-	for _, f := range all {
+	for f := range dl.checks.each(all) {
 		sums, e := file.Find(f.request.Source, place.Literal(f.request.Destination))
 		switch {
 		case f.failed():

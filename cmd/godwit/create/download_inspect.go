@@ -39,7 +39,7 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 	if err := dl.requireChecksumFile(ctx, s, all); err != nil {
 		return nil, err
 	}
-	for _, f := range all {
+	for f := range dl.checks.each(all) {
 		if err := dl.declareChecksums(f); err != nil {
 			return nil, err
 		}

@@ -178,7 +178,7 @@ func (c *getCommand) limitFiles() error {
 // localRequests returns the downloads that are known without asking a server.
 func (c *getCommand) localRequests(args []string) ([]*file, error) {
 	if c.input != "" {
-		return c.lists.readList(args)
+		return unlessStopped(c.checks.ctx, c.lists.readList, args)
 	}
 	entries, err := c.entries(args)
 	if err != nil {

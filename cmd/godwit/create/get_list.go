@@ -233,6 +233,9 @@ func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 	}
 	var all []*file
 	for _, e := range entries {
+		if err := r.checks.count(); err != nil {
+			return nil, err
+		}
 		f, err := r.entryRequest(e, folder)
 		switch {
 		case err == nil:

@@ -1,6 +1,7 @@
 package create
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -64,6 +65,7 @@ type invocation struct {
 	moves, removes bool
 	// warned has the warnings printed so far.
 	warned map[string]bool
+	checks listChecks
 }
 
 // options has the values of the flags; see flagTable for their meaning.
@@ -147,7 +149,7 @@ type options struct {
 }
 
 func newInvocation(a *cli.App) *invocation {
-	inv := &invocation{Runner: submit.Runner{App: a}, warned: map[string]bool{}}
+	inv := &invocation{Runner: submit.Runner{App: a}, warned: map[string]bool{}, checks: listChecks{ctx: context.Background()}}
 	inv.source = side{prefix: "source-", noun: "source"}
 	inv.destination = side{prefix: "dest-", noun: "destination"}
 	inv.retries = request.DefaultRetries

@@ -93,7 +93,7 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 	case slices.Equal(sources, []string{standardStream}), len(sources) == 1 && c.input == "" && !to.IsFolder():
 		found = []uploadSource{{source: sources[0]}}
 	default:
-		found, err = c.uploadSources(sources)
+		found, err = unlessStopped(c.checks.ctx, c.uploadSources, sources)
 		forOne := c.transfer.GetId()+c.checksumText+c.upload.GetIdempotencyKey()+c.presigned != ""
 		switch {
 		case err != nil:
@@ -111,6 +111,9 @@ func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 	var all []*file
 	taken := targets{}
 	for _, s := range found {
+		if err := c.checks.count(); err != nil {
+			return nil, err
+		}
 		repeated, err := taken.add(s.name, origin{url: s.source})
 		if err != nil {
 			return nil, cli.WithAdvice(err, "A file that is named or listed loses its folders. To keep them, name only the folder as SRC.")

@@ -39,7 +39,7 @@ func (inv *invocation) newSpellingCheck(s *session.Session) *spellingCheck {
 
 // addFiles adds the destinations of prepared files.
 func (c *spellingCheck) addFiles(ctx context.Context, all []*file) error {
-	for _, f := range all {
+	for f := range c.checks.each(all) {
 		url := f.request.Destination
 		if name := f.request.Options.GetUpload().GetName(); name != "" && f.to.IsFolder() {
 			url = urlIn(url, name)

@@ -1,0 +1,83 @@
+package create
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"time"
+)
+
+const (
+	// filesPerLook is how many files are checked between two looks at the clock and for an interruption.
+	filesPerLook = 1024
+	// checksInterval is the time between two lines of progress.
+	checksInterval = 3 * time.Second
+	// stopGrace lets an interrupted prompt for a password restore the terminal.
+	stopGrace = 200 * time.Millisecond
+)
+
+// listChecks runs the checks before the first byte, which take seconds for a long list. After an interruption
+// they skip files, so the command must not submit a list then.
+type listChecks struct {
+	ctx context.Context
+	// progress may be nil. shown is the time of its last line.
+	progress io.Writer
+	shown    time.Time
+	// read counts the entries of lists.
+	read int
+}
+
+// look shows the progress if that is due, and returns the cause of an interruption. It does so only if n is
+// a multiple of filesPerLook, so a short list is never cut.
+func (c *listChecks) look(n int) error {
+	if n%filesPerLook != 0 {
+		return nil
+	}
+	if c.progress != nil && time.Since(c.shown) >= checksInterval {
+		c.shown = time.Now()
+		fmt.Fprintf(c.progress, "Checking the list: %d entries read\n", c.read)
+	}
+	return context.Cause(c.ctx)
+}
+
+// count is like look, for the next entry that is read.
+func (c *listChecks) count() error {
+	c.read++
+	return c.look(c.read)
+}
+
+// each yields files until the command is interrupted.
+func (c *listChecks) each(all []*file) iter.Seq[*file] {
+	return func(yield func(*file) bool) {
+		for i, f := range all {
+			if c.look(i+1) != nil || !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// unlessStopped returns the result of read. If ctx ends, it does not wait for read, which may be waiting for a
+// pipe or decoding a large document.
+func unlessStopped[In, Out any](ctx context.Context, read func(In) (Out, error), in In) (none Out, _ error) {
+	var out Out
+	var err error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		out, err = read(in)
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+		select {
+		case <-done:
+		case <-time.After(stopGrace):
+		}
+	}
+	if ctx.Err() != nil {
+		return none, context.Cause(ctx)
+	}
+	return out, err
+}
