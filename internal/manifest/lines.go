@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -59,6 +60,9 @@ func (p *lineParser) rejectRow(n int, read []string, err error) error {
 func (p *lineParser) rowIsValid() bool {
 	return len(p.Entries) > 0 && p.Entries[len(p.Entries)-1].Line == p.row
 }
+
+// maxRow bounds a row in bytes, because its cells are examined many times before their lengths are checked.
+const maxRow = 4 << 20
 
 // maxRowLines is how many lines are searched for the end of a quoted cell.
 const maxRowLines = 100
@@ -111,6 +115,9 @@ func (p *lineParser) line(n int, text string) error {
 // choose a place outside the destination folder.
 func (p *lineParser) addRow(n int, text string) error {
 	p.row = n
+	if len(text) > maxRow {
+		return errcode.Errorf(errcode.URLTooLong, "a line has at most %d bytes", maxRow)
+	}
 	cells, guessed := p.cells(text)
 	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) && p.leavesFolder(cells[1]) {
 		return errors.New("the word after the URL would be a name outside the destination folder; " +
@@ -135,6 +142,8 @@ func (p *lineParser) findHeading(lines []string) (skip int) {
 		trimmed := strings.TrimFunc(line, isBlank)
 		switch {
 		case isComment(trimmed):
+		case len(line) > maxRow:
+			return skip
 		case p.heading(line):
 			skip = i + 1
 		case hasAddress(trimmed):

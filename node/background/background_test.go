@@ -2,12 +2,15 @@ package background
 
 import (
 	"encoding/json"
+	"errors"
 	"maps"
 	"os"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"godwit/internal/costtest"
 )
 
 func TestTicketStoresNoSecret(t *testing.T) {
@@ -117,4 +120,18 @@ func FuzzParseTicket(f *testing.F) {
 			t.Errorf("%s was written as %s, which is read as %+v (%v)", text, written, again, err)
 		}
 	})
+}
+
+func TestHugeTicketIsNotRead(t *testing.T) {
+	f := Folder{t.TempDir()}
+	name := Name{ID: "a-b", Owner: Paused}
+	if err := errors.Join(f.create(), os.WriteFile(f.ticketPath(name), nil, 0o600), os.Truncate(f.ticketPath(name), maxTicket+1)); err != nil {
+		t.Fatal(err)
+	}
+	before := costtest.Allocated()
+	_, err := f.Read(name)
+	costtest.Allocated().Since(before).Check(t, 1, costtest.Allocations{Count: 1000, Bytes: 1 << 20})
+	if !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want a damaged ticket", err)
+	}
 }

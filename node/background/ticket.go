@@ -109,8 +109,14 @@ func digest(values ...any) string {
 // ErrDamaged is wrapped by the error for a file that is not a ticket.
 var ErrDamaged = errors.New("is damaged")
 
+// maxTicket is the size in bytes above which a file is no ticket. Its transfers would need 20 GiB of memory.
+const maxTicket = 512 << 20
+
 // Read returns a ticket. The error wraps [os.ErrNotExist] if the ticket has ended or has another owner now.
 func (f Folder) Read(name Name) (*Ticket, error) {
+	if info, err := os.Stat(f.ticketPath(name)); err == nil && info.Size() > maxTicket {
+		return nil, fmt.Errorf("%s %w (it is too large); remove it, and run its command again", f.ticketPath(name), ErrDamaged)
+	}
 	text, err := os.ReadFile(f.ticketPath(name))
 	if err != nil {
 		return nil, err

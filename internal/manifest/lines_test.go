@@ -1,0 +1,27 @@
+package manifest
+
+import (
+	"strings"
+	"testing"
+
+	"godwit/internal/costtest"
+)
+
+func TestOverlongRowIsNotExamined(t *testing.T) {
+	long := strings.Repeat("a,", maxRow/2)
+	for heading, row := range map[string]string{"#": "http://h/" + long, "": long + "a", "url,note": "http://h/a," + long} {
+		text := []byte(heading + "\n" + row + "\n  out=x\nhttp://h/b\n")
+		before := costtest.Allocated()
+		list, err := Parse(text, Options{SkipInvalid: true})
+		costtest.Allocated().Since(before).Check(t, 1, costtest.Allocations{Count: 10_000, Bytes: 8 * maxRow})
+		if err != nil || len(list.Invalid) != 1 || !strings.Contains(list.Invalid[0].Err.Error(), "line 2: a line has at most") {
+			t.Fatalf("heading %q: got %v and %d invalid lines, want the refusal of line 2", heading, err, len(list.Invalid))
+		}
+		if len(list.Entries) != 1 || list.Entries[0].URL != "http://h/b" || list.Entries[0].Dest != "" {
+			t.Errorf("heading %q: got %.200v, want only the last line", heading, list.Entries)
+		}
+	}
+	if list, err := Parse([]byte("url,note\nhttp://h/a,"+strings.Repeat("z", 200_000)), Options{}); err != nil || len(list.Entries) != 1 {
+		t.Errorf("a row with a long note: %v", err)
+	}
+}
