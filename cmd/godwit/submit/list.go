@@ -12,6 +12,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
+	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -28,6 +29,10 @@ const maxListedDownloads = 20_000
 
 // RunAll runs a list of transfers, many at a time. It clears the list, so that finished requests can be freed.
 func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
+	paced, err := r.isPaced(all, s.Embedded(), config.OwnMemory())
+	if err != nil {
+		return err
+	}
 	log, err := r.openLog()
 	if err != nil {
 		return err
@@ -55,7 +60,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 			continueFile: r.ContinueFile,
 		},
 		wait:      !r.Detached() && !r.NoStart,
-		piped:     r.PipedList,
+		paced:     paced,
 		maxListed: len(all),
 		reported:  r.isReported,
 		backlog:   newBacklog(),
@@ -139,7 +144,7 @@ type listRun struct {
 	display  progress.Display
 	acquirer acquirer
 	wait     bool
-	piped    bool
+	paced    bool
 	// mayRevise means that a refused transfer may run again, and printsIDs that the report has all ids.
 	mayRevise, printsIDs bool
 	// brief means that uneventful transfers are only counted.
@@ -210,15 +215,6 @@ func (l *listRun) run(ctx context.Context, all []*outcome) {
 			}
 		})
 	}
-}
-
-// isPaced reports whether the creation of a transfer may be postponed. A server continues a list without the
-// command, and the members of a group decide when its tasks run, so both get the whole list at once. A piped
-// list would be lost if the command were killed. Copies of local files and moves are not postponed, because they would
-// keep changing files while an interrupted command records the rest.
-func (l *listRun) isPaced(want *Request) bool {
-	grouped := want.Options.GetGroup() != "" || want.Options.GetCompletionGroup() != ""
-	return l.wait && l.session.Embedded() && want.isDownload() && !grouped && !l.piped
 }
 
 // submit finds or creates the transfers of a chunk, and logs those that need not be followed.

@@ -1,12 +1,15 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
 	"sync"
 	"time"
 
+	"godwit/cmd/godwit/cli"
+	"godwit/node/config"
 	"godwit/transfer/place"
 )
 
@@ -23,6 +26,33 @@ const (
 	paceDelay     = 100 * time.Millisecond
 	delayPerWatch = 10 * time.Millisecond
 )
+
+// serverMemory is assumed for a server, which does not tell its memory.
+const serverMemory = 8 << 30
+
+// isPaced reports whether the creation of transfers is postponed. A server continues a list without the command, so
+// it gets the whole list at once. A piped list would be lost if the command were killed, so it is paced only if it must
+// be. A list that is not paced is refused if its node would be killed, at each start, for lack of memory.
+func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool, error) {
+	memory := cmp.Or(own.Limit, own.Machine)
+	if !embedded {
+		memory = serverMemory
+	}
+	most := int(memory / config.MemoryPerQueued)
+	fits := most == 0 || len(all) <= most || r.InOrder
+	paced := embedded && !r.Detached() && !r.NoStart && !(r.PipedList && fits) && slices.ContainsFunc(all, (*Request).mayWait)
+	if paced || fits {
+		return paced, nil
+	}
+	return false, cli.WithAdvice(cli.Usagef("%d transfers would be queued at once, but %s of memory hold only %d", len(all), cli.HumanBytes(int64(memory)), most),
+		"Split the list, and run one part after another. Downloads have no such limit without --detach, --no-start, --server and groups.")
+}
+
+// mayWait reports whether a request can be paced. The members of a group decide when its tasks run. Copies of local
+// files and moves would keep changing files while an interrupted command records the rest.
+func (r *Request) mayWait() bool {
+	return r.isDownload() && r.Options.GetGroup() == "" && r.Options.GetCompletionGroup() == ""
+}
 
 // backlog has the unfinished transfers of a paced list. It is safe for concurrent use.
 type backlog struct {
@@ -159,7 +189,7 @@ func (l *listRun) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcom
 	switch {
 	case !l.wait:
 		return slices.Chunk(all, chunkSize)
-	case slices.ContainsFunc(all, func(o *outcome) bool { return l.isPaced(o.want) }):
+	case l.paced && slices.ContainsFunc(all, func(o *outcome) bool { return o.want.mayWait() }):
 		return l.backlog.chunks(ctx, all)
 	}
 	return slices.Chunk(all, watchedChunkSize)

@@ -3,10 +3,15 @@ package submit
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"godwit/cmd/godwit/session"
+	"godwit/node/config"
+	pb "godwit/protos/godwit/v1"
 )
 
 // linesOf returns a list with a run of lines for each of some hosts.
@@ -49,5 +54,47 @@ func TestStuckHostsHaveABoundedBacklogAndHoldUpNoOther(t *testing.T) {
 				t.Errorf("%s: %d stuck and %d sound lines were submitted, want at most %d and exactly %d", name, stuck, sound, tc.maxStuck, tc.sound)
 			}
 		})
+	}
+}
+
+func TestListIsPacedOrMustFit(t *testing.T) {
+	const most = 100
+	download := &Request{Source: "http://h/a"}
+	member := &Request{Source: "http://h/a", Options: &pb.Transfer{Group: "g"}}
+	local := &Request{Source: "file:///a"}
+	detached := Runner{Target: session.Target{Detach: session.Detach{On: true}}}
+	small := config.Memory{Limit: most * config.MemoryPerQueued, Machine: 1 << 40}
+	for name, tc := range map[string]struct {
+		runner  *Runner
+		request *Request
+		lines   int
+		server  bool
+		memory  config.Memory
+		want    string
+	}{
+		"foreground":           {&Runner{}, download, most + 1, false, small, "paced"},
+		"short pipe":           {&Runner{PipedList: true}, download, most, false, small, "at once"},
+		"long pipe":            {&Runner{PipedList: true}, download, most + 1, false, small, "paced"},
+		"short background":     {&detached, download, most, false, small, "at once"},
+		"long background":      {&detached, download, most + 1, false, small, "refused"},
+		"not started":          {&Runner{NoStart: true}, download, most + 1, false, small, "refused"},
+		"group":                {&Runner{}, member, most + 1, false, small, "refused"},
+		"local files":          {&Runner{}, local, most + 1, false, small, "refused"},
+		"one at a time":        {&Runner{InOrder: true}, local, most + 1, false, small, "at once"},
+		"unknown memory":       {&detached, download, most + 1, false, config.Memory{}, "at once"},
+		"a million in 4 GiB":   {&detached, download, 1_000_000, false, config.Memory{Machine: 4 << 30}, "at once"},
+		"a million, server":    {&Runner{}, download, 1_000_000, true, small, "at once"},
+		"four million, server": {&Runner{}, download, 4_000_000, true, small, "refused"},
+	} {
+		paced, err := tc.runner.isPaced(slices.Repeat([]*Request{tc.request}, tc.lines), !tc.server, tc.memory)
+		got := "at once"
+		if err != nil {
+			got = "refused"
+		} else if paced {
+			got = "paced"
+		}
+		if got != tc.want {
+			t.Errorf("%s: the list is %s (%v), want %s", name, got, err, tc.want)
+		}
 	}
 }

@@ -63,7 +63,7 @@ func (l *listRun) saveRest(ctx context.Context, rest []*outcome, note func(strin
 		return
 	}
 	asksSources := l.acquirer.onlyNewer || l.acquirer.continueFile
-	if asksSources || (len(rest) > maxSavedRest && l.isPaced(rest[0].want)) {
+	if asksSources || (len(rest) > maxSavedRest && l.paced && rest[0].want.mayWait()) {
 		note(fmt.Sprintf("The list has %d more files, which only the same command resumes.", len(rest)))
 		return
 	}
