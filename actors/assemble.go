@@ -88,16 +88,16 @@ func newSystem(cfg Config) *System {
 		Random:       cfg.Random,
 	})
 	s.lists = lists.New(lists.Config{
-		Node:        cfg.Node,
-		Registry:    s.actors.Registry,
-		Cluster:     s.router,
-		Records:     s.records,
-		Summarized:  cfg.StoreOverNetwork,
-		ReadsLazily: cfg.Ended != nil,
-		Stores:      stores,
-		Throughput:  &s.throughput,
-		Recent:      &s.listed,
-		Timeout:     cfg.RouteTimeout,
+		Node:             cfg.Node,
+		Registry:         s.actors.Registry,
+		Cluster:          s.router,
+		Records:          s.records,
+		StoreOverNetwork: cfg.StoreOverNetwork,
+		OnDemand:         cfg.OnDemand,
+		Stores:           stores,
+		Throughput:       &s.throughput,
+		Recent:           &s.listed,
+		Timeout:          cfg.RouteTimeout,
 	})
 	checkTask := func(ns string, spec *task.Spec, format uint32) *errcode.Error {
 		if e := rules.CheckTask(ns, spec); e != nil {
@@ -282,24 +282,23 @@ func (s *System) admissionConfig() admission.Config {
 
 func (s *System) registryConfig() *shardactor.RegistryConfig {
 	return &shardactor.RegistryConfig{
-		Self:           ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation},
-		Alone:          s.cfg.Peers == nil,
-		Records:        s.records,
-		Ended:          s.cfg.Ended,
-		SkipWarmSets:   s.cfg.OnDemand,
-		Summarize:      s.cfg.StoreOverNetwork,
-		Nodes:          s.leases,
-		Owners:         s.owners,
-		Hint:           s.router.HintOwners,
-		CutOff:         s.impairment(placement.CutOff),
-		Shards:         s.shardConfig,
-		Admission:      s.actors.Slots.PID,
-		HandoverGrace:  s.cfg.HandoverGrace,
-		RebalanceGrace: s.cfg.RebalanceGrace,
-		Frozen:         s.cfg.Frozen,
-		Failed:         s.fail,
-		Meter:          s.cfg.Meter,
-		Logger:         s.cfg.Logger,
+		Self:             ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation},
+		Alone:            s.cfg.Peers == nil,
+		Records:          s.records,
+		SkipWarmSets:     s.cfg.OnDemand,
+		StoreOverNetwork: s.cfg.StoreOverNetwork,
+		Nodes:            s.leases,
+		Owners:           s.owners,
+		Hint:             s.router.HintOwners,
+		CutOff:           s.impairment(placement.CutOff),
+		Shards:           s.shardConfig,
+		Admission:        s.actors.Slots.PID,
+		HandoverGrace:    s.cfg.HandoverGrace,
+		RebalanceGrace:   s.cfg.RebalanceGrace,
+		Frozen:           s.cfg.Frozen,
+		Failed:           s.fail,
+		Meter:            s.cfg.Meter,
+		Logger:           s.cfg.Logger,
 	}
 }
 

@@ -51,7 +51,7 @@ type Config struct {
 	// Pages holds the pages of syncs; Records by default.
 	Pages pages.Objects
 	// StoreOverNetwork indicates that each request to the state store takes time and costs money. The
-	// node then keeps summaries of ended records, and records progress less often.
+	// node then writes summaries of ended records in fewer requests, and records progress less often.
 	StoreOverNetwork bool
 	// Backends read and write the sources and destinations of transfers.
 	Backends *backend.Resolver
@@ -170,9 +170,6 @@ type Config struct {
 	// Crashed is the last incarnation of an OnDemand node that is known to have crashed, "" for
 	// none.
 	Crashed string
-	// Ended holds the transfers whose records an OnDemand node reads only when needed; nil for
-	// none.
-	Ended *Ended
 	// Random is uniform in [0,1), for jitter; math/rand/v2 by default.
 	Random func() float64
 }

@@ -52,8 +52,6 @@ type (
 	Cursor = index.Cursor
 	// Order is the order of a list.
 	Order = index.Order
-	// Ended holds the transfers whose records need not be read immediately.
-	Ended = index.Ended
 	// End describes the end of a transfer for the Meter.
 	End = transferactor.Outcome
 	// Syncs has the methods for the syncs of all nodes.

@@ -21,7 +21,6 @@ import (
 	"godwit/node/config"
 	"godwit/node/statestore"
 	"godwit/storage"
-	"godwit/storage/recordlog"
 	"godwit/transfer/errcode"
 )
 
@@ -244,12 +243,8 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 	}
 }
 
-// openRecords opens the state store. The node of a command also collects the ended transfers in n.ended
-// while it reads the store.
+// openRecords opens the state store.
 func (n *Node) openRecords() (storage.RecordStore, error) {
-	if n.role.ofCommand() && n.state.Dir != "" {
-		return recordlog.OpenAndVisit(n.state.Dir, n.ended.Update)
-	}
 	records, err := n.state.OpenRecords()
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/netip"
 	"path/filepath"
+	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -120,8 +121,6 @@ type Node struct {
 	// living ends when the node is killed.
 	living context.Context
 	kill   context.CancelFunc
-	// ended are the downloads that had ended when a foreground node started.
-	ended actors.Ended
 }
 
 // role describes how a node is reached and for whom it works.
@@ -396,6 +395,9 @@ func (n *Node) runSystem(ctx context.Context) error {
 	n.engine.System = system
 	n.engine.syncs = *system.Syncs()
 	n.metrics.WatchHosts(system.HostsHere)
+	if !n.role.ofCommand() {
+		debug.FreeOSMemory() // loading leaves as much garbage as it keeps, and an idle node would hold it for minutes
+	}
 	n.readiness.ready()
 	n.notify(daemon.SdNotifyReady)
 	n.cfg.Logger.InfoContext(ctx, "node is ready", slog.String("node", n.cfg.Name), slog.String("api", n.Addr()),
@@ -464,7 +466,6 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		OpenFiles:        disk.OpenFileLimit(),
 		Brief:            n.role.foreground,
 		OnDemand:         n.role.ofCommand(),
-		Ended:            &n.ended,
 		ResultKeys:       n.sealer.ResultKeys,
 		SealingKey:       n.sealer.SealingKey,
 		OnUnreadable:     n.metrics.Unreadable,

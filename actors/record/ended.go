@@ -12,13 +12,17 @@ import (
 )
 
 // EndedPrefix is the prefix of the pages with summaries of ended records. Each page covers
-// PageShards consecutive shards, and the owners of all these shards write it.
+// PageShards consecutive shards, and the owners of all these shards write it. A shard may instead have a page of its own.
 const (
 	EndedPrefix = "ended/"
 	PageShards  = 64
 )
 
-func endedKey(page int) string { return fmt.Sprintf("%s%x", EndedPrefix, page) }
+// EndedPageKey returns the key of a page that shards share.
+func EndedPageKey(page int) string { return fmt.Sprintf("%s%x", EndedPrefix, page) }
+
+// EndedShardKey returns the key of a shard's own page.
+func EndedShardKey(shard int) string { return fmt.Sprintf("%ss%03x", EndedPrefix, shard) }
 
 // SummariesName returns the name under which a shard's summaries are sealed, which binds them to that
 // shard.
@@ -26,17 +30,17 @@ func SummariesName(shard int) string { return EndedPrefix + ShardFolder(shard) }
 
 // ReadEnded returns the encoded summaries of a page by shard. It returns nil if the page is
 // missing or unreadable, or if ctx ends.
-func (w *Store) ReadEnded(ctx context.Context, page int) map[uint32][]byte {
+func (w *Store) ReadEnded(ctx context.Context, key string) map[uint32][]byte {
 	retryable := func(err error) bool { return !LacksBody(err) }
 	shards, _ := retry.Get(ctx, retry.Soon(retry.Forever, retryable, w.Random), func() (map[uint32][]byte, error) {
-		m, _, err := w.readEnded(ctx, page)
+		m, _, err := w.readEnded(ctx, key)
 		return m.GetShards(), err
 	})
 	return shards
 }
 
-func (w *Store) readEnded(ctx context.Context, page int) (*recordpb.EndedPage, storage.Version, error) {
-	rec, err := w.Records.Get(ctx, endedKey(page))
+func (w *Store) readEnded(ctx context.Context, key string) (*recordpb.EndedPage, storage.Version, error) {
+	rec, err := w.Records.Get(ctx, key)
 	if err != nil && storage.KindOf(err) != storage.ErrNotFound {
 		return nil, "", err
 	}
@@ -50,13 +54,18 @@ func (w *Store) readEnded(ctx context.Context, page int) (*recordpb.EndedPage, s
 // UpdateEnded replaces the summaries of the given shards in a page. A nil value removes the
 // summaries of that shard. UpdateEnded retries temporary errors and conflicts with other nodes
 // until ctx ends.
-func (w *Store) UpdateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {
-	retryable := func(err error) bool { return !LacksBody(err) && storage.KindOf(err) != storage.ErrInvalid }
-	return retry.Do(ctx, retry.Soon(retry.Forever, retryable, w.Random), func() error { return w.updateEnded(ctx, page, shards) })
+func (w *Store) UpdateEnded(ctx context.Context, key string, shards map[uint32][]byte) error {
+	retryable := func(err error) bool {
+		return !LacksBody(err) && storage.KindOf(err) != storage.ErrInvalid && storage.KindOf(err) != storage.ErrFull
+	}
+	return retry.Do(ctx, retry.Soon(retry.Forever, retryable, w.Random), func() error { return w.updateEnded(ctx, key, shards) })
 }
 
-func (w *Store) updateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {
-	m, version, err := w.readEnded(ctx, page)
+func (w *Store) updateEnded(ctx context.Context, key string, shards map[uint32][]byte) error {
+	m, version, err := w.readEnded(ctx, key)
+	if storage.KindOf(err) == storage.ErrCorrupt && Discard(ctx, w.Records, key) == nil { // it cannot be replaced
+		m, version, err = w.readEnded(ctx, key)
+	}
 	if err != nil {
 		return err
 	}
@@ -69,13 +78,13 @@ func (w *Store) updateEnded(ctx context.Context, page int, shards map[uint32][]b
 	m.WriteId = newWriteID()
 	body, err := proto.Marshal(m)
 	if err != nil {
-		return fmt.Errorf("encode record %s: %w", endedKey(page), err)
+		return fmt.Errorf("encode record %s: %w", key, err)
 	}
 	// An unknown outcome need not be resolved, because the next attempt reads the page again.
 	if version == "" {
-		_, err = w.Records.Create(ctx, endedKey(page), body)
+		_, err = w.Records.Create(ctx, key, body)
 	} else {
-		_, err = w.Records.CompareAndSwap(ctx, endedKey(page), body, version)
+		_, err = w.Records.CompareAndSwap(ctx, key, body, version)
 	}
 	return err
 }

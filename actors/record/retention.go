@@ -40,6 +40,9 @@ func (e *Expiry) At(finished, now time.Time, k Retention) time.Time {
 	return e.due
 }
 
+// ExpiryAt returns an expiry whose time was set earlier.
+func ExpiryAt(finished, due time.Time) *Expiry { return &Expiry{finished: finished, due: due} }
+
 // Finished returns the end time that was last passed to At.
 func (e *Expiry) Finished() time.Time { return e.finished }
 

@@ -25,8 +25,10 @@ type shard struct {
 	number int
 	self   *actor.PID
 	// scope ends with the actor.
-	scope     *owner.Scope
+	scope *owner.Scope
+	// transfers lacks most ended transfers; see find. mayRest has the rows that may be dropped after this message.
 	transfers map[string]*transferRow
+	mayRest   []*transferRow
 	entities  map[record.Address]*entityRow
 	// actors has the rows that have an actor, by the id of the actor.
 	actors map[string]anyRow
@@ -193,6 +195,7 @@ func (s *shard) Receive(ctx actor.Context) {
 			s.receiveRecords(ctx)
 		}
 	}
+	s.dropResting()
 }
 
 func (s *shard) onStarted(ctx actor.Context) {
@@ -332,9 +335,6 @@ func (s *shard) onChanged(ctx actor.Context, msg *transferactor.Changed) {
 	before := t.entry
 	now := index.EntryOf(msg.State)
 	t.entry = &now
-	if before.Terminal() {
-		s.forgetSummary(before.ID)
-	}
 	t.retried = t.retried && t.entry.Terminal()
 	switch {
 	case before.CompletionGroup() == t.entry.CompletionGroup():
@@ -390,7 +390,9 @@ func (s *shard) onIdle(ctx actor.Context, msg *transferactor.Idle) {
 	if t.entry.Terminal() {
 		t.crashes = 0
 	}
-	s.summarize(t, msg.EndedVersion)
+	if s.summarize(t, msg.EndedVersion) {
+		s.cfg.Index.Put(t.entry)
+	}
 	t.retried = false
 	t.stop(ctx)
 	s.endWake(ctx, t)
@@ -431,4 +433,5 @@ func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []messa
 	for _, h := range waiting {
 		s.deliver(ctx, t, h.Message, h.Sender)
 	}
+	s.mayRest = append(s.mayRest, t)
 }

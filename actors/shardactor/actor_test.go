@@ -20,6 +20,7 @@ import (
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/ownership"
@@ -84,6 +85,21 @@ func (a *parent) Remove(e *index.Entry) {
 	delete(a.entries, e.ID)
 }
 
+func (a *parent) Entry(id string) *index.Entry {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.entries[id]
+}
+
+func (a *parent) Shard(int) []*index.Entry {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Collect(maps.Values(a.entries))
+}
+
+func (*parent) PutEntity(index.Summary)     {}
+func (*parent) RemoveEntity(record.Address) {}
+
 func (a *parent) Request(_ context.Context, r message.ForTransfer) (*message.Result, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -102,6 +118,8 @@ type fixture struct {
 	system  *actor.ActorSystem
 	records *record.Store
 	shard   *actor.PID
+	// actor may be read while nothing runs.
+	actor *shard
 	// entities may be changed until the shard starts an entity.
 	entities *entity.Config
 	// otherEnded: the node "alive" has ended.
@@ -118,11 +136,13 @@ func inShard(t *testing.T, test func(w *fixture)) {
 		newScope := func() *owner.Scope { return owner.NewScope(t.Context()) }
 		parent := w.system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return w.parent }))
 		w.entities = &entity.Config{Self: self, Records: w.records, Logger: quiet, NewScope: newScope, Lists: parent}
-		w.shard = w.system.Root.Spawn(actor.PropsFromProducer(New(&Config{
+		w.actor = New(&Config{
 			Config: transferactor.Config{
 				Self: self, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: parent,
 				Claims:      &ownership.Claims{Node: self.Node, Serves: func(o ownership.Owner) bool { return !w.alive(o.Node) }, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}},
 				CallTimeout: time.Second,
+				Links:       admission.NewLinks(),
+				Stores:      ends.Stores{Backends: actorstest.Backends(nil, nil)},
 				Publish:     func(string, *record.Snapshot) {},
 			},
 			Entities:    w.entities,
@@ -131,7 +151,8 @@ func inShard(t *testing.T, test func(w *fixture)) {
 			Tasks:       &taskactor.Config{Config: w.entities, Cluster: w.parent},
 			Registry:    parent, Index: w.parent,
 			OnUnreadable: func(record.Address, record.Reason) {},
-		}, 0)))
+		}, 0)().(*shard)
+		w.shard = w.system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return w.actor }))
 		defer func() {
 			_ = w.system.Root.StopFuture(w.shard).Wait()
 			w.system.Shutdown()

@@ -34,8 +34,6 @@ type Config struct {
 	Pool *owner.Pool
 	// Index has all transfers of the node.
 	Index Index
-	// Summaries has the ended records of the node; it may be nil.
-	Summaries *index.Summaries
 	// OnUnreadable is told why a record cannot be read, and "" when that has ended.
 	OnUnreadable func(record.Address, record.Reason)
 	// Verifying is a semaphore that limits how many shards may read the records of unverified
@@ -52,6 +50,12 @@ type Index interface {
 	Put(e *index.Entry)
 	// Remove removes a transfer whose record was never written, or is deleted.
 	Remove(e *index.Entry)
+	// Entry returns the entry of a transfer or nil, and Shard returns all entries of a shard.
+	Entry(id string) *index.Entry
+	Shard(shard int) []*index.Entry
+	// PutEntity and RemoveEntity change the summary of a completion group or a task.
+	PutEntity(s index.Summary)
+	RemoveEntity(at record.Address)
 }
 
 // Messages between shards and their registry.
@@ -67,8 +71,7 @@ type (
 	// empty reports that a shard has released everything. The shard still responds to pending
 	// requests.
 	empty struct{ Shard int }
-	// load makes a shard load the records with the given keys, and add the summaries of its ended
-	// records.
+	// load makes a shard load the records with the given keys, and handle the summaries that need its actor.
 	load struct {
 		Keys  []string
 		Ended []index.Summary

@@ -11,10 +11,10 @@
 //
 // # Loading a shard
 //
-//  1. The registry lists the keys of the shard. A shard without records gets no actor until it is needed.
-//  2. The shard reads its records. At most 32 shards do so at a time, but those in which a dead node was running
-//     transfers do not wait. Most ended records are not read: a stored summary replaces them, or, in the node of a
-//     command, they are read when a request concerns them.
+//  1. The registry lists the keys of the shard. It puts the stored summaries of ended records into the index, if they
+//     match the listed versions. A shard without other records gets no actor until it is needed.
+//  2. The shard reads the other records. At most 32 shards do so at a time, but those in which a dead node was running
+//     transfers do not wait.
 //  3. A transfer that was running is queued again, and needs a new slot. Each entity that has not ended gets an
 //     actor. Work that a command without a server has left is shown as paused, until a user resumes it.
 //
@@ -37,7 +37,8 @@
 //  5. The actor reports when it is idle, with the number of the last request that it has seen. The shard stops it
 //     unless a later request is on its way. Requests that arrive while it stops are held, and start a new actor.
 //  6. If a paused transfer has something to do later, the shard wakes it at that time, one transfer after another.
-//  7. After the retention period, the shard has the ended transfer deleted, at most 16 per second.
+//  7. When an ended transfer has no work left, its entry becomes its summary, and the shard drops its row.
+//  8. After the retention period, the shard has the ended transfer deleted, at most 16 per second.
 //
 // Entities get and lose their actors in the same way, and name the time at which they must be started again.
 //
@@ -79,7 +80,7 @@
 // # Order of reading
 //
 // For a shard, read row.go and actor.go, and then follow a transfer through records.go, members.go, queue.go,
-// turns.go, alarms.go and retention.go. entities.go has the other records. For the registry, read registry.go,
+// turns.go, alarms.go, ended.go and retention.go. entities.go has the other records. For the registry, read registry.go,
 // migration.go and registry_shards.go, with load.go and stop.go for the shard's side. The failures are in
-// supervision.go, unreadable.go, lookup.go and stranded.go. The other files serve lists and ended records.
+// supervision.go, unreadable.go, lookup.go and stranded.go. The other files serve lists.
 package shardactor

@@ -6,17 +6,18 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/completionactor"
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/internal/retry"
 	"godwit/storage"
+	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
 
-// A shard knows most ended records only by their summaries (see [index.Summaries]). A request for
-// such a record reads it from the store, as for any record without an actor.
+// An ended transfer without work left rests: the index has its summary (see [index.Entry.Summarize]), and the shard
+// has no row for it. A message for such a transfer gives it a row again, and a request reads its record from the
+// store, as for any record without an actor.
 
 // verifyDelay lets the interrupted transfers of a takeover resume before ended records are read.
 const verifyDelay = 2 * time.Second
@@ -24,25 +25,59 @@ const verifyDelay = 2 * time.Second
 // recordsVerified has the records of summaries that were unverified.
 type recordsVerified struct{ records []listed }
 
-// addSummaries adds the transfers, completion groups and tasks that have ended, and starts reading
+// find returns the row of a transfer, and adds it if the transfer rests.
+func (s *shard) find(id string) (*transferRow, bool) {
+	if t, ok := s.transfers[id]; ok {
+		return t, true
+	}
+	e := s.cfg.Index.Entry(id)
+	if e == nil || !e.IsSummary() {
+		return nil, false
+	}
+	t := &transferRow{entry: e, expiry: record.ExpiryAt(e.Finished(), s.cfg.Started.Add(e.Expires))}
+	s.transfers[e.ID] = t
+	s.mayRest = append(s.mayRest, t)
+	return t, true
+}
+
+// dropResting drops the rows in s.mayRest that find can restore. It runs only between messages: if a caller still had
+// such a row, the transfer could get a second row, and a second actor.
+func (s *shard) dropResting() {
+	for _, t := range s.mayRest {
+		if s.transfers[t.id()] == t && t.rests() && s.cfg.Index.Entry(t.id()) == t.entry {
+			delete(s.transfers, t.id())
+		}
+	}
+	s.mayRest = nil
+}
+
+// rests reports whether the row of a transfer has nothing that its entry lacks.
+func (t *transferRow) rests() bool {
+	busy := t.pid != nil || t.writing || t.joining || t.wakeQueued || t.unverified
+	// A transfer that runs only while a client follows it must still know of that client after a retry.
+	followed := t.followed.Load() != nil && t.entry.Phase() != transfer.PhaseCompleted
+	return t.entry.IsSummary() && t.isUsable() && !busy && !followed
+}
+
+// needsActor reports whether a stored summary leaves its shard anything to do at the start.
+func needsActor(summary *index.Summary) bool {
+	return summary.Entry == nil || summary.Unverified || mayBeUnreported(summary.Entry)
+}
+
+// addSummaries handles the summaries for which needsActor is true, and starts reading
 // the records of unverified summaries. It reports whether any summary is unverified.
 func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverified bool) {
 	var ids []string
 	for i := range ended {
-		summary := &ended[i]
-		if summary.Entry == nil {
+		switch summary := &ended[i]; {
+		case summary.Entry == nil:
 			s.addEndedEntity(ctx, summary)
-			continue
+		case summary.Unverified:
+			s.transfers[summary.At.ID] = &transferRow{entry: summary.Entry, unverified: true}
+			ids = append(ids, summary.At.ID)
+		default:
+			s.reportEndAgain(summary.Entry)
 		}
-		t := &transferRow{entry: summary.Entry, unverified: summary.Unverified}
-		s.transfers[t.entry.ID] = t
-		s.cfg.Index.Put(t.entry)
-		if t.unverified {
-			ids = append(ids, t.entry.ID)
-			continue
-		}
-		s.scheduleExpiry(ctx, t)
-		s.reportEndAgain(t.entry)
 	}
 	if len(ids) > 0 {
 		s.scope.Go(ctx, func(c context.Context) any { return s.readUnverified(c, ids) })
@@ -51,15 +86,16 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 }
 
 // addEndedEntity adds an entity that needs no actor until it expires. An entity that has just ended
-// gets an actor, which reports the end again.
+// gets an actor, which reports the end again. So does one that is due, because a command would not wait for a timer.
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
 	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At})
 	r := s.findOrAdd(summary.At)
-	if time.Since(summary.Finished()) < 2*completionactor.MemberCheckInterval {
+	due := r.expiry.At(summary.Finished(), time.Now(), s.cfg.Entities.Retention)
+	if time.Since(summary.Finished()) < reportedAgainFor || time.Until(due) <= 0 {
 		s.start(ctx, r)
 		return
 	}
-	r.schedule(ctx, r.expiry.At(summary.Finished(), time.Now(), s.cfg.Entities.Retention))
+	r.schedule(ctx, due)
 }
 
 // readUnverified reads records one after another, in only a few shards at a time.
@@ -102,29 +138,25 @@ func (s *shard) dropUnverified(l listed) bool {
 	if fault != nil {
 		s.cfg.Index.Remove(t.entry)
 	}
-	if l.endedVersion == "" {
-		s.forgetSummary(l.entry.ID)
-	}
 	return true
 }
 
 // known returns a transfer, and false if its record must be read before the transfer may handle a
 // request.
 func (s *shard) known(id string) (*transferRow, bool) {
-	t, ok := s.transfers[id]
+	t, ok := s.find(id)
 	return t, ok && !t.needsRead()
 }
 
-// summarize keeps the summary of a transfer. version is the version of its ended record, or "" if
-// there is none.
-func (s *shard) summarize(t *transferRow, version storage.Version) {
+// summarize makes the entry of a transfer its summary, which the caller then puts into the index. version is the
+// version of its ended record, or "" if there is none. summarize reports whether the entry has changed.
+func (s *shard) summarize(t *transferRow, version storage.Version) bool {
+	before := t.entry
 	if version != "" && t.fault == nil && !t.purged && t.entry.Terminal() {
-		s.cfg.Summaries.Add(index.TransferSummary(t.entry, version))
+		t.entry = t.entry.Summarize(version, t.due(time.Now(), s.cfg.Entities.Retention).Sub(s.cfg.Started))
+		s.mayRest = append(s.mayRest, t)
 	}
-}
-
-func (s *shard) forgetSummary(id string) {
-	s.cfg.Summaries.Remove(record.Address{Kind: record.KindTransfer, ID: id})
+	return t.entry != before
 }
 
 // summarizeEntity keeps the summary of an idle completion group or task. An idle entity of these
@@ -132,8 +164,8 @@ func (s *shard) forgetSummary(id string) {
 func (s *shard) summarizeEntity(r *entityRow, msg *entity.Idle) {
 	switch {
 	case msg.Absent:
-		s.cfg.Summaries.Remove(r.at)
+		s.cfg.Index.RemoveEntity(r.at)
 	case (r.at.Kind == record.KindCompletion || r.at.Kind == record.KindTask) && !msg.Until.IsZero():
-		s.cfg.Summaries.Add(index.EntitySummary(r.at, r.expiry.Finished(), msg.Version))
+		s.cfg.Index.PutEntity(index.EntitySummary(r.at, r.expiry.Finished(), msg.Version))
 	}
 }

@@ -23,6 +23,9 @@ import (
 // rereadDelay is the delay before records of another owner are checked again.
 const rereadDelay = time.Second
 
+// reportedAgainFor is how long after an end the next owner of its shard reports that end again.
+const reportedAgainFor = 2 * completionactor.MemberCheckInterval
+
 // turnGrace is how long a member of a transfer group keeps its turn after its node has ended.
 // Within that time the member resumes without asking the group, whose node may have ended too.
 // After that time it must ask, because the group's schedule may no longer allow it to run.
@@ -205,8 +208,8 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 	if l.held && !t.entry.Terminal() {
 		t.entry.Pause()
 	}
-	s.cfg.Index.Put(t.entry)
 	s.summarize(t, l.endedVersion)
+	s.cfg.Index.Put(t.entry)
 	s.scheduleExpiry(ctx, t)
 	s.scheduleWake(ctx, t)
 	s.reportEndAgain(t.entry)
@@ -219,9 +222,13 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 // reportEndAgain reports the end of a transfer to its completion group, because the node that
 // recorded the end may have stopped before reporting it. The group discovers older ends on its own.
 func (s *shard) reportEndAgain(e *index.Entry) {
-	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*completionactor.MemberCheckInterval {
+	if mayBeUnreported(e) {
 		s.reportToCompletion(e.CompletionGroup(), e.ID, e.Phase())
 	}
+}
+
+func mayBeUnreported(e *index.Entry) bool {
+	return e.CompletionGroup() != "" && e.Terminal() && e.Fault == nil && time.Since(e.Finished()) < reportedAgainFor
 }
 
 // checkOwnersLater schedules a check of whether the other owners that still hold records of this

@@ -56,15 +56,13 @@ func (s *shard) readOnce(ctx context.Context, id string) listed {
 func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 	waiting := s.lookups[msg.id]
 	delete(s.lookups, msg.id)
-	if !s.leaving {
-		s.dropUnverified(msg.record)
-	}
+	dropped := !s.leaving && s.dropUnverified(msg.record) // the index may still have its outdated summary
 	t, known := s.known(msg.id)
 	err := msg.failed()
 	switch {
 	case s.leaving:
 		err = record.NotHere(msg.id)
-	case known:
+	case known && !dropped:
 		err = nil // it was created, or found, meanwhile
 	case err == nil:
 		t = &transferRow{row: row{fault: msg.record.entry.Fault}}

@@ -150,7 +150,10 @@ func (r *registry) stopShard(ctx actor.Context, n int) {
 // ended removes a shard whose work has ended.
 func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	delete(r.shards, n)
-	r.summaries.Release(n)
+	run.expiring.stop()
+	if !r.stopping || !r.cfg.Alone { // a command should not spend time on its index just before it exits
+		r.index.RemoveShard(n)
+	}
 	switch {
 	case r.stopping || r.fenced:
 	case run.restart:

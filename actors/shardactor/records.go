@@ -22,7 +22,7 @@ import (
 func (s *shard) onCreate(ctx actor.Context, msg *message.Create) { s.create(ctx, msg, ctx.Sender()) }
 
 func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID) {
-	if t, ok := s.transfers[msg.ID]; ok {
+	if t, ok := s.find(msg.ID); ok {
 		if t.needsRead() {
 			s.lookUp(ctx, msg.ID, msg, sender)
 		} else if !s.createdTwice(ctx, t, msg, sender) {

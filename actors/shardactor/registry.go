@@ -1,7 +1,6 @@
 package shardactor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -49,14 +48,9 @@ type registry struct {
 	permits     int
 	urgent      map[int]bool
 	loadWaiters []*actor.PID
-	// unreadEnded has the ended transfers from [RegistryConfig.Ended], whose records are read only
-	// on demand. It is used until this node is fenced. Requests that need such records are held
-	// until the records are read.
-	unreadEnded *index.Ended
-	held        []message.Held
 	// index has all transfers of this node.
 	index *index.Index
-	// summaries has the ended records of this node, or is nil.
+	// summaries stores the summaries of the index.
 	summaries *index.Summaries
 	// stopWaiters get a response when all shards have stopped.
 	stopWaiters []*actor.PID
@@ -68,9 +62,7 @@ type registry struct {
 type (
 	// AwaitLoaded gets a response when all shards of this node are loaded.
 	AwaitLoaded struct{}
-	// AwaitRecords gets a response when the records that a query needs have been read.
-	AwaitRecords struct{ Query index.Query }
-	// loaded is the response to AwaitLoaded and AwaitRecords.
+	// loaded is the response to AwaitLoaded.
 	loaded struct{}
 	// allStopped is the response to message.StopAll.
 	allStopped struct{}
@@ -84,7 +76,7 @@ type (
 // NewRegistry returns the producer of a node's registry.
 func NewRegistry(cfg *RegistryConfig) actor.Producer {
 	return func() actor.Actor {
-		r := &registry{cfg: cfg, self: cfg.Self, unreadEnded: cmp.Or(cfg.Ended, &index.Ended{})}
+		r := &registry{cfg: cfg, self: cfg.Self}
 		r.reset()
 		return r
 	}
@@ -113,31 +105,20 @@ func (r *registry) reset() {
 func (r *registry) configure(ctx actor.Context) {
 	r.shardConfig = r.cfg.Shards(r.self, ctx.Self())
 	r.shardConfig.Index = r.index
-	if r.shardConfig.OnDemand {
-		r.index.SortOnDemand()
-	}
-	if r.cfg.Summarize {
-		summaries := index.NewSummaries(r.cfg.Records)
-		r.summaries = summaries
-		r.shardConfig.Summaries = summaries
-		r.shardConfig.Verifying = make(chan struct{}, parallelVerifications)
-		r.lists.Go(ctx, func(c context.Context) any {
-			summaries.Run(c)
-			return nil
-		})
-	}
+	r.shardConfig.Verifying = make(chan struct{}, parallelVerifications)
+	summaries := index.NewSummaries(r.cfg.Records, r.index, r.cfg.StoreOverNetwork)
+	summaries.KeepPacked = r.shardConfig.OnDemand
+	r.summaries = summaries
+	r.lists.Go(ctx, func(c context.Context) any {
+		summaries.Run(c)
+		return nil
+	})
 }
 
 func (r *registry) Receive(ctx actor.Context) {
-	if r.awaitUnread(ctx) {
-		return
-	}
 	switch msg := ctx.Message().(type) {
 	case *actor.Started:
 		r.configure(ctx)
-		if r.unreadEnded.Len() > 0 {
-			owner.SendLater(ctx, overdueDelay, &readOverdue{})
-		}
 	case *actor.Stopping:
 		r.stopping = true
 		r.stopKeeper()
@@ -162,14 +143,12 @@ func (r *registry) Receive(ctx actor.Context) {
 		r.onShardEmpty(ctx, msg)
 	case *releaseDue:
 		r.onReleaseDue(ctx, msg)
-	case *readOverdue:
-		r.onReadOverdue(ctx)
+	case *summariesExpire:
+		r.onSummariesExpire(ctx, msg)
 	case *FindExpired:
 		r.onFindExpired(ctx, msg)
 	case *AwaitLoaded:
 		r.onAwaitLoaded(ctx)
-	case *AwaitRecords:
-		ctx.Respond(&loaded{})
 	case *placement.Topology:
 		r.onTopology(ctx, msg)
 	case *ownership.LeaseLost:
@@ -249,13 +228,12 @@ func (r *registry) onLeaseLost(ctx actor.Context) {
 	r.stopKeeper()
 	ctx.Send(r.cfg.Admission, &admission.Reset{})
 	for _, run := range r.shards {
+		run.expiring.stop()
 		if run.pid != nil {
 			ctx.Stop(run.pid)
 		}
 	}
 	r.reset()
-	r.unreadEnded = &index.Ended{}
-	r.releaseHeld(ctx)
 	r.cfg.Logger.Warn("all transfers stopped until the lease is written anew")
 }
 
@@ -275,7 +253,6 @@ func (r *registry) onStopAll(ctx actor.Context) {
 	r.stopping = true
 	r.stopKeeper()
 	r.stopWaiters = append(r.stopWaiters, ctx.Sender())
-	r.releaseHeld(ctx)
 	for n := range r.shards {
 		r.releaseShard(ctx, n)
 	}

@@ -63,7 +63,6 @@ func (r *registry) onStatus(ctx actor.Context, msg *Status) {
 		if run.state >= shardReady {
 			out.Shards++
 		}
-		r.unreadEnded.Count(run.unread, msg.Namespace, out.Transfers, out.Attention)
 		out.Unverified = out.Unverified || run.unverified
 	}
 	ctx.Respond(out)

@@ -19,11 +19,8 @@ type RegistryConfig struct {
 	Self    ownership.Owner
 	Alone   bool
 	Records *record.Store
-	// Ended are transfers whose records are only read when they are needed; nil for none.
-	Ended *index.Ended
-	// Summarize means that summaries of ended records are kept in the store, and are read in place
-	// of the records.
-	Summarize bool
+	// StoreOverNetwork means that each request to the store takes time.
+	StoreOverNetwork bool
 	// SkipWarmSets means that the node runs for one command, and leaves warm sets to a service.
 	SkipWarmSets bool
 	Nodes        *ownership.Nodes

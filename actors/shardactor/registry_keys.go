@@ -3,6 +3,7 @@ package shardactor
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -13,7 +14,7 @@ import (
 )
 
 // The keys of a shard are listed before it is used. Most shards of most stores are empty, so one
-// call lists many of them, and a shard without records gets no actor until it is needed.
+// call lists many of them, and a shard without records to read gets no actor until it is needed.
 
 type (
 	// keysListed has the keys of some shards, including empty ones. Number increases with every
@@ -83,16 +84,48 @@ func (r *registry) onKeysListed(ctx actor.Context, msg *keysListed) {
 		if run == nil || run.state != shardListing || msg.number < run.listing { // from before another node had the shard
 			continue
 		}
-		r.summaries.Acquire(n, &found)
-		switch keys := r.leaveUnread(run, found.Keys); {
-		case len(keys)+len(found.Ended) == 0:
-			run.state = shardReady
-		default:
+		run.keys = found.Keys
+		run.state = shardReady
+		r.addSummaries(ctx, n, run, &found)
+		if len(run.keys)+len(run.ended) > 0 {
 			run.state = shardLoading
-			run.keys = keys
-			run.ended = found.Ended
 			r.loading = append(r.loading, n)
 		}
 	}
 	r.load(ctx)
+}
+
+// summariesExpire reports that the first of the transfers in a shard's stored summaries may have expired.
+type summariesExpire struct{ shard int }
+
+// addSummaries adds the stored summaries of a shard to the index. The shard needs no actor for most of them until
+// they expire.
+func (r *registry) addSummaries(ctx actor.Context, n int, run *shardRow, found *index.Contents) {
+	for _, summary := range found.Ended {
+		if needsActor(&summary) {
+			run.ended = append(run.ended, summary)
+		}
+	}
+	started := r.shardConfig.Started
+	retention := r.shardConfig.Entities.Retention
+	now := time.Now()
+	r.index.AddShard(n, found, func(finished time.Time) time.Duration {
+		return new(record.Expiry).At(finished, now, retention).Sub(started)
+	})
+	if first := found.FirstEnd(); !first.IsZero() {
+		left := min(first.Add(retention.Period).Sub(now), retention.Period)
+		run.expiring.set(ctx, max(left, minSweepInterval), &summariesExpire{n})
+	}
+}
+
+// onSummariesExpire starts the first sweep of a shard, which then schedules the next one itself.
+func (r *registry) onSummariesExpire(ctx actor.Context, msg *summariesExpire) {
+	switch run := r.shards[msg.shard]; {
+	case run == nil:
+	case run.state == shardLoading: // the shard does not know yet which summaries are unverified
+		run.expiring.stop()
+		run.expiring.set(ctx, minSweepInterval, msg)
+	case run.state == shardReady:
+		ctx.Send(r.actorOf(ctx, msg.shard, run), &sweep{})
+	}
 }

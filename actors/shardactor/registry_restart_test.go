@@ -11,18 +11,18 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
+	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
 
-// slowReads takes a second for each record.
+// slowReads takes a second for each record of a transfer.
 type slowReads struct{ storage.RecordStore }
 
 func (r slowReads) Get(ctx context.Context, key string) (storage.Record, error) {
-	select {
-	case <-time.After(time.Second):
-	case <-ctx.Done():
+	if record.AddressOf(key).Kind == record.KindTransfer {
+		_ = retry.Sleep(ctx, time.Second) // Get reports the end of ctx
 	}
 	return r.RecordStore.Get(ctx, key)
 }
@@ -30,7 +30,7 @@ func (r slowReads) Get(ctx context.Context, key string) (storage.Record, error) 
 // TestLoadedFromAnEarlierActor has shard actors from before the loss of the lease report that they
 // are loaded, while the new actors wait for their permits to load.
 func TestLoadedFromAnEarlierActor(t *testing.T) {
-	inRegistryWith(t, nil, func(w *testFixture) {
+	inRegistryWith(t, false, func(w *testFixture) {
 		const transfers = 300
 		for i := range transfers {
 			w.store(request.Spec{ID: fmt.Sprint("t", i)}, transfer.PhaseCompleted)

@@ -39,20 +39,18 @@ const (
 // shardRow is a shard of this node.
 type shardRow struct {
 	state shardState
-	// pid is nil if the shard has no records and was not needed yet.
+	// pid is nil if the shard has no records to read and was not needed yet.
 	pid *actor.PID
 	// listing is the number of the first listing that is valid for this shard. keys has the keys of
 	// the records that are not loaded yet.
 	listing int
 	keys    []string
-	// ended has the summaries that replace the other records. unverified means that some of them
+	// ended has the summaries that need the actor. unverified means that some of them
 	// may be outdated.
 	ended      []index.Summary
 	unverified bool
-	// unread has the keys of records that are read only on demand. readsRest means that those
-	// records are being read.
-	unread    []string
-	readsRest bool
+	// expiring sends summariesExpire.
+	expiring alarm
 	// gained is when this node acquired the shard.
 	gained time.Time
 	// finish is the Number of the ownership.Orders that asked to release the shard, or 0 if there
@@ -171,17 +169,13 @@ func (r *registry) endLoading(n int, run *shardRow) {
 
 func (r *registry) onShardLoaded(ctx actor.Context, msg *Loaded) {
 	run := r.shards[msg.Shard]
-	if run == nil || (run.state != shardLoading && !run.readsRest) || run.state > shardReady || !run.isRunBy(ctx.Sender()) {
+	if run == nil || run.state != shardLoading || !run.isRunBy(ctx.Sender()) {
 		return
 	}
 	r.endLoading(msg.Shard, run)
 	run.state = shardReady
-	run.readsRest = false
 	run.unverified = msg.Unverified
 	r.load(ctx)
-	if len(r.loading)+r.permits == 0 {
-		r.releaseHeld(ctx)
-	}
 }
 
 func (r *registry) onShardVerified(ctx actor.Context, msg *verified) {
@@ -220,7 +214,6 @@ func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 	delete(r.numbers, msg.Who.Id)
 	if run := r.shards[n]; run != nil && run.isRunBy(msg.Who) {
 		r.endLoading(n, run)
-		r.index.RemoveShard(n)
 		r.ended(ctx, n, run)
 	}
 	r.answerStopped(ctx)

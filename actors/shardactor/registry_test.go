@@ -39,34 +39,37 @@ func (uncounted) NamespaceTransfers(string, string, string, int) {}
 
 // testFixture is the registry of a node without a cluster, which grants no slots.
 type testFixture struct {
-	// ended are transfers that are not read at first, nil if all are.
-	ended *index.Ended
+	// ended has the transfers that get summaries, nil if none do.
+	ended *index.Index
 	*testing.T
 	system   *actor.ActorSystem
 	records  *record.Store
 	registry *actor.PID
 }
 
-// inRegistry runs a test with a node that reads all records at the start, and with one that leaves
-// ended transfers unread.
+// inRegistry runs a test with a node that reads all records at the start, and with one that has
+// summaries of the ended transfers.
 func inRegistry(t *testing.T, test func(w *testFixture)) {
 	t.Helper()
-	t.Run("all read", func(t *testing.T) { inRegistryWith(t, nil, test) })
-	t.Run("some unread", func(t *testing.T) { inRegistryWith(t, &index.Ended{}, test) })
+	t.Run("all read", func(t *testing.T) { inRegistryWith(t, false, test) })
+	t.Run("summarized", func(t *testing.T) { inRegistryWith(t, true, test) })
 }
 
-func inRegistryWith(t *testing.T, ended *index.Ended, test func(w *testFixture)) {
+func inRegistryWith(t *testing.T, summarized bool, test func(w *testFixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		quiet := slog.New(slog.DiscardHandler)
-		w := &testFixture{T: t, ended: ended, records: actorstest.Records()}
+		w := &testFixture{T: t, records: actorstest.Records()}
+		if summarized {
+			w.ended = index.NewIndex(nil)
+		}
 		w.system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return quiet }))
 		nobody := w.system.Root.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
 		self := ownership.Owner{Node: "n", Incarnation: "2"}
 		newScope := func() *owner.Scope { return owner.NewScope(t.Context()) }
 		claims := &ownership.Claims{Node: "n", Alone: true, Nodes: &ownership.Nodes{Records: w.records.Records, Prefix: "nodes/"}}
 		w.registry = w.system.Root.Spawn(actor.PropsFromProducer(NewRegistry(&RegistryConfig{
-			Self: self, Alone: true, Records: w.records, Ended: ended, Owners: &ownership.Directory{}, Admission: nobody, Meter: uncounted{}, Logger: quiet,
+			Self: self, Alone: true, Records: w.records, Owners: &ownership.Directory{}, Admission: nobody, Meter: uncounted{}, Logger: quiet,
 			Failed: func(err error) { t.Error(err) },
 			Shards: func(_ ownership.Owner, parent *actor.PID) *Config {
 				entities := &entity.Config{Self: self, Records: w.records, NewScope: newScope, Retention: record.Retention{Period: 24 * time.Hour}}
@@ -106,6 +109,7 @@ func (w *testFixture) ask(msg any) any {
 // begin tells the registry that it has all shards, and waits until they are loaded.
 func (w *testFixture) begin() {
 	w.Helper()
+	w.summarize()
 	w.system.Root.Send(w.registry, &placement.Topology{Members: []placement.Member{{Name: "n", Incarnation: "2", State: placement.Alive}}})
 	w.ask(&AwaitLoaded{})
 }
@@ -117,11 +121,22 @@ func (w *testFixture) store(spec request.Spec, phase transfer.Phase) {
 	if phase.Terminal() {
 		state.Finished = time.Now()
 	}
-	rec := actorstest.Write(w.records, &state, &recordpb.Owner{Node: "n", Incarnation: "1"})
-	if stored, err := w.records.Records.Get(w.Context(), rec.Key); err != nil {
-		w.Fatal(err)
-	} else if w.ended != nil {
-		w.ended.Update(rec.Key, stored.Body)
+	w.write(&state)
+}
+
+func (w *testFixture) write(state *transfer.State) *record.Transfer {
+	rec := actorstest.Write(w.records, state, &recordpb.Owner{Node: "n", Incarnation: "1"})
+	if e := index.EntryOf(state); w.ended != nil && e.Terminal() {
+		w.ended.Put(e.Summarize("earlier", 0)) // an outdated summary makes its page due, however few there are
+		w.ended.Put(e.Summarize(rec.Version, 0))
+	}
+	return rec
+}
+
+// summarize stores the summaries of the ended transfers that were written so far.
+func (w *testFixture) summarize() {
+	if w.ended != nil {
+		index.NewSummaries(w.records, w.ended, false).Flush(w.Context())
 	}
 }
 

@@ -82,11 +82,12 @@ func (s *shard) onSweep(ctx actor.Context) {
 	}
 	var next time.Time
 	expired := s.expired(time.Now(), &next)
-	for n, t := range expired {
+	for n, id := range expired {
 		if n == maxSweep {
 			next = time.Now()
 			break
 		}
+		t, _ := s.find(id)
 		// Do not delete a transfer that was retried and has ended again meanwhile.
 		ended := t.entry.Finished().Add(time.Nanosecond)
 		s.deliver(ctx, t, &message.Command{ID: t.entry.ID, Event: transfer.Purge{EndedBefore: ended}}, nil)
@@ -99,29 +100,29 @@ func (s *shard) onSweep(ctx actor.Context) {
 	}
 }
 
-// expired returns the expired transfers, and sets next to when the next one expires.
-func (s *shard) expired(now time.Time, next *time.Time) []*transferRow {
-	var out []*transferRow
-	for _, t := range s.transfers {
-		switch e := t.entry; {
-		case e.Finished().IsZero() || !t.isUsable() || t.purged || t.unverified:
-		default:
-			due := t.due(now, s.cfg.Entities.Retention)
-			if due.Before(now) {
-				out = append(out, t)
-			} else if next.IsZero() || due.Before(*next) {
-				*next = due
-			}
+// expired returns the ids of the expired transfers, and sets next to when the next one expires.
+func (s *shard) expired(now time.Time, next *time.Time) (ids []string) {
+	for _, e := range s.cfg.Index.Shard(s.number) {
+		due := s.cfg.Started.Add(e.Expires)
+		switch t := s.transfers[e.ID]; {
+		case e.Finished().IsZero(), t == nil && !e.IsSummary(), t != nil && (!t.isUsable() || t.purged || t.unverified):
+			continue
+		case t != nil:
+			due = t.due(now, s.cfg.Entities.Retention)
+		}
+		if due.Before(now) {
+			ids = append(ids, e.ID)
+		} else if next.IsZero() || due.Before(*next) {
+			*next = due
 		}
 	}
-	return out
+	return ids
 }
 
 // onPurged stops the actor of a deleted transfer.
 func (s *shard) onPurged(ctx actor.Context, msg *transferactor.Purged) {
 	if t, ok := s.transfers[msg.ID]; ok && t.pid != nil {
 		t.purged = true
-		s.forgetSummary(msg.ID)
 		s.cfg.Index.Remove(t.entry)
 		t.poison(ctx)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/internal/base/message"
@@ -24,6 +25,23 @@ const enoughExpired = 64
 
 // deleteTimeout bounds the wait for a slow store.
 const deleteTimeout = time.Second
+
+// FindExpired requests the ids of transfers that must be deleted. The response is a []string with
+// at least AtLeast ids, if that many exist. The ids come from few shards, so that few summaries must
+// be written.
+type FindExpired struct{ AtLeast int }
+
+func (r *registry) onFindExpired(ctx actor.Context, msg *FindExpired) {
+	ids := []string{}
+	ended := time.Now().Add(-r.shardConfig.Entities.Retention.Period)
+	for n := range r.shards {
+		ids = append(ids, r.index.EndedBefore(n, ended)...)
+		if len(ids) >= msg.AtLeast {
+			break
+		}
+	}
+	ctx.Respond(ids)
+}
 
 // DeleteExpired deletes some transfers of a registry that ended more than retention ago.
 func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Router, stores ends.Stores, retention time.Duration) {

@@ -53,8 +53,8 @@ func auditLater(ctx actor.Context, msg *transferactor.RunEnded) {
 
 // onAuditDue finds a record that says RUNNING again, even if no request reads it.
 func (s *shard) onAuditDue(ctx actor.Context, msg *auditDue) {
-	t := s.transfers[msg.id]
-	if t == nil { // the deletion may be lost too
+	t, ok := s.find(msg.id)
+	if !ok { // the deletion may be lost too
 		s.lookUp(ctx, msg.id, nil, nil)
 		return
 	}
@@ -79,12 +79,11 @@ func (s *shard) restartIfStranded(ctx actor.Context, t *transferRow) {
 
 // onEntryContradicted loads a transfer again, unless an actor has changed it during the read.
 func (s *shard) onEntryContradicted(ctx actor.Context, msg *entryContradicted) {
-	t := s.transfers[msg.entry.ID]
-	if t == nil || t.entry != msg.entry || t.pid != nil || !t.isUsable() {
+	t, ok := s.find(msg.entry.ID)
+	if !ok || t.entry != msg.entry || t.pid != nil || !t.isUsable() {
 		return
 	}
 	s.cfg.Logger.Warn("transfer differs from its record, and is loaded again", slog.String("transfer", t.id()))
-	s.forgetSummary(t.id())
 	s.rereadLater(ctx, t)
 }
 

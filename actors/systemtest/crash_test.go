@@ -33,7 +33,6 @@ func TestCrashWhileLoading(t *testing.T) {
 func TestCallsEndWithTheNode(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 4, func(b *bubble) {
-		b.config = func(c *actors.Config) { c.Ended = &actors.Ended{} }
 		sys := b.node()
 		crashActor(sys, "shards")
 		ended := make(chan struct{})

@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -12,7 +11,6 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
-	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -213,61 +211,20 @@ func TestRetentionOfMany(t *testing.T) {
 	})
 }
 
-// TestUnreadAreDeleted checks that an on-demand node deletes the records of an earlier node,
-// although it reads none of them at its start.
-func TestUnreadAreDeleted(t *testing.T) {
-	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		ended := &actors.Ended{}
-		b.config = func(c *actors.Config) {
-			rareRenewals(c)
-			c.Retention = time.Hour
-			c.Brief = true
-			c.OnDemand = true
-			c.Ended = ended
-		}
-		sys := b.node()
-		b.create(sys, b.spec("a"), false)
-		b.command(sys, "a", transfer.Cancel{})
-		settle(time.Second)
-		if err := sys.Stop(b.Context()); err != nil {
-			b.Fatal(err)
-		}
-		settle(2 * time.Hour)
-		key := record.TransferKey("a")
-		stored, err := b.records.Get(b.Context(), key)
-		if err != nil {
-			b.Fatal(err)
-		}
-		ended.Update(key, stored.Body)
-		if !ended.Has(key) {
-			b.Fatal("it has not ended")
-		}
-		b.node()
-		settle(time.Minute)
-		if _, err := b.records.Get(b.Context(), key); storage.KindOf(err) != storage.ErrNotFound {
-			b.Errorf("its record is still there: %v", err)
-		}
-	})
-}
-
 // TestStopDeletesExpired stops an on-demand node before a shard sweeps. Expired transfers are
 // deleted, including the parts of a failed transfer. A record that has the version of a result is
 // kept.
 func TestStopDeletesExpired(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 8, func(b *bubble) {
-		ended := &actors.Ended{}
 		b.config = func(c *actors.Config) {
 			rareRenewals(c)
 			c.Retention = time.Hour
 			c.Brief = true
 			c.OnDemand = true
-			c.Ended = ended
 		}
 		stored := func(id string) bool {
-			rec, err := b.records.Get(b.Context(), record.TransferKey(id))
-			ended.Update(record.TransferKey(id), rec.Body)
+			_, err := b.records.Get(b.Context(), record.TransferKey(id))
 			return err == nil
 		}
 		stop := func(sys *actors.System) {
@@ -278,8 +235,8 @@ func TestStopDeletesExpired(t *testing.T) {
 		}
 		sys := b.node()
 		b.failing(sys)
-		b.create(sys, b.spec("unread"), false)
-		b.command(sys, "unread", transfer.Cancel{})
+		summarized := idsOnPage(maxUnsummarized)
+		b.completeAll(sys, summarized)
 		b.create(sys, b.spec("member", func(s *request.Spec) { s.Group = "g" }), false)
 		b.command(sys, "member", transfer.Cancel{})
 		b.source.Script = nil
@@ -293,63 +250,20 @@ func TestStopDeletesExpired(t *testing.T) {
 		b.command(sys, "recent", transfer.Cancel{})
 		settle(time.Second)
 		stop(sys)
-		for _, id := range []string{"a", "unread", "member", "replaced", "compared", "recent"} {
+		for _, id := range []string{"a", summarized[0], "member", "replaced", "compared", "recent"} {
 			if !stored(id) {
 				b.Fatalf("%s is gone too early", id)
 			}
 		}
-		if !ended.Has(record.TransferKey("unread")) {
-			b.Fatal("the record of an ended download would be read at the start")
-		}
-		ended.Update(record.TransferKey("member"), nil) // so that one expired record is read at the start
 		settle(30 * time.Minute)
 		stop(b.node())
-		for id, want := range map[string]bool{"a": false, "unread": false, "member": false, "replaced": false, "compared": true, "recent": true} {
+		for id, want := range map[string]bool{"a": false, summarized[0]: false, "member": false, "replaced": false, "compared": true, "recent": true} {
 			if stored(id) != want {
 				b.Errorf("the record of %s is there: %v", id, !want)
 			}
 		}
 		if left := b.objects.Uploads(); len(left) > 0 {
 			b.Errorf("left behind: %v", left)
-		}
-	})
-}
-
-// slowReads takes longer to read a record than a node may take to respond.
-type slowReads struct{ storage.RecordStore }
-
-func (r slowReads) Get(ctx context.Context, key string) (storage.Record, error) {
-	settle(20 * time.Second)
-	return r.RecordStore.Get(ctx, key)
-}
-
-// TestUnreadAreCounted checks that a node reads the records of an earlier node only on request.
-func TestUnreadAreCounted(t *testing.T) {
-	t.Parallel()
-	inBubble(t, 1, func(b *bubble) {
-		sys := b.node()
-		b.create(sys, b.spec("a"), false)
-		b.command(sys, "a", transfer.Cancel{})
-		settle(time.Second)
-		if err := sys.Stop(b.Context()); err != nil {
-			b.Fatal(err)
-		}
-		ended := &actors.Ended{}
-		key := record.TransferKey("a")
-		stored, err := b.records.Get(b.Context(), key)
-		if err != nil {
-			b.Fatal(err)
-		}
-		ended.Update(key, stored.Body)
-		b.config = func(c *actors.Config) {
-			c.OnDemand = true
-			c.Ended = ended
-			c.Records = slowReads{c.Records}
-			c.LeaseTimeout = time.Hour
-		}
-		sys = b.node()
-		if sum, err := sys.Summary(b.Context()); err != nil || !sum.Complete || sum.Transfers["CANCELED"] != 1 {
-			b.Errorf("the summary is %+v, %v", sum, err)
 		}
 	})
 }

@@ -95,11 +95,21 @@ func (b *bubble) wantCompleted(sys *actors.System, n int, complete bool) {
 
 func TestStartReadsNoEndedRecords(t *testing.T) {
 	t.Parallel()
+	for name, config := range map[string]func(*actors.Config){
+		"over a network": storeOverNetwork,
+		"in a folder":    func(*actors.Config) {},
+		"for a command":  func(c *actors.Config) { c.OnDemand = true },
+	} {
+		t.Run(name, func(t *testing.T) { testStartReadsNoEndedRecords(t, config) })
+	}
+}
+
+func testStartReadsNoEndedRecords(t *testing.T, config func(*actors.Config)) {
 	inBubble(t, 1, func(b *bubble) {
 		counts := countRequests(b)
 		ids := idsOnPage(endedCount)
 		b.config = func(c *actors.Config) {
-			storeOverNetwork(c)
+			config(c)
 			rareRenewals(c)
 			c.Retention = time.Hour
 		}
@@ -131,6 +141,29 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 		settle(2 * time.Hour)
 		if keys, _ := b.records.List(b.Context(), "shards/", "", 10); len(keys) > 0 {
 			b.Errorf("%v are kept after their retention", keys)
+		}
+	})
+}
+
+// TestSummarizedAreDeleted: a node deletes expired transfers although no request has concerned their shards.
+func TestSummarizedAreDeleted(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		b.config = func(c *actors.Config) {
+			rareRenewals(c)
+			c.Retention = time.Hour
+		}
+		sys := b.node()
+		b.completeAll(sys, idsOnPage(maxUnsummarized))
+		if err := sys.Stop(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		b.node()
+		for _, want := range []int{maxUnsummarized, 0} {
+			settle(50 * time.Minute)
+			if keys, _ := b.records.List(b.Context(), "shards/", "", 100); len(keys) != want {
+				b.Errorf("%d records are kept, want %d", len(keys), want)
+			}
 		}
 	})
 }

@@ -113,6 +113,9 @@ func TestDamagedKeyCanBeDeleted(t *testing.T) {
 			t.Fatalf("Get of a record with a damaged %s: error %v, want the kind %q", name, err, storage.ErrCorrupt)
 		}
 		listed, _ := records.ListVersions(ctx, "b/1", "", 1)
+		if listed[0].Version != storage.Unversioned { // a summary of that version would hide the damage
+			t.Errorf("a record with a damaged %s is listed with the version %s", name, listed[0].Version)
+		}
 		if err := errors.Join(records.Delete(ctx, "b/1", listed[0].Version), records.Compact()); err != nil {
 			t.Fatalf("Delete and Compact of a record with a damaged %s failed: %v", name, err)
 		}

@@ -1,14 +1,18 @@
 package recordlog
 
 import (
+	"cmp"
+	"maps"
 	"slices"
-	"sort"
 	"strings"
 )
 
 // blockSize is the maximum number of locations in one block. It is a trade-off: an insertion moves
 // half a block on average, while more blocks mean more comparisons to find the right one.
 const blockSize = 256
+
+// blockGrowth is how many locations a full block grows by. Doubling it would leave a third of the memory unused.
+const blockGrowth = 16
 
 // location is a key and the position of its newest entry.
 type location struct {
@@ -27,6 +31,46 @@ type location struct {
 type index struct {
 	blocks [][]location
 	len    int
+}
+
+// unsortedKeys collects the entries of a whole log, by the first bytes of their keys. A size of 0 stands for a
+// deletion. Sorting each such part within the processor's cache is several times faster than inserting each entry.
+type unsortedKeys map[string][]location
+
+func (u unsortedKeys) add(s location) {
+	first := s.key[:min(len(s.key), len("shards/123"))]
+	u[first] = append(u[first], s)
+}
+
+// sorted returns the newest entry of each key that was not deleted.
+func (u unsortedKeys) sorted() (k index) {
+	for _, first := range slices.Sorted(maps.Keys(u)) {
+		part := u[first]
+		slices.SortFunc(part, func(a, b location) int {
+			return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(b.offset, a.offset))
+		})
+		part = slices.CompactFunc(part, func(a, b location) bool { return a.key == b.key })
+		part = slices.DeleteFunc(part, func(s location) bool { return s.size == 0 })
+		for block := range slices.Chunk(part, blockSize) {
+			k.blocks = append(k.blocks, withAdjacentKeys(slices.Clone(block)))
+		}
+		k.len += len(part)
+	}
+	return k
+}
+
+// withAdjacentKeys moves the keys of a block next to each other in memory, which makes listings twice as fast.
+func withAdjacentKeys(block []location) []location {
+	keys := make([]string, 0, blockSize)
+	for _, s := range block {
+		keys = append(keys, s.key)
+	}
+	text := strings.Join(keys, "")
+	for i, key := range keys {
+		block[i].key = text[:len(key)]
+		text = text[len(key):]
+	}
+	return block
 }
 
 // search returns the number of the block that contains key or would contain it, and the key's
@@ -59,7 +103,7 @@ func (k *index) get(key string) (location, bool) {
 // set adds or replaces a location and returns the previous location.
 func (k *index) set(s location) (old location, replaced bool) {
 	if len(k.blocks) == 0 {
-		k.blocks = [][]location{append(make([]location, 0, blockSize+1), s)}
+		k.blocks = [][]location{{s}}
 		k.len = 1
 		return location{}, false
 	}
@@ -71,7 +115,11 @@ func (k *index) set(s location) (old location, replaced bool) {
 		k.blocks[block][at] = s
 		return old, true
 	}
-	k.blocks[block] = slices.Insert(k.blocks[block], at, s)
+	b := k.blocks[block]
+	if len(b) == cap(b) {
+		b = append(make([]location, 0, len(b)+blockGrowth), b...)
+	}
+	k.blocks[block] = slices.Insert(b, at, s)
 	k.len++
 	if len(k.blocks[block]) > blockSize {
 		k.split(block, at)
@@ -87,11 +135,8 @@ func (k *index) split(block, at int) {
 	if at == len(b)-1 {
 		cut = at
 	}
-	rest := make([]location, len(b)-cut, blockSize+1)
-	copy(rest, b[cut:])
-	clear(b[cut:])
-	k.blocks[block] = b[:cut]
-	k.blocks = slices.Insert(k.blocks, block+1, rest)
+	k.blocks[block] = slices.Clone(b[:cut])
+	k.blocks = slices.Insert(k.blocks, block+1, slices.Clone(b[cut:]))
 }
 
 // remove removes key and returns its location.
@@ -112,30 +157,21 @@ func (k *index) remove(key string) (old location, ok bool) {
 	return old, true
 }
 
-// list returns up to limit keys under prefix that sort after startAfter. It compares as few keys
-// as possible, because they are scattered in memory.
+// listKeys returns the results of convert for up to limit keys under prefix that sort after startAfter.
+func listKeys[T any](k *index, prefix, startAfter string, limit int, convert func(location) T) (out []T) {
+	k.ascend(max(prefix, startAfter), func(s location) bool {
+		under := strings.HasPrefix(s.key, prefix)
+		if under && s.key > startAfter {
+			out = append(out, convert(s))
+		}
+		return under && len(out) < limit
+	})
+	return out
+}
+
+// list returns up to limit keys under prefix that sort after startAfter.
 func (k *index) list(prefix, startAfter string, limit int) []string {
-	if len(k.blocks) == 0 {
-		return nil
-	}
-	block, at, ok := k.search(max(prefix, startAfter))
-	if ok && startAfter >= prefix {
-		at++
-	}
-	var keys []string
-	for ; block < len(k.blocks) && len(keys) < limit; block, at = block+1, 0 {
-		locations := k.blocks[block][at:]
-		under := sort.Search(len(locations), func(i int) bool { return !strings.HasPrefix(locations[i].key, prefix) })
-		taken := min(under, limit-len(keys))
-		keys = slices.Grow(keys, taken)
-		for _, s := range locations[:taken] {
-			keys = append(keys, s.key)
-		}
-		if under < len(locations) {
-			break
-		}
-	}
-	return keys
+	return listKeys(k, prefix, startAfter, limit, func(s location) string { return s.key })
 }
 
 // ascend calls visit for the locations in order, starting at a key, until visit returns false.

@@ -57,6 +57,26 @@ func TestIndexIsASortedMap(t *testing.T) {
 	})
 }
 
+// Reading a whole log at once gives the same index as applying each entry.
+func TestUnsortedKeys(t *testing.T) {
+	key := rapid.StringMatching(`(shards/12)?[a-c/]{1,3}`)
+	rapid.Check(t, func(t *rapid.T) {
+		var want index
+		unsorted := unsortedKeys{}
+		for offset, name := range rapid.SliceOf(key).Draw(t, "keys") {
+			s := location{key: name, offset: int64(offset), size: rapid.Uint32Max(2).Draw(t, "size")}
+			unsorted.add(s)
+			want.set(s)
+			if s.size == 0 {
+				want.remove(name)
+			}
+		}
+		if got := unsorted.sorted(); got.len != want.len || !slices.Equal(slices.Concat(got.blocks...), slices.Concat(want.blocks...)) {
+			t.Fatalf("got %v, want %v", got, want)
+		}
+	})
+}
+
 // Many keys, in order, backwards and mixed, stay in order in blocks that are
 // neither empty nor too large.
 func TestIndexBlocks(t *testing.T) {

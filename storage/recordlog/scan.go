@@ -63,8 +63,8 @@ type scanner struct {
 	bufAt int64
 }
 
-// scanChunk is how many bytes are read at a time, if that many are left.
-const scanChunk = 1 << 20
+// scanChunk is how many bytes are read at a time, if that many are left. They should fit into the processor's cache.
+const scanChunk = 256 << 10
 
 // bytes returns n bytes at off, fewer at the end of the log. They are valid until the next call.
 func (s *scanner) bytes(off int64, n int) ([]byte, error) {

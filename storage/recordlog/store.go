@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -39,8 +38,6 @@ type Log struct {
 	lock       *os.File
 	notes      notes
 	sys        systemCalls
-	// visit is called for each entry that Open reads; nil afterwards.
-	visit func(key string, body []byte)
 	// minGarbage equals the constant minGarbage, except in tests, which lower it.
 	minGarbage int64
 
@@ -86,24 +83,17 @@ func realSystem() systemCalls {
 // *[storage.Error]: ErrInvalid if root is not an absolute path, ErrUnsupported on a file system
 // whose locks and renames are known to be unreliable, and ErrCorrupt if the log has no readable
 // header.
-func Open(root string) (*Log, error) { return OpenAndVisit(root, nil) }
-
-// OpenAndVisit is like [Open], but calls visit for each write and deletion in the log; the newest
-// entry of a key comes last. body is nil for deletions and damaged entries, and is valid only until
-// visit returns.
-func OpenAndVisit(root string, visit func(key string, body []byte)) (*Log, error) {
+func Open(root string) (*Log, error) {
 	if !filepath.IsAbs(root) {
 		return nil, disk.Invalid("open records", root, "the root must be an absolute path")
 	}
-	l := &Log{root: root, path: filepath.Join(root, logName), sys: realSystem(), visit: visit, minGarbage: minGarbage}
+	l := &Log{root: root, path: filepath.Join(root, logName), sys: realSystem(), minGarbage: minGarbage}
 	if err := l.open(); err != nil {
 		if l.lock != nil {
 			_ = l.lock.Close()
 		}
 		return nil, disk.Error("open records", root, storage.ErrUnavailable, err)
 	}
-	l.visit = nil
-	l.view.visit = nil
 	return l, nil
 }
 
@@ -261,24 +251,14 @@ func (l *Log) List(ctx context.Context, prefix, startAfter string, limit int) ([
 	return l.view.keys.list(prefix, startAfter, limit), nil
 }
 
-// ListVersions implements [storage.RecordStore].
+// ListVersions implements [storage.RecordStore]. A damaged record has the version [storage.Unversioned].
 func (l *Log) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
 	if err := l.prepareList(ctx, prefix, limit); err != nil {
 		return nil, err
 	}
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	var listed []storage.Listed
-	l.view.keys.ascend(max(prefix, startAfter), func(s location) bool {
-		if !strings.HasPrefix(s.key, prefix) {
-			return false
-		}
-		if s.key > startAfter {
-			listed = append(listed, storage.Listed{Key: s.key, Version: version(s.seq, s.random)})
-		}
-		return len(listed) < limit
-	})
-	return listed, nil
+	return listKeys(&l.view.keys, prefix, startAfter, limit, l.view.listed), nil
 }
 
 // prepareList checks the arguments of a listing and reads what other processes have written.

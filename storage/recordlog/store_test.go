@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"godwit/storage"
@@ -28,40 +27,6 @@ func openRecords(t testing.TB, root string) *recordlog.Log {
 		}
 	})
 	return records
-}
-
-// TestOpenAndVisit checks that all entries of a log are visited.
-func TestOpenAndVisit(t *testing.T) {
-	root := t.TempDir()
-	written, err := recordlog.Open(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	version, err := written.Create(t.Context(), "a", []byte("1"))
-	if err == nil {
-		_, err = written.CompareAndSwap(t.Context(), "a", []byte("2"), version)
-	}
-	if err == nil {
-		version, err = written.Create(t.Context(), "b", []byte("3"))
-	}
-	if err == nil {
-		err = written.Delete(t.Context(), "b", version)
-	}
-	if err = errors.Join(err, written.Close()); err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	again, err := recordlog.OpenAndVisit(root, func(key string, body []byte) { got = append(got, key+" "+string(body)) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer again.Close()
-	if _, err := again.Create(t.Context(), "c", []byte("4")); err != nil {
-		t.Fatal(err)
-	}
-	if want := []string{"a 1", "a 2", "b 3", "b "}; !slices.Equal(got, want) {
-		t.Errorf("seen: %q, want %q", got, want)
-	}
 }
 
 // If the store's folder was removed, its keys must not be reported as merely missing.

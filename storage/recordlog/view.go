@@ -20,8 +20,8 @@ type view struct {
 	users atomic.Int32
 
 	keys index
-	// visit is Log.visit.
-	visit func(key string, body []byte)
+	// unsorted replaces keys while readAll runs, and is otherwise nil.
+	unsorted unsortedKeys
 	// end is the offset up to which the file was read.
 	end int64
 	// seq is the newest sequence number up to end, and at least the header's base.
@@ -138,6 +138,19 @@ func (v *view) isCurrent(info os.FileInfo) bool {
 	return os.SameFile(v.info, info) && info.Size() <= v.end
 }
 
+// readAll is like advance, but faster, for a view of which only the header was read.
+func (v *view) readAll(size int64, noted uint64) error {
+	v.unsorted = unsortedKeys{}
+	err := v.advance(size, noted)
+	v.keys = v.unsorted.sorted()
+	v.unsorted = nil
+	v.keys.ascend("", func(s location) bool {
+		v.live += int64(s.size)
+		return true
+	})
+	return err
+}
+
 // advance reads the log from v.end up to size. noted is the sequence number that was recorded as
 // synced before size was determined. advance stops at an incomplete entry that was never
 // acknowledged, which is a write in progress or a write interrupted by a crash.
@@ -212,9 +225,6 @@ func (v *view) add(e scanned) {
 	if e.kind != foundGap {
 		v.seq = max(v.seq, e.seq)
 	}
-	if v.visit != nil {
-		v.visit(e.key, e.body())
-	}
 	v.end = e.off + e.size
 }
 
@@ -244,6 +254,10 @@ func (v *view) apply(e scanned) {
 
 // put makes s the newest entry of its key and returns the previous entry.
 func (v *view) put(s location) (old location, replaced bool) {
+	if v.unsorted != nil {
+		v.unsorted.add(s)
+		return location{}, false
+	}
 	old, replaced = v.keys.set(s)
 	v.live += int64(s.size) - int64(old.size)
 	return old, replaced
@@ -251,6 +265,9 @@ func (v *view) put(s location) (old location, replaced bool) {
 
 // remove deletes a key; seq is the sequence number of the deleting entry.
 func (v *view) remove(key string, seq uint64) (old location, removed bool) {
+	if v.unsorted != nil {
+		v.unsorted.add(location{key: key, offset: v.end})
+	}
 	old, removed = v.keys.remove(key)
 	v.live -= int64(old.size)
 	v.deleted = max(v.deleted, seq)
@@ -271,12 +288,13 @@ type state struct {
 	seq uint64
 }
 
-// listedVersion returns the version that a listing has for the key, or [storage.Unversioned].
-func (st state) listedVersion() storage.Version {
-	if !st.present {
-		return storage.Unversioned
+// listed returns a key as it is listed. A damaged record does not get the version of its
+// last readable entry, because a caller that knows that version would take the record to be unchanged.
+func (v *view) listed(s location) storage.Listed {
+	if s.damaged || v.damage.mayHide(s.key, s.seq) {
+		return storage.Listed{Key: s.key, Version: storage.Unversioned}
 	}
-	return version(st.location.seq, st.random)
+	return storage.Listed{Key: s.key, Version: version(s.seq, s.random)}
 }
 
 func (v *view) lookup(key string) state {

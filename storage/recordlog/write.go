@@ -175,13 +175,12 @@ func (l *Log) reload() error {
 	if err != nil {
 		return err
 	}
-	v.visit = l.visit
 	info, err := v.f.Stat()
 	if err == nil {
 		err = l.sys.syncDir(l.root)
 	}
 	if err == nil {
-		err = v.advance(info.Size(), noted)
+		err = v.readAll(info.Size(), noted)
 	}
 	if err != nil {
 		v.release()
@@ -261,7 +260,7 @@ func decide(kind opKind, st state, old storage.Version) (refusal storage.Kind, w
 	switch {
 	case kind == opCreate && st.present:
 		return storage.ErrExists, false
-	case kind == opDelete && st.removable && old == st.listedVersion():
+	case kind == opDelete && st.removable && old == storage.Unversioned:
 		return "", true
 	case st.kind != "":
 		return st.kind, false

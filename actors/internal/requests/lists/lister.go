@@ -12,7 +12,6 @@ import (
 	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
-	"godwit/actors/shardactor"
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
@@ -29,12 +28,12 @@ type Config struct {
 	Registry message.Asker
 	Cluster  Cluster
 	Records  *record.Store
-	// Summarized is set if the store has summaries of ended records.
-	Summarized bool
-	// ReadsLazily is set if the node reads the records of ended transfers only when it needs them.
-	ReadsLazily bool
-	Stores      ends.Stores
-	Throughput  *Throughput
+	// StoreOverNetwork means that each request to Records takes time.
+	StoreOverNetwork bool
+	// OnDemand is set for the node of a command, which decodes summaries only when it needs them.
+	OnDemand   bool
+	Stores     ends.Stores
+	Throughput *Throughput
 	// Recent must be told about all writes of Records. It may be nil.
 	Recent *Recent
 	// Timeout is how long a list waits for transfers that move between nodes.
@@ -64,16 +63,6 @@ func New(cfg Config) *Lister {
 		past:      pastRates{began: time.Now()},
 		collected: make(chan *clusterpb.RateReport, maxCollected),
 	}
-}
-
-// awaitRecords waits, without a timeout, until this node has read all records that a query covers.
-// Timeouts apply only to nodes that do not respond.
-func (l *Lister) awaitRecords(ctx context.Context, q index.Query) error {
-	if !l.cfg.ReadsLazily {
-		return nil
-	}
-	_, err := l.cfg.Registry.Ask(ctx, &shardactor.AwaitRecords{Query: q})
-	return err
 }
 
 // fromAll returns the parts of this node and of all others. The part of another node that fails is

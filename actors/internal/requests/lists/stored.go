@@ -82,11 +82,7 @@ func (l *Lister) addStored(ctx context.Context, page []*record.Snapshot, ids []s
 func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (ids, ended []string, _ *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()
-	var summaries *index.Summaries
-	if l.cfg.Summarized {
-		summaries = index.NewSummaries(l.cfg.Records)
-	}
-	contentsOf := summaries.Read(ctx, shards)
+	contentsOf := index.NewSummaries(l.cfg.Records, nil, l.cfg.StoreOverNetwork).Read(ctx, shards)
 	listings := make(chan map[int][]storage.Listed)
 	listed := panics.Start(ctx, func() error {
 		defer close(listings)

@@ -7,7 +7,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/internal/base/message"
-	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/router"
 	"godwit/actors/record"
 	"godwit/actors/shardactor"
@@ -15,7 +14,6 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
-	"godwit/transfer"
 	"godwit/transfer/request"
 )
 
@@ -43,10 +41,6 @@ func (l *Lister) Summary(ctx context.Context) (Summary, error) {
 	topology := l.cfg.Cluster.Topology()
 	if topology == nil {
 		return Summary{}, record.NotHere("")
-	}
-	// The counts need no record of an ended transfer, but must wait for those that are being read.
-	if err := l.awaitRecords(ctx, index.Query{Statuses: []string{transfer.PhaseRunning.Status()}, Limit: 1}); err != nil {
-		return Summary{}, err
 	}
 	results := make([]*clusterpb.StatusResult, len(topology.Members))
 	timeoutCtx, cancel := context.WithTimeout(ctx, summaryTimeout)

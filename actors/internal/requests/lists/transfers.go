@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/router"
 	"godwit/actors/record"
+	"godwit/actors/shardactor"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
@@ -28,8 +29,10 @@ type part struct {
 
 // List returns a page of transfers from all nodes. Limit must be at least 1.
 func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err error) {
-	if err := l.awaitRecords(ctx, q); err != nil {
-		return index.Page{}, err
+	if l.cfg.OnDemand { // decoding the summaries for the page may take longer than the timeout, which is for other nodes
+		if _, err := l.cfg.Registry.Ask(ctx, &shardactor.List{Query: q}); err != nil {
+			return index.Page{}, err
+		}
 	}
 	began := time.Now()
 	err = l.withRetry(ctx, func(retryCtx context.Context) *errcode.Error {

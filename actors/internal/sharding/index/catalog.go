@@ -2,6 +2,7 @@ package index
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/google/btree"
 )
@@ -20,6 +21,7 @@ const (
 
 // CatalogEntry is an element of a catalog. It must not change while it is in a catalog.
 type CatalogEntry interface {
+	comparable
 	// Name returns the id of a transfer, and Key returns its sort key for an order.
 	Name() string
 	Key(by Order) int64
@@ -38,19 +40,24 @@ func (c Cursor) Compare(other Cursor) int {
 }
 
 // PositionOf returns the position of an entry in an order.
-func PositionOf(e CatalogEntry, by Order) Cursor { return Cursor{Key: e.Key(by), ID: e.Name()} }
+func PositionOf[E CatalogEntry](e E, by Order) Cursor { return Cursor{Key: e.Key(by), ID: e.Name()} }
 
 // catalog stores entries separately by kind, such as their status, so that listing a few kinds does
-// not scan the others. A kind is always sorted by creation. The tree of another order is nil until a
-// walk needs it or the kind has maxUnsorted entries.
+// not scan the others.
 type catalog[K comparable, E CatalogEntry] struct {
-	kinds map[K]*[orders]*btree.BTreeG[item[E]]
+	kinds map[K]*kindEntries[E]
 	// named creates a placeholder entry for the position where a walk begins.
 	named func(id string) E
-	// onDemand means that maxUnsorted does not apply.
-	onDemand bool
 	// free has unused nodes of all trees.
 	free *btree.FreeListG[item[E]]
+}
+
+// kindEntries has the entries of one kind. Most are never listed in most orders, so the tree of an order is nil until
+// a walk needs it. Until there is a tree, the entries are in unsorted.
+type kindEntries[E CatalogEntry] struct {
+	unsorted []E
+	trees    [orders]*btree.BTreeG[item[E]]
+	count    int
 }
 
 // item holds an entry and a copy of its key, which is the most frequently compared field.
@@ -59,16 +66,14 @@ type item[E CatalogEntry] struct {
 	entry E
 }
 
-func less[E CatalogEntry](a, b item[E]) bool {
-	if a.key != b.key {
-		return a.key < b.key
-	}
-	return a.entry.Name() < b.entry.Name()
-}
+func less[E CatalogEntry](a, b item[E]) bool { return compare(a, b) < 0 }
 
-// maxUnsorted is the number of entries from which a kind is kept in all orders, because sorting it
-// would delay a walk for too long.
-const maxUnsorted = 1 << 15
+func compare[E CatalogEntry](a, b item[E]) int {
+	if a.key != b.key {
+		return cmp.Compare(a.key, b.key)
+	}
+	return cmp.Compare(a.entry.Name(), b.entry.Name())
+}
 
 // degree is the degree of the B-trees; a node has up to twice as many items.
 const degree = 32
@@ -77,55 +82,88 @@ const degree = 32
 // matters.
 func NewCatalog[K comparable, E CatalogEntry](named func(id string) E) *catalog[K, E] {
 	return &catalog[K, E]{
-		kinds: map[K]*[orders]*btree.BTreeG[item[E]]{},
+		kinds: map[K]*kindEntries[E]{},
 		named: named,
 		free:  btree.NewFreeListG[item[E]](orders),
 	}
 }
 
-// add adds an entry, unless it is already present.
+// add adds an entry that is not present.
 func (c *catalog[K, E]) add(kind K, e E) {
-	trees := c.kinds[kind]
-	if trees == nil {
-		trees = new([orders]*btree.BTreeG[item[E]])
-		trees[ByCreation] = btree.NewWithFreeListG(degree, less[E], c.free)
-		c.kinds[kind] = trees
+	k := c.kinds[kind]
+	if k == nil {
+		k = &kindEntries[E]{}
+		c.kinds[kind] = k
 	}
-	large := !c.onDemand && trees[ByCreation].Len() >= maxUnsorted
-	for by := range Order(orders) {
-		if large || trees[by] != nil {
-			c.sorted(trees, by).ReplaceOrInsert(item[E]{e.Key(by), e})
+	k.count++
+	if k.anyTree() == nil {
+		k.unsorted = append(k.unsorted, e)
+	}
+	for by, tree := range k.trees {
+		if tree != nil {
+			tree.ReplaceOrInsert(item[E]{e.Key(Order(by)), e})
 		}
 	}
 }
 
+// anyTree returns one of the trees, or nil if there is none.
+func (k *kindEntries[E]) anyTree() *btree.BTreeG[item[E]] { return cmp.Or(k.trees[:]...) }
+
 // sorted returns the tree of a kind for an order, and builds it if necessary.
-func (c *catalog[K, E]) sorted(trees *[orders]*btree.BTreeG[item[E]], by Order) *btree.BTreeG[item[E]] {
-	if trees[by] == nil {
-		trees[by] = btree.NewWithFreeListG(degree, less[E], c.free)
-		trees[ByCreation].Ascend(func(i item[E]) bool {
-			trees[by].ReplaceOrInsert(item[E]{i.entry.Key(by), i.entry})
+func (c *catalog[K, E]) sorted(k *kindEntries[E], by Order) *btree.BTreeG[item[E]] {
+	if k.trees[by] != nil {
+		return k.trees[by]
+	}
+	items := make([]item[E], 0, k.count)
+	for _, e := range k.unsorted {
+		items = append(items, item[E]{e.Key(by), e})
+	}
+	k.unsorted = nil
+	if other := k.anyTree(); other != nil {
+		other.Ascend(func(i item[E]) bool {
+			items = append(items, item[E]{i.entry.Key(by), i.entry})
 			return true
 		})
 	}
-	return trees[by]
+	slices.SortFunc(items, compare[E]) // a tree is built several times faster in order
+	k.trees[by] = btree.NewWithFreeListG(degree, less[E], c.free)
+	for _, i := range items {
+		k.trees[by].ReplaceOrInsert(i)
+	}
+	return k.trees[by]
 }
+
+// maxSearched is how many unsorted entries Remove examines, before it sorts them. Most removed entries were added
+// a moment ago, and a command should not sort its history because one transfer has ended.
+const maxSearched = 256
 
 // Remove removes an entry, if it is present.
 func (c *catalog[K, E]) Remove(kind K, e E) {
-	if trees := c.kinds[kind]; trees != nil {
-		for by, tree := range trees {
-			if tree != nil {
-				tree.Delete(item[E]{e.Key(Order(by)), e})
-			}
+	k := c.kinds[kind]
+	if k == nil {
+		return
+	}
+	first := max(0, len(k.unsorted)-maxSearched)
+	if at := slices.Index(k.unsorted[first:], e); at >= 0 {
+		k.unsorted = slices.Delete(k.unsorted, first+at, first+at+1)
+		k.count--
+		return
+	}
+	if k.anyTree() == nil {
+		c.sorted(k, ByCreation)
+	}
+	for by, tree := range k.trees {
+		if tree != nil {
+			tree.Delete(item[E]{e.Key(Order(by)), e})
+			k.count = tree.Len()
 		}
 	}
 }
 
 // count returns the number of entries of a kind.
 func (c *catalog[K, E]) count(kind K) int {
-	if trees := c.kinds[kind]; trees != nil {
-		return trees[ByCreation].Len()
+	if k := c.kinds[kind]; k != nil {
+		return k.count
 	}
 	return 0
 }

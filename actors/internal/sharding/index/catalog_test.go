@@ -34,6 +34,8 @@ func TestWalks(t *testing.T) {
 		c.add(e.kind, e)
 		all = append(all, e)
 	}
+	c.Remove(0, all[699]) // while the kind is unsorted
+	all = all[:699]
 	for _, e := range all[:50] {
 		c.Remove(e.kind, e)
 		c.Remove(e.kind, e)
@@ -59,8 +61,8 @@ func TestWalks(t *testing.T) {
 	}
 }
 
-// TestOrdersOnDemand: a small kind pays only for the orders that are used, and such an order follows
-// later changes. A large kind never has to be sorted for a walk.
+// TestOrdersOnDemand: a kind pays only for the orders that are used, and such an order follows
+// later changes.
 func TestOrdersOnDemand(t *testing.T) {
 	c := NewCatalog[int](func(id string) *thing { return &thing{id: id} })
 	var all []*thing
@@ -71,22 +73,15 @@ func TestOrdersOnDemand(t *testing.T) {
 	}
 	add()
 	add()
-	trees := c.kinds[0]
+	trees := &c.kinds[0].trees
 	compareWalks(t, c, walk{By: ByID}, all)
-	if trees[ByEnd] != nil || trees[BySize] != nil {
+	if trees[ByCreation] != nil || trees[ByEnd] != nil || trees[BySize] != nil {
 		t.Error("an order is kept that nobody has asked for")
 	}
 	add()
 	c.Remove(0, all[0])
 	compareWalks(t, c, walk{By: ByID}, all[1:])
-	for c.count(0) <= maxUnsorted {
-		add()
-	}
-	for by, tree := range trees {
-		if tree == nil || tree.Len() != c.count(0) {
-			t.Errorf("order %d of a large kind is incomplete", by)
-		}
-	}
+	compareWalks(t, c, walk{By: BySize}, all[1:])
 }
 
 func compareWalks(t *testing.T, c *catalog[int, *thing], w walk, want []*thing) {

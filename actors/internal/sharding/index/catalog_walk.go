@@ -17,9 +17,9 @@ func (c *catalog[K, E]) each(w walk, wanted func(K) bool, visit func(E) bool) {
 		last = &item[E]{w.After.Key, c.named(w.After.ID)}
 	}
 	var runs []*run[E]
-	for kind, trees := range c.kinds {
+	for kind, entries := range c.kinds {
 		if wanted(kind) {
-			r := &run[E]{tree: c.sorted(trees, w.By), descending: w.Descending}
+			r := &run[E]{tree: c.sorted(entries, w.By), descending: w.Descending}
 			r.read(last)
 			runs = append(runs, r)
 		}

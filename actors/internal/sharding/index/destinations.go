@@ -7,6 +7,8 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/cespare/xxhash/v2"
+
 	"godwit/transfer"
 	"godwit/transfer/namespace"
 	"godwit/transfer/place"
@@ -32,21 +34,22 @@ func DestinationKey(s *transfer.State) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// destinations has entries by their destination. Nearly every destination has only one, which needs no slice.
+// destinations has entries by the hash of their destination, which is smaller than a string. Nearly every hash has
+// only one entry, which needs no slice.
 type destinations struct {
-	latest  map[string]*Entry
-	earlier map[string][]*Entry
+	latest  map[uint64]*Entry
+	earlier map[uint64][]*Entry
 }
 
 func newDestinations() destinations {
-	return destinations{latest: map[string]*Entry{}, earlier: map[string][]*Entry{}}
+	return destinations{latest: map[uint64]*Entry{}, earlier: map[uint64][]*Entry{}}
 }
 
 func (d destinations) add(e *Entry) {
-	key := e.Destination
-	if key == "" {
+	if e.Destination == "" {
 		return
 	}
+	key := xxhash.Sum64String(e.Destination)
 	if last := d.latest[key]; last != nil {
 		d.earlier[key] = append(d.earlier[key], last)
 	}
@@ -54,7 +57,7 @@ func (d destinations) add(e *Entry) {
 }
 
 func (d destinations) remove(e *Entry) {
-	key := e.Destination
+	key := xxhash.Sum64String(e.Destination)
 	if d.latest[key] == e {
 		delete(d.latest, key)
 		return
@@ -66,13 +69,14 @@ func (d destinations) remove(e *Entry) {
 }
 
 // of yields the entries of a destination, the latest first.
-func (d destinations) of(key string) iter.Seq[*Entry] {
+func (d destinations) of(destination string) iter.Seq[*Entry] {
+	key := xxhash.Sum64String(destination)
 	return func(yield func(*Entry) bool) {
-		if e := d.latest[key]; e != nil && !yield(e) {
+		if e := d.latest[key]; e != nil && e.Destination == destination && !yield(e) {
 			return
 		}
 		for _, e := range slices.Backward(d.earlier[key]) {
-			if !yield(e) {
+			if e.Destination == destination && !yield(e) {
 				return
 			}
 		}

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Entry is a node's in-memory data about a transfer. A node may have a million entries. Fields that
-// matter after the end of a transfer are also in its [Summary].
+// Entry is a node's in-memory data about a transfer. A node may have millions of entries, and keeps nothing else
+// about most ended transfers; see [Entry.Summarize]. Fields that matter after the end of a transfer are also stored.
 type Entry struct {
 	ID string
 	// common has values that many transfers share, which are in memory only once.
@@ -23,6 +23,10 @@ type Entry struct {
 	created, finished int64
 	// size is the size of the content in bytes, negative if it is not known.
 	size int64
+	// version is the hash of the record's version if the entry is a summary, and otherwise 0.
+	version uint64
+	// Expires is when the transfer of a summary is deleted, as the time since the start of the node. It is not stored.
+	Expires time.Duration
 	// Destination is the key of the destination, to which only one live transfer may write, "" for
 	// none.
 	Destination string
@@ -215,6 +219,7 @@ func (e *Entry) SetPhase(phase transfer.Phase) {
 	c := e.common.Value()
 	c.Status = phase.Status()
 	e.common = unique.Make(c)
+	e.version = 0
 }
 
 // Requeue changes a running transfer to a queued one that was started before.
@@ -244,6 +249,7 @@ func (e *Entry) Fail(why errcode.Code) {
 	c.Status = transfer.PhaseFailed.Status()
 	c.attention = why
 	e.common = unique.Make(c)
+	e.version = 0
 	e.WantsSlot = false
 }
 

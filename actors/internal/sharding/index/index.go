@@ -1,7 +1,6 @@
 package index
 
 import (
-	"maps"
 	"slices"
 	"sync"
 
@@ -23,9 +22,12 @@ type Meter interface {
 type Index struct {
 	mu sync.Mutex
 	// meter is nil when the incarnation has ended.
-	meter Meter
-	// shards have the entries by shard and id.
-	shards map[int]map[string]*Entry
+	meter  Meter
+	shards [record.Shards]shardEntries
+	// packed has the shards whose entries are in none of the other fields yet.
+	packed map[int]*Packed
+	// summarized is signaled when a summary is added that the store does not have.
+	summarized chan struct{}
 	// byDestination has all transfers by destination, including ended ones. Only one of them can be live.
 	byDestination destinations
 	// claims holds the destinations reserved by new and retried transfers whose entries do not yet
@@ -47,7 +49,8 @@ type attentionKey struct{ namespace, code string }
 func NewIndex(meter Meter) *Index {
 	return &Index{
 		meter:         meter,
-		shards:        map[int]map[string]*Entry{},
+		packed:        map[int]*Packed{},
+		summarized:    make(chan struct{}, 1),
 		byDestination: newDestinations(),
 		claims:        map[string]string{},
 		running:       map[string]struct{}{},
@@ -58,26 +61,24 @@ func NewIndex(meter Meter) *Index {
 	}
 }
 
-// SortOnDemand saves memory on a node whose transfers are seldom listed. The first list in each order is slower.
-func (x *Index) SortOnDemand() {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.ordered.onDemand = true
-}
-
 // Put implements shard.Index.
 func (x *Index) Put(e *Entry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	entries := x.shards[record.ShardOf(e.ID)]
-	if entries == nil {
-		entries = map[string]*Entry{}
-		x.shards[record.ShardOf(e.ID)] = entries
-	}
-	if old := entries[e.ID]; old != nil {
+	s := x.unpacked(record.ShardOf(e.ID))
+	x.noteChange(s, x.put(s, e), e.version)
+	x.checker.Step(x.recount)
+}
+
+// put adds or replaces an entry. It returns the version of the replaced entry, or 0.
+func (x *Index) put(s *shardEntries, e *Entry) (replaced uint64) {
+	if at, old := s.find(e.ID); old != nil {
 		x.forget(old)
+		replaced = old.version
+		s.entries[at] = e
+	} else {
+		s.entries = slices.Insert(s.entries, at, e)
 	}
-	entries[e.ID] = e
 	if !e.Terminal() {
 		x.releaseClaim(e) // its entry says so from now on
 	}
@@ -88,7 +89,7 @@ func (x *Index) Put(e *Entry) {
 	x.ordered.add(e.Kind(), e)
 	x.byTerm.add(e)
 	x.count(e, 1)
-	x.checker.Step(x.recount)
+	return replaced
 }
 
 // Remove implements shard.Index.
@@ -96,10 +97,11 @@ func (x *Index) Remove(e *Entry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.releaseClaim(e)
-	entries := x.shards[record.ShardOf(e.ID)]
-	if known := entries[e.ID]; known != nil {
+	s := x.unpacked(record.ShardOf(e.ID))
+	if at, known := s.find(e.ID); known != nil {
 		x.forget(known)
-		delete(entries, e.ID)
+		x.noteChange(s, known.version, 0)
+		s.entries = slices.Delete(s.entries, at, at+1)
 	}
 	x.checker.Step(x.recount)
 }
@@ -146,18 +148,6 @@ func (x *Index) countWithNested(k Kind) int {
 	return x.ordered.count(k) + x.ordered.count(other)
 }
 
-// RemoveShard removes the transfers of a shard.
-func (x *Index) RemoveShard(shard int) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for _, e := range x.shards[shard] {
-		x.releaseClaim(e)
-		x.forget(e)
-	}
-	delete(x.shards, shard)
-	x.checker.Step(x.recount)
-}
-
 // Close resets the meter and stops counting.
 func (x *Index) Close() {
 	x.mu.Lock()
@@ -169,28 +159,26 @@ func (x *Index) Close() {
 	x.meter = nil
 }
 
-// Len returns the number of transfers.
-func (x *Index) Len() (n int) {
+// Len returns the number of transfers that are not packed.
+func (x *Index) Len() int {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, entries := range x.shards {
-		n += len(entries)
-	}
-	return n
+	return x.ordered.Len()
 }
 
 // Entry returns the entry of a transfer, nil if there is none.
 func (x *Index) Entry(id string) *Entry {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.shards[record.ShardOf(id)][id]
+	_, e := x.unpacked(record.ShardOf(id)).find(id)
+	return e
 }
 
 // Shard returns the entries of a shard.
 func (x *Index) Shard(shard int) []*Entry {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return slices.Collect(maps.Values(x.shards[shard]))
+	return slices.Clone(x.unpacked(shard).entries)
 }
 
 // Writer returns the live transfer that writes to a destination, "" for none.
@@ -260,6 +248,9 @@ func (x *Index) Counts(ns string) (transfers, attention map[string]int32) {
 			attention[key.code] += n
 		}
 	}
+	for _, p := range x.packed {
+		p.count(ns, transfers, attention)
+	}
 	return transfers, attention
 }
 
@@ -272,13 +263,10 @@ func (x *Index) Each(q *Query, visit func(*Entry) bool) {
 		keys = []string{q.Destination}
 	}
 	if len(keys) == 0 {
-		walk := walk{By: q.Order, Descending: q.Descending}
-		if q.After != (Cursor{}) {
-			walk.After = &q.After
-		}
-		x.byTerm.narrow(x.ordered, q).each(walk, func(k Kind) bool { return k.matches(q) }, visit)
+		x.walk(q, visit)
 		return
 	}
+	x.unpackDestinations(keys)
 	var found []*Entry
 	for _, key := range keys {
 		for e := range x.byDestination.of(key) {

@@ -40,8 +40,9 @@ func TestTopLevelListsSkipNestedTransfers(t *testing.T) {
 	if want := 2*many + 2; meter.inNamespace != want {
 		t.Errorf("the meter counts %d transfers, want %d", meter.inNamespace, want)
 	}
-	summary := TransferSummary(x.Entry("moved"), "1")
-	if stored := decodeSummary(summary.encode()).Entry; !stored.Matches(&Query{TakenFrom: "n1"}) || stored.Matches(&Query{TopLevel: true}) {
+	moved := new(*x.Entry("moved"))
+	moved.SetPhase(transfer.PhaseCompleted)
+	if stored := decompressSummaries(compressed(t, maxOwnBytes, summaryOf(moved, "1")))[0].Entry; !stored.Matches(&Query{TakenFrom: "n1"}) || stored.Matches(&Query{TopLevel: true}) {
 		t.Error("the summary of a member that was taken from n1 does not say both")
 	}
 }

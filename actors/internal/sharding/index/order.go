@@ -45,6 +45,11 @@ func (k Kind) matches(q *Query) bool {
 	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
 }
 
+// wantsAttention reports whether a query selects entries with a result of [attentionOf].
+func (q *Query) wantsAttention(code string) bool {
+	return (!q.NeedsAttention || code != "") && (q.AttentionCode == "" || q.AttentionCode == code)
+}
+
 // Matches reports whether a query selects an entry.
 func (e *Entry) Matches(q *Query) bool {
 	switch c := e.common.Value(); {
@@ -54,8 +59,7 @@ func (e *Entry) Matches(q *Query) bool {
 		len(q.Kinds) > 0 && !slices.Contains(q.Kinds, string(c.listedKind)),
 		q.TakenFrom != "" && q.TakenFrom != c.takenFrom,
 		q.Unacknowledged && e.acknowledged,
-		q.NeedsAttention && c.attention == "",
-		q.AttentionCode != "" && q.AttentionCode != string(c.attention),
+		!q.wantsAttention(string(c.attention)),
 		q.Destination != "" && q.Destination != e.Destination,
 		len(q.Destinations) > 0 && !slices.Contains(q.Destinations, e.Destination):
 		return false

@@ -16,14 +16,14 @@ func (x *Index) recount() (items int, err error) {
 	totals := map[Kind]int{}
 	buckets := map[uint64]int{}
 	withDestination := 0
-	for _, entries := range x.shards {
-		for id, e := range entries {
+	for n := range x.shards {
+		for _, e := range x.shards[n].entries {
 			items++
 			k := e.Kind()
 			kinds[k]++
 			totals[Kind{Status: k.Status, Direction: k.Direction}]++
 			if e.Runs() {
-				running[id] = struct{}{}
+				running[e.ID] = struct{}{}
 			}
 			if code := e.common.Value().attention; code != "" {
 				attention[attentionKey{k.Namespace, string(code)}]++
@@ -31,12 +31,12 @@ func (x *Index) recount() (items int, err error) {
 			if e.Destination != "" {
 				withDestination++
 			}
-			for bucket := range e.buckets() {
+			for _, bucket := range e.buckets() {
 				buckets[bucket]++
 			}
 		}
 	}
-	return items + len(x.shards) + len(x.byTerm), errors.Join(
+	return items + len(x.byTerm), errors.Join(
 		invariants.EqualMaps("running transfers", x.running, running),
 		invariants.EqualMaps("transfers that need attention", x.attention, attention),
 		invariants.EqualMaps("totals", withoutZeros(maps.Clone(x.totals)), totals),
@@ -44,15 +44,6 @@ func (x *Index) recount() (items int, err error) {
 		invariants.EqualMaps("entries by term", x.byTerm.sizes(), buckets),
 		invariants.Equal("entries by destination", x.byDestination.size(), withDestination),
 	)
-}
-
-// buckets returns the buckets of the terms of an entry, some of which may share one.
-func (e *Entry) buckets() map[uint64]bool {
-	buckets := map[uint64]bool{}
-	for _, t := range e.terms() {
-		buckets[t.bucket()] = true
-	}
-	return buckets
 }
 
 func (c *catalog[K, E]) sizes() map[K]int {

@@ -1,13 +1,12 @@
 package index
 
 import (
-	"compress/flate"
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
-	"sync"
+	"math"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,55 +17,79 @@ import (
 	"godwit/storage"
 )
 
+// threshold says when the summaries of a page are written: when at least least of them are new, and these are at
+// least 1/share of the node's records for that page. With prune, one outdated summary suffices too.
+type threshold struct {
+	least, share int
+	prune        bool
+}
+
+// Higher thresholds would slow down the next start, and lower ones would cost more writes.
+var (
+	overNetwork = threshold{least: 32, share: 64}
+	// In a folder, each changed shard costs a write, and reading a record is cheap.
+	inFolder = threshold{least: 256, share: 16}
+	// Each later command would read the records without summaries, and none runs until pruneInterval.
+	inFolderAtStop = threshold{least: 4, share: math.MaxInt, prune: true}
+)
+
 const (
-	// A page is a record that holds the summaries of several shards. This node writes a page once
-	// it has at least minUnwritten new summaries for it, and these make up at least
-	// 1/unwrittenShare of the node's summaries for that page. Higher thresholds would slow down a
-	// takeover, and lower ones would cost more writes.
-	minUnwritten   = 32
-	unwrittenShare = 64
 	// writeInterval is the shortest time between two writes of a page.
 	writeInterval = time.Second
 	// pruneInterval is how often pages that have no other reason to be written are rewritten to
 	// remove the summaries of deleted records.
 	pruneInterval = 24 * time.Hour
-	// maxShardBytes limits the summaries of one shard, so that a page fits into a record. It is
-	// enough for about 1,000 summaries. Records whose summaries do not fit are read individually.
-	maxShardBytes = storage.MaxRecordSize/record.PageShards - 1024
+	// maxSharedBytes limits the summaries of a shard in a page, so that the page fits into a record. It is enough
+	// for about 1,000 summaries. A shard with more gets a record of its own.
+	maxSharedBytes = storage.MaxRecordSize/record.PageShards - 1024
+	// maxOwnBytes limits that record. Records whose summaries do not fit are read individually.
+	maxOwnBytes = storage.MaxRecordSize - 1024
+	// parallelWrites is how many records with summaries are written in parallel.
+	parallelWrites = 64
 )
 
 // Summaries keeps the summaries of the ended records of this node's shards in the store, so that
 // the next owner of a shard reads only unfinished records. They are a cache: a summary that is
 // missing, outdated or damaged costs one read of its record.
 //
-// It is safe for concurrent use. A nil *Summaries stores nothing.
+// In a store that is reached over a network, shards share a record, a page, which saves requests. In a folder,
+// each shard has its own record, because all that is written makes the log longer.
+//
+// It is safe for concurrent use.
 type Summaries struct {
-	store *record.Store
-	// added is signaled when a summary is added.
-	added chan struct{}
+	// KeepPacked makes Read leave summaries packed where it can.
+	KeepPacked bool
 
-	mu     sync.Mutex
-	shards [record.Shards]shardSummaries
+	store       *record.Store
+	index       *Index
+	overNetwork bool
+	// writing is a lock, so that Flush waits for a write that has begun.
+	writing chan struct{}
+	// hasOwn is set for the shards that are known to have summaries in their own record.
+	hasOwn [record.Shards]atomic.Bool
 }
 
-type shardSummaries struct {
-	all map[record.Address]Summary
-	// unwritten counts the summaries that the store does not have. outdated means that the store
-	// still has summaries that were removed.
-	unwritten int
-	outdated  bool
-}
-
-// NewSummaries returns the summaries of a node without shards.
-func NewSummaries(store *record.Store) *Summaries {
-	return &Summaries{store: store, added: make(chan struct{}, 1)}
+// NewSummaries returns the stored summaries of an index. The index may be nil if they are only read.
+func NewSummaries(store *record.Store, index *Index, overNetwork bool) *Summaries {
+	return &Summaries{store: store, index: index, overNetwork: overNetwork, writing: make(chan struct{}, 1)}
 }
 
 // Read starts reading the stored summaries of some shards. The returned function waits for the
 // summaries of one shard and compares them with the shard's listing.
 func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, listed []storage.Listed) Contents {
-	if x == nil {
-		return func(_ int, listed []storage.Listed) Contents { return contentsOf(listed, nil) }
+	if !x.overNetwork {
+		return func(n int, listed []storage.Listed) Contents {
+			if len(listed) == 0 {
+				return Contents{}
+			}
+			data := x.open(n, x.readOwn(ctx, n))
+			if x.KeepPacked {
+				if c, ok := packedContentsOf(listed, data); ok {
+					return c
+				}
+			}
+			return contentsOf(listed, decompressSummaries(data))
+		}
 	}
 	pages := map[int]func() map[uint32][]byte{}
 	for _, n := range shards {
@@ -75,7 +98,7 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 			read := make(chan struct{})
 			panics.Go(ctx, func() {
 				defer close(read)
-				page = x.store.ReadEnded(ctx, p)
+				page = x.store.ReadEnded(ctx, record.EndedPageKey(p))
 			})
 			pages[p] = func() map[uint32][]byte {
 				<-read
@@ -85,165 +108,115 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 	}
 	return func(n int, listed []storage.Listed) Contents {
 		sealed := pages[n/record.PageShards]()[uint32(n)]
-		if sealed == nil {
-			return contentsOf(listed, nil)
+		if sealed == nil && len(listed) >= overNetwork.least { // for fewer records, the request would seldom pay
+			sealed = x.readOwn(ctx, n)
 		}
-		data, _ := x.store.Sealer.Open(record.SummariesName(n), sealed) // after an error there are no summaries
-		return contentsOf(listed, decompressSummaries(data))
+		return contentsOf(listed, decompressSummaries(x.open(n, sealed)))
 	}
 }
 
-// Acquire begins to track a shard that this node has acquired, starting from the stored summaries
-// in c.
-func (x *Summaries) Acquire(shard int, c *Contents) {
-	if x == nil {
-		return
-	}
-	all := make(map[record.Address]Summary, len(c.Ended))
-	for _, s := range c.Ended {
-		all[s.At] = s
-	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.shards[shard] = shardSummaries{all: all, outdated: c.outdated}
+// readOwn returns the sealed summaries in a shard's own record, or nil.
+func (x *Summaries) readOwn(ctx context.Context, shard int) []byte {
+	sealed := x.store.ReadEnded(ctx, record.EndedShardKey(shard))[uint32(shard)]
+	x.hasOwn[shard].Store(sealed != nil)
+	return sealed
 }
 
-// Release forgets a shard. Its summaries stay in the store.
-func (x *Summaries) Release(shard int) {
-	if x == nil {
-		return
+// open decrypts the summaries of a shard. After an error there are none.
+func (x *Summaries) open(shard int, sealed []byte) []byte {
+	if sealed == nil {
+		return nil
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.shards[shard] = shardSummaries{}
+	data, _ := x.store.Sealer.Open(record.SummariesName(shard), sealed)
+	return data
 }
 
-// Add adds or replaces the summary of a record.
-func (x *Summaries) Add(s Summary) {
-	if x == nil {
-		return
-	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	shard := &x.shards[record.ShardOf(s.At.ID)]
-	if shard.all == nil {
-		return
-	}
-	if shard.all[s.At].version != s.version {
-		shard.unwritten++
-		select {
-		case x.added <- struct{}{}:
-		default:
-		}
-	}
-	shard.all[s.At] = s
-}
-
-// Remove removes the summary of a record that has changed or was deleted.
-func (x *Summaries) Remove(at record.Address) {
-	if x == nil {
-		return
-	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	shard := &x.shards[record.ShardOf(at.ID)]
-	if _, ok := shard.all[at]; ok {
-		delete(shard.all, at)
-		shard.outdated = true
-	}
-}
-
-// Run writes pages as summaries are added, until ctx ends.
+// Run writes summaries as they are added to the index, until ctx ends.
 func (x *Summaries) Run(ctx context.Context) {
 	ctx = storage.WithPriority(ctx, storage.PriorityBackground)
 	prune := time.NewTicker(pruneInterval)
 	defer prune.Stop()
+	due := inFolder
+	if x.overNetwork {
+		due = overNetwork
+	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-prune.C:
-			x.write(ctx, true)
-		case <-x.added:
-			x.write(ctx, false)
+			x.write(ctx, threshold{least: due.least, share: due.share, prune: true})
+		case <-x.index.summarized:
+			x.write(ctx, due)
 			_ = retry.Sleep(ctx, writeInterval) // the next select handles the end of ctx
 		}
 	}
 }
 
-// Flush writes the pages that are due, without waiting for the next interval.
+// Flush writes the summaries that are due when a node stops.
 func (x *Summaries) Flush(ctx context.Context) {
-	if x != nil {
-		x.write(ctx, false)
+	if x.overNetwork {
+		x.write(ctx, overNetwork)
+	} else {
+		x.write(ctx, inFolderAtStop)
 	}
 }
 
-// write writes the pages that are due. If prune is set, it also writes pages with outdated
-// summaries.
-func (x *Summaries) write(ctx context.Context, prune bool) {
-	var writes errgroup.Group
-	for page := range record.Shards / record.PageShards {
-		changed := x.takeChanged(page, prune)
-		if changed == nil {
-			continue
-		}
-		writes.Go(panics.Func(ctx, func() error {
-			sealed, err := x.seal(changed)
-			if err == nil {
-				err = x.store.UpdateEnded(ctx, page, sealed)
-			}
-			return err
-		}))
+// write writes the summaries that are due.
+func (x *Summaries) write(ctx context.Context, due threshold) {
+	select {
+	case x.writing <- struct{}{}:
+		defer func() { <-x.writing }()
+	case <-ctx.Done():
+		return
 	}
-	if err := writes.Wait(); err != nil && ctx.Err() == nil {
+	var writes errgroup.Group
+	writes.SetLimit(parallelWrites)
+	update := func(key string, sealed map[uint32][]byte) {
+		writes.Go(panics.Func(ctx, func() error { return x.store.UpdateEnded(ctx, key, sealed) }))
+	}
+	var err error
+	for page := 0; page < record.Shards/record.PageShards && err == nil && ctx.Err() == nil; page++ {
+		err = x.writePage(page, x.index.takeChanged(page, due), update)
+	}
+	if err = cmp.Or(writes.Wait(), err); err != nil && ctx.Err() == nil {
 		x.store.Logger.WarnContext(ctx, "summaries of ended records not written; the next start will take longer", slog.Any("error", err))
 	}
 }
 
-// takeChanged returns the summaries of the changed shards of a page, or nil if it is not due.
-func (x *Summaries) takeChanged(page int, prune bool) map[int][]Summary {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	first := page * record.PageShards
-	shards := x.shards[first : first+record.PageShards]
-	total := 0
-	unwritten := 0
-	outdated := false
-	for _, s := range shards {
-		total += len(s.all)
-		unwritten += s.unwritten
-		outdated = outdated || s.outdated
-	}
-	if unwritten < max(minUnwritten, total/unwrittenShare) && !(prune && outdated) {
-		return nil
-	}
-	changed := map[int][]Summary{}
-	for i := range shards {
-		if s := &shards[i]; s.unwritten > 0 || s.outdated {
-			changed[first+i] = slices.Collect(maps.Values(s.all))
-			s.unwritten = 0
-			s.outdated = false
+// writePage puts the summaries of some shards of a page into that page or into the shards' own records, and removes
+// them from the other place.
+func (x *Summaries) writePage(page int, changed map[int][]Summary, update func(key string, sealed map[uint32][]byte)) error {
+	shared := map[uint32][]byte{}
+	for n, summaries := range changed {
+		sealed, err := x.seal(n, summaries)
+		if err != nil {
+			return fmt.Errorf("shard %d: %w", n, err)
+		}
+		var own []byte
+		if !x.overNetwork || len(sealed) > maxSharedBytes {
+			own = sealed
+			sealed = nil
+		}
+		shared[uint32(n)] = sealed
+		if hadOwn := x.hasOwn[n].Swap(own != nil); hadOwn || own != nil {
+			update(record.EndedShardKey(n), map[uint32][]byte{uint32(n): own})
 		}
 	}
-	return changed
+	if x.overNetwork && len(shared) > 0 {
+		update(record.EndedPageKey(page), shared)
+	}
+	return nil
 }
 
-// seal encodes and encrypts the summaries of shards. The result is nil for a shard without any.
-func (x *Summaries) seal(shards map[int][]Summary) (map[uint32][]byte, error) {
-	w, _ := flate.NewWriter(nil, flate.BestSpeed) // the level is valid
-	out := map[uint32][]byte{}
-	for n, summaries := range shards {
-		out[uint32(n)] = nil
-		if len(summaries) == 0 {
-			continue
-		}
-		data, err := compressSummaries(w, summaries, maxShardBytes)
-		if err == nil {
-			out[uint32(n)], err = x.store.Sealer.Seal(record.SummariesName(n), data)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("shard %d: %w", n, err)
-		}
+// seal encodes and encrypts the summaries of a shard. The result is nil if there are none.
+func (x *Summaries) seal(shard int, summaries []Summary) ([]byte, error) {
+	if len(summaries) == 0 {
+		return nil, nil
 	}
-	return out, nil
+	data, err := compressSummaries(summaries, maxOwnBytes, !x.overNetwork)
+	if err != nil {
+		return nil, err
+	}
+	return x.store.Sealer.Seal(record.SummariesName(shard), data)
 }

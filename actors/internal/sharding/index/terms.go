@@ -2,6 +2,7 @@ package index
 
 import (
 	"hash/maphash"
+	"slices"
 	"strings"
 )
 
@@ -65,6 +66,16 @@ var termSeed = maphash.MakeSeed()
 
 func (t term) bucket() uint64 { return maphash.Comparable(termSeed, t) % termBuckets }
 
+// buckets returns the buckets of the terms of an entry, some of which may share one.
+func (e *Entry) buckets() (buckets []uint64) {
+	for _, t := range e.terms() {
+		if n := t.bucket(); !slices.Contains(buckets, n) {
+			buckets = append(buckets, n)
+		}
+	}
+	return buckets
+}
+
 type entryCatalog = catalog[Kind, *Entry]
 
 func newCatalog() *entryCatalog {
@@ -76,8 +87,7 @@ func newCatalog() *entryCatalog {
 type termIndex map[uint64]*entryCatalog
 
 func (x termIndex) add(e *Entry) {
-	for _, t := range e.terms() {
-		n := t.bucket()
+	for _, n := range e.buckets() {
 		if x[n] == nil {
 			x[n] = newCatalog()
 		}
@@ -86,8 +96,8 @@ func (x termIndex) add(e *Entry) {
 }
 
 func (x termIndex) remove(e *Entry) {
-	for _, t := range e.terms() {
-		x[t.bucket()].Remove(e.Kind(), e)
+	for _, n := range e.buckets() {
+		x[n].Remove(e.Kind(), e)
 	}
 }
 

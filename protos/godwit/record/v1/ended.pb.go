@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// EndedPage is the record "ended/<x>", which has the summaries of 64 shards.
+// EndedPage is the record "ended/<x>", which has the summaries of 64 shards, or "ended/s<xxx>", which has those of one.
 type EndedPage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Unique to each write.
@@ -334,6 +334,181 @@ func (x *EndedRecord) GetTakenFrom() string {
 	return ""
 }
 
+// EndedOutline describes the transfers of an EndedShard, so that a command can leave it compressed. In a folder, it
+// follows the compressed EndedShard, and is followed by its length in 4 bytes, little endian.
+type EndedOutline struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in EndedShard.
+	Format uint32 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
+	// For each record, in the order of the keys: xxhash64 of its key, XOR EndedRecord.version.
+	Records []uint64 `protobuf:"fixed64,2,rep,packed,name=records,proto3" json:"records,omitempty"`
+	// xxhash64 of each destination.
+	Destinations  []uint64    `protobuf:"fixed64,3,rep,packed,name=destinations,proto3" json:"destinations,omitempty"`
+	Sets          []*EndedSet `protobuf:"bytes,4,rep,name=sets,proto3" json:"sets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndedOutline) Reset() {
+	*x = EndedOutline{}
+	mi := &file_godwit_record_v1_ended_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndedOutline) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndedOutline) ProtoMessage() {}
+
+func (x *EndedOutline) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_ended_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndedOutline.ProtoReflect.Descriptor instead.
+func (*EndedOutline) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_ended_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *EndedOutline) GetFormat() uint32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
+}
+
+func (x *EndedOutline) GetRecords() []uint64 {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *EndedOutline) GetDestinations() []uint64 {
+	if x != nil {
+		return x.Destinations
+	}
+	return nil
+}
+
+func (x *EndedOutline) GetSets() []*EndedSet {
+	if x != nil {
+		return x.Sets
+	}
+	return nil
+}
+
+// EndedSet counts the transfers that are equal in the first five fields.
+type EndedSet struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Status    string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
+	Direction string                 `protobuf:"bytes,2,opt,name=direction,proto3" json:"direction,omitempty"`
+	Namespace string                 `protobuf:"bytes,3,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Nested    bool                   `protobuf:"varint,4,opt,name=nested,proto3" json:"nested,omitempty"`
+	Attention string                 `protobuf:"bytes,5,opt,name=attention,proto3" json:"attention,omitempty"`
+	Count     int32                  `protobuf:"varint,6,opt,name=count,proto3" json:"count,omitempty"`
+	// The least and the greatest sort key in each order: creation, end, size and id.
+	Least         []int64 `protobuf:"zigzag64,7,rep,packed,name=least,proto3" json:"least,omitempty"`
+	Greatest      []int64 `protobuf:"zigzag64,8,rep,packed,name=greatest,proto3" json:"greatest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndedSet) Reset() {
+	*x = EndedSet{}
+	mi := &file_godwit_record_v1_ended_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndedSet) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndedSet) ProtoMessage() {}
+
+func (x *EndedSet) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_ended_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndedSet.ProtoReflect.Descriptor instead.
+func (*EndedSet) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_ended_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *EndedSet) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *EndedSet) GetDirection() string {
+	if x != nil {
+		return x.Direction
+	}
+	return ""
+}
+
+func (x *EndedSet) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *EndedSet) GetNested() bool {
+	if x != nil {
+		return x.Nested
+	}
+	return false
+}
+
+func (x *EndedSet) GetAttention() string {
+	if x != nil {
+		return x.Attention
+	}
+	return ""
+}
+
+func (x *EndedSet) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *EndedSet) GetLeast() []int64 {
+	if x != nil {
+		return x.Least
+	}
+	return nil
+}
+
+func (x *EndedSet) GetGreatest() []int64 {
+	if x != nil {
+		return x.Greatest
+	}
+	return nil
+}
+
 var File_godwit_record_v1_ended_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_ended_proto_rawDesc = "" +
@@ -371,7 +546,21 @@ const file_godwit_record_v1_ended_proto_rawDesc = "" +
 	"\x06joined\x18\x12 \x01(\bR\x06joined\x12$\n" +
 	"\rtransfer_kind\x18\x8c\x01 \x01(\tR\ftransferKind\x12\x1e\n" +
 	"\n" +
-	"taken_from\x18\x8d\x01 \x01(\tR\ttakenFromB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"taken_from\x18\x8d\x01 \x01(\tR\ttakenFrom\"\x94\x01\n" +
+	"\fEndedOutline\x12\x16\n" +
+	"\x06format\x18\x01 \x01(\rR\x06format\x12\x18\n" +
+	"\arecords\x18\x02 \x03(\x06R\arecords\x12\"\n" +
+	"\fdestinations\x18\x03 \x03(\x06R\fdestinations\x12.\n" +
+	"\x04sets\x18\x04 \x03(\v2\x1a.godwit.record.v1.EndedSetR\x04sets\"\xdc\x01\n" +
+	"\bEndedSet\x12\x16\n" +
+	"\x06status\x18\x01 \x01(\tR\x06status\x12\x1c\n" +
+	"\tdirection\x18\x02 \x01(\tR\tdirection\x12\x1c\n" +
+	"\tnamespace\x18\x03 \x01(\tR\tnamespace\x12\x16\n" +
+	"\x06nested\x18\x04 \x01(\bR\x06nested\x12\x1c\n" +
+	"\tattention\x18\x05 \x01(\tR\tattention\x12\x14\n" +
+	"\x05count\x18\x06 \x01(\x05R\x05count\x12\x14\n" +
+	"\x05least\x18\a \x03(\x12R\x05least\x12\x1a\n" +
+	"\bgreatest\x18\b \x03(\x12R\bgreatestB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_ended_proto_rawDescOnce sync.Once
@@ -385,21 +574,24 @@ func file_godwit_record_v1_ended_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_ended_proto_rawDescData
 }
 
-var file_godwit_record_v1_ended_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_godwit_record_v1_ended_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_godwit_record_v1_ended_proto_goTypes = []any{
-	(*EndedPage)(nil),   // 0: godwit.record.v1.EndedPage
-	(*EndedShard)(nil),  // 1: godwit.record.v1.EndedShard
-	(*EndedRecord)(nil), // 2: godwit.record.v1.EndedRecord
-	nil,                 // 3: godwit.record.v1.EndedPage.ShardsEntry
+	(*EndedPage)(nil),    // 0: godwit.record.v1.EndedPage
+	(*EndedShard)(nil),   // 1: godwit.record.v1.EndedShard
+	(*EndedRecord)(nil),  // 2: godwit.record.v1.EndedRecord
+	(*EndedOutline)(nil), // 3: godwit.record.v1.EndedOutline
+	(*EndedSet)(nil),     // 4: godwit.record.v1.EndedSet
+	nil,                  // 5: godwit.record.v1.EndedPage.ShardsEntry
 }
 var file_godwit_record_v1_ended_proto_depIdxs = []int32{
-	3, // 0: godwit.record.v1.EndedPage.shards:type_name -> godwit.record.v1.EndedPage.ShardsEntry
+	5, // 0: godwit.record.v1.EndedPage.shards:type_name -> godwit.record.v1.EndedPage.ShardsEntry
 	2, // 1: godwit.record.v1.EndedShard.records:type_name -> godwit.record.v1.EndedRecord
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	4, // 2: godwit.record.v1.EndedOutline.sets:type_name -> godwit.record.v1.EndedSet
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_ended_proto_init() }
@@ -413,7 +605,7 @@ func file_godwit_record_v1_ended_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_ended_proto_rawDesc), len(file_godwit_record_v1_ended_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,199 @@
+package index
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// A command should not decode its whole history in order to copy one file. In a folder, the summaries of a shard are
+// therefore stored with an outline, which suffices to validate and count them, and to tell whether a request concerns
+// them. Until one does, the index of a command keeps them packed.
+
+// Packed has the compressed summaries of a shard, all of which are valid and belong to transfers.
+type Packed struct {
+	outline *recordpb.EndedOutline
+	data    []byte
+}
+
+// lengthSize is the size in bytes of the length that follows an outline.
+const lengthSize = 4
+
+// appendOutline appends the outline of summaries to their compressed form, unless some are not of transfers.
+func appendOutline(data []byte, summaries []Summary) ([]byte, error) {
+	outline := &recordpb.EndedOutline{Format: summaryFormat}
+	sets := map[common]*recordpb.EndedSet{}
+	for _, s := range summaries {
+		e := s.Entry
+		if e == nil {
+			return data, nil
+		}
+		outline.Records = append(outline.Records, xxhash.Sum64String(s.At.Key())^s.version)
+		outline.Destinations = append(outline.Destinations, xxhash.Sum64String(e.Destination))
+		c := common{Kind: e.Kind(), attention: e.common.Value().attention}
+		if sets[c] == nil {
+			sets[c] = newSet(c)
+			outline.Sets = append(outline.Sets, sets[c])
+		}
+		set := sets[c]
+		set.Count++
+		for by := range Order(orders) {
+			set.Least[by] = min(set.GetLeast()[by], e.Key(by))
+			set.Greatest[by] = max(set.GetGreatest()[by], e.Key(by))
+		}
+	}
+	out, err := proto.MarshalOptions{}.MarshalAppend(data, outline)
+	return binary.LittleEndian.AppendUint32(out, uint32(len(out)-len(data))), err
+}
+
+// newSet returns an empty set.
+func newSet(c common) *recordpb.EndedSet {
+	return &recordpb.EndedSet{
+		Status:    c.Status,
+		Direction: string(c.Direction),
+		Namespace: c.Namespace,
+		Nested:    c.Nested,
+		Attention: string(c.attention),
+		Least:     slices.Repeat([]int64{math.MaxInt64}, orders),
+		Greatest:  slices.Repeat([]int64{math.MinInt64}, orders),
+	}
+}
+
+// packedContentsOf is like contentsOf, but does not decode the summaries. It returns false unless they have an outline
+// and are all valid.
+func packedContentsOf(listed []storage.Listed, data []byte) (c Contents, ok bool) {
+	end := len(data) - lengthSize
+	if end < 0 {
+		return c, false
+	}
+	start := int64(end) - int64(binary.LittleEndian.Uint32(data[end:]))
+	outline := &recordpb.EndedOutline{}
+	isDamaged := func(s *recordpb.EndedSet) bool { return len(s.GetLeast()) != orders || len(s.GetGreatest()) != orders }
+	if start < 0 || proto.Unmarshal(data[start:end], outline) != nil {
+		return c, false
+	}
+	if outline.GetFormat() != summaryFormat || slices.ContainsFunc(outline.GetSets(), isDamaged) {
+		return c, false
+	}
+	wanted := outline.GetRecords()
+	for _, l := range listed {
+		if len(wanted) > 0 && wanted[0] == xxhash.Sum64String(l.Key)^hashOf(l.Version) {
+			wanted = wanted[1:]
+		} else {
+			c.Keys = append(c.Keys, l.Key)
+		}
+	}
+	c.Packed = &Packed{outline: outline, data: data}
+	return c, len(wanted) == 0
+}
+
+// firstEnd returns when the first of the transfers ended.
+func (p *Packed) firstEnd() time.Time {
+	first, _ := p.firstKey(&Query{Namespace: namespace.All, Order: ByEnd})
+	return timeOf(first)
+}
+
+// firstKey returns a sort key before which no match of a query comes, or false if nothing matches.
+func (p *Packed) firstKey(q *Query) (key int64, ok bool) {
+	for _, set := range p.outline.GetSets() {
+		kind := Kind{set.GetStatus(), request.Direction(set.GetDirection()), set.GetNamespace(), set.GetNested()}
+		if !kind.matches(q) || !q.wantsAttention(set.GetAttention()) || (q.CompletionGroup != "" && !kind.Nested) {
+			continue
+		}
+		first := set.GetLeast()[q.Order]
+		if q.Descending {
+			first = set.GetGreatest()[q.Order]
+		}
+		if !ok || q.Compare(Cursor{Key: first}, Cursor{Key: key}) < 0 {
+			key = first
+			ok = true
+		}
+	}
+	return key, ok
+}
+
+// count adds the transfers to the results of [Index.Counts].
+func (p *Packed) count(ns string, transfers, attention map[string]int32) {
+	for _, set := range p.outline.GetSets() {
+		if ns != "" && ns != set.GetNamespace() {
+			continue
+		}
+		transfers[set.GetStatus()] += set.GetCount()
+		if set.GetAttention() != "" {
+			attention[set.GetAttention()] += set.GetCount()
+		}
+	}
+}
+
+// unpacked returns the part of the index for a shard, with all its entries.
+func (x *Index) unpacked(shard int) *shardEntries {
+	s := &x.shards[shard]
+	if p := x.packed[shard]; p != nil {
+		delete(x.packed, shard)
+		x.addStored(s, decompressSummaries(p.data))
+	}
+	return s
+}
+
+// unpackDestinations unpacks the shards that may have a transfer to one of some destinations.
+func (x *Index) unpackDestinations(destinations []string) {
+	for _, d := range destinations {
+		hash := xxhash.Sum64String(d)
+		for shard, p := range x.packed {
+			if slices.Contains(p.outline.GetDestinations(), hash) {
+				x.unpacked(shard)
+			}
+		}
+	}
+}
+
+// packedShard is a packed shard, with the result of [Packed.firstKey].
+type packedShard struct {
+	shard int
+	first Cursor
+}
+
+// packedFor returns the packed shards that may have matches of a query, in the order in which a walk reaches them.
+func (x *Index) packedFor(q *Query) (ahead []packedShard) {
+	for shard, p := range x.packed {
+		if key, ok := p.firstKey(q); ok {
+			ahead = append(ahead, packedShard{shard, Cursor{Key: key}})
+		}
+	}
+	slices.SortFunc(ahead, func(a, b packedShard) int { return q.Compare(a.first, b.first) })
+	return ahead
+}
+
+// walk visits, in order, the entries that may match a query, until visit returns false. It unpacks each shard
+// when it reaches the first position at which that shard may have a match.
+func (x *Index) walk(q *Query, visit func(*Entry) bool) {
+	w := walk{By: q.Order, Descending: q.Descending}
+	last := q.After
+	for ahead := x.packedFor(q); ; ahead = ahead[1:] {
+		if last != (Cursor{}) {
+			w.After = &last
+		}
+		more := true
+		x.byTerm.narrow(x.ordered, q).each(w, func(k Kind) bool { return k.matches(q) }, func(e *Entry) bool {
+			if len(ahead) > 0 && q.Compare(Cursor{Key: e.Key(q.Order)}, ahead[0].first) >= 0 {
+				return false
+			}
+			last = PositionOf(e, q.Order)
+			more = visit(e)
+			return more
+		})
+		if !more || len(ahead) == 0 {
+			return
+		}
+		x.unpacked(ahead[0].shard)
+	}
+}
