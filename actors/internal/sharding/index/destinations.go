@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"iter"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
@@ -68,17 +67,15 @@ func (d destinations) remove(e *Entry) {
 	}
 }
 
-// of yields the entries of a destination, the latest first.
-func (d destinations) of(destination string) iter.Seq[*Entry] {
+// each visits the entries of a destination, the latest first, until visit returns false.
+func (d destinations) each(destination string, visit func(*Entry) bool) {
 	key := xxhash.Sum64String(destination)
-	return func(yield func(*Entry) bool) {
-		if e := d.latest[key]; e != nil && e.Destination == destination && !yield(e) {
+	if e := d.latest[key]; e != nil && e.Destination == destination && !visit(e) {
+		return
+	}
+	for _, e := range slices.Backward(d.earlier[key]) {
+		if e.Destination == destination && !visit(e) {
 			return
-		}
-		for _, e := range slices.Backward(d.earlier[key]) {
-			if e.Destination == destination && !yield(e) {
-				return
-			}
 		}
 	}
 }

@@ -185,19 +185,14 @@ func (x *Index) Shard(shard int) []*Entry {
 func (x *Index) Writer(destination string) string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.writer(destination)
-}
-
-func (x *Index) writer(destination string) string {
-	if id := x.claims[destination]; id != "" {
-		return id
-	}
-	for e := range x.byDestination.of(destination) {
-		if !e.Terminal() {
-			return e.ID
+	id := x.claims[destination]
+	x.byDestination.each(destination, func(e *Entry) bool {
+		if id == "" && !e.Terminal() {
+			id = e.ID
 		}
-	}
-	return ""
+		return id == ""
+	})
+	return id
 }
 
 // Claim reserves a destination for a transfer, unless it is reserved. The caller has checked that
@@ -269,11 +264,12 @@ func (x *Index) Each(q *Query, visit func(*Entry) bool) {
 	x.unpackDestinations(keys)
 	var found []*Entry
 	for _, key := range keys {
-		for e := range x.byDestination.of(key) {
+		x.byDestination.each(key, func(e *Entry) bool {
 			if e.Follows(q) {
 				found = append(found, e)
 			}
-		}
+			return true
+		})
 	}
 	slices.SortFunc(found, func(a, b *Entry) int {
 		return q.Compare(PositionOf(a, q.Order), PositionOf(b, q.Order))

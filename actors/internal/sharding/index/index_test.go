@@ -46,7 +46,7 @@ func TestEntriesOfADestinationKeepTheirOrder(t *testing.T) {
 			d.add(entries[id])
 			want = slices.Insert(want, 0, entries[id])
 		}
-		if got := slices.Collect(d.of("file:///f")); !slices.Equal(got, want) {
+		if got := slices.Collect(func(yield func(*Entry) bool) { d.each("file:///f", yield) }); !slices.Equal(got, want) {
 			t.Fatalf("step %d: %v, want %v", i, got, want)
 		}
 	}
