@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -33,12 +34,28 @@ func cutPrefix(value string) (algorithm, digits string) {
 	const longestName = len("blake2b-256")
 	for i := min(len(value)-1, longestName); i > 0; i-- {
 		if strings.ContainsRune(":=- ", rune(value[i])) {
-			if name, rest := cutAlgorithm(splitWords(value[:i])); name != "" && strings.TrimSpace(rest) == "" && !strings.ContainsAny(value[:i], ":=") {
+			if name := algorithmOfPrefix(value[:i]); name != "" {
 				return name, strings.TrimSpace(value[i+1:])
 			}
 		}
 	}
 	return "", value
+}
+
+// lastPrefix is the last argument and result of algorithmOfPrefix. The values in a list tend to begin alike.
+var lastPrefix atomic.Pointer[[2]string]
+
+// algorithmOfPrefix returns the algorithm that a whole text names, or "".
+func algorithmOfPrefix(prefix string) string {
+	if last := lastPrefix.Load(); last != nil && last[0] == prefix {
+		return last[1]
+	}
+	name, rest := cutAlgorithm(splitWords(prefix))
+	if strings.TrimSpace(rest) != "" || strings.ContainsAny(prefix, ":=") {
+		name = ""
+	}
+	lastPrefix.Store(&[2]string{prefix, name})
+	return name
 }
 
 // base64Algorithm returns the algorithm whose digests have the length of a padded Base64 text, or "".
@@ -62,6 +79,9 @@ const (
 
 // LooksLikeDigest reports whether a value is meant as a digest, even if it is truncated or mistyped.
 func LooksLikeDigest(value string) bool {
+	if onServer(value) { // only quicker
+		return false
+	}
 	if algorithm, digits := cutPrefix(value); algorithm != "" {
 		// A prefix without ":" or "=" is not enough, because a file may be called "md5-test" or
 		// "sha256 notes".

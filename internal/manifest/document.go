@@ -89,7 +89,9 @@ func (b *builder) parseJSON(text []byte) error {
 			b.warnIfDigest(f)
 		}
 	}
-	for i, entry := range list {
+	for i := range list {
+		entry := decodeJSON(list[i])
+		list[i] = nil
 		if url, isText := entry.(string); isText {
 			entry = map[string]any{"url": url}
 		}
@@ -106,13 +108,13 @@ func (b *builder) parseJSON(text []byte) error {
 	return nil
 }
 
-// readJSON returns the entries of a document, and the fields outside of the entries.
-func (b *builder) readJSON(text []byte) (list []any, outer []field, err error) {
-	var documents []any
+// readJSON returns the entries of a document, and the fields outside of the entries. The entries are not decoded
+// yet, because they would take ten times the memory.
+func (b *builder) readJSON(text []byte) (list []json.RawMessage, outer []field, err error) {
+	var documents []json.RawMessage
 	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
 	for len(bytes.TrimLeft(text[d.InputOffset():], " \t\n")) > 0 {
-		var document any
+		var document json.RawMessage
 		if err := d.Decode(&document); err != nil {
 			return nil, nil, err
 		}
@@ -121,27 +123,41 @@ func (b *builder) readJSON(text []byte) (list []any, outer []field, err error) {
 	if len(documents) > 1 {
 		return documents, nil, nil
 	}
-	if list, isArray := documents[0].([]any); isArray {
-		return list, nil, nil
+	if isArray(documents[0]) {
+		err = json.Unmarshal(documents[0], &list)
+		return list, nil, err
 	}
-	members, _ := documents[0].(map[string]any)
-	if _, isEntry := members["url"].(string); isEntry && !hasArray(members) {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(documents[0], &members) // it is a valid object
+	if bytes.HasPrefix(members["url"], []byte(`"`)) && !hasArray(members) {
 		return documents, nil, nil
 	}
 	for _, name := range listMembers {
 		for _, key := range slices.Sorted(maps.Keys(members)) {
-			if list, isArray := members[key].([]any); isArray && strings.EqualFold(key, name) {
+			if isArray(members[key]) && strings.EqualFold(key, name) {
+				err = json.Unmarshal(members[key], &list)
 				delete(members, key)
-				return list, b.flatten(nil, "", members, new(int)), nil
+				others, _ := json.Marshal(members) // they were decoded from JSON
+				return list, b.flatten(nil, "", decodeJSON(others), new(int)), err
 			}
 		}
 	}
 	return nil, nil, errors.New(`it has no list "files"`)
 }
 
-func hasArray(members map[string]any) bool {
+// decodeJSON returns the value of valid JSON.
+func decodeJSON(text []byte) (value any) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	_ = d.Decode(&value) // it is valid
+	return value
+}
+
+func isArray(value json.RawMessage) bool { return bytes.HasPrefix(value, []byte("[")) }
+
+func hasArray(members map[string]json.RawMessage) bool {
 	for key, value := range members {
-		if _, isArray := value.([]any); isArray && !strings.EqualFold(key, "mirrors") {
+		if isArray(value) && !strings.EqualFold(key, "mirrors") {
 			return true
 		}
 	}

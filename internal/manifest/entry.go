@@ -52,6 +52,7 @@ type file struct {
 // add adds the entries of a line or JSON object. Tables of archives may have several files in a row,
 // each with its own columns.
 func (b *builder) add(n int, fields []field) error {
+	b.handOver()
 	if b.options.URLColumn != "" {
 		fields = slices.DeleteFunc(fields, func(f field) bool { return isSource(f.value) && !b.isURLColumn(f.label) })
 	} else if hasNoFiles(fields) {
@@ -285,6 +286,7 @@ func (b *builder) addSize(e *Entry, f field) {
 		b.unreadableSize = true
 		b.warn("%s is not a whole number of bytes in every entry, so sizes are not checked", f)
 	default:
+		b.hasSizes = true
 		e.Size = cmp.Or(max(0, size), e.Size)
 	}
 }

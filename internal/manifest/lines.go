@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/csv"
 	"errors"
@@ -27,14 +28,21 @@ type lineParser struct {
 	session bool
 }
 
-func (b *builder) parseLines(text string) error {
+func (b *builder) parseLines(text []byte) error {
 	p := lineParser{builder: b, separator: '\t'}
-	lines := strings.Split(text, "\n")
+	// Each line is a string of its own, which is freed with its row. Otherwise one entry would keep the whole text.
+	lines := make([]string, 0, bytes.Count(text, []byte("\n"))+1)
+	for line := range bytes.SplitSeq(text, []byte("\n")) {
+		lines = append(lines, string(line))
+	}
 	i := p.findHeading(lines)
 	if name := b.options.URLColumn; name != "" && !slices.ContainsFunc(p.columns, b.isURLColumn) {
 		return fmt.Errorf("the list has no column %.60q", name)
 	}
-	for i < len(lines) {
+	for freed := 0; i < len(lines); {
+		for ; freed < p.row-1; freed++ {
+			lines[freed] = ""
+		}
 		n := p.rowLength(lines[i:])
 		if invalid := p.line(i+1, strings.Join(lines[i:i+n], "\n")); invalid != nil {
 			if err := p.rejectRow(i+1, lines[:i+n], invalid); err != nil {

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
@@ -23,5 +24,31 @@ func TestOverlongRowIsNotExamined(t *testing.T) {
 	}
 	if list, err := Parse([]byte("url,note\nhttp://h/a,"+strings.Repeat("z", 200_000)), Options{}); err != nil || len(list.Entries) != 1 {
 		t.Errorf("a row with a long note: %v", err)
+	}
+}
+
+func TestPartsMakeTheWholeList(t *testing.T) {
+	const rows = 2*partSize + 10
+	for name, tc := range map[string]struct {
+		head, row, tail string
+		parts           int
+	}{
+		"options":         {"", "http://h/a\n  out=b\n", "", 2},
+		"invalid options": {"", "http://h/a\n  out=b\nhttp://h/c\n  what=d\n", "", 2},
+		"JSON":            {`{"files": [`, `{"url": "http://h/a", "name": "b"},`, `"http://h/c"]}`, 2},
+		"unreadable size": {"url,size\n", "http://h/a,5\n", "http://h/a,5 MB\n", 0},
+	} {
+		text := []byte(tc.head + strings.Repeat(tc.row, rows) + tc.tail)
+		want, wantErr := Parse(text, Options{SkipInvalid: true})
+		var taken []Entry
+		parts := 0
+		got, err := Parse(text, Options{SkipInvalid: true, Take: func(part List) {
+			taken = append(taken, part.Entries...)
+			parts++
+		}})
+		got.Entries = append(taken, got.Entries...)
+		if err != nil || wantErr != nil || parts != tc.parts || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %d parts with %d entries (%v), want %d with the same %d (%v)", name, parts, len(got.Entries), err, tc.parts, len(want.Entries), wantErr)
+		}
 	}
 }

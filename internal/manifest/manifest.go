@@ -65,6 +65,9 @@ type Options struct {
 	SkipInvalid bool
 	// IsRemote, if not nil, reports whether a destination has the form REMOTE:PATH.
 	IsRemote func(name string) bool
+	// Take, if not nil, receives the first entries of a long list in parts, so that they need not be in memory
+	// together. [Parse] then returns only the rest. Take may change a part, but must not keep it.
+	Take func(part List)
 }
 
 // Parse reads a list in UTF-8 or UTF-16, which may be compressed with gzip. Documents are recognized
@@ -96,7 +99,7 @@ func Parse(saved []byte, o Options) (List, error) {
 	case looksLikeHTML(text):
 		err = errors.New("the list is a web page; to download the files of an index page, use get -r")
 	default:
-		err = b.parseLines(string(text))
+		err = b.parseLines(text)
 	}
 	if err != nil {
 		return List{}, err
@@ -136,8 +139,21 @@ type builder struct {
 	// unreadableSize is set if a size in the list is not a plain number of bytes. The other sizes
 	// may then not be in bytes either.
 	unreadableSize bool
+	// hasSizes is set if an entry has a size, which is not final until the end of the list.
+	hasSizes bool
 	// firstEmptyRow is the line of the first row that has no files, 0 for none.
 	firstEmptyRow int
+}
+
+// partSize is the number of entries that [Options.Take] receives at a time, at least.
+const partSize = 1024
+
+// handOver passes the entries to [Options.Take] if they are enough. They must not get further options.
+func (b *builder) handOver() {
+	if b.options.Take != nil && len(b.Entries) >= partSize && !b.hasSizes {
+		b.options.Take(List{Entries: b.Entries})
+		b.Entries = b.Entries[:0]
+	}
 }
 
 // maxWarnings bounds the number of warnings of a list.

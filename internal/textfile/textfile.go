@@ -14,7 +14,11 @@ import (
 // Normalize returns the content of a text file without a byte order mark and with LF line endings. It
 // converts UTF-16 to UTF-8, and keeps the bytes of any other encoding.
 func Normalize(content []byte) []byte {
-	text := bytes.ReplaceAll(narrow(content), []byte("\r\n"), []byte("\n"))
+	text := narrow(content)
+	if !bytes.Contains(text, []byte("\r")) { // a long list is not copied
+		return text
+	}
+	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 }
 

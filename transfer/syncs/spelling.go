@@ -1,6 +1,9 @@
 package syncs
 
 import (
+	"strings"
+	"unicode"
+
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
 
@@ -8,7 +11,12 @@ import (
 )
 
 // Fold returns the same string for paths that differ only in case or Unicode normalization.
-func Fold(path string) string { return cases.Fold().String(norm.NFD.String(path)) }
+func Fold(path string) string {
+	if !strings.ContainsFunc(path, func(r rune) bool { return r > unicode.MaxASCII }) { // the same without garbage
+		return strings.ToLower(path)
+	}
+	return cases.Fold().String(norm.NFD.String(path))
+}
 
 // MayFold reports whether a place of a scheme may take paths with the same [Fold] for one.
 func MayFold(s place.Scheme) bool { return s.IsLocal() || s.ServesFiles() }

@@ -102,9 +102,20 @@ func CurrentFolder() (Folder, error) {
 type folderCheck struct {
 	path   string
 	answer bool
+	// parent is the folder of the last path. If that folder is missing, its files need no look.
+	parent        string
+	parentMissing bool
 }
 
 func (c *folderCheck) isFolder(path string) bool {
+	if parent, _ := filepath.Split(path); parent != c.parent {
+		_, err := os.Stat(parent)
+		c.parent = parent
+		c.parentMissing = parent != "" && os.IsNotExist(err)
+	}
+	if c.parentMissing {
+		return false
+	}
 	if path != c.path {
 		info, err := os.Stat(path)
 		c.path = path

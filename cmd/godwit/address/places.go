@@ -115,8 +115,12 @@ func (p *Places) Resolve(place string) (*pb.Endpoint, error) {
 // Names reports whether a place is NAME:PATH with the name of a remote. If the lookup fails it reports
 // true, so that Resolve returns the error.
 func (p *Places) Names(place string) bool {
-	m, err := p.Resolve(place)
-	return err != nil || m.GetRemote() != ""
+	name, _, ok := remote.Cut(place)
+	if !ok {
+		return false
+	}
+	r, err := p.lookup(name)
+	return r != nil || err != nil
 }
 
 // Advise adds advice to the error about a place that looks like NAME:PATH, but names no remote.

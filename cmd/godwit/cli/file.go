@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"os"
@@ -75,6 +76,7 @@ func (f File) isStdin() bool { return f.Stdin != nil && f.Name == "-" }
 
 // Head returns the first n bytes of the file, or all bytes of a shorter file.
 func (f File) Head(n int64) ([]byte, error) {
+	var content bytes.Buffer
 	in := f.Stdin
 	if !f.isStdin() {
 		file, err := os.Open(f.Name)
@@ -83,10 +85,12 @@ func (f File) Head(n int64) ([]byte, error) {
 		}
 		defer file.Close()
 		in = file
+		if info, err := file.Stat(); err == nil { // growing would take several times the memory of a long list
+			content.Grow(int(min(info.Size(), n)) + bytes.MinRead)
+		}
 	}
-	content, err := io.ReadAll(io.LimitReader(in, n))
-	if err != nil {
+	if _, err := content.ReadFrom(io.LimitReader(in, n)); err != nil {
 		return nil, Unreadable(f.Flag, err)
 	}
-	return content, nil
+	return content.Bytes(), nil
 }

@@ -3,8 +3,10 @@ package create
 import (
 	"context"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"iter"
+	"slices"
 	"time"
 )
 
@@ -56,6 +58,30 @@ func (c *listChecks) each(all []*file) iter.Seq[*file] {
 			}
 		}
 	}
+}
+
+// sharing returns, in their order, the files whose key another file has too, and rarely some more. It takes
+// 16 bytes for each file, where a map of the keys would take 150.
+func (c *listChecks) sharing(all []*file, key func(*file) string) (found []*file) {
+	seed := maphash.MakeSeed()
+	hashes := make([]uint64, 0, len(all))
+	for f := range c.each(all) {
+		hashes = append(hashes, maphash.String(seed, key(f)))
+	}
+	sorted := slices.Clone(hashes)
+	slices.Sort(sorted)
+	repeated := map[uint64]bool{}
+	for i := 1; i < len(sorted); i++ {
+		if sorted[i] == sorted[i-1] {
+			repeated[sorted[i]] = true
+		}
+	}
+	for i, hash := range hashes {
+		if repeated[hash] {
+			found = append(found, all[i])
+		}
+	}
+	return found
 }
 
 // unlessStopped returns the result of read. If ctx ends, it does not wait for read, which may be waiting for a

@@ -30,6 +30,9 @@ type downloader struct {
 	checksum content.Checksums
 	// rejected has the invalid entries.
 	rejected []*submit.Request
+	series   series
+	// allDiffer reports that no two destinations were equal, and that none has been added or renamed since.
+	allDiffer bool
 }
 
 // loadFlags checks the flags that depend on each other, and reads what all downloads share.
@@ -61,7 +64,7 @@ func (dl *downloader) prepare(f *file, folder address.Folder) error {
 	if err != nil {
 		return err
 	}
-	f.named = !folder.TakesName(dest)
+	f.named = !strings.HasSuffix(dest, "/") && !folder.TakesName(dest)
 	switch {
 	case f.named:
 	case f.keepsName:
@@ -77,13 +80,19 @@ func (dl *downloader) prepare(f *file, folder address.Folder) error {
 		f.askedName = f.nameless
 	}
 	f.to = f.to.at(url)
-	f.required = slices.Clone(dl.checksum)
-	f.listed = f.entry.Checksums
-	t, err := dl.request(f)
-	if err != nil {
+	dl.allDiffer = false
+	if f.request, err = dl.packedRequest(f); err != nil {
 		return dl.places.Advise(err, f.from.typed)
 	}
-	f.request = dl.requests.Pack(t)
+	e := f.entry
+	f.line = int32(e.Line)
+	if e.Size > 0 {
+		f.request.SetExpectedSize(e.Size)
+	}
+	savesDestination := dl.FailedFile != "" && e.Dest+e.Dir != ""
+	if savesDestination || e.URL != f.request.Source || e.Size > 0 || len(e.Mirrors)+len(e.Headers)+len(e.Checksums)+len(dl.checksum) > 0 {
+		f.extras = &extras{entry: e, required: slices.Clone(dl.checksum), listed: slices.Clip(e.Checksums)}
+	}
 	return nil
 }
 
@@ -99,9 +108,6 @@ func (dl *downloader) request(f *file) (*pb.Transfer, error) {
 		if place.SchemeOf(dl.bodyFile).IsStore() {
 			t.BodySource = &pb.Endpoint{Url: dl.bodyFile}
 		}
-	}
-	if f.entry.Size > 0 {
-		t.ExpectedSize = new(f.entry.Size)
 	}
 	return t, setDownloadID(t, dl.curl.data()...)
 }
@@ -121,34 +127,53 @@ func setDownloadID(t *pb.Transfer, form ...string) error {
 		return e
 	}
 	if t.GetId() == "" {
-		from := address.Identity(source.URL(), t.GetSource()) + strings.Join(form, "&")
-		t.Id = request.DeriveID(from, address.Identity(destination.URL(), t.GetDestination()))
+		t.Id = downloadID(t, source.URL(), destination.URL(), form)
 	}
 	return nil
 }
 
+// downloadID returns the derived id of a download with canonical URLs.
+func downloadID(t *pb.Transfer, source, destination string, form []string) string {
+	from := address.Identity(source, t.GetSource()) + strings.Join(form, "&")
+	return request.DeriveID(from, address.Identity(destination, t.GetDestination()))
+}
+
 // distinct merges repeated entries, and rejects different entries with the same destination.
 func (dl *downloader) distinct(all []*file) ([]*file, error) {
-	writers := make(map[string]*file, len(all))
-	kept := make([]*file, 0, len(all))
-	for f := range dl.checks.each(all) {
+	writers := map[string]*file{}
+	dropped := map[*file]bool{}
+	for f := range dl.checks.each(dl.sharingDestinations(all)) {
 		key := f.destinationKey()
 		if f.nameless { // its destination is not final
-			key += "\n" + f.request.ID
+			key += "\n" + f.request.ID()
 		}
 		switch first := writers[key]; {
 		case first == nil:
 			writers[key] = f
-			kept = append(kept, f)
-		case first.request.ID != f.request.ID:
-			dl.reject(f.entry, dl.errSameDestination(first, f))
+			continue
+		case first.request.ID() != f.request.ID():
+			dl.reject(f.read().entry, dl.errSameDestination(first, f))
 		default:
 			if err := dl.merge(first, f); err != nil {
-				dl.reject(f.entry, err)
+				dl.reject(f.read().entry, err)
 			}
 		}
+		dropped[f] = true
 	}
-	return kept, cmp.Or(dl.checkRejected(), dl.checkLinkedFolders(kept))
+	if len(dropped) > 0 {
+		all = slices.DeleteFunc(slices.Clone(all), func(f *file) bool { return dropped[f] })
+	}
+	return all, cmp.Or(dl.checkRejected(), dl.checkLinkedFolders(all))
+}
+
+// sharingDestinations returns at least the downloads whose destination another one has too. The argument
+// must have all downloads of the command.
+func (dl *downloader) sharingDestinations(all []*file) (found []*file) {
+	if !dl.allDiffer {
+		found = dl.checks.sharing(all, (*file).destinationKey)
+		dl.allDiffer = len(found) == 0
+	}
+	return found
 }
 
 func (dl *downloader) errSameDestination(first, second *file) error {
@@ -161,22 +186,23 @@ func (dl *downloader) errSameDestination(first, second *file) error {
 	if !second.named && !dl.forceDirectories && dl.has("force-directories") {
 		how += ", or keep the folders of the URLs with --force-directories"
 	}
-	return cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, second.entry.Line, cli.ShownPlace(second.request.Destination), how)
+	return cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.line, second.line, cli.ShownPlace(second.request.Destination()), how)
 }
 
 // merge adds the checks of a repeated entry to the first one.
 func (dl *downloader) merge(first, again *file) error {
-	if size := again.request.ExpectedSize; size != nil {
-		if own := first.request.ExpectedSize; own != nil && *own != *size {
-			return cli.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
+	if size := again.request.ExpectedSize(); size > 0 {
+		if own := first.request.ExpectedSize(); own > 0 && own != size {
+			return cli.Usagef("lines %d and %d have different sizes for %s", first.line, again.line, first.name())
 		}
-		first.request.ExpectedSize = size
+		first.request.SetExpectedSize(size)
 	}
-	first.required = slices.Concat(first.required, again.required)
-	first.listed = slices.Concat(first.listed, again.listed)
-	first.note().Repeats = append(first.note().Repeats, again.entry.Line)
-	a := first.entry
-	b := again.entry
+	merged := first.edit()
+	merged.required = append(merged.required, again.read().required...)
+	merged.listed = append(merged.listed, again.read().listed...)
+	first.note().Repeats = append(first.note().Repeats, int(again.line))
+	a := merged.entry
+	b := again.read().entry
 	if (len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors)) || (len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers)) {
 		dl.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
 	}

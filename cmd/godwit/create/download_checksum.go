@@ -52,15 +52,16 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 		return cmp.Or(context.Cause(ctx), cli.Unreadable("--checksum-file", err))
 	}
 	for f := range dl.checks.each(all) {
-		sums, e := file.Find(f.request.Source, place.Literal(f.request.Destination))
+		own := f.read()
+		sums, e := file.Find(f.request.Source, place.Literal(f.request.Destination()))
 		switch {
 		case f.failed():
 		case e != nil:
 			return e
 		case len(sums) > 0:
-			f.required = append(slices.Clone(f.required), sums.Strongest())
-			f.listed = slices.Concat(f.listed, sums)
-		case len(f.required) > 0 || (len(f.entry.Checksums) > 0 && !f.fromMetalink):
+			f.edit().required = append(slices.Clone(own.required), sums.Strongest())
+			f.edit().listed = slices.Concat(own.listed, sums)
+		case len(own.required) > 0 || (len(own.entry.Checksums) > 0 && !own.fromMetalink):
 			dl.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
 		default:
 			return &cli.Error{
@@ -73,7 +74,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 }
 
 // name returns the name of the result for messages.
-func (f *file) name() string { return resultName(f.request.Destination) }
+func (f *file) name() string { return resultName(f.request.Destination()) }
 
 func resultName(url string) string { return cli.Printable(path.Base(place.NameInStore(url))) }
 
@@ -81,10 +82,11 @@ func resultName(url string) string { return cli.Printable(path.Base(place.NameIn
 // strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
 // checksum.
 func (dl *downloader) declareChecksums(f *file) error {
-	if len(f.required)+len(f.listed) == 0 {
+	own := f.read()
+	if len(own.required)+len(own.listed) == 0 {
 		return nil
 	}
-	all, conflict := content.Checksums{}.Add(slices.Concat(f.required, f.listed)...)
+	all, conflict := content.Checksums{}.Add(slices.Concat(own.required, own.listed)...)
 	if conflict != nil {
 		return &cli.Error{
 			Code:    string(conflict.Code),
@@ -96,7 +98,7 @@ func (dl *downloader) declareChecksums(f *file) error {
 	fits := func(sum content.Checksum) bool {
 		return sum.Algorithm == "sha256" || !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d != sum && d.Algorithm != "sha256" })
 	}
-	for _, sum := range f.required {
+	for _, sum := range own.required {
 		if !fits(sum) {
 			return cli.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", f.name())
 		}

@@ -34,7 +34,7 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 	case err != nil:
 		return nil, err
 	case len(all) == 1 && dl.input == "" && all[0].failed():
-		return nil, all[0].notes.Err
+		return nil, all[0].note().Err
 	}
 	if err := dl.requireChecksumFile(ctx, s, all); err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 	if err := dl.setName(later, f.hashedName()); err != nil {
 		return err
 	}
-	dl.LaterID = later.ID
+	dl.LaterID = later.ID()
 	earlier, err := dl.unfinishedName(ctx, s, f)
 	if err != nil {
 		return err
@@ -148,7 +148,7 @@ func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f 
 		}
 		name := place.Of(t.GetDestination().GetUrl()).NameInFolder()
 		named := *f.request
-		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
+		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID()) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
 			return name, nil
 		}
 	}
@@ -177,10 +177,10 @@ func (l *lateNames) apply(files []*file, answers []submit.Answer) {
 	l.count(files)
 	for _, f := range files {
 		if !f.nameless && l.writers[syncs.Fold(f.destinationKey())] > 1 {
-			f.notes.Err = l.addHash(f)
+			f.note().Err = l.addHash(f)
 		}
 		if l.FailedFile != "" {
-			f.notes.Text = manifest.Format(f.savedEntry())
+			f.note().Text = manifest.Format(f.savedEntry())
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (dl *downloader) reject(e manifest.Entry, err error) {
 }
 
 func (dl *downloader) rejectText(line int, text string, err error) {
-	r := &submit.Request{Line: line, Options: &dl.transfer, Notes: &submit.Notes{Err: err}}
+	r := &submit.Request{Line: int32(line), Options: &dl.transfer, Notes: &submit.Notes{Err: err}}
 	if dl.FailedFile != "" {
 		// The entry becomes a comment, because the saved list would otherwise be refused.
 		for line := range strings.Lines(cli.Describe(err).GetMessage() + "\n" + strings.TrimSpace(text)) {
@@ -69,10 +69,10 @@ func (dl *downloader) checkRejected() error {
 // lineRequests returns the requests for the valid and the rejected entries of the input file, in its order.
 func (dl *downloader) lineRequests(all []*file) []*submit.Request {
 	for _, f := range all {
-		if dl.FailedFile != "" {
+		if dl.FailedFile != "" && (f.extras != nil || f.askedName) {
 			f.note().Text = manifest.Format(f.savedEntry())
 		}
-		f.request.Line = f.entry.Line
+		f.request.Line = f.line
 	}
 	requests := append(requestsOf(all), dl.rejected...)
 	slices.SortStableFunc(requests, byLine)
@@ -81,11 +81,11 @@ func (dl *downloader) lineRequests(all []*file) []*submit.Request {
 
 // savedEntry returns the entry for --save-failed.
 func (f *file) savedEntry() manifest.Entry {
-	e := f.entry
-	e.Checksums = f.listed
+	e := f.read().entry
+	e.Checksums = f.read().listed
 	if f.askedName && !f.nameless && lacksName(e) {
 		// A shorter list may lack the collision that has added a hash to the name.
-		name := path.Base(place.NameInStore(f.request.Destination))
+		name := path.Base(place.NameInStore(f.request.Destination()))
 		e.Dest = destinationOf(manifest.Entry{Dest: "./" + name}, e.Dest)
 	}
 	return e

@@ -14,8 +14,8 @@ func (dl *downloader) checkLinkedFolders(all []*file) error {
 	}
 	resolved := map[string]string{}
 	names := map[string]int{}
-	for _, f := range all {
-		folder, _ := place.ParentURL(f.request.Destination)
+	for f := range dl.checks.each(all) {
+		folder, _ := place.ParentURL(f.request.Destination())
 		if _, known := resolved[folder]; known {
 			continue
 		}
@@ -24,13 +24,16 @@ func (dl *downloader) checkLinkedFolders(all []*file) error {
 			names[resolved[folder]]++
 		}
 	}
+	if len(names) == len(resolved) { // no folder has two names
+		return nil
+	}
 	writers := map[[2]string]*file{}
-	for _, f := range all {
-		folder, _ := place.ParentURL(f.request.Destination)
+	for f := range dl.checks.each(all) {
+		folder, _ := place.ParentURL(f.request.Destination())
 		if f.nameless || names[resolved[folder]] < 2 {
 			continue
 		}
-		key := [2]string{resolved[folder], strings.TrimPrefix(f.request.Destination, folder)}
+		key := [2]string{resolved[folder], strings.TrimPrefix(f.request.Destination(), folder)}
 		if first := writers[key]; first != nil && first.request.Source != f.request.Source {
 			return dl.errSameDestination(first, f)
 		}

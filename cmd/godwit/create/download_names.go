@@ -29,43 +29,41 @@ func (dl *downloader) asksServerForName(from operand) bool {
 
 // setName changes the last segment of a destination.
 func (dl *downloader) setName(r *submit.Request, name string) error {
-	folder, _ := path.Split(r.Destination)
-	r.Destination = place.BelowURL(folder, name)
+	dl.allDiffer = false
+	folder, _ := path.Split(r.Destination())
 	t := r.Message()
+	t.Destination.Url = place.BelowURL(folder, name)
 	if !dl.CustomID {
 		t.Id = ""
 	}
 	err := setDownloadID(t, dl.curl.data()...)
-	r.ID = t.GetId()
+	r.Rename(t.GetDestination().GetUrl(), t.GetId())
 	return err
 }
 
 // destinationKey distinguishes destinations, even those with the same URL in different accounts.
 func (f *file) destinationKey() string {
-	return address.Identity(f.request.Destination, f.request.Options.GetDestination())
+	return address.Identity(f.request.Destination(), f.request.Options.GetDestination())
 }
 
-// colliding returns the downloads that share their destination with a different URL.
-func colliding(all []*file) []*file {
-	firstID := make(map[string]string, len(all))
+// colliding returns the downloads that share their destination with a different URL. It changes its argument.
+func (dl *downloader) colliding(all []*file) []*file {
+	firstID := map[string]string{}
 	contested := map[string]bool{}
-	for _, f := range all {
+	for f := range dl.checks.each(all) {
 		if key := f.destinationKey(); firstID[key] == "" {
-			firstID[key] = f.request.ID
-		} else if firstID[key] != f.request.ID {
+			firstID[key] = f.request.ID()
+		} else if firstID[key] != f.request.ID() {
 			contested[key] = true
 		}
 	}
-	if len(contested) == 0 {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(all), func(f *file) bool { return !contested[f.destinationKey()] })
+	return slices.DeleteFunc(all, func(f *file) bool { return !contested[f.destinationKey()] })
 }
 
 // askOnCollision lets the servers name the files if several URLs end in the same word without an
 // extension, such as /1/archive and /2/archive. It returns its argument.
-func askOnCollision(all []*file) []*file {
-	for _, f := range colliding(all) {
+func (dl *downloader) askOnCollision(all []*file) []*file {
+	for _, f := range dl.colliding(dl.sharingDestinations(all)) {
 		if !f.named && path.Ext(f.name()) == "" && place.SchemeOf(f.request.Source).TakesHTTPOptions() {
 			f.nameless = true
 			f.askedName = true
@@ -78,7 +76,7 @@ func askOnCollision(all []*file) []*file {
 // destination, it adds a hash of the URL to each name that was left to the server. The hash is the
 // same in the next run.
 func (dl *downloader) separateNameless(all []*file) error {
-	for _, f := range colliding(slices.DeleteFunc(slices.Clone(all), func(f *file) bool { return f.nameless })) {
+	for _, f := range dl.colliding(slices.DeleteFunc(dl.sharingDestinations(all), func(f *file) bool { return f.nameless })) {
 		if !f.askedName || !dl.asksServerForName(operandAt(f.request.Source)) {
 			continue
 		}
@@ -113,10 +111,10 @@ func (f *file) hashedName() string {
 func nameHint(all []*file) func(*pb.Transfer) string {
 	// Hashes of the destinations keep a long list small. A collision would cost a needless hint.
 	seed := maphash.MakeSeed()
-	var namedAfterURL []uint64
+	namedAfterURL := make([]uint64, 0, len(all))
 	for _, f := range all {
 		if !f.named && !f.askedName {
-			namedAfterURL = append(namedAfterURL, maphash.String(seed, f.request.Destination))
+			namedAfterURL = append(namedAfterURL, maphash.String(seed, f.request.Destination()))
 		}
 	}
 	slices.Sort(namedAfterURL)

@@ -17,44 +17,70 @@ type operands struct {
 	from, to operand
 	// nameInFolder is the path that the file gets if the destination is a folder; see targetName.
 	nameInFolder string
-}
-
-// file is one copy that a command asks for.
-type file struct {
-	// operands is nil once get has prepared the file, because they would take a quarter of the memory of a list.
-	*operands
-	// request is nil until the file is prepared.
-	request *submit.Request
-
+	// keepsName reports that in a folder the file has the exact name of its source.
+	keepsName bool
 	// entry has what a list says about a download. On the command line, its Line is the position among
 	// the URLs.
 	entry manifest.Entry
-	// required are the checksums that the user has given, all of which are checked. listed are the
-	// checksums from lists and documents, of which the strongest is checked.
-	required, listed []content.Checksum
-	// notes is nil for most files.
-	notes *submit.Notes
-	// keepsName reports that in a folder the file has the exact name of its source.
-	keepsName bool
+}
+
+// file is one copy that a command asks for. A list has one for each line, so what most lines lack is in extras.
+type file struct {
+	// operands is nil once get has prepared the file.
+	*operands
+	// request is nil until the file is prepared.
+	request *submit.Request
+	// extras may be nil; see [file.read] and [file.edit].
+	extras *extras
+
+	// line is the Line of the entry of a prepared download.
+	line int32
 	// named reports that the destination has an explicit name. nameless reports that the server has
 	// yet to supply the name. askedName reports that the name is left to the server, and stays set
 	// after the server has supplied it.
 	named, nameless, askedName bool
 	// absolute reports that the destination does not depend on --directory-prefix.
-	absolute     bool
+	absolute bool
+}
+
+// extras has what only some prepared files need.
+type extras struct {
+	// entry may lack its destination, unless the command has --save-failed.
+	entry manifest.Entry
+	// required are the checksums that the user has given, all of which are checked. listed are the
+	// checksums from lists and documents, of which the strongest is checked.
+	required, listed []content.Checksum
+	// notes is nil for most files.
+	notes        *submit.Notes
 	fromMetalink bool
+}
+
+// read returns a copy of the extras of a prepared file.
+func (f *file) read() extras {
+	if f.extras == nil {
+		return extras{entry: manifest.Entry{Line: int(f.line), URL: f.request.Source}}
+	}
+	return *f.extras
+}
+
+// edit returns the extras of a prepared file, which it creates if necessary.
+func (f *file) edit() *extras {
+	if f.extras == nil {
+		f.extras = new(f.read())
+	}
+	return f.extras
 }
 
 // note returns the notes of the file, which it creates if necessary.
 func (f *file) note() *submit.Notes {
-	if f.notes == nil {
-		f.notes = &submit.Notes{}
+	if f.edit().notes == nil {
+		f.extras.notes = &submit.Notes{}
 	}
-	return f.notes
+	return f.extras.notes
 }
 
 // failed reports whether the file gets no transfer, because its name is unknown.
-func (f *file) failed() bool { return f.notes != nil && f.notes.Err != nil }
+func (f *file) failed() bool { return f.read().notes != nil && f.note().Err != nil }
 
 // targetName returns the path that the file gets in a destination folder.
 func (f *file) targetName() (string, error) {
@@ -80,9 +106,11 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 			return cli.Usagef("--dry-run lists files; it does not apply to forms, requests with a body, or standard input and output")
 		}
 	}
-	options := make([]*pb.Transfer, len(all))
+	var options []*pb.Transfer
 	for i, f := range all {
-		options[i] = f.request.Options
+		if i == 0 || f.request.Options != all[i-1].request.Options {
+			options = append(options, f.request.Options)
+		}
 	}
 	c.fitPatience(ctx, s, options...)
 	if r == downloads {
@@ -111,11 +139,11 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		return cli.Usagef("--webhook sends an event for each file, so several files need --webhook-secret-file; " +
 			"for one event, use --completion-group")
 	case c.sync.GetDryRun():
-		return c.Preview(requests(all))
+		return c.Preview(ctx, requests(all))
 	case c.stdout.chosen:
 		return c.ToStdout(ctx, s, all[0].request.Message())
 	case isList:
-		if err := c.newSpellingCheck(s).addFiles(ctx, all); err != nil {
+		if err := c.newSpellingCheck(s).addFiles(ctx, c.checks.sharing(all, (*file).spelling)); err != nil {
 			return err
 		}
 		return c.RunAll(ctx, s, requests(all))
@@ -136,9 +164,13 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	return c.uploader.adviseLocalFile(all[0].from, c.RunOne(ctx, s, t))
 }
 
+// uses yields the uses of files, but only one of a series that no condition can tell apart.
 func (c *fileCopier) uses(all []*file) iter.Seq[use] {
 	return func(yield func(use) bool) {
-		for _, f := range all {
+		for i, f := range all {
+			if i > 0 && f.request.SharesDetails(all[i-1].request) && f.absolute == all[i-1].absolute && f.named == all[i-1].named {
+				continue
+			}
 			if !yield(use{Transfer: f.request.Message(), stdout: c.stdout.chosen, absolute: f.absolute, named: f.named}) {
 				return
 			}
@@ -150,7 +182,7 @@ func requestsOf(all []*file) []*submit.Request {
 	requests := make([]*submit.Request, len(all))
 	for i, f := range all {
 		requests[i] = f.request
-		requests[i].Notes = f.notes
+		requests[i].Notes = f.read().notes
 	}
 	return requests
 }

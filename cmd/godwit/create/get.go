@@ -197,7 +197,7 @@ func (c *getCommand) localRequests(args []string) ([]*file, error) {
 		}
 		all = append(all, found...)
 	}
-	return c.downloader.distinct(askOnCollision(all))
+	return c.downloader.distinct(c.downloader.askOnCollision(all))
 }
 
 // endsWithDestination reports whether the last of several arguments is DEST. A DEST may be called

@@ -1,10 +1,12 @@
 package create
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"os"
 	"path"
+	"runtime"
 	"strings"
 
 	"godwit/cmd/godwit/address"
@@ -21,6 +23,8 @@ type listReader struct {
 	*command
 	// folderGiven reports that folder is the argument after a list, not the value of --directory-prefix.
 	folderGiven bool
+	// current is reused for each entry, because garbage is expensive beside a long list.
+	current operands
 }
 
 // readList returns the downloads of a local input file, and none if the list is on a server.
@@ -50,28 +54,33 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, err := r.parseList(saved, r.base)
-	if err != nil {
-		return nil, err
-	}
-	if !list.Metalink { // its destinations are never remotes
-		r.keepValid(&list, func(e *manifest.Entry) error { return cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest)) })
-	}
-	return r.listRequests(list)
+	return r.listRequests(saved, func(e *manifest.Entry, inMetalink bool) error {
+		if inMetalink { // its destinations are never remotes
+			return nil
+		}
+		return cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest))
+	})
 }
 
-// keepValid rejects the entries for which check returns an error. The function may change an entry.
-func (r *listReader) keepValid(list *manifest.List, check func(*manifest.Entry) error) {
+// entryCheck returns the error of an entry of the input file, which it may also change.
+type entryCheck func(e *manifest.Entry, inMetalink bool) error
+
+// validEntries rejects the invalid entries of the input file, and returns the others.
+func (r *listReader) validEntries(list manifest.List, check entryCheck) []manifest.Entry {
 	valid := list.Entries[:0]
 	for i := range list.Entries {
 		e := &list.Entries[i]
-		if err := check(e); err != nil {
+		err := check(e, list.Metalink)
+		if err == nil && e.Dest == standardStream {
+			err = cli.Usagef("a download of a list cannot go to standard output")
+		}
+		if err != nil {
 			r.downloader.reject(*e, atLine(err, e.Line))
 		} else {
 			valid = append(valid, *e)
 		}
 	}
-	list.Entries = valid
+	return valid
 }
 
 // fetchList returns the downloads of a list on a server. Such a list cannot write outside the folder
@@ -89,11 +98,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	if err != nil {
 		return nil, cli.WithLocation(err, "--input-file")
 	}
-	list, err := r.parseList(saved, r.base)
-	if err != nil {
-		return nil, err
-	}
-	r.keepValid(&list, func(e *manifest.Entry) error {
+	all, err := r.listRequests(saved, func(e *manifest.Entry, _ bool) error {
 		// A list that is stored on a remote may name files of the same remote.
 		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
 			return cli.Usagef("the list has no URL of a server here; relative URLs need --base")
@@ -104,16 +109,15 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 		}
 		return nil
 	})
-	all, err := r.listRequests(list)
 	for _, f := range all {
 		r.dropDocumentLogin(f, r.input)
 	}
 	return all, err
 }
 
-// parseList reads a list and prints its warnings.
-func (r *listReader) parseList(saved []byte, base string) (manifest.List, error) {
-	options := manifest.Options{Base: base, MaxBytes: cli.MaxList, URLColumn: r.urlColumn, SkipInvalid: true, IsRemote: r.places.Names}
+// parseList reads a list and prints its warnings. For take, which may be nil, see [manifest.Options.Take].
+func (r *listReader) parseList(saved []byte, base string, take func(manifest.List)) (manifest.List, error) {
+	options := manifest.Options{Base: base, MaxBytes: cli.MaxList, URLColumn: r.urlColumn, SkipInvalid: true, IsRemote: r.places.Names, Take: take}
 	list, err := manifest.Parse(saved, options)
 	if err != nil {
 		return list, listError(err)
@@ -145,26 +149,40 @@ func (r *listReader) plainName(name string) string {
 }
 
 // listRequests makes the downloads of the input file.
-func (r *listReader) listRequests(list manifest.List) ([]*file, error) {
-	r.keepValid(&list, func(e *manifest.Entry) error {
-		if e.Dest == standardStream {
-			return cli.Usagef("a download of a list cannot go to standard output")
+func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, error) {
+	var all []*file
+	var failed error
+	take := func(part manifest.List) {
+		if failed != nil {
+			return
 		}
-		return nil
-	})
-	if len(list.Entries)+len(r.downloader.rejected) == 0 {
-		r.warn("the list contains no URLs")
+		if len(all) == 0 && len(part.Entries) >= longList {
+			runtime.GC() // the last collection has counted the text twice, and would let the heap grow accordingly
+		}
+		var files []*file
+		files, failed = r.entryRequests(r.validEntries(part, check))
+		for _, f := range files {
+			if part.Metalink {
+				f.edit().fromMetalink = true
+			}
+		}
+		all = append(all, files...)
+		tuneCollector(len(all))
 	}
-	r.PipedList = isPipe(r.input)
-	tuneCollector(len(list.Entries))
-	all, err := r.entryRequests(list.Entries)
+	tuneCollector(bytes.Count(saved, []byte("\n"))) // too few for a compressed list, which take corrects
+	rest, err := r.parseList(saved, r.base, take)
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range all {
-		f.fromMetalink = list.Metalink
+	take(rest)
+	if failed != nil {
+		return nil, failed
 	}
-	return r.downloader.distinct(askOnCollision(all))
+	if len(all)+len(r.downloader.rejected) == 0 {
+		r.warn("the list contains no URLs")
+	}
+	r.PipedList = isPipe(r.input)
+	return r.downloader.distinct(r.downloader.askOnCollision(all))
 }
 
 // isSameFile reports whether two paths, which may be "", name one file.
@@ -251,7 +269,9 @@ func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 
 // entryRequest makes the download of an entry.
 func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
-	f = &file{operands: &operands{}, entry: e, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}
+	e.URL = strings.Clone(e.URL) // the rest of its line can then be freed
+	r.current = operands{entry: e}
+	f = &file{operands: &r.current, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}
 	if f.from, err = r.locator.resolve(e.URL); err != nil {
 		return nil, err
 	}
@@ -280,7 +300,7 @@ func (r *listReader) dropDocumentLogin(f *file, document string) {
 	bare, _ := place.CutLogin(document)
 	t := f.request.Message()
 	r.connector.dropCredentials(t, bare)
-	_, userinfo := place.CutLogin(f.entry.URL)
+	_, userinfo := place.CutLogin(f.read().entry.URL)
 	t.Headers = login.Add(t.GetHeaders(), userinfo)
 	f.request = r.downloader.requests.Pack(t)
 }

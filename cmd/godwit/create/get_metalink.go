@@ -52,7 +52,7 @@ func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
 
 // followMetalinks replaces the download of each Metalink with the downloads of its files.
 func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
-	var out []*file
+	out := make([]*file, 0, len(all))
 	for _, f := range all {
 		files, err := r.followMetalink(ctx, s, f)
 		if err != nil {
@@ -68,8 +68,7 @@ func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, al
 // name, or if the Metalink is in a store (a folder or S3).
 func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
 	url := f.request.Source
-	to := f.request.Destination
-	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(to)) || place.SchemeOf(url).IsStore() {
+	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(f.request.Destination())) || place.SchemeOf(url).IsStore() {
 		return []*file{f}, nil
 	}
 	t := f.request.Message()
@@ -77,10 +76,11 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 	if err != nil || !manifest.LooksLikeMetalink(saved) {
 		return []*file{f}, err
 	}
-	files, err := r.metalinkFiles(saved, f.entry)
+	files, err := r.metalinkFiles(saved, f.read().entry)
 	if err != nil {
 		return nil, err
 	}
+	to := f.request.Destination()
 	if name, below, short := remote.Cut(r.places.Short(t.GetDestination())); short {
 		to = name + ":/" + below
 	}
@@ -95,7 +95,7 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 			files[i].Dest = place.BelowURL(to+"/", files[i].Dest)
 		}
 	}
-	all, err := r.metalinkRequests(files, f.entry)
+	all, err := r.metalinkRequests(files, f.read().entry)
 	for _, one := range all {
 		one.absolute = f.absolute
 		if r.isStoredList() {
@@ -109,7 +109,7 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 // metalinkFiles returns the files of a Metalink with the options of outer, the Metalink's entry on
 // the command line or in the list.
 func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
-	list, err := r.parseList(saved, "")
+	list, err := r.parseList(saved, "", nil)
 	if err != nil {
 		return nil, err
 	}
@@ -139,10 +139,11 @@ func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 func (r *listReader) metalinkRequests(files []manifest.Entry, outer manifest.Entry) ([]*file, error) {
 	all, err := r.entryRequests(files)
 	for _, f := range all {
-		f.fromMetalink = true
+		own := f.edit()
+		own.fromMetalink = true
 		if len(outer.Checksums) > 0 {
-			f.required = append(f.required, outer.Checksums.Strongest())
-			f.listed = slices.Concat(f.listed, outer.Checksums)
+			own.required = append(own.required, outer.Checksums.Strongest())
+			own.listed = slices.Concat(own.listed, outer.Checksums)
 		}
 	}
 	return all, err

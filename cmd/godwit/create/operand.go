@@ -60,6 +60,9 @@ type locator struct {
 
 // resolve returns the operand for a URL, a path or REMOTE:PATH. It takes the text as it is.
 func (l *locator) resolve(text string) (operand, error) {
+	if !l.places.Names(text) {
+		return operandAt(text), nil
+	}
 	m, err := l.places.Resolve(text)
 	if err != nil {
 		return operand{}, err

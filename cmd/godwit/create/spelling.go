@@ -40,15 +40,27 @@ func (inv *invocation) newSpellingCheck(s *session.Session) *spellingCheck {
 // addFiles adds the destinations of prepared files.
 func (c *spellingCheck) addFiles(ctx context.Context, all []*file) error {
 	for f := range c.checks.each(all) {
-		url := f.request.Destination
-		if name := f.request.Options.GetUpload().GetName(); name != "" && f.to.IsFolder() {
-			url = urlIn(url, name)
-		}
-		if err := c.add(ctx, url, f.request.Options); err != nil {
+		if err := c.add(ctx, f.writtenURL(), f.request.Options); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// writtenURL returns the URL that a prepared file is written to.
+func (f *file) writtenURL() string {
+	if name := f.request.Options.GetUpload().GetName(); name != "" && f.to.IsFolder() {
+		return urlIn(f.request.Destination(), name)
+	}
+	return f.request.Destination()
+}
+
+func (f *file) spelling() string { return spellingOf(f.writtenURL()) }
+
+// spellingOf returns a text that is equal for URLs which may be one file.
+func spellingOf(url string) string {
+	to := place.Of(url)
+	return to.Host() + syncs.Fold(to.Path())
 }
 
 // add adds the URL of a destination. The transfer t has its login.
@@ -56,8 +68,7 @@ func (c *spellingCheck) add(ctx context.Context, url string, t *pb.Transfer) err
 	if !syncs.MayFold(place.SchemeOf(url)) || c.sync.GetDryRun() { // a dry run writes no probe
 		return nil
 	}
-	to := place.Of(url)
-	key := to.Host() + syncs.Fold(to.Path())
+	key := spellingOf(url)
 	first, found := c.first[key]
 	if !found {
 		c.first[key] = url

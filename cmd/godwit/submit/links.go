@@ -16,6 +16,9 @@ const maxLinks = 40
 // file to which it points. Without such links there is one round. With --detach and a server, nothing waits
 // between the rounds.
 func linksFirst(all []*outcome) [][]*outcome {
+	if !slices.ContainsFunc(all, func(o *outcome) bool { return o.want.Options.GetRemoveSource() }) {
+		return [][]*outcome{all}
+	}
 	byLength := map[int][]*outcome{}
 	for _, o := range all {
 		length := 0

@@ -27,6 +27,9 @@ const (
 // maxListedDownloads bounds the earlier downloads that are kept in memory, at about 3 KiB each.
 const maxListedDownloads = 20_000
 
+// maxHints bounds the states that are kept for their hints. Only one hint is printed, and every file may have one.
+const maxHints = 1000
+
 // RunAll runs a list of transfers, many at a time. It clears the list, so that finished requests can be freed.
 func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request) error {
 	paced, err := r.isPaced(all, s.Embedded(), config.OwnMemory())
@@ -74,14 +77,16 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	}
 	l.settleAll(results.kept())
 	rest := r.runRounds(ctx, l)
-	l.revise(ctx, results.kept(), r.Revise)
+	kept := results.kept()
+	l.revise(ctx, kept, r.Revise)
 	if ctx.Err() != nil {
-		l.stop(ctx, rest)
-		l.refresh(ctx)
+		l.stop(ctx, kept, rest)
+		l.refresh(ctx, kept)
 	}
-	l.settleAll(results.kept())
+	l.settleAll(kept)
 	display.Close()
-	for _, o := range results.kept() {
+	kept = results.kept()
+	for _, o := range kept {
 		if !o.done && ctx.Err() == nil {
 			r.AwaitWebhook(ctx, s, o.last)
 		}
@@ -90,11 +95,11 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	if s.Embedded() {
 		left = pb.Transfer_PAUSED
 	}
-	logErr := log.close(results.kept(), left, context.Cause(ctx))
-	err = r.report(ctx, s, results, time.Since(started))
+	logErr := log.close(kept, left, context.Cause(ctx))
+	err = r.report(ctx, s, results, kept, time.Since(started))
 	if ctx.Err() != nil {
 		l.saveRest(ctx, rest, r.note)
-		r.printHowToContinue(s, results.kept(), context.Cause(ctx))
+		r.printHowToContinue(s, kept, context.Cause(ctx))
 	}
 	return cmp.Or(logErr, err)
 }
@@ -128,7 +133,7 @@ func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 
 // isReported reports whether the command needs the whole state of a transfer after the list has ended.
 func (r *Runner) isReported(t *pb.Transfer) bool {
-	return r.App.Structured() || !isRoutine(t) || (r.Hint != nil && r.Hint(t) != "")
+	return r.App.Structured() || !isRoutine(t) || (r.Hint != nil && r.Hint(t) != "" && r.hints.Add(1) <= maxHints)
 }
 
 // listRun submits and follows many transfers.
@@ -183,7 +188,7 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 			revised := new(Packer).Pack(want)
 			revised.Line = o.want.Line
 			revised.Notes = o.want.Notes
-			*o = outcome{want: revised, index: o.index}
+			*o = outcome{want: revised, index: o.index, state: notBegun}
 			l.run(ctx, all[i:i+1])
 		}
 	}
@@ -237,6 +242,7 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 		if o.id != "" || stopped {
 			continue
 		}
+		o.activate()
 		q := l.acquirerFor(ctx, o.want, completed[o])
 		g.Go(func() error {
 			found, err := q.acquire(ctx, o.want.Message())
@@ -307,11 +313,9 @@ func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]
 
 // begin records the state in which the command has found or created a transfer.
 func (l *listRun) begin(o *outcome, t *pb.Transfer) {
+	o.activate()
 	o.update(t)
-	o.id = o.want.ID // equal ids share their memory
-	if o.id != t.GetId() {
-		o.id = t.GetId()
-	}
+	o.id = t.GetId()
 	o.resumed = t.GetProgress().GetBytesDone()
 	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow shows it
 		l.display.Show(t)

@@ -11,6 +11,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -97,7 +98,7 @@ func (g *resultLog) writeReport(w io.Writer, o *outcome, status pb.Transfer_Stat
 	if cause != nil {
 		line.Code = cli.Describe(cause).GetCode()
 	}
-	for _, line.Line = range append([]int{o.want.Line}, o.want.notes().Repeats...) {
+	for _, line.Line = range append([]int{int(o.want.Line)}, o.want.notes().Repeats...) {
 		g.err = cmp.Or(g.err, json.NewEncoder(w).Encode(line))
 	}
 }
@@ -122,7 +123,7 @@ func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error
 		w := bufio.NewWriter(g.failed)
 		for _, o := range all {
 			if !o.logged || o.failure() != nil {
-				fmt.Fprint(w, o.want.notes().Text)
+				fmt.Fprint(w, cmp.Or(o.want.notes().Text, manifest.Format(manifest.Entry{URL: o.want.Source})))
 			}
 		}
 		err := cmp.Or(w.Flush(), g.failed.Close())

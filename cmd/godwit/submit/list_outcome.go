@@ -19,6 +19,22 @@ type outcome struct {
 	want *Request
 	// index is the request's place in the list.
 	index int
+	// state is notBegun until [outcome.activate] is called, so that a line that waits takes little memory.
+	*state
+}
+
+// notBegun is shared, and must not be changed.
+var notBegun = new(state)
+
+// activate lets the state be changed.
+func (o *outcome) activate() {
+	if o.state == notBegun {
+		o.state = new(state)
+	}
+}
+
+// state is what the command knows about a transfer of a list.
+type state struct {
 	// id is "" until the transfer is found or created. status and position are those of its last state.
 	id       string
 	position int64
@@ -90,10 +106,10 @@ func (o *outcome) path() string {
 	if o.want.notes().Err != nil {
 		return ""
 	}
-	if path, isFile := place.FilePath(o.want.Destination); isFile {
+	if path, isFile := place.FilePath(o.want.Destination()); isFile {
 		return path
 	}
-	return place.ShownLocation(o.want.Destination) + o.want.Options.GetUpload().GetName()
+	return place.ShownLocation(o.want.Destination()) + o.want.Options.GetUpload().GetName()
 }
 
 // message returns the transfer for -o json, or nil. A line of an input file that has failed always has one.
@@ -108,7 +124,7 @@ func (o *outcome) message() *pb.Transfer {
 		t.Error = cli.Describe(o.failure())
 	}
 	if t != nil {
-		t.Line = new(int32(o.want.Line))
+		t.Line = new(o.want.Line)
 	}
 	return t
 }

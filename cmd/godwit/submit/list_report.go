@@ -14,9 +14,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// report prints the results of all transfers and returns the command's error.
-func (r *Runner) report(ctx context.Context, s *session.Session, results *results, elapsed time.Duration) error {
-	all := results.kept()
+// report prints the results of all transfers and returns the command's error. all are those that results has kept.
+func (r *Runner) report(ctx context.Context, s *session.Session, results *results, all []*outcome, elapsed time.Duration) error {
 	total := len(results.outcomes)
 	list := &pb.ListTransfersResponse{}
 	for _, o := range all {
@@ -39,7 +38,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 		SettleDoubts(ctx, s, func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}
-	sum := results.summary()
+	sum := results.summary(all)
 	err := r.App.Print(list, func(w io.Writer) {
 		switch {
 		case r.Detached() || r.NoStart:

@@ -20,7 +20,10 @@ type results struct {
 func newResults(all []*Request) *results {
 	r := &results{outcomes: make([]*outcome, len(all)), counted: progress.ListSummary{Verb: "downloaded"}}
 	for i, want := range all {
-		r.outcomes[i] = &outcome{want: want, index: i, err: want.notes().Err}
+		r.outcomes[i] = &outcome{want: want, index: i, state: notBegun}
+		if err := want.notes().Err; err != nil {
+			r.outcomes[i].state = &state{err: err}
+		}
 		if r.first == nil && want.Source != "" {
 			r.first = want
 		}
@@ -54,13 +57,13 @@ func (r *results) unsubmitted() []*outcome {
 	return slices.DeleteFunc(r.kept(), func(o *outcome) bool { return o.id != "" || o.ended() || o.want.notes().Err != nil })
 }
 
-// summary counts all outcomes. No transfer may be followed meanwhile.
-func (r *results) summary() progress.ListSummary {
+// summary adds the kept outcomes to the released ones. No transfer may be followed meanwhile.
+func (r *results) summary(kept []*outcome) progress.ListSummary {
 	sum := r.counted
 	if sum.Kept+sum.Moved == 0 && r.first != nil {
 		sum.Verb = progress.Verb(r.first.Message())
 	}
-	for _, o := range r.kept() {
+	for _, o := range kept {
 		o.addTo(&sum)
 	}
 	return sum

@@ -19,9 +19,9 @@ import (
 const maxSavedRest = 5000
 
 // stop ends the work of an interrupted command. The outcomes in rest have no transfers yet.
-func (l *listRun) stop(ctx context.Context, rest []*outcome) {
+func (l *listRun) stop(ctx context.Context, all, rest []*outcome) {
 	if l.session.Embedded() {
-		l.session.Halt(unfinishedIDs(l.results.kept())...)
+		l.session.Halt(unfinishedIDs(all)...)
 		return
 	}
 	for chunk := range slices.Chunk(rest, watchedChunkSize) { // a server continues the whole list
@@ -33,12 +33,12 @@ func (l *listRun) stop(ctx context.Context, rest []*outcome) {
 const refreshTimeout = 3 * time.Second
 
 // refresh reads the states of unfinished transfers once more, because the watches lag behind.
-func (l *listRun) refresh(ctx context.Context) {
+func (l *listRun) refresh(ctx context.Context, all []*outcome) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refreshTimeout)
 	defer cancel()
 	var g errgroup.Group
 	g.SetLimit(session.MaxCalls)
-	for _, o := range l.results.kept() {
+	for _, o := range all {
 		if !o.unfinished() || o.logged || ctx.Err() != nil {
 			continue
 		}

@@ -179,6 +179,7 @@ func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all [
 				o.want.Notes.Naming = nil
 				// After an interruption, a collision with a name that has not arrived would be missed.
 				o.want.Notes.Err = cmp.Or(o.want.Notes.Err, context.Cause(ctx))
+				o.activate()
 				o.err = o.want.Notes.Err
 				own.settle(o)
 			}

@@ -2,6 +2,7 @@ package submit
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 
@@ -11,13 +12,16 @@ import (
 )
 
 // Preview prints the two ends of each transfer, and creates none.
-func (r *Runner) Preview(all []*Request) error {
+func (r *Runner) Preview(ctx context.Context, all []*Request) error {
 	list := &pb.ListTransfersResponse{}
 	failed := 0
 	for _, want := range all {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 		if err := want.notes().Err; err != nil {
 			failed++
-			fmt.Fprintln(r.App.Stderr, failureLine(&outcome{want: want, err: err}))
+			fmt.Fprintln(r.App.Stderr, failureLine(&outcome{want: want, state: &state{err: err}}))
 			continue
 		}
 		t := want.Message()

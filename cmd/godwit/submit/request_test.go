@@ -40,9 +40,9 @@ func TestPackedRequestsKeepTheirMessages(t *testing.T) {
 func TestIsDownload(t *testing.T) {
 	const file, object = "file:///a", "s3://bucket/a"
 	for r, want := range map[*Request]bool{
-		{Source: object, Destination: file}:                                            true,
-		{Source: file, Destination: object}:                                            false,
-		{Source: object, Destination: file, Options: &pb.Transfer{RemoveSource: true}}: false,
+		{Source: object, name: file}: true,
+		{Source: file, name: object}: false,
+		{Source: object, name: file, Options: &pb.Transfer{RemoveSource: true}}: false,
 	} {
 		if r.isDownload() != want {
 			t.Errorf("%+v: want %t", r, want)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -55,6 +56,7 @@ type Runner struct {
 	Hint func(*pb.Transfer) string
 
 	timeout time.Duration
+	hints   atomic.Int64
 }
 
 // Detached reports whether the command does not wait.
