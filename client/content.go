@@ -16,8 +16,8 @@ import (
 )
 
 // Content gives random access to the content of a download, even while the download runs: reads
-// wait for bytes that have not arrived yet. If the content changes, reads fail with
-// "source.changed".
+// wait for bytes that have not arrived yet, also before the start and during a pause. If the content
+// changes, reads fail with "source.changed".
 //
 // ReadAt is safe for concurrent use; Read and Seek are not.
 type Content struct {
@@ -42,7 +42,7 @@ func (c *Client) Content(ctx context.Context, id string) (*Content, error) {
 	b := &Content{c: c, ctx: ctx, id: id}
 	retry := newReconnect(c)
 	for {
-		resp, failure := b.request(retry.next(), http.MethodHead, 0, 0)
+		resp, failure := b.head(retry.next())
 		if failure == nil {
 			_ = resp.Body.Close()
 			b.size = resp.ContentLength
@@ -57,7 +57,7 @@ func (c *Client) Content(ctx context.Context, id string) (*Content, error) {
 			b.etag = resp.Header.Get("ETag")
 			return b, nil
 		}
-		if final := retry.wait(ctx, failure); final != nil {
+		if final := b.wait(retry, failure); final != nil {
 			return nil, final
 		}
 	}
@@ -148,7 +148,7 @@ func (s *rangeReader) Read(p []byte) (int, error) {
 		}
 		if failure != nil {
 			s.close()
-			if final := s.retry.wait(s.ctx, failure); final != nil {
+			if final := s.wait(s.retry, failure); final != nil {
 				return 0, final
 			}
 		}
@@ -161,7 +161,7 @@ func (s *rangeReader) Read(p []byte) (int, error) {
 
 func (s *rangeReader) read(p []byte) (int, *Error) {
 	if s.body == nil {
-		resp, failure := s.request(s.retry.next(), http.MethodGet, s.next, s.end)
+		resp, failure := s.get(s.retry.next(), s.next, s.end)
 		if failure != nil {
 			return 0, failure
 		}
@@ -176,39 +176,63 @@ func (s *rangeReader) read(p []byte) (int, *Error) {
 
 const opContent = "read content"
 
-// request sends one request to one server.
-func (b *Content) request(s *server, method string, from, to int64) (*http.Response, *Error) {
-	req, err := http.NewRequestWithContext(b.ctx, method, s.base+contentPath(b.id), nil)
+// pausedWait is how long a server holds a request for a paused transfer. Proxies end a silent request after a minute.
+const pausedWait = "20s"
+
+// wait pauses before the next request, or returns the final error. A server that reports a paused
+// transfer has responded, so a pause may last longer than [Config.ReconnectFor].
+func (b *Content) wait(retry *reconnect, failure *Error) *Error {
+	if failure.Code == codePaused {
+		retry.ok()
+		return retry.pause(b.ctx, failure)
+	}
+	return retry.wait(b.ctx, failure)
+}
+
+// head asks one server for the size and the version of the content.
+func (b *Content) head(s *server) (*http.Response, *Error) {
+	resp, failure := b.send(s, http.MethodHead, "?wait="+pausedWait, http.Header{})
+	if failure != nil || resp.StatusCode == http.StatusOK {
+		return resp, failure
+	}
+	_ = resp.Body.Close()
+	// A response to HEAD has no body with the reason.
+	if resp, failure = b.send(s, http.MethodGet, "", http.Header{}); failure != nil {
+		return nil, failure
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if resp.StatusCode == http.StatusOK { // the transfer has been resumed meanwhile, for example
+		return nil, &Error{Op: opContent, ID: b.id, Code: CodeUnreachable, Message: "the server was not ready", Retryable: true}
+	}
+	return nil, b.readError(resp)
+}
+
+// get asks one server for a range of the content.
+func (b *Content) get(s *server, from, to int64) (*http.Response, *Error) {
+	header := http.Header{}
+	if b.etag != "" {
+		header.Set("Range", fmt.Sprintf("bytes=%d-%d", from, to-1))
+		header.Set("If-Match", b.etag)
+	}
+	resp, failure := b.send(s, http.MethodGet, "?wait="+pausedWait, header)
+	if failure != nil || resp.StatusCode == http.StatusPartialContent {
+		return resp, failure
+	}
+	defer func() { _ = resp.Body.Close() }()
+	return nil, b.readError(resp)
+}
+
+func (b *Content) send(s *server, method, query string, header http.Header) (*http.Response, *Error) {
+	req, err := http.NewRequestWithContext(b.ctx, method, s.base+contentPath(b.id)+query, nil)
 	if err != nil {
 		return nil, &Error{Op: opContent, ID: b.id, Code: CodeInvalid, Message: err.Error(), Err: err}
 	}
-	if method == http.MethodGet && b.etag != "" {
-		req.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", from, to-1))
-		req.Header.Set("If-Match", b.etag)
-	}
+	req.Header = header
 	resp, err := s.client.Do(req)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, translate(b.ctx, opContent, b.id, err)
-	case resp.StatusCode == http.StatusPartialContent, method == http.MethodHead && resp.StatusCode == http.StatusOK:
-		return resp, nil
 	}
-	defer func() { _ = resp.Body.Close() }()
-	if method == http.MethodHead { // a response to HEAD has no body with the reason
-		resp, failure := b.request(s, http.MethodGet, 0, 1)
-		if failure == nil {
-			_ = resp.Body.Close()
-			failure = &Error{
-				Op:        opContent,
-				ID:        b.id,
-				Code:      CodeUnreachable,
-				Message:   "the server was not ready",
-				Retryable: true,
-			}
-		}
-		return nil, failure
-	}
-	return nil, b.readError(resp)
+	return resp, nil
 }
 
 // readError returns the error in a response.
@@ -236,7 +260,8 @@ func (b *Content) readError(resp *http.Response) *Error {
 func contentPath(id string) string { return "/v1/transfers/" + url.PathEscape(id) + "/content" }
 
 // LinkContent returns a URL at which anyone can read the content of a download without a token. The
-// URL is valid for ttl, which is at most a week; 0 means a day.
+// URL is valid for ttl, which is at most a week; 0 means a day. An engine has no address, and fails with
+// "server.required".
 func (c *Client) LinkContent(ctx context.Context, id string, ttl time.Duration) (link string, expires time.Time, err error) {
 	req := &pb.LinkContentRequest{Id: id}
 	if ttl != 0 {

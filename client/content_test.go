@@ -140,14 +140,48 @@ func TestContentChanges(t *testing.T) {
 func TestContentIsRefused(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusConflict)
-		fmt.Fprint(w, `{"code":"failed_precondition","details":[{"type":"godwit.v1.Error","debug":{"code":"transfer.paused","message":"it is paused"}}]}`)
+		fmt.Fprint(w, `{"code":"failed_precondition","details":[{"type":"godwit.v1.Error","debug":{"code":"result.not_ready","message":"it has failed"}}]}`)
 	}))
 	defer server.Close()
 	c, err := New(Config{Servers: []string{server.URL}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Content(t.Context(), "a"); CodeOf(err) != "transfer.paused" {
+	if _, err := c.Content(t.Context(), "a"); CodeOf(err) != "result.not_ready" {
 		t.Error(err)
+	}
+}
+
+// The server reports a pause to the first requests for the size, and again to the first for bytes. The
+// pause may also end between the request for the size and the request for the reason.
+func TestContentWaitsDuringAPause(t *testing.T) {
+	for _, refusals := range []int32{3, 4} {
+		body := randomBytes(100)
+		s := &contentServer{}
+		s.body.Store(&body)
+		var left atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if left.Add(-1) < 0 {
+				s.ServeHTTP(w, r)
+				return
+			}
+			w.WriteHeader(http.StatusConflict)
+			fmt.Fprint(w, `{"details":[{"debug":{"code":"transfer.paused"}}]}`)
+		}))
+		defer server.Close()
+		c, err := New(Config{Servers: []string{server.URL}, MinBackoff: time.Microsecond, MaxBackoff: time.Microsecond})
+		if err != nil {
+			t.Fatal(err)
+		}
+		left.Store(refusals)
+		content, err := c.Content(t.Context(), "a")
+		if err != nil {
+			t.Fatalf("Content after %d refusals: %v", refusals, err)
+		}
+		left.Store(refusals)
+		c.cfg.ReconnectFor = time.Nanosecond // a pause is no outage
+		if got, err := io.ReadAll(content); err != nil || !bytes.Equal(got, body) {
+			t.Errorf("after %d refusals: read %d bytes and the error %v, want the content", refusals, len(got), err)
+		}
 	}
 }

@@ -42,6 +42,8 @@ const (
 	codeNodeUnreachable = "node.unreachable"
 	// The content has changed since it was read.
 	codeSourceChanged = "source.changed"
+	// The transfer is paused or was never started, and lacks the bytes.
+	codePaused = "transfer.paused"
 	// The result ends before the offset.
 	codeOffset = "offset.invalid"
 	// The server has no such method.

@@ -3,8 +3,11 @@ package client
 import (
 	"context"
 	"iter"
+	"slices"
 	"strings"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -16,7 +19,8 @@ import (
 // After a broken stream Watch reconnects, to another server if necessary, and yields the current
 // states again. A slow consumer receives fewer states, but never an older state after a newer one.
 // A final state is yielded once, even across reconnects, and again only if the transfer ran again
-// in between.
+// in between. A change of the settings of a paused transfer is not yielded, so a loop may answer each
+// pause with [Client.Update] and [Client.Resume].
 func (c *Client) Watch(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return c.WatchWith(ctx, &pb.WatchTransfersRequest{Ids: ids})
 }
@@ -62,8 +66,10 @@ type watch struct {
 	all     bool
 	pending map[string]bool
 	ended   finalStates
-	retry   *reconnect
-	brief   bool
+	// pauses are the pauses that the current stream has yielded and that have not ended, by transfer.
+	pauses map[string]*pb.Transfer
+	retry  *reconnect
+	brief  bool
 	// skipQueued applies only to the first stream.
 	skipQueued bool
 }
@@ -76,6 +82,7 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 	defer cancel()
 	s, err := w.retry.next().stream(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued, Brief: w.brief})
 	w.skipQueued = false
+	w.pauses = map[string]*pb.Transfer{}
 	if err != nil {
 		return translate(ctx, "watch transfers", "", err), true
 	}
@@ -108,6 +115,9 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 // update stores a state, and reports whether it is new. A non-final state follows a final state
 // only if the transfer was retried.
 func (w *watch) update(t *pb.Transfer) bool {
+	if w.repeatsPause(t) {
+		return false
+	}
 	if Terminal(t.GetStatus()) {
 		delete(w.pending, t.GetId())
 		return w.ended.add(t)
@@ -117,6 +127,29 @@ func (w *watch) update(t *pb.Transfer) bool {
 		w.pending[t.GetId()] = true
 	}
 	return true
+}
+
+// repeatsPause stores the pause of a transfer, and reports whether that pause has been yielded. Only a pause that
+// waits for the application counts: the system may end a pause and begin an equal one between two states.
+func (w *watch) repeatsPause(t *pb.Transfer) bool {
+	reasons := t.GetPauseReasons()
+	if t.GetStatus() != pb.Transfer_PAUSED || slices.Contains(reasons, pb.Transfer_SYSTEM_POLICY) {
+		delete(w.pauses, t.GetId())
+		return false
+	}
+	before := w.pauses[t.GetId()]
+	pause := &pb.Transfer{
+		PauseReasons: reasons,
+		Attempts:     t.GetAttempts(), // a new link may be refused like the old one
+		Error:        t.GetError(),
+		Attention:    t.GetAttention(),
+		WaitReason:   t.GetWaitReason(),
+		RetryTime:    t.GetRetryTime(),
+		Progress:     t.GetProgress(),
+		Owner:        t.GetOwner(),
+	}
+	w.pauses[t.GetId()] = pause
+	return proto.Equal(before, pause)
 }
 
 // remaining returns the pending ids in the order that the caller gave.

@@ -207,3 +207,37 @@ func TestWatchQueuedSkipsOnlyAtFirst(t *testing.T) {
 		t.Errorf("%d of %d streams may skip", f.skips.Load(), streams.Load())
 	}
 }
+
+func TestWatchYieldsEachPauseOnce(t *testing.T) {
+	paused := func(etag string, attempts int32, reason pb.Transfer_PauseReason) *pb.Transfer {
+		return &pb.Transfer{Id: "a", Etag: etag, Status: pb.Transfer_PAUSED, Attempts: attempts, PauseReasons: []pb.Transfer_PauseReason{reason}}
+	}
+	states := []*pb.Transfer{
+		paused("refused", 1, pb.Transfer_RECOVERABLE_ERROR),
+		paused("updated", 1, pb.Transfer_RECOVERABLE_ERROR),
+		paused("refused again", 2, pb.Transfer_RECOVERABLE_ERROR),
+		paused("by a user", 2, pb.Transfer_APPLICATION),
+		{Id: "a", Etag: "resumed", Status: pb.Transfer_QUEUED},
+		paused("by a user again", 2, pb.Transfer_APPLICATION),
+		paused("unattended", 2, pb.Transfer_SYSTEM_POLICY),
+		paused("unattended again", 2, pb.Transfer_SYSTEM_POLICY),
+		{Id: "a", Etag: "done", Status: pb.Transfer_COMPLETED},
+	}
+	f := &fakeServer{watch: func(_ context.Context, _ []string, send func(*pb.Transfer)) error {
+		for _, state := range states {
+			send(state)
+		}
+		return nil
+	}}
+	var got []string
+	for state, err := range connectTo(t, serve(t, f)).Watch(t.Context(), "a") {
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, state.GetEtag())
+	}
+	want := []string{"refused", "refused again", "by a user", "resumed", "by a user again", "unattended", "unattended again", "done"}
+	if !slices.Equal(got, want) {
+		t.Errorf("Watch yielded %q, want %q", got, want)
+	}
+}
