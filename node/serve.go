@@ -56,6 +56,7 @@ func (n *Node) openAPI() error {
 		RetryFor:      n.cfg.RetryFor,
 		LocalState:    n.state.Dir != "",
 		Attach:        n.role.foreground,
+		NoService:     n.role.foreground,
 		Logger:        n.cfg.Logger,
 	}
 	if n.role.foreground {

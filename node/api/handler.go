@@ -19,6 +19,7 @@ import (
 	"godwit/node/translate"
 	"godwit/node/ui"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/transfer/errcode"
 )
 
 // MaxHeader bounds the header of a request, in bytes.
@@ -88,6 +89,8 @@ type Config struct {
 	LocalState bool
 	// Attach enables [AttachPath].
 	Attach bool
+	// NoService means that the node runs for a command or a program, and refuses the calls that need a service.
+	NoService bool
 	// ServiceRuns, if not nil, reports whether a service runs on the data folder of this node.
 	ServiceRuns func() bool
 	Logger      *slog.Logger
@@ -207,7 +210,25 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	if cfg.Attach {
 		closed.Handle("GET "+AttachPath, guard.Authorize(apigate.Attach, attachment(cfg.Closing)))
 	}
+	if cfg.NoService {
+		refuseServiceCalls(closed)
+	}
 	return closed, services
+}
+
+// refuseServiceCalls refuses what the node of a command or a program cannot do. Its links would lead
+// nowhere, because it opens no port, and no other node would take the work that it gives up.
+func refuseServiceCalls(mux *http.ServeMux) {
+	for path, subject := range map[string]string{
+		godwitv1connect.TransferServiceLinkContentProcedure: "a link to content",
+		godwitv1connect.ClusterServiceDrainNodeProcedure:    "draining a node",
+		godwitv1connect.ClusterServiceCordonNodeProcedure:   "cordoning a node",
+		"/" + godwitv1connect.WarmServiceName + "/":         "a warm set",
+		"/" + godwitv1connect.TeamServiceName + "/":         "a namespace or a token",
+	} {
+		refusal := errcode.Errorf(errcode.NeedsServer, "%s needs a service, which 'godwit serve' starts", subject)
+		mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) { apigate.Refuse(w, r, refusal.Code.Info().HTTP, refusal) })
+	}
 }
 
 // onDemand builds a handler on first use. A node that runs for a single command needs few handlers,
