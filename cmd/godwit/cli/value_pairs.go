@@ -48,6 +48,9 @@ func ParseLabels(pairs []string) (map[string]string, error) {
 	return labels, nil
 }
 
+// ErrNotifyWithoutServer refuses a notification that nobody would see. Only a service has channels and a log to read.
+var ErrNotifyWithoutServer = Usagef("--notify has no effect without --server")
+
 // ParseNotifications reads channels with their texts.
 func ParseNotifications(lines []string) ([]*pb.Notification, error) {
 	var out []*pb.Notification

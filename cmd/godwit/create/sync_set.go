@@ -33,6 +33,9 @@ To change the source, a key, a certificate or a proxy, use 'godwit sync create -
 		if err := cmp.Or(c.checkSchedule(), c.syncs.checkEmptyValues()); err != nil {
 			return err
 		}
+		if len(c.notifyRun) > 0 && c.local() {
+			return cli.ErrNotifyWithoutServer
+		}
 		return c.Target.With(ctx, a, func(s *session.Session) error {
 			if err := s.ResolveSyncs(ctx, args); err != nil {
 				return err

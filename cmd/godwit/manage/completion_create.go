@@ -53,7 +53,7 @@ Repeating the command with the same settings returns the existing group. For a n
 --again to replace a group that has ended.
 
 The value of --notify is a channel, a colon, the text for success, a bar and the text for failure.
-Either text may be empty. The channel log always exists.`,
+Either text may be empty. It needs a service, which always has the channel log.`,
 		Example: `  godwit completion create release --webhook https://ci.example.com/hooks/godwit
   godwit completion create release --webhook https://ci.example.com/ -H "Authorization: Bearer $TOKEN"
   godwit completion create nightly --exec index --policy all-succeeded --deadline 24h
@@ -120,6 +120,9 @@ func (c *completionCommand) request(args []string, now time.Time) (*pb.Completio
 	}
 	if g.Notifications, err = cli.ParseNotifications(c.notify); err != nil {
 		return nil, err
+	}
+	if len(c.notify) > 0 && len(c.target.Servers) == 0 {
+		return nil, cli.ErrNotifyWithoutServer
 	}
 	return g, c.addTask(g)
 }
