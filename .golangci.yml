@@ -17,7 +17,7 @@ linters:
     - revive # every export and every package says what it is for
     - errorlint # errors are wrapped, so they are compared with errors.Is and errors.As
     - sloglint # logs are searched: static messages, typed attributes
-    - depguard # actors make no requests; architecture_test.go has the layers
+    - depguard # actors make no requests; internal/repotest has the layers
     - importas # one name for one package: pb
     - forbidigo # actors neither wait nor lock; only commands print
     - usetesting # temporary folders and contexts of tests end with the test

@@ -70,6 +70,8 @@ type Error struct {
 	// Busy reports that a place has refused a request for now. RetryAfter is the delay that it has asked for, or 0.
 	Busy       bool
 	RetryAfter time.Duration
+	// WebErrorStatus is the name of a server's error in the enumeration of that name, such as "NOT_FOUND".
+	WebErrorStatus string
 	// Err is the cause, if the failure did not come from a server.
 	Err error
 }
@@ -141,6 +143,8 @@ func fromMessage(op, id string, m *pb.Error) *Error {
 		Retryable:  m.GetRetryable(),
 		Busy:       m.GetRetryAfter() != nil,
 		RetryAfter: m.GetRetryAfter().AsDuration(),
+
+		WebErrorStatus: m.GetWebErrorStatus(),
 	}
 	if e.Code == "" {
 		e.Code = CodeInternal

@@ -27,7 +27,9 @@ folders=$(git ls-files '*/*.go' | cut -d / -f 1 | sort -u | paste -sd '|')
 mapfile -t files < <(git grep -lIF "$OLD/" -- ':!*.pb.go' ':!*/testdata/*' ':!CHANGELOG.md')
 replace '(?<![\w/.-])' "/(?!cluster/v1)(?:$folders)\\b" "${files[@]}"
 replace '^module |module-path: ' '\s' go.mod .golangci.yml
-replace '"' '/?"' architecture_test.go
+replace '"' '/?"' internal/repotest/architecture_test.go
+mapfile -t files < <(git grep -lP "^(import |\t)\"\Q$OLD\E\"$" -- '*.go' '*.md')
+((${#files[@]} == 0)) || replace '^import "|^\t"' '"$' "${files[@]}"
 replace '\^init ' / cmd/godwit/start_test.go
 replace '-require |-replace |\^' '[@=(]' .ci/run
 perl -0pi -e 's/The module path has no host.*?needs the line too\./Add the module with \x60go get $ENV{NEW}\/client\x60./s' docs/client.md

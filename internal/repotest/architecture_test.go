@@ -1,6 +1,6 @@
-// Package godwit_test holds the rules that no single package can check: who may
+// Package repotest holds the rules that no single package can check: who may
 // import whom, and what every package and every file owes its readers.
-package godwit_test
+package repotest
 
 import (
 	"bytes"
@@ -21,6 +21,14 @@ import (
 	"testing"
 )
 
+// TestMain runs the tests in the root of the repository, to which all their paths are relative.
+func TestMain(m *testing.M) {
+	if err := os.Chdir("../.."); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
 // pkg is what is known of one package of the module.
 type pkg struct {
 	ImportPath string
@@ -29,17 +37,17 @@ type pkg struct {
 	Imports    []string
 }
 
-// path is the import path within the module, "transfer" for example.
-func (p pkg) path() string { return strings.TrimPrefix(p.ImportPath, "godwit/") }
+// path is the import path within the module, such as "transfer", or "." for the root.
+func (p pkg) path() string { return filepath.ToSlash(p.Dir) }
 
 // load lists all packages of the module once.
 var load = sync.OnceValues(func() ([]pkg, error) {
 	var found []pkg
 	err := filepath.WalkDir(".", func(dir string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.IsDir() || dir == "." {
+		if err != nil || !entry.IsDir() {
 			return err
 		}
-		if entry.Name() == "testdata" || strings.HasPrefix(entry.Name(), ".") {
+		if entry.Name() == "testdata" || (dir != "." && strings.HasPrefix(entry.Name(), ".")) {
 			return fs.SkipDir
 		}
 		p, err := build.ImportDir(dir, 0)
@@ -74,6 +82,8 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // import panics.
 var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
+	".":        {"client", "protos/godwit/v1"},
+	"examples": {".", "client"},
 	"client":   {"protos/..."},
 	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/errcode"},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
@@ -91,6 +101,9 @@ var supports = regexp.MustCompile(`(^|/)(\w+test|chaos|bench)(/|$)`)
 func TestLayers(t *testing.T) {
 	for _, p := range packages(t) {
 		for _, imported := range p.Imports {
+			if imported == "godwit" {
+				imported += "/."
+			}
 			if path, ours := strings.CutPrefix(imported, "godwit/"); ours && !mayImport(p.path(), path) {
 				t.Errorf("%s must not import %s", p.path(), path)
 			}
@@ -144,6 +157,9 @@ func TestMayImport(t *testing.T) {
 		{"node", "storage/backend/s3", true},
 		{"node", "storage/storagetest", false},
 		{"client", "node", false},
+		{".", "client", true},
+		{".", "embedded", false},
+		{"client", ".", false},
 		{"storage/backend", "transfer", false},
 		{"storage/backend/ftp", "transfer/remote", true},
 		{"cmd/godwit", "actors", false},
@@ -336,7 +352,7 @@ func TestEveryPackageSaysWhatItIsFor(t *testing.T) {
 const unsupportedNotice = "This package is not a supported API, and may change in any release."
 
 // needsNoNotice matches the supported packages, and those that other modules cannot import.
-var needsNoNotice = regexp.MustCompile(`^(client|embedded)$|^protos/godwit/v1(/|$)|(^|/)internal/`)
+var needsNoNotice = regexp.MustCompile(`^(\.|client|embedded)$|^protos/godwit/v1(/|$)|(^|/)internal/`)
 
 func TestUnsupportedPackagesSaySo(t *testing.T) {
 	for _, p := range packages(t) {

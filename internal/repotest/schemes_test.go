@@ -1,4 +1,4 @@
-package godwit_test
+package repotest
 
 import (
 	"go/ast"
@@ -38,6 +38,7 @@ var notPlaces = map[string]string{
 	"node/config/issuers.go IsProtectedURL":                "an OIDC issuer",
 	"node/config/statestore.go ParseStateStore":            "the state store",
 	"storage/backend/s3/url.go ParseURL":                   "the state store",
+	"transfer.go pathOf":                                   "a place, in a package that must not link the table and its modules",
 	"transfer/apply_mirrors.go concernsSource":             "the first part of an error code",
 }
 

@@ -1,4 +1,4 @@
-package godwit_test
+package repotest
 
 import (
 	"os"

@@ -1,0 +1,20 @@
+// Package godwit downloads and uploads files, and continues after your program has exited.
+//
+// Start hands a transfer over. In the same run or a later one, Transfers finds it until you acknowledge its end:
+//
+//	m, err := godwit.Open(ctx, stateDir, nil) // check each error
+//	defer m.Close()
+//	_, err = m.Start(ctx, godwit.Request{URL: link, Path: "film.mp4"})
+//	for t, err := range m.Transfers(ctx) {
+//		t, err = t.Wait(ctx)     // t.Status tells whether err is that of the transfer
+//		err = t.Acknowledge(ctx) // only after the end
+//	}
+//
+// Transfers are patient: while a server is away or responds with 5xx, they stay Queued, and fail only after 14 days
+// without progress. A context ends a call, never a transfer. All methods are safe for concurrent use.
+//
+// With errors.Is, an error matches fs.ErrNotExist (no such source, status 404 or 410), fs.ErrPermission (status 401
+// or 403) or fs.ErrExist (the destination exists). It can come from Start or from Wait. client.CodeOf returns its code.
+//
+// docs/adr/go-package.md has the reasons for this design.
+package godwit

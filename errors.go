@@ -1,0 +1,79 @@
+package godwit
+
+import (
+	"errors"
+	"io/fs"
+	"slices"
+
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
+)
+
+var (
+	ErrCanceled = errors.New("the transfer was canceled")                // matches the error of a canceled transfer
+	ErrUnknown  = errors.New("no transfer or group has this ID")         // never matches fs.ErrNotExist
+	ErrOutdated = errors.New("the godwit program or service is too old") // an upgrade helps
+)
+
+// failure is an error of package client that also matches a sentinel.
+type failure struct {
+	cause *client.Error
+	kind  error
+}
+
+func (f *failure) Error() string        { return f.cause.Error() }
+func (f *failure) Unwrap() error        { return f.cause }
+func (f *failure) Is(target error) bool { return target == f.kind }
+
+// translate makes an error of package client match the sentinels that this package documents.
+func translate(err error) error {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return err
+	}
+	cause := *e
+	// Otherwise a socket that is missing or forbidden would look like a source that is (TestErrors).
+	if errors.Is(e.Err, fs.ErrNotExist) || errors.Is(e.Err, fs.ErrPermission) {
+		cause.Err = nil
+	}
+	return &failure{cause: &cause, kind: kindOf(e)}
+}
+
+// kindOf returns the sentinel for an error, or nil.
+func kindOf(e *client.Error) error {
+	switch e.Code {
+	case client.CodeCanceled:
+		return ErrCanceled
+	case "transfer.not_found", "group.not_found", "completion.not_found":
+		return ErrUnknown
+	case "node.outdated":
+		return ErrOutdated
+	case "dest.exists":
+		return fs.ErrExist
+	case "source.not_found", "hub.not_found":
+		return fs.ErrNotExist
+	}
+	switch {
+	case e.Code == "http.status" && slices.Contains([]string{"NOT_FOUND", "GONE"}, e.WebErrorStatus):
+		return fs.ErrNotExist
+	case slices.Contains([]string{"UNAUTHORIZED", "FORBIDDEN"}, e.WebErrorStatus):
+		return fs.ErrPermission
+	}
+	return nil
+}
+
+// errorOf returns the error that a message describes, or nil if there is no message.
+func errorOf(op, id string, m *pb.Error) error {
+	if m == nil {
+		return nil
+	}
+	return translate(&client.Error{
+		Op:             op,
+		ID:             id,
+		Code:           m.GetCode(),
+		Field:          m.GetField(),
+		Message:        m.GetMessage(),
+		Retryable:      m.GetRetryable(),
+		WebErrorStatus: m.GetWebErrorStatus(),
+	})
+}

@@ -1,0 +1,187 @@
+package godwit
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"iter"
+	"maps"
+	"reflect"
+	"regexp"
+	"strings"
+
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
+)
+
+// Status is the phase of a transfer.
+type Status string
+
+const (
+	Idle      Status = "IDLE"      // its group has not started it yet
+	Queued    Status = "QUEUED"    // waits for its turn, or for its next attempt
+	Running   Status = "RUNNING"   // moves bytes
+	Paused    Status = "PAUSED"    // by Pause, or by a status in Request.PauseOn
+	Completed Status = "COMPLETED" // has ended
+	Failed    Status = "FAILED"    // has ended, and keeps its bytes for Retry
+	Canceled  Status = "CANCELED"  // has ended
+)
+
+// Transfer is a handle, and the state at one moment. It never changes: Wait, Watch and Manager.Get return newer ones.
+type Transfer struct {
+	ID, Path, Group string            // Path is absolute, or "" for a form; Group is a Group.ID, or ""
+	Labels          map[string]string // those of the request
+	Status          Status
+	Done, Total     int64      // bytes; Total is -1 if unknown
+	Ranges          [][2]int64 // the stored bytes, each from its start to before its end
+	Restarts        int        // how often it has started over
+	HTTPStatus      int        // of the last response, or 0; a download may end with 206
+	Err             error      // why it waits, has failed or was canceled
+	Attention       error      // why a person should look: it has failed, is stuck, or has completed with a doubt
+
+	m     *Manager
+	queue string
+	// attempts tells a second refusal from the first, if the states between them were skipped.
+	attempts int32
+}
+
+func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
+	progress := state.GetProgress()
+	t := &Transfer{
+		ID:         state.GetId(),
+		Path:       cmp.Or(pathOf(state.GetDestination()), pathOf(state.GetSource())),
+		Group:      state.GetCompletionGroup(),
+		Labels:     maps.Clone(state.GetLabels()),
+		Status:     Status(state.GetStatus().String()),
+		Done:       max(progress.GetBytesDone(), progress.GetBytesInFlight()),
+		Total:      -1,
+		Restarts:   int(progress.GetRestarts()),
+		HTTPStatus: int(state.GetResponse().GetStatusCode()),
+		Attention:  errorOf("transfer", state.GetId(), state.GetAttention()),
+		m:          m,
+		queue:      state.GetGroup(),
+		attempts:   state.GetAttempts(),
+	}
+	delete(t.Labels, keepLabel)
+	if progress != nil && progress.BytesTotal != nil {
+		t.Total = progress.GetBytesTotal()
+	}
+	for _, r := range progress.GetRanges() {
+		t.Ranges = append(t.Ranges, [2]int64{r.GetOffset(), r.GetOffset() + r.GetLength()})
+	}
+	if client.Terminal(state.GetStatus()) {
+		t.Err = translate(client.ErrorOf(state))
+	} else {
+		t.Err = errorOf("transfer", t.ID, state.GetError())
+	}
+	return t
+}
+
+// pathOf returns the path of a local file, or "". Package url would not do: in the URLs of a node, "?", "#" and a
+// percent sign that starts no escape belong to the name.
+func pathOf(end *pb.Endpoint) string {
+	path, isFile := strings.CutPrefix(end.GetUrl(), "file://")
+	if !isFile {
+		return ""
+	}
+	return escape.ReplaceAllStringFunc(path, func(escaped string) string {
+		decoded, _ := hex.DecodeString(escaped[1:]) // the pattern has checked the digits
+		return string(decoded)
+	})
+}
+
+var escape = regexp.MustCompile(`%[[:xdigit:]]{2}`)
+
+// Wait waits for the end, also during a pause, and returns the last state, which is never nil. The error is nil only
+// if the transfer has completed. Unless the status is then Failed or Canceled, only the wait has ended.
+func (t *Transfer) Wait(ctx context.Context) (last *Transfer, err error) {
+	for last, err = range t.Watch(ctx) {
+	}
+	return last, err
+}
+
+// Watch yields the present state and then new ones, until the end. The last pair is the result of Wait.
+func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
+	return func(yield func(*Transfer, error) bool) {
+		ctx, release := t.m.untilClosed(ctx)
+		defer release()
+		var last *Transfer
+		for state, err := range t.m.client.Watch(ctx, t.ID) {
+			if err != nil {
+				yield(cmp.Or(last, t), translate(err))
+				return
+			}
+			next := t.m.snapshot(state)
+			if client.Terminal(state.GetStatus()) {
+				yield(next, next.Err)
+				return
+			}
+			// The new URL of Renew changes the record. A caller that saw the same pause again would renew twice.
+			if !reflect.DeepEqual(next, last) && !yield(next, nil) {
+				return
+			}
+			last = next
+		}
+	}
+}
+
+// Open reads a download, even while it runs, as an io.ReaderAt and io.ReadSeekCloser. Reads wait for their bytes.
+func (t *Transfer) Open(ctx context.Context) (*client.Content, error) {
+	content, err := t.m.client.Content(ctx, t.ID)
+	return content, translate(err)
+}
+
+// Response reads the body of the server's response to an upload. Call it after Wait, and close the reader.
+func (t *Transfer) Response(ctx context.Context) (io.ReadCloser, error) {
+	body := t.m.client.Read(ctx, t.ID, 0)
+	buffered := bufio.NewReader(body)
+	if _, err := buffered.Peek(1); err != nil && !errors.Is(err, io.EOF) {
+		return nil, errors.Join(translate(err), body.Close())
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{buffered, body}, nil
+}
+
+// Renew continues a paused or failed transfer with a new URL. It keeps the bytes if the content is the same.
+func (t *Transfer) Renew(ctx context.Context, url string) error {
+	state, err := t.m.client.Update(ctx, &pb.UpdateTransferRequest{Id: t.ID, Url: &url})
+	switch {
+	case err != nil:
+		return translate(err)
+	case state.GetStatus() == pb.Transfer_FAILED:
+		return t.Retry(ctx)
+	}
+	return t.Resume(ctx)
+}
+
+// MakeCurrent continues the transfer's queue from here. Those before it give up their turns, and run last.
+func (t *Transfer) MakeCurrent(ctx context.Context) error {
+	move := &pb.MoveTransferRequest{Name: t.queue, Id: t.ID, Where: pb.MoveTransferRequest_PLAY_FROM_HERE}
+	return errorOnly(t.m.client.MoveTransfer(ctx, move))
+}
+
+// Acknowledge removes an ended transfer from Manager.Transfers. Its file stays.
+func (t *Transfer) Acknowledge(ctx context.Context) error {
+	return errorOnly(t.m.client.Acknowledge(ctx, t.ID))
+}
+
+// Pause stops the transfer until Resume, also across restarts. It keeps its bytes.
+func (t *Transfer) Pause(ctx context.Context) error { return errorOnly(t.m.client.Pause(ctx, t.ID)) }
+
+// Resume continues a paused transfer.
+func (t *Transfer) Resume(ctx context.Context) error { return errorOnly(t.m.client.Resume(ctx, t.ID)) }
+
+// Retry continues a failed transfer.
+func (t *Transfer) Retry(ctx context.Context) error { return errorOnly(t.m.client.Retry(ctx, t.ID)) }
+
+// Cancel ends the transfer for good, and removes its partial data.
+func (t *Transfer) Cancel(ctx context.Context) error {
+	return errorOnly(t.m.client.Cancel(ctx, t.ID, ""))
+}
+
+func errorOnly[T any](_ T, err error) error { return translate(err) }

@@ -1,0 +1,192 @@
+//go:build unix
+
+package godwit
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/request"
+)
+
+// wantKind checks that an error has a code, and matches one sentinel or none.
+func wantKind(t *testing.T, what string, err, want error) {
+	t.Helper()
+	if client.CodeOf(err) == "" {
+		t.Errorf("%s: the error %v has no code", what, err)
+	}
+	for _, kind := range []error{fs.ErrExist, fs.ErrNotExist, fs.ErrPermission, ErrCanceled, ErrUnknown, ErrOutdated} {
+		if got := errors.Is(err, kind); got != errors.Is(want, kind) {
+			t.Errorf("%s: errors.Is(%v, %q) = %v", what, err, kind, got)
+		}
+	}
+}
+
+func TestErrors(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	check(t, os.WriteFile(w.dir+"/there", nil, 0o600))
+	for name, tc := range map[string]struct {
+		request Request
+		want    error
+	}{
+		"404":            {w.get("/status/404", "a"), fs.ErrNotExist},
+		"410":            {w.get("/status/410", "b"), fs.ErrNotExist},
+		"401":            {w.get("/status/401", "c"), fs.ErrPermission},
+		"403":            {w.get("/status/403", "d"), fs.ErrPermission},
+		"400":            {w.get("/status/400", "e"), nil},
+		"existing file":  {w.get("/file", "there"), fs.ErrExist},
+		"missing upload": {Request{Upload: true, URL: w.url + "/up", Path: w.dir + "/missing"}, fs.ErrNotExist},
+		"wrong checksum": {Request{URL: w.url + "/file", Path: w.dir + "/f", SHA256: strings.Repeat("AB", 32)}, nil},
+		"no URL":         {Request{Path: w.dir + "/g"}, nil},
+		"no path":        {Request{URL: w.url + "/file"}, nil},
+	} {
+		last, err := w.run(m, tc.request)
+		wantKind(t, name, err, tc.want)
+		if last != nil && (last.Status != Failed || last.Attention == nil) {
+			t.Errorf("%s: the last state is %+v", name, last)
+		}
+	}
+
+	held := must(m.Start(w.ctx, w.get("/held", "held")))
+	check(t, held.Cancel(w.ctx))
+	_, err := held.Wait(w.ctx)
+	wantKind(t, "canceled", err, ErrCanceled)
+	_, err = m.Get(w.ctx, "nobody")
+	wantKind(t, "unknown transfer", err, ErrUnknown)
+	wantKind(t, "unknown group", m.RetryGroup(w.ctx, "nobody"), ErrUnknown)
+	_, err = New(m.Client()).Start(w.ctx, Request{URL: w.url + "/file", Path: "relative"})
+	wantKind(t, "relative path on a service", err, nil)
+
+	noSocket := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
+		return net.Dial("unix", w.dir+"/no.sock")
+	}}
+	c := must(client.New(client.Config{Servers: []string{"localhost"}, HTTPClient: &http.Client{Transport: noSocket}, MinBackoff: 1}))
+	_, err = New(c).Get(w.ctx, "a")
+	wantKind(t, "missing socket", err, nil)
+}
+
+func TestTransferIsFoundUntilAcknowledged(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	r := w.get("/file", "50%41 a?b#c\n100%")
+	r.ID = "a"
+	r.Labels = map[string]string{"album": "7"}
+	last := must(w.run(m, r))
+	size := int64(len(content))
+	if last.Status != Completed || last.Path != r.Path || last.Done != size || last.Total != size || !maps.Equal(last.Labels, r.Labels) {
+		t.Errorf("the last state is %+v", last)
+	}
+	if got := must(os.ReadFile(r.Path)); string(got) != content {
+		t.Errorf("the file has %q", got)
+	}
+	if got := must(io.ReadAll(must(last.Open(w.ctx)))); string(got) != content {
+		t.Errorf("Open reads %q", got)
+	}
+	if again := must(m.Start(w.ctx, r)); again.Status != Completed || w.unacknowledged(m) != "a" {
+		t.Errorf("a repeated request finds %+v among %q", again, w.unacknowledged(m))
+	}
+	check(t, last.Acknowledge(w.ctx))
+	if got := w.unacknowledged(m); got != "" {
+		t.Errorf("after Acknowledge, Transfers yields %q", got)
+	}
+}
+
+func TestUploads(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	path := w.dir + "/photo.jpg"
+	check(t, os.WriteFile(path, []byte(content), 0o600))
+	header := http.Header{"X-Test": {"yes"}}
+	for _, tc := range []struct {
+		request Request
+		want    []string
+	}{
+		{Request{Upload: true, URL: w.url + "/a", Path: path, Header: header}, []string{"PUT yes " + content}},
+		{
+			Request{Upload: true, URL: w.url + "/b", Header: header, Form: []Part{{Name: "title", Text: "Dawn"}, {Name: "photo", Path: path}}},
+			[]string{"POST yes ", "Dawn", `name="photo"; filename="photo.jpg"`, content},
+		},
+	} {
+		body := must(must(w.run(m, tc.request)).Response(w.ctx))
+		got := string(must(io.ReadAll(body)))
+		check(t, body.Close())
+		for _, want := range tc.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("the server has received %q, which lacks %q", got, want)
+			}
+		}
+	}
+}
+
+// TestWatchYieldsEachRefusalOnce renews a link with another that has expired, and then with a good one.
+func TestWatchYieldsEachRefusalOnce(t *testing.T) {
+	w := newWorld(t)
+	r := w.get("/status/403?1", "a")
+	r.PauseOn = []int{403}
+	links := []string{"/status/403?2", "/file"}
+	var last *Transfer
+	for state, err := range must(w.open().Start(w.ctx, r)).Watch(w.ctx) {
+		last = must(state, err)
+		if last.Status != Paused || !errors.Is(last.Err, fs.ErrPermission) {
+			continue
+		}
+		if len(links) == 0 {
+			t.Fatalf("Watch has yielded a third refusal: %+v", last)
+		}
+		check(t, last.Renew(w.ctx, w.url+links[0]))
+		links = links[1:]
+	}
+	if last.Status != Completed {
+		t.Errorf("the last state is %+v", last)
+	}
+}
+
+func TestCloseEndsAWait(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	var last *Transfer
+	var err error
+	for last, err = range must(m.Start(w.ctx, w.get("/held", "a"))).Watch(w.ctx) {
+		check(t, m.Close())
+	}
+	if last == nil || !errors.Is(err, http.ErrServerClosed) {
+		t.Errorf("the watch has ended with %+v, %v", last, err)
+	}
+}
+
+func TestQueueContinuesFromTheCurrentTransfer(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	var tracks []*Transfer
+	for _, r := range []Request{w.get("/held", "0"), w.get("/held", "1"), w.get("/file", "2")} {
+		r.Queue = "playlist"
+		tracks = append(tracks, must(m.Start(w.ctx, r)))
+	}
+	if got := must(m.Client().Group(w.ctx, "playlist")).GetLimit(); got != 1 {
+		t.Errorf("the queue runs %d transfers at a time", got)
+	}
+	check(t, tracks[2].MakeCurrent(w.ctx))
+	must(tracks[2].Wait(w.ctx))
+}
+
+func TestTransfersArePatient(t *testing.T) {
+	m := New(nil)
+	if got := must(m.message(Request{Path: "/a"})).GetRetryFor().AsDuration(); got != request.BackgroundRetryFor {
+		t.Errorf("a transfer is retried for %v", got)
+	}
+	once := func(t *pb.Transfer) { t.Retries = new(int32(0)) }
+	if got := must(m.message(Request{Path: "/a", Edit: once})).GetRetryFor(); got != nil {
+		t.Errorf("a transfer with a number of retries is retried for %v", got)
+	}
+}
