@@ -9,6 +9,7 @@ import (
 
 	"godwit/node/attach"
 	"godwit/storage/backend/file"
+	"godwit/storage/backend/hf"
 )
 
 // Environment is what a keeper needs to resume the work of a command after a reboot. It holds no secret.
@@ -33,6 +34,9 @@ func OwnVariables() Variables {
 	all := Variables{}
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
+		if slices.Contains(variablesOf("Hub", storedPath), name) {
+			value = hf.ExpandPath(value) // a keeper lacks the variables that the path refers to
+		}
 		if classOf(name) == storedPath || name == "SSH_AUTH_SOCK" {
 			value = absolute(value)
 		}

@@ -64,7 +64,7 @@ var settings = []struct {
 		AZURE_CLIENT_SECRET AZURE_CLIENT_CERTIFICATE_PASSWORD AZURE_USERNAME AZURE_PASSWORD`},
 	{"Hub", storedPath, "HF_HOME HF_TOKEN_PATH XDG_CACHE_HOME"},
 	{"Hub", stored, "HF_ENDPOINT HF_HUB_DISABLE_IMPLICIT_TOKEN"},
-	{"Hub", hashed, "HF_TOKEN"},
+	{"Hub", hashed, "HF_TOKEN HUGGING_FACE_HUB_TOKEN"},
 }
 
 // classOf returns the class of an environment variable, or 0 if it is no setting.

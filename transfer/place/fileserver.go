@@ -33,7 +33,7 @@ func NormalizeRemote(raw, field string) (string, *errcode.Error) {
 	}
 	canonical, err := normalizeFile(raw, field)
 	if err == nil && strings.HasSuffix(canonical, "/") {
-		return "", errcode.Invalid(errcode.URLInvalid, field, "the URL names a folder; name a file in it")
+		return "", errcode.Invalid(errcode.URLInvalid, field, "the URL names a folder%s; name a file in it", WhyFolder(raw))
 	}
 	return canonical, err
 }

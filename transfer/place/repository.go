@@ -22,6 +22,13 @@ type RepoPath struct {
 
 const hubPrefix = "hf://"
 
+// CommitHeader names the commit of a file in a hub's response. Among the headers of a download, it names the
+// commit that takes the place of the URL's revision, so that the download keeps its URL and its id.
+const CommitHeader = "X-Repo-Commit"
+
+// DefaultRevision is the branch of a URL without a revision.
+const DefaultRevision = "main"
+
 // repoTypes are the types of repositories, the default first.
 var repoTypes = []string{"models", "datasets", "spaces"}
 
@@ -72,6 +79,15 @@ func plainElements(path string) bool {
 	return path == "" || !slices.ContainsFunc(strings.Split(strings.TrimSuffix(path, "/"), "/"), func(name string) bool {
 		return name == "" || name == "." || name == ".."
 	})
+}
+
+// WhyFolder returns the end of a sentence that calls a URL a folder. It is empty unless the URL may lack its
+// organization, as hf://gpt2/config.json does.
+func WhyFolder(url string) string {
+	if p, e := ParseRepoPath(url, ""); SchemeOf(url).Repositories && e == nil && p.Path == "" {
+		return " (the whole repository " + p.ID + "; a file needs the organization too, as in hf://ORG/NAME/FILE)"
+	}
+	return ""
 }
 
 // String returns the canonical URL.

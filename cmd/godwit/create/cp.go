@@ -272,7 +272,7 @@ func (c *copyCommand) copyToStore(f *file) error {
 func errFolder(name string) error {
 	return &cli.Error{
 		Code:    string(errcode.PathInvalid),
-		Message: cli.Printable(name) + " is a folder",
+		Message: cli.Printable(name) + " is a folder" + place.WhyFolder(name),
 		Advice:  "Name a file in the folder, or add -r for all of its content.",
 	}
 }

@@ -255,7 +255,7 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		case meantAsDest && place.SchemeOf(arg).ServesFiles() && place.NamesFolder(arg):
 			return nil, cli.Usagef("%s is a folder on a server, and get takes it for another source; to copy a file there, use godwit cp", typed[i])
 		case (place.SchemeOf(arg).HasBuckets() || place.SchemeOf(arg).ServesFiles()) && place.NamesFolder(arg):
-			return nil, cli.Usagef("%s is a folder; name a file in it, or download all its files with get -r", place.ShownLocation(arg))
+			return nil, cli.Usagef("%s is a folder%s; name a file in it, or download all its files with get -r", place.ShownLocation(arg), place.WhyFolder(arg))
 		case i > 0 && !isSource(arg):
 			return nil, cli.Usagef("%q is not a URL; a destination comes last", arg)
 		case i == 0 && address.IsFile(arg):

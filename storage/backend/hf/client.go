@@ -11,6 +11,7 @@ package hf
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -24,8 +25,6 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
-
-const defaultRevision = "main"
 
 // Client is the backend of one hub. It is safe for concurrent use.
 type Client struct {
@@ -64,6 +63,12 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	}
 	pinned := file
 	pinned.Revision = cmp.Or(req.Validator.Revision, file.Revision)
+	for _, h := range req.Headers {
+		if h.Name == place.CommitHeader && req.Home == req.URL { // a mirror has other commits
+			file.Revision = h.Value
+			pinned = file
+		}
+	}
 	r, e := c.open(ctx, req, pinned)
 	if e != nil && e.Code == errcode.HubNotFound && pinned != file {
 		r, e = c.open(ctx, req, file) // the history was rewritten, and the file may be the same
@@ -125,7 +130,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 
 // identify replaces the CDN's description of a file with the hub's description.
 func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
-	commit := header.Get("X-Repo-Commit")
+	commit := header.Get(place.CommitHeader)
 	if !isCommit(commit) {
 		return notHub("the response names no commit")
 	}
@@ -162,6 +167,7 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 		Revision: commit,
 	}
 	r.Shown.ActualURL = place.RedactURL(at.URL())
+	r.Shown.Headers = append(r.Shown.Headers, place.Header{Name: place.CommitHeader, Value: commit})
 	return nil
 }
 
@@ -170,7 +176,7 @@ func isCommit(revision string) bool {
 }
 
 func revisionOf(p place.RepoPath) string {
-	return url.PathEscape(cmp.Or(p.Revision, defaultRevision))
+	return url.PathEscape(cmp.Or(p.Revision, place.DefaultRevision))
 }
 
 func escape(path string) string { return place.BelowURL("", path) }
@@ -190,32 +196,50 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 			at.Headers = nil
 			at.Network = at.Network.WithoutRouting()
 		}
-		at.Headers = append(slices.Clip(at.Headers), place.Header{
-			Name:  "Authorization",
-			Value: "Bearer " + c.config.Token,
-		})
+		at.Headers = append(slices.Clip(at.Headers), c.config.login())
 	}
 	at.Headers = append(slices.Clip(at.Headers), place.Header{Name: "Accept-Encoding", Value: "identity"})
 	return at.Request(), nil
 }
 
 // send makes a request about a repository. It also returns the headers of the hub's own responses;
-// later responses take precedence.
+// later responses take precedence. A mirror may redirect to a hub, and a hub to a CDN. The hub is the
+// server that names the commit, or else the last one.
 func (c *Client) send(ctx context.Context, req backend.Request, about place.RepoPath) (*backend.Response, http.Header, *errcode.Error) {
 	all := http.Header{}
 	lastStatus := 0
-	r, err := c.web.OpenObserved(ctx, req, func(status int, header http.Header) {
-		for name, values := range header {
-			all[name] = values
+	var first, hub *url.URL
+	r, err := c.web.OpenObserved(ctx, req, func(from *url.URL, status int, header http.Header) {
+		if all.Get(place.CommitHeader) == "" || network.SameOrigin(hub, from) {
+			maps.Copy(all, header)
+			lastStatus = status
+			first = cmp.Or(first, from)
+			hub = from
 		}
-		lastStatus = status
 	})
-	if err == nil {
+	if err == nil && first.RawQuery != "" && hub.RawQuery == "" { // a listing would silently lack its subfolders
+		_ = r.Body.Close()
+		return nil, nil, notHub("a redirect of the API has lost the query")
+	} else if err == nil {
 		return r, all, nil
 	}
 	e := backend.AsError(err)
-	if e.Status != 0 && e.Status == lastStatus { // else the error is that of a CDN
-		e = explain(e, all, about, slices.ContainsFunc(req.Headers, place.Header.IsAuthorization))
+	if e.Status == 0 || e.Status != lastStatus { // the error is that of a CDN
+		return nil, nil, e
+	}
+	hasToken := network.SameOrigin(first, hub) && slices.ContainsFunc(req.Headers, place.Header.IsAuthorization)
+	switch e = explain(e, all, about, hasToken); {
+	case e.Status != http.StatusUnauthorized:
+	case !network.SameOrigin(first, hub):
+		e.Message += "; the mirror redirects to " + place.OriginOf(hub.String()) + ", which gets a token only if HF_ENDPOINT names it"
+	case c.config.SavedIn == "" || c.config.Token == "": // a token that the user has given is never dropped
+	case slices.Contains(req.Headers, c.config.login()): // a saved login expires, and a public repository needs none
+		req.Headers = slices.DeleteFunc(slices.Clone(req.Headers), place.Header.IsAuthorization)
+		return c.send(ctx, req, about)
+	case !hasToken:
+		e.Code = errcode.HubDenied
+		e.Message = "the hub refuses the saved login in " + c.config.SavedIn + ", which may have expired, and " +
+			about.ID + " is not public; run 'hf auth login', or set HF_TOKEN"
 	}
 	return nil, nil, e
 }

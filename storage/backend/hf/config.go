@@ -22,15 +22,17 @@ const maxTokenFile = 64 << 10
 type Config struct {
 	// Endpoint is the URL of the hub. Token is secret, and may be empty.
 	Endpoint, Token string
+	// SavedIn is the file from which Token was read, or "" if the user has given the token.
+	SavedIn string
 	// Shared means that the token does not belong to the user who makes the request.
 	Shared bool
 }
 
-// FromEnvironment returns the settings in HF_ENDPOINT and HF_TOKEN.
+// FromEnvironment returns the settings in HF_ENDPOINT and HF_TOKEN, whose older name is HUGGING_FACE_HUB_TOKEN.
 func FromEnvironment() Config {
 	return Config{
 		Endpoint: cmp.Or(strings.TrimSpace(os.Getenv("HF_ENDPOINT")), defaultEndpoint),
-		Token:    strings.TrimSpace(os.Getenv("HF_TOKEN")),
+		Token:    strings.TrimSpace(cmp.Or(os.Getenv("HF_TOKEN"), os.Getenv("HUGGING_FACE_HUB_TOKEN"))),
 	}
 }
 
@@ -42,19 +44,34 @@ func ForUser() Config {
 	if c.Token != "" || slices.Contains([]string{"1", "ON", "YES", "TRUE"}, disabled) {
 		return c
 	}
-	home, _ := os.UserHomeDir() // without one, only the variables can name the file
 	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), "~/.cache")
 	folder := cmp.Or(os.Getenv("HF_HOME"), cache+"/huggingface")
-	path := cmp.Or(os.Getenv("HF_TOKEN_PATH"), folder+"/token")
-	if rest, inHome := strings.CutPrefix(path, "~/"); inHome {
-		path = home + "/" + rest
-	}
+	path := ExpandPath(cmp.Or(os.Getenv("HF_TOKEN_PATH"), folder+"/token"))
 	// Every command gets here, so a pipe must not block it. Without a token, the hub's refusal names the way out.
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() <= maxTokenFile {
 		saved, _ := os.ReadFile(path)
 		c.Token = strings.TrimSpace(string(saved))
+		c.SavedIn = path
 	}
 	return c
+}
+
+// ExpandPath replaces ~/, $NAME and ${NAME} as the hub's client does. A variable that is not set stays.
+func ExpandPath(path string) string {
+	if rest, inHome := strings.CutPrefix(path, "~/"); inHome {
+		path = "$HOME/" + rest
+	}
+	return os.Expand(path, func(name string) string {
+		if value, isSet := os.LookupEnv(name); isSet {
+			return value
+		}
+		return "$" + name
+	})
+}
+
+// login returns the header with the token.
+func (c Config) login() place.Header {
+	return place.Header{Name: "Authorization", Value: "Bearer " + c.Token}
 }
 
 // endpoint checks the settings, and returns the URL of the hub without a final slash.

@@ -1,6 +1,7 @@
 package hf_test
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"testing"
@@ -15,8 +16,11 @@ func TestSavedTokenIsOnlyForTheUser(t *testing.T) {
 		{"HOME", home, ".cache/huggingface/token", "default"},
 		{"XDG_CACHE_HOME", home + "/cache", "cache/huggingface/token", "cache"},
 		{"HF_HOME", "~/hub", "hub/token", "hub"},
-		{"HF_TOKEN_PATH", home + "/named", "named", "named"},
+		{"HF_HOME", "${XDG_CACHE_HOME}/other", "cache/other/token", "braces"},
+		{"HF_HOME", "$HOME/$GODWIT_UNSET", "$GODWIT_UNSET/token", "unset"},
+		{"HF_TOKEN_PATH", "$HOME/named", "named", "named"},
 		{"HF_HUB_DISABLE_IMPLICIT_TOKEN", "true", "unused", ""},
+		{"HUGGING_FACE_HUB_TOKEN", "older", "unused", "older"},
 		{"HF_TOKEN", "variable", "unused", "variable"},
 	}
 	for _, step := range steps[1:] {
@@ -34,7 +38,7 @@ func TestSavedTokenIsOnlyForTheUser(t *testing.T) {
 		if got := hf.ForUser().Token; got != step.want {
 			t.Errorf("with %s: %q, want %q", step.variable, got, step.want)
 		}
-		if got := hf.FromEnvironment().Token; got != os.Getenv("HF_TOKEN") {
+		if got := hf.FromEnvironment().Token; got != cmp.Or(os.Getenv("HF_TOKEN"), os.Getenv("HUGGING_FACE_HUB_TOKEN")) {
 			t.Errorf("with %s a service has the token %q", step.variable, got)
 		}
 	}

@@ -26,9 +26,9 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 	case e.Status == http.StatusTooManyRequests:
 		e.Message = "the rate limit of the hub is reached; requests with HF_TOKEN have a higher limit"
 	case code == "EntryNotFound":
-		set(errcode.SourceMissing, "%s has no file or folder %q", p.ID, p.Path)
+		set(errcode.SourceMissing, "%s has no file or folder %q in the revision %s", p.ID, p.Path, cmp.Or(p.Revision, place.DefaultRevision))
 	case code == "RevisionNotFound":
-		set(errcode.HubNotFound, "%s has no branch, tag or commit %q", p.ID, cmp.Or(p.Revision, defaultRevision))
+		set(errcode.HubNotFound, "%s has no branch, tag or commit %q", p.ID, cmp.Or(p.Revision, place.DefaultRevision))
 	case code == "GatedRepo" && hasToken:
 		set(errcode.HubDenied, "%s is gated, and the token has no access: accept the conditions on the repository's page, and allow the token to read gated repositories", p.ID)
 	case code == "GatedRepo":

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -231,5 +232,71 @@ func TestTokenOfServiceIsNotCombinedWithSettingsOfCallers(t *testing.T) {
 	}}
 	if _, err := c.Stat(t.Context(), file); err == nil {
 		t.Error("the caller's token has no precedence")
+	}
+}
+
+func TestExpiredSavedLogin(t *testing.T) {
+	hub, _ := start(t, "", hftest.Faults{})
+	c := newClient(t, hf.Config{Endpoint: hub.URL, Token: "hf_expired", SavedIn: "/saved/token"})
+	if _, got := read(t, c, at(model+"/weights").Request()); !bytes.Equal(got, files["weights"]) {
+		t.Errorf("got %d bytes of a public file", len(got))
+	}
+	if got := backendtest.Paths(c.List(t.Context(), at(model), backend.ListOptions{Recursive: true})); len(got) != len(files) {
+		t.Errorf("a public repository has the files %q", got)
+	}
+	own := at(model + "/weights")
+	own.Headers = []place.Header{{Name: "Authorization", Value: "Bearer own"}}
+	if _, err := c.Stat(t.Context(), own); err == nil || !strings.Contains(err.Error(), "refuses the token") {
+		t.Errorf("with a token of the user: %v", err)
+	}
+	for _, faults := range []hftest.Faults{{Private: true}, {Gated: true}} {
+		hub.Set(faults)
+		_, err := c.Stat(t.Context(), at(model+"/weights"))
+		if !errcode.Has(err, errcode.HubDenied) || !strings.Contains(err.Error(), "/saved/token") || !strings.Contains(err.Error(), "hf auth login") {
+			t.Errorf("%+v: %v", faults, err)
+		}
+	}
+}
+
+func TestMirrorRedirects(t *testing.T) {
+	noToken := func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Header.Get("Authorization") != "" {
+			t.Error("the mirror's token has reached the hub")
+		}
+		return false
+	}
+	hub, _ := start(t, "", hftest.Faults{Before: noToken})
+	mirror := func(target func(*http.Request) string) *hf.Client {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			http.Redirect(w, r, hub.URL+target(r), http.StatusPermanentRedirect)
+		}))
+		t.Cleanup(server.Close)
+		return newClient(t, hf.Config{Endpoint: server.URL, Token: hftest.Token})
+	}
+	c := mirror(func(r *http.Request) string { return r.RequestURI })
+	count := 0
+	for info, err := range c.List(t.Context(), at(model), backend.ListOptions{Recursive: true}) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		count++
+		req := at(model + "/" + info.Path).Request()
+		req.Whole = true
+		if r, got := read(t, c, req); !bytes.Equal(got, files[info.Path]) || r.Validator.ETag != info.ETag {
+			t.Errorf("%s has %d bytes and the tag %s, want %s", info.Path, len(got), r.Validator.ETag, info.ETag)
+		}
+	}
+	if count != len(files) {
+		t.Errorf("got %d files", count)
+	}
+
+	lossy := mirror(func(r *http.Request) string { return r.URL.Path })
+	if got := backendtest.Paths(lossy.List(t.Context(), at(model), backend.ListOptions{Recursive: true})); len(got) != 1 || got[0][0] != '!' {
+		t.Errorf("a mirror that drops the query lists %q", got)
+	}
+
+	hub.Set(hftest.Faults{Private: true, Before: noToken})
+	if _, err := c.Stat(t.Context(), at(model+"/weights")); err == nil || !strings.Contains(err.Error(), "redirects to "+hub.URL) {
+		t.Errorf("for a private repository: %v", err)
 	}
 }

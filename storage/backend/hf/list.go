@@ -227,10 +227,6 @@ func (c *Client) callOnce(ctx context.Context, req backend.Request, p place.Repo
 	if err != nil {
 		return nil, backend.AsError(err)
 	}
-	if !strings.HasPrefix(r.Shown.ActualURL, place.OriginOf(req.URL)+"/") {
-		// Reject a redirect to a different origin, because the link to the next page would be lost.
-		return nil, notHub("the API redirects to " + place.OriginOf(r.Shown.ActualURL))
-	}
 	if json.Unmarshal(body, result) != nil {
 		return nil, notHub("the response is not the expected JSON")
 	}

@@ -71,9 +71,9 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	return c.OpenObserved(ctx, req, nil)
 }
 
-// OpenObserved is like [Client.Open], but before it returns it calls observe for each response from
-// the origin that the credentials are for, including redirects and refusals.
-func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe func(status int, header http.Header)) (*backend.Response, error) {
+// OpenObserved is like [Client.Open], but before it returns it calls observe for each response,
+// including redirects and refusals.
+func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe func(from *url.URL, status int, header http.Header)) (*backend.Response, error) {
 	first, e := begin(&req)
 	if e != nil {
 		return nil, e
@@ -173,8 +173,8 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			return nil, network.OpenError(err, h.url)
 		}
 		status := x.Response.StatusCode
-		if h.observe != nil && h.trusted {
-			h.observe(status, x.Response.Header)
+		if h.observe != nil {
+			h.observe(h.url, status, x.Response.Header)
 		}
 		if !network.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
 			r, e := c.accept(req, &h, x, resourceOf(requested, h.url))

@@ -36,8 +36,8 @@ type hop struct {
 	cookies *cookies.Jar
 	// linked is the checksum that a redirect has announced for its target.
 	linked content.Checksum
-	// observe, if not nil, is called for the responses to trusted hops.
-	observe func(status int, header http.Header)
+	// observe, if not nil, is called for each response.
+	observe func(from *url.URL, status int, header http.Header)
 }
 
 // leadsOn reports whether a 3xx response other than the usual redirects names a URL to follow, as

@@ -11,6 +11,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -47,6 +48,8 @@ type Faults struct {
 	NoHashes bool
 	// NoOpenRanges makes the CDN refuse requests without a bounded range.
 	NoOpenRanges bool
+	// CutAfter, if not 0, is the offset at which the content of files cannot be read further.
+	CutAfter int
 	// Before, if not nil, is called first for each request to the hub, and returns true if it has responded.
 	Before func(http.ResponseWriter, *http.Request) bool
 }
@@ -234,7 +237,8 @@ func (h *Hub) serveContent(w http.ResponseWriter, r *http.Request, content []byt
 		content[len(content)-1]++
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
-	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
+	readable := content[:min(cmp.Or(h.currentFaults().CutAfter, len(content)), len(content))]
+	http.ServeContent(w, r, "", time.Time{}, io.NewSectionReader(bytes.NewReader(readable), 0, int64(len(content))))
 }
 
 // serveTree responds with a page of a listing, in which folders come first.
