@@ -66,7 +66,7 @@ func (s *Spec) Identity() string {
 		identity = append(identity, account)
 	}
 	for _, h := range s.Server().Headers {
-		if !place.IsCredential(h.Name) { // a token is renewed, and the content stays
+		if !place.IsCredential(h.Name) && h.Name != place.CommitHeader { // these change while the request stays
 			identity = append(identity, h.Name, h.Value)
 		}
 	}

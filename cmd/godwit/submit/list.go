@@ -36,6 +36,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	if err != nil {
 		return err
 	}
+	r.pinCommits(ctx, s, all)
 	log, err := r.openLog()
 	if err != nil {
 		return err

@@ -80,7 +80,10 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 // request with a method or a body is not repeated for that.
 func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
 	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
-	return hasStoredSource(want) || (q.asksServers && onlyReads && !keptWhatExisted(last))
+	had := commitIn(last.GetResponse().GetHeaders())
+	wanted := commitIn(want.GetHeaders())
+	otherCommit := had != "" && wanted != "" && had != wanted
+	return hasStoredSource(want) || otherCommit || (q.asksServers && onlyReads && !keptWhatExisted(last))
 }
 
 func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
