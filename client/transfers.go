@@ -107,6 +107,11 @@ func (c *Client) Pause(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id})
 }
 
+// PauseUnattended is like [Client.Pause], but any godwit command that follows the transfer resumes it.
+func (c *Client) PauseUnattended(ctx context.Context, id string) (*pb.Transfer, error) {
+	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id, Unattended: true})
+}
+
 // Resume undoes [Client.Pause], and also ends a pause caused by a recoverable error. The request is
 // repeated as for [Client.Start].
 func (c *Client) Resume(ctx context.Context, id string) (*pb.Transfer, error) {

@@ -243,6 +243,7 @@ func (m *machine) onSameContent(ev Opened) {
 		if ev.Offset == 0 {
 			m.Gen.Warning = nil
 		}
+		m.Gen.Validator.Revision = ev.Validator.Revision
 		m.Gen.Metadata = m.keptMetadata(&ev) // the record of an earlier version has none
 		m.fetchOrBegin()
 	case !m.askedWhole() && !m.hasFailedTooOften():
@@ -453,11 +454,17 @@ func (m *machine) onPartsFound(ev PartsFound) {
 	}
 	m.Gen.Ledger = found
 	m.Gen.Found = found.Bytes() > 0
-	if found.Complete(m.Gen.Plan) {
-		m.allStored(false)
-		return
+	if m.Spec.IfExists == request.IfExistsOverwrite || m.Gen.Source == sourceReplaced {
+		m.Gen.Validator.Revision = "" // a hub keeps the old commit readable, but the URL may now name another
 	}
-	m.open()
+	switch {
+	case !found.Complete(m.Gen.Plan):
+		m.open()
+	case m.Spec.IfExists == request.IfExistsOverwrite && !m.Spec.HasChecksum(): // no other request would notice a new version
+		m.do(CheckSource{})
+	default:
+		m.allStored(false)
+	}
 }
 
 func (m *machine) onPartStored(ev PartStored) {

@@ -77,3 +77,16 @@ func TestFileShorterThanReportedHasAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestResumedDownloadWithAllPartsAsksBeforeItOverwrites(t *testing.T) {
+	for policy, asks := range map[request.IfExists]bool{request.IfExistsOverwrite: true, request.IfExistsFail: false} {
+		s := &State{
+			Phase: PhaseRunning, Spec: request.Spec{Source: place.EndAt("https://h/a"), Size: -1, IfExists: policy},
+			Gen: Generation{Number: 1, Resumable: true, Plan: parts.Plan{Size: 10, PartSize: 10}, Upload: UploadRef{Name: "a", ID: "u"}},
+		}
+		effects, _ := s.Apply(PartsFound{Parts: []parts.Part{{Number: 1, Size: 10, CRC64: 1}}}, Context{})
+		if slices.Contains(effects, Effect(CheckSource{})) != asks || (s.Phase == PhaseCompleting) == asks {
+			t.Errorf("with %s, the download is %s after %v", policy, s.Phase, effects)
+		}
+	}
+}

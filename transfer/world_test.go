@@ -360,6 +360,11 @@ func (w *simulation) execute(e Effect) Event {
 		return w.begin(e)
 	case ListParts:
 		return w.list(e)
+	case CheckSource:
+		if !w.state.Gen.Validator.Same(w.origin.validator()) {
+			return SourceChecked{Err: errcode.Errorf(errcode.SourceChanged, "check")}
+		}
+		return SourceChecked{}
 	case Digest:
 		return w.digest(e)
 	case Complete:

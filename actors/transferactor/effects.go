@@ -178,12 +178,15 @@ func (t *transferActor) checkSource(ctx actor.Context) {
 	run := t.run
 	source := t.cfg.Stores.Source(&t.state.Spec)
 	req := RequestFor(&t.state, t.state.Server().URL(), 0, 0)
+	if t.state.SourceScheme().TakesHTTPOptions() { // HTTP has no empty range
+		req.Length = 1
+	}
 	req.Size = t.state.Gen.Plan.Size
 	req.Validator = t.state.Gen.Validator
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := run.Open(c, source, req)
 		if err == nil {
-			_ = resp.Body.Close() // it has no bytes
+			_ = resp.Body.Close() // the content is not wanted
 			return transfer.SourceChecked{}
 		}
 		return transfer.SourceChecked{Err: backend.AsError(err)}

@@ -179,6 +179,9 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			want.Id = fmt.Sprintf("%s-%d", base, n)
 		}
 		got, same, err := q.createOrGet(ctx, want)
+		if err == nil && same {
+			got, err = q.interrupt(ctx, got, want)
+		}
 		if err != nil {
 			return acquired{}, err
 		}

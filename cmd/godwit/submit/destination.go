@@ -3,6 +3,7 @@ package submit
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
@@ -29,6 +31,9 @@ const settleTimeout = 10 * time.Second
 func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	last, err := q.lastDownloadTo(ctx, want.GetDestination())
 	if err != nil {
+		return acquired{}, err
+	}
+	if last, err = q.interrupt(ctx, last, want); err != nil {
 		return acquired{}, err
 	}
 	if last.GetUpload().GetStream() && last.GetStatus() == pb.Transfer_IDLE {
@@ -56,6 +61,27 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 		return acquired{}, err
 	}
 	return found, q.checkRecognized(ctx, found.transfer, want)
+}
+
+// interrupt applies --if-newer to a running download, which may be reading an old version. It pauses the download,
+// which asks its source again when it resumes. If that is too late or would lose all bytes, interrupt waits for the
+// end instead. It returns the new state. See TestIfNewerAsksAgainForUnfinishedWork.
+func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
+	if !q.onlyNewer || !q.start || !overwrites(t) || t.GetStatus() != pb.Transfer_RUNNING || numberInSeries(t.GetId(), want.GetId()) == 0 {
+		return t, nil
+	}
+	pause := q.session.PauseUnattended
+	if commit := commitIn(want.GetHeaders()); commit != "" && commit != commitIn(t.GetResponse().GetHeaders()) {
+		// The earlier command must not resume the download before it has the commit of this list.
+		pause = q.session.Pause
+	}
+	if q.detached || !startsOver(t) {
+		if paused, err := pause(ctx, t.GetId()); client.CodeOf(err) != string(errcode.State) {
+			return paused, err
+		}
+	}
+	q.note(progress.Name(t) + " waits: an earlier command is still downloading it")
+	return followOne(ctx, q.session, acquired{transfer: t}, &progress.Silent{Notes: io.Discard, Errors: io.Discard}, false)
 }
 
 // lastDownloadTo returns the download that is writing to a destination, or else the last download

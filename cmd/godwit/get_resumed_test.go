@@ -1,0 +1,199 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/speedtest"
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/hf/hftest"
+	"godwit/storage/backend/sftp/sftptest"
+)
+
+func expectFilled(t *testing.T, name string, letter byte, size int) {
+	t.Helper()
+	got, err := os.ReadFile(name)
+	if err != nil || !bytes.Equal(got, bytes.Repeat([]byte{letter}, size)) {
+		t.Errorf("%s has %d bytes that begin with %.1q, want %d of %q; %v", name, len(got), got, size, letter, err)
+	}
+}
+
+func getWithCode(t *testing.T, want int, args ...string) string {
+	t.Helper()
+	code, out := get(t, args...)
+	if code != want {
+		t.Fatalf("get %q: exit code %d, want %d:\n%s", args, code, want, out)
+	}
+	return out
+}
+
+func TestListTakesOneCommit(t *testing.T) {
+	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	root := t.TempDir()
+	t.Chdir(root)
+	hub := hftest.New(t)
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	t.Setenv("HF_ENDPOINT", hub.URL)
+	const size = 2000
+	shards := []string{"a.bin", "b.bin", "c.bin"}
+	push := func(letter byte) {
+		for _, name := range shards {
+			hub.Commit(map[string][]byte{name: bytes.Repeat([]byte{letter}, size)})
+		}
+	}
+	hub.Commit(map[string][]byte{"same.txt": []byte("s")})
+	list := "hf://Org/model/a.bin\nhf://Org/model@main/b.bin\nhf://Org/model/c.bin\nhf://Org/model/same.txt\n"
+	writeDated(t, "list", list, time.Now())
+	for name, flags := range map[string][]string{"here": nil, "service": {"--server", serveHere(t, root)}} {
+		args := append([]string{"-i", "list", filepath.Join(root, name) + "/"}, flags...)
+		expect := func(letter byte) {
+			t.Helper()
+			for _, shard := range shards {
+				expectFilled(t, filepath.Join(name, shard), letter, size)
+			}
+		}
+
+		// A push arrives in the middle of the list, and the last shard fails.
+		push('1')
+		var once sync.Once
+		hub.Set(hftest.Faults{Before: func(w http.ResponseWriter, r *http.Request) bool {
+			if strings.HasSuffix(r.URL.Path, "/b.bin") {
+				once.Do(func() { push('2') })
+			}
+			if strings.HasSuffix(r.URL.Path, "/c.bin") {
+				w.WriteHeader(http.StatusGone)
+				return true
+			}
+			return false
+		}})
+		getWithCode(t, 7, args...)
+		hub.Set(hftest.Faults{})
+		getWithCode(t, 0, args...)
+		expect('1')
+
+		if out := getWithCode(t, 0, append(args, "--if-newer")...); !strings.Contains(out, "3 downloaded") {
+			t.Errorf("the unchanged file was downloaded again:\n%s", out)
+		}
+		expect('2')
+		getWithCode(t, 0, args...)
+
+		// Files that are gone hold the list at no commit.
+		push('3')
+		if err := os.RemoveAll(name); err != nil {
+			t.Fatal(err)
+		}
+		getWithCode(t, 0, args...)
+		expect('3')
+
+		// A kept file of another commit is no success.
+		push('4')
+		getWithCode(t, 0, append([]string{"hf://Org/model/a.bin", filepath.Join(root, name) + "/", "--if-newer"}, flags...)...)
+		getWithCode(t, 7, args...)
+	}
+}
+
+// versionedFile serves a file that is filled with a letter. The response with the letter 1 stalls in its middle.
+type versionedFile struct {
+	size    int
+	letter  atomic.Int32
+	stalled chan struct{}
+}
+
+func (f *versionedFile) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	letter := byte(f.letter.Load())
+	content := bytes.Repeat([]byte{letter}, f.size)
+	w.Header().Set("ETag", fmt.Sprintf(`"%c"`, letter))
+	w.Header().Set("Last-Modified", time.Unix(int64(letter), 0).UTC().Format(http.TimeFormat))
+	w.Header().Set("Content-Type", "application/octet-stream")
+	if letter != '1' || r.Method == http.MethodHead {
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
+		return
+	}
+	w.Header().Set("Content-Range", fmt.Sprintf("bytes 0-%d/%d", f.size-1, f.size))
+	w.Header().Set("Content-Length", fmt.Sprint(f.size))
+	w.WriteHeader(http.StatusPartialContent)
+	_, _ = w.Write(content[:f.size/2])
+	close(f.stalled)
+	<-r.Context().Done()
+}
+
+func TestIfNewerAsksAgainForUnfinishedWork(t *testing.T) {
+	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	root := t.TempDir()
+	t.Chdir(root)
+	hub := hftest.New(t)
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	t.Setenv("HF_ENDPOINT", hub.URL)
+	server := serveHere(t, root)
+
+	t.Run("running", func(t *testing.T) {
+		file := &versionedFile{size: 1 << 20, stalled: make(chan struct{})}
+		file.letter.Store('1')
+		web := httptest.NewServer(file)
+		t.Cleanup(web.Close)
+		args := []string{web.URL + "/f.bin", root + "/f.bin", "--if-newer", "--server", server}
+		getWithCode(t, 0, append(args, "--detach")...)
+		<-file.stalled
+		file.letter.Store('2')
+		getWithCode(t, 0, append(args, "--timeout", "25s")...)
+		expectFilled(t, "f.bin", '2', file.size)
+	})
+
+	// The first command ends while the service still has the old file open.
+	sftp := sftptest.New(t, root, nil)
+	for name, source := range map[string][]string{
+		"ftp":  {"ftp://bob:sesame@" + ftptest.New(t, root).Addr + "/ftp"},
+		"sftp": {"sftp://bob:sesame@" + sftp.Addr + "/~/sftp", "--host-key", ssh.FingerprintSHA256(sftp.HostKey)},
+		"file": {"file://" + root + "/file"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			speedtest.Full(t)
+			const size = 4 << 20
+			args := append(source, root+"/"+name+".copy", "--if-newer", "--server", server)
+			writeDated(t, name, strings.Repeat("1", size), time.Unix(1e9, 0))
+			writeDated(t, "new", strings.Repeat("2", size), time.Unix(11e8, 0))
+			getWithCode(t, 10, append(args, "--limit-rate", "100K", "--timeout", "2s")...)
+			if err := os.Rename("new", name); err != nil {
+				t.Fatal(err)
+			}
+			getWithCode(t, 0, args...)
+			expectFilled(t, name+".copy", '2', size)
+		})
+	}
+
+	// The first command leaves the beginning of a file, because the hub sends only its first half.
+	const size = 20 << 20
+	for name, again := range map[string]func(commit string) []string{
+		"newer":    func(string) []string { return []string{"hf://Org/model/w.bin", "--if-newer"} },
+		"revision": func(commit string) []string { return []string{"hf://Org/model@" + commit + "/w.bin"} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			hub.Commit(map[string][]byte{"w.bin": bytes.Repeat([]byte("1"), size)})
+			hub.Set(hftest.Faults{CutAfter: size / 2})
+			if code, out := get(t, "hf://Org/model/w.bin", name+".bin", "--connections", "1"); code == 0 {
+				t.Fatalf("the first download was not interrupted:\n%s", out)
+			}
+			hub.Set(hftest.Faults{})
+			commit := hub.Commit(map[string][]byte{"w.bin": bytes.Repeat([]byte("2"), size)})
+			getWithCode(t, 0, append(again(commit), name+".bin")...)
+			expectFilled(t, name+".bin", '2', size)
+		})
+	}
+}
