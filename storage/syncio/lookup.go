@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
@@ -37,14 +38,10 @@ func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[syncs
 // statAll returns an item for each path, or only the error that concerns all of them. Paths that a listing
 // would omit are absent.
 func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) []syncs.File {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
 	files := make([]syncs.File, len(paths))
-	var asked atomic.Bool
-	stat := func(i int) {
-		if ctx.Err() != nil {
-			return
-		}
+	isPending := func(f *syncs.File) bool { return f.Path == "" || (f.Err != nil && filetree.StopsRun(f.Err)) }
+	var asked, refused atomic.Bool
+	stat := func(ctx context.Context, i int) {
 		name := paths[i]
 		if !l.rules.Filter.SelectsPath(name) || x.HiddenPart(name) != "" || walk.Temporary(path.Base(name)) {
 			files[i] = syncs.File{Path: name, Absent: true}
@@ -52,16 +49,33 @@ func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) 
 		}
 		files[i] = lookUpPath(ctx, x, name)
 		asked.Store(true)
-		if err := files[i].Err; err != nil && filetree.StopsRun(err) {
-			stop(err)
-		}
 	}
 	// The first request is sent alone, because a wrong password that is sent many times may lock the account.
-	first := 0
-	for ; first < len(paths) && !asked.Load(); first++ {
-		stat(first)
+	// The others are sent in parallel until one fails. A server may allow only one login, so only a failure of a
+	// request that was sent alone counts. TestLookupsNeedOneLogin shows this.
+	inParallel := l.lookups > 1
+	for i := 0; i < len(paths) && ctx.Err() == nil; i++ {
+		if inParallel && asked.Load() {
+			inParallel = false
+			optional := network.Optional(ctx)
+			panics.ForEach(ctx, l.lookups, paths[i:], func(n int, _ string) {
+				if refused.Load() || ctx.Err() != nil {
+					return
+				}
+				stat(optional, i+n)
+				if isPending(&files[i+n]) {
+					refused.Store(true)
+				}
+			})
+		}
+		if !isPending(&files[i]) {
+			continue
+		}
+		stat(ctx, i)
+		if files[i].Err != nil && isPending(&files[i]) {
+			return []syncs.File{{Err: files[i].Err}}
+		}
 	}
-	panics.ForEach(ctx, l.lookups, paths[first:], func(i int, _ string) { stat(first + i) })
 	if err := context.Cause(ctx); err != nil {
 		return []syncs.File{{Err: backend.AsError(err)}}
 	}

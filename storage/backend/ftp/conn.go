@@ -48,6 +48,8 @@ type conn struct {
 	counted *hostgate.Conn
 	// closing is set once the server has replied with 421.
 	closing bool
+	// crowded is set if the server has refused the connection or its login because of the number of connections.
+	crowded bool
 }
 
 // disconnect closes the connection without a command.

@@ -11,13 +11,19 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-func TestGateLearnsFrom421(t *testing.T) {
+func TestGateLearnsFromRefusedLogin(t *testing.T) {
+	for _, refusal := range []string{"421 Too many connections", "530 Sorry, the maximum number of clients (2) for this user are already connected."} {
+		t.Run(refusal[:3], func(t *testing.T) { checkGateLearns(t, refusal) })
+	}
+}
+
+func checkGateLearns(t *testing.T, refusal string) {
 	dir := t.TempDir()
 	backendtest.Folder(dir).Put(t, "large", make([]byte, 1<<20), time.Unix(1e9, 0))
 	server := ftptest.New(t, dir)
 	server.Rewrite(func(reply string) string {
 		if strings.HasPrefix(reply, "230") && server.Accepted.Load() > 2 {
-			return "421 Too many connections"
+			return refusal
 		}
 		return reply
 	})

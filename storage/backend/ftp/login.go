@@ -99,7 +99,7 @@ func (c *Client) connectBy(ctx context.Context, to account, pass *hostgate.Pass,
 	if err == nil && on.lost {
 		err = context.Cause(ctx)
 	}
-	if on.closing {
+	if on.closing || on.crowded {
 		pass.Report(hostlimit.TooManyConnections)
 	}
 	if err != nil {
@@ -199,7 +199,8 @@ func (c *conn) setupFailed(err error, permanent string) error {
 	if !ok {
 		return err
 	}
-	if r.class() == transientFailure || isBusy(r) {
+	c.crowded = isBusy(r)
+	if r.class() == transientFailure || c.crowded {
 		e := errcode.Errorf(errcode.StatusRetry, "the server is not available now: %v", c.withoutPassword(r))
 		e.Err = backend.ErrBusy
 		return e
