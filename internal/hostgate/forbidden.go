@@ -33,6 +33,15 @@ type permission struct {
 	granted bool
 }
 
+type beforeGETKey struct{}
+
+// BeforeGET returns the context for a HEAD request whose caller sends GET if it fails. A 403 to such a request is no
+// sign of load, because a URL that is signed for GET refuses every HEAD. If that 403 counted, the success of the GET
+// would make it look like throttling. TestForbiddenHEADIsNoLoad shows this.
+func BeforeGET(ctx context.Context) context.Context {
+	return context.WithValue(ctx, beforeGETKey{}, true)
+}
+
 // RepeatForbidden calls send, and calls it again after a delay while it returns a 403 that may be due to the
 // load. Some servers respond with 403 instead of 429 when they get too many requests. RepeatForbidden also
 // repeats a read that was refused as a probe during a ban.
@@ -100,7 +109,7 @@ func (p *Pass) mayRepeat(access Access, status, repeats int) bool {
 		if repeats > 0 {
 			known.Denials = hostlimit.Denials{Lifted: true}
 		}
-	case status != http.StatusForbidden, p.retryAfter > 0:
+	case status != http.StatusForbidden, p.retryAfter > 0, p.beforeGET:
 		// The caller handles other errors. A 403 with Retry-After pauses the login as a 429 does.
 	case repeats == 0:
 		return known.MayBeThrottling(max(p.connsAtStart, p.connsAtResponse), p.login.sent.Rate(time.Now()))

@@ -43,6 +43,8 @@ type Pass struct {
 	class Class
 	// continues is set if the request takes over the connection of a parked one.
 	continues bool
+	// beforeGET is set if the context comes from [BeforeGET].
+	beforeGET bool
 	// rank is the position in the queue. Lower ranks are admitted first.
 	rank float64
 	// isProbe is set if the request was sent during a ban, to find out whether the ban has ended.
@@ -88,6 +90,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	parked := r.Continues
 	r.Continues = nil // otherwise each pass would keep all earlier ones in memory
 	p := &Pass{request: r, call: c, gate: g, class: classOf(ctx), continues: parked != nil}
+	p.beforeGET = ctx.Value(beforeGETKey{}) != nil
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)

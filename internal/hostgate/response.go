@@ -17,7 +17,9 @@ func (p *Pass) Respond(ctx context.Context, resp *http.Response, retryAfter time
 	if p == nil {
 		return
 	}
-	p.report(hostlimit.Event{Outcome: outcomeOf(p.gate.host, resp.StatusCode, retryAfter), RetryAfter: retryAfter})
+	if outcome := outcomeOf(p.gate.host, resp.StatusCode, retryAfter); outcome != hostlimit.Forbidden || !p.beforeGET {
+		p.report(hostlimit.Event{Outcome: outcome, RetryAfter: retryAfter})
+	}
 	if resp.Body == http.NoBody {
 		p.Leave()
 		return

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -13,7 +14,7 @@ import (
 // GET. If the server refuses HEAD, as it does for a presigned URL, or reports no size, Stat sends GET
 // and discards the body.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
-	info, err := backend.StatByHead(ctx, c.openFile, at)
+	info, err := backend.StatByHead(hostgate.BeforeGET(ctx), c.openFile, at)
 	if e, ok := errors.AsType[*errcode.Error](err); (err == nil && info.Size > 0) || (ok && e.Status == 0) {
 		return info, err
 	}

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/requests/access"
 	"godwit/actors/transferactor"
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -160,7 +161,7 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 	}
 	head := req
 	head.Method = http.MethodHead
-	c, err := in.describeSource(ctx, spec, head)
+	c, err := in.describeSource(hostgate.BeforeGET(ctx), spec, head)
 	if !place.SchemeOf(url).OverHTTP() || (err == nil && tellsSize(c.Source) && suffices(c.Source)) {
 		return c, err
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http" //nolint:depguard // only for constants; no request is made here
 
 	"godwit/actors/transferactor"
+	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -39,7 +40,7 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 	if read == 0 && (spec.Method == "" || spec.Method == http.MethodGet) {
 		head := spec
 		head.Method = http.MethodHead
-		found, err := in.inspect(ctx, head, known, 0)
+		found, err := in.inspect(hostgate.BeforeGET(ctx), head, known, 0)
 		if err == nil && (found.Unchanged || found.Name != "" || (!known.Empty() && !found.Validator.Empty())) {
 			return found, nil
 		}
