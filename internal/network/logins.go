@@ -112,7 +112,8 @@ func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers
 	if a != nil {
 		a.path = u.Path
 	} else if other, ok := errors.AsType[refusedPath](e.Err); ok && string(other) != u.Path {
-		e.Message += " for another file, so the password was not sent again"
+		cause := errcode.WithoutAdvice(e.Message)
+		e.Message = cause + " for another file, so the password was not sent again" + e.Message[len(cause):]
 	}
 	return a, e
 }

@@ -131,7 +131,11 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 		return nil, r, err
 	}
 	if err != nil {
-		return nil, nil, network.Describe(soon, refused(err), u.Host)
+		e := network.Describe(soon, refused(err), u.Host)
+		if e.Code == errcode.Login && req.Home != "" && place.OriginOf(req.Home) != place.OriginOf(req.URL) {
+			e.Message += "; the mirror " + u.Host + " was not sent the login of the main URL, so add or correct its entry in ~/.netrc"
+		}
+		return nil, nil, e
 	}
 	b.ctx = ctx
 	if e := b.info.Deliver(ctx, c.transports[u.Scheme], u.Host, req, r, b); e != nil {

@@ -103,25 +103,6 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	return c.decode(ctx, req, first, r)
 }
 
-// followOnce is like follow, but does not resend a password that the server has just refused.
-func (c *Client) followOnce(ctx context.Context, req *backend.Request, first hop) (*backend.Response, *errcode.Error) {
-	if !first.trusted {
-		return c.follow(ctx, req, first)
-	}
-	attempt, e := c.routes.Logins.Request(ctx, req.Method, first.url, req.Headers, req.Network, c.OneLogin)
-	if e != nil {
-		return nil, e
-	}
-	defer attempt.End()
-	r, e := c.follow(attempt.Context(ctx), req, first)
-	if e == nil {
-		attempt.Responded(http.StatusOK, nil)
-	} else if e.Subject == first.url.Host {
-		attempt.Responded(e.Status, func() *errcode.Error { return e })
-	}
-	return r, e
-}
-
 // begin checks a request and returns its first hop. Only GET has ranges (RFC 9110, section 14.2).
 func begin(req *backend.Request) (hop, *errcode.Error) {
 	u, e := network.ParseURL(req.URL)
@@ -150,6 +131,7 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	}
 	h := hop{
 		url:         u,
+		requested:   u,
 		method:      req.Method,
 		body:        req.OpenBody,
 		size:        req.BodySize,
@@ -166,8 +148,8 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 
 // follow sends a request and follows its redirects to the final response.
 func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*backend.Response, *errcode.Error) {
-	requested := h.url
-	for redirects := 0; ; redirects++ {
+	requested := h.requested
+	for {
 		x, err := c.send(ctx, req, &h)
 		if err != nil {
 			return nil, network.OpenError(err, h.url)
@@ -185,7 +167,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			return c.orEarlierMirror(ctx, req, h, r, e)
 		}
 		x.Discard()
-		if redirects >= c.config.MaxRedirects {
+		if h.redirects >= c.config.MaxRedirects {
 			return nil, network.OpenError(errcode.Errorf(errcode.RedirectMany,
 				"the server redirected more than %d times", max(c.config.MaxRedirects, 0)), h.url)
 		}
@@ -198,6 +180,9 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 		if h = next; !place.SchemeNamed(h.url.Scheme).OverHTTP() {
 			r, e := c.openFTP(ctx, *req, h, resourceOf(requested, h.url))
 			return c.orEarlierMirror(ctx, req, h, r, e)
+		}
+		if _, _, hasLogin := c.loginFor(&h); hasLogin {
+			return c.followOnce(ctx, req, h)
 		}
 	}
 }
@@ -339,6 +324,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 			e.Status = x.Response.StatusCode
 		}
 		x.Discard()
+		c.explainLogin(h, e)
 		return nil, network.OpenError(e, h.url)
 	}
 	r.Shown = network.ShownResponse(h.url, x.Response.StatusCode, header)

@@ -40,7 +40,9 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 	}
 	r, err := c.FTP.Open(ctx, req)
 	if err != nil {
-		return nil, network.OpenError(err, h.url)
+		e = new(*network.OpenError(err, h.url))
+		c.explainLogin(&h, e)
+		return nil, e
 	}
 	r.Validator.Resource = resource
 	if h.linked.Digits != "" {

@@ -4,7 +4,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"godwit/internal/network"
 	"godwit/internal/network/cookies"
@@ -15,8 +14,10 @@ import (
 
 // hop is one request of a chain of redirects.
 type hop struct {
-	url    *url.URL
-	method string
+	// requested is the URL of the first hop, and redirects the number of hops before this one.
+	url, requested *url.URL
+	redirects      int
+	method         string
 	// body, if not nil, returns the request body of size bytes.
 	body func() (io.ReadCloser, error)
 	size int64
@@ -32,6 +33,8 @@ type hop struct {
 	ifRange bool
 	// login is the NAME:PASSWORD that a redirect has named for this origin, or "".
 	login string
+	// attempted has the origins at which the chain has begun a login attempt.
+	attempted []string
 	// cookies has the cookies of the chain.
 	cookies *cookies.Jar
 	// linked is the checksum that a redirect has announced for its target.
@@ -39,6 +42,8 @@ type hop struct {
 	// observe, if not nil, is called for each response.
 	observe func(from *url.URL, status int, header http.Header)
 }
+
+func (h hop) origin() string { return h.url.Scheme + "://" + h.url.Host }
 
 // leadsOn reports whether a 3xx response other than the usual redirects names a URL to follow, as
 // 300 does (RFC 9110, section 15.4.1).
@@ -62,6 +67,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	n := h
 	n.trusted = h.trusted && network.SameOrigin(h.url, target)
 	n.url = target
+	n.redirects++
 	if login != "" || !network.SameOrigin(h.url, target) {
 		n.login = login
 	}
@@ -75,17 +81,4 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 		return hop{}, errcode.Errorf(errcode.RedirectBody, "the request's body would go to another origin")
 	}
 	return n, nil
-}
-
-// loginFor returns the login that replaces the user's Authorization header: the login from a
-// redirect, or the login that the user has stored for a different host.
-func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
-	name, password, ok = strings.Cut(h.login, ":")
-	if c.config.Login == nil || password != "" || (!ok && h.trusted) {
-		return name, password, ok
-	}
-	if stored, secret, found := c.config.Login(h.url.Hostname()); found && (!ok || stored == name) {
-		return stored, secret, true
-	}
-	return name, password, ok
 }

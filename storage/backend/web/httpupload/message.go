@@ -79,7 +79,7 @@ func (c *Sender) Deliver(ctx context.Context, d *upload.Upload, m Message) (*Rep
 	}
 	defer attempt.End()
 	r, f := c.follow(attempt.Context(ctx), d, m, home, first)
-	if f == nil && network.SameOrigin(home, r.URL) {
+	if f == nil && trusts(d, home, r.URL) {
 		attempt.Responded(r.Status, func() *errcode.Error { return r.Refused().Err })
 	}
 	return r, f

@@ -1,0 +1,87 @@
+package web
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// loginFor returns the login that replaces the user's Authorization header: the login from a
+// redirect, or the login that the user has stored for a different host.
+func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
+	name, password, ok = strings.Cut(h.login, ":")
+	if c.config.Login == nil || password != "" || (!ok && h.trusted) {
+		return name, password, ok
+	}
+	if stored, secret, found := c.config.Login(h.url.Hostname()); found && (!ok || stored == name) {
+		return stored, secret, true
+	}
+	return name, password, ok
+}
+
+// followOnce is like follow, but does not resend a password that the server of the hop has just refused. The attempt
+// lasts until the end of the chain, because a server may redirect before it looks at the password.
+func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*backend.Response, *errcode.Error) {
+	// A login host redirects back to the archive. A second attempt at that origin would wait for the first.
+	origin := h.origin()
+	if slices.Contains(h.attempted, origin) {
+		return c.follow(ctx, req, h)
+	}
+	var headers []place.Header
+	if name, password, ok := c.loginFor(&h); ok {
+		headers = []place.Header{place.LoginHeader(name + ":" + password)}
+	} else if h.trusted {
+		headers = req.Headers
+	}
+	attempt, e := c.routes.Logins.Request(ctx, h.method, h.url, headers, req.Network, c.OneLogin)
+	if e != nil {
+		return nil, e
+	}
+	if attempt == nil {
+		return c.follow(ctx, req, h)
+	}
+	defer attempt.End()
+	h.attempted = append(slices.Clip(h.attempted), origin)
+	r, e := c.follow(attempt.Context(ctx), req, h)
+	if e == nil {
+		attempt.Responded(http.StatusOK, nil)
+	} else if e.Subject == h.url.Host {
+		attempt.Responded(e.Status, func() *errcode.Error { return e })
+	}
+	return r, e
+}
+
+// explainLogin adds to a refused login which server has refused, and what it was sent, unless that was the user's
+// login. The user would otherwise check a password that is right, and that this server has never seen.
+func (c *Client) explainLogin(h *hop, e *errcode.Error) {
+	if (e.Status != http.StatusUnauthorized && e.Code != errcode.Login) || (h.trusted && h.login == "") {
+		return
+	}
+	server := h.origin()
+	if h.redirects > 0 {
+		server += ", the target of a redirect,"
+	}
+	_, password, sent := c.loginFor(h)
+	var cause, advice string
+	switch {
+	case !sent:
+		cause = "was sent no login, because a password or token goes only to the server that it was given for"
+		advice = "pass a login together with a URL of that server"
+		if c.config.Login != nil {
+			advice = fmt.Sprintf("add \"machine %s login NAME password PASSWORD\" to ~/.netrc, or %s", h.url.Hostname(), advice)
+		}
+	case h.login != "" && strings.HasSuffix(h.login, ":"+password):
+		cause = "has refused the login that the redirect contains"
+		advice = "ask for a new link"
+	default:
+		cause = "has refused its login from ~/.netrc"
+		advice = "correct the entry for " + h.url.Hostname()
+	}
+	e.Message = fmt.Sprintf("%s: %s %s; %s", errcode.WithoutAdvice(e.Message), server, cause, advice)
+}

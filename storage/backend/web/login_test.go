@@ -1,0 +1,135 @@
+package web
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"godwit/internal/hostgate"
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+func serveFunc(t *testing.T, handler http.HandlerFunc) (url string) {
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func storedLogin(password string) func(*network.Config) {
+	return func(c *network.Config) {
+		c.Login = func(string) (string, string, bool) { return "bob", password, password != "" }
+	}
+}
+
+func TestLoginAtAnotherServer(t *testing.T) {
+	token := place.Header{Name: "Authorization", Value: "Bearer sesame"}
+	for name, tc := range map[string]struct {
+		stored, linked string
+		given          place.Header
+		mirror         bool
+		logins         int32
+		want           string
+	}{
+		"stored":            {stored: "sesame", logins: 1, want: ", the target of a redirect, has refused its login from ~/.netrc"},
+		"stored and given":  {stored: "sesame", given: place.LoginHeader("eve:other"), logins: 1, want: ", the target of a redirect, has refused its login"},
+		"in the redirect":   {linked: "bob:sesame@", logins: 1, want: ", the target of a redirect, has refused the login that the redirect contains"},
+		"password withheld": {given: place.LoginHeader("bob:sesame"), want: ", the target of a redirect, was sent no login"},
+		"token withheld":    {given: token, want: ", the target of a redirect, was sent no login"},
+		"mirror":            {stored: "sesame", mirror: true, logins: 1, want: " has refused its login from ~/.netrc"},
+		"mirror with token": {given: token, mirror: true, want: " was sent no login"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var logins atomic.Int32
+			other := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path != "/login" { // this redirect does not mean that the password is accepted
+					http.Redirect(w, r, "/login", http.StatusFound)
+					return
+				}
+				if r.Header.Get("Authorization") != "" {
+					logins.Add(1)
+				}
+				w.WriteHeader(http.StatusUnauthorized)
+			})
+			archive := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+				http.Redirect(w, r, strings.Replace(other, "//", "//"+tc.linked, 1)+"/start", http.StatusFound)
+			})
+			c := newClient(t, nil, storedLogin(tc.stored))
+			for i := range 5 {
+				req := first(fmt.Sprint(archive, "/", i, "/f"))
+				if tc.given.Name != "" {
+					req.Headers = []place.Header{tc.given}
+				}
+				if tc.mirror {
+					req.Home = req.URL
+					req.URL = other + "/login"
+				}
+				_, _, err := fetch(t, c, req)
+				message := backend.AsError(err).Message
+				if !strings.Contains(message, other+tc.want) || !errcode.HasAdvice(message) || strings.Contains(message, "sesame") {
+					t.Fatalf("file %d: got %q, want advice and %q", i, message, other+tc.want)
+				}
+			}
+			if got := logins.Load(); got != tc.logins {
+				t.Errorf("the other server got %d logins, want %d", got, tc.logins)
+			}
+		})
+	}
+}
+
+func TestLoginHostLeadsBack(t *testing.T) {
+	var archive string
+	login := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if _, password, _ := r.BasicAuth(); password != "sesame" {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		http.Redirect(w, r, archive+"/granted", http.StatusFound)
+	})
+	archive = serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/granted" {
+			http.Redirect(w, r, login, http.StatusFound)
+			return
+		}
+		fmt.Fprint(w, "ok")
+	})
+	c := newClient(t, nil, storedLogin("sesame"))
+	var all sync.WaitGroup
+	for range 8 {
+		all.Go(func() {
+			req := first(archive + "/f")
+			req.Headers = []place.Header{place.LoginHeader("bob:sesame")}
+			if _, data, err := fetch(t, c, req); err != nil || string(data) != "ok" {
+				t.Errorf(`got %q, %v; want "ok"`, data, err)
+			}
+		})
+	}
+	all.Wait()
+}
+
+func TestForbiddenHEADIsNoLoad(t *testing.T) {
+	var heads atomic.Int32
+	signed := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodHead {
+			heads.Add(1)
+			w.WriteHeader(http.StatusForbidden)
+		}
+	})
+	const files = 40
+	c := newClient(t, nil)
+	gates := hostgate.New()
+	for i := range files {
+		if _, err := c.Stat(gates.Context(t.Context(), hostgate.Call{}), backend.At(fmt.Sprint(signed, "/", i))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if u := gates.Usage()[0]; heads.Load() != files || u.Refusals != 0 || u.Logins[0].Learned.RequestRate != 0 {
+		t.Errorf("got %d HEAD requests and %+v, want %d without refusals or a limit", heads.Load(), u, files)
+	}
+}
