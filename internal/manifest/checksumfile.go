@@ -94,12 +94,21 @@ func (f ChecksumFile) addManifestLine(words []string) {
 
 // addLine adds a line with one checksum. algorithm is the algorithm of the line's section, or "".
 func (f ChecksumFile) addLine(line, algorithm string) {
+	algorithm, digits, name := splitChecksumLine(line, algorithm)
+	if sum, err := readDigest(algorithm, digits); err == nil {
+		f.add(sum, name)
+	}
+}
+
+// splitChecksumLine returns the parts of a line with one checksum, which are "" if they are missing. section is the
+// algorithm of a line that names none.
+func splitChecksumLine(line, section string) (algorithm, digits, name string) {
 	line, escaped := strings.CutPrefix(line, `\`)
-	digits := line
-	name := ""
+	algorithm = section
+	digits = line
 	if parts := taggedLine().FindStringSubmatch(line); parts != nil {
 		if algorithm, _ = cutAlgorithm(splitWords(parts[1])); algorithm == "" {
-			return
+			return "", "", ""
 		}
 		digits = parts[3]
 		name = parts[2]
@@ -110,14 +119,12 @@ func (f ChecksumFile) addLine(line, algorithm string) {
 			digits, name = name, strings.TrimSuffix(digits, ":") // the name comes first
 		}
 	} else if base64Algorithm(line) != "" {
-		return // the last line of a signature
+		return "", "", "" // the last line of a signature
 	}
 	if escaped {
 		name = strings.NewReplacer(`\\`, `\`, `\n`, "\n").Replace(name)
 	}
-	if sum, err := readDigest(algorithm, digits); err == nil {
-		f.add(sum, strings.ReplaceAll(name, `\`, "/"))
-	}
+	return algorithm, digits, strings.ReplaceAll(name, `\`, "/")
 }
 
 func (f ChecksumFile) add(sum content.Checksum, name string) {

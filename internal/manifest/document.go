@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -76,7 +77,14 @@ var listMembers = []string{"files", "urls", "items", "entries"}
 // that follow each other, as in JSON Lines.
 func (b *builder) parseJSON(text []byte) error {
 	list, outer, err := b.readJSON(text)
-	if err != nil {
+	unit := "entry"
+	damaged := err != nil && looksLikeJSONLines(text) // as by Python, which writes NaN
+	if damaged {
+		unit = "line"
+		for line := range bytes.Lines(text) {
+			list = append(list, line)
+		}
+	} else if err != nil {
 		return fmt.Errorf("the JSON cannot be read: %w", err)
 	}
 	// The document may name the algorithm for all of its entries.
@@ -91,21 +99,37 @@ func (b *builder) parseJSON(text []byte) error {
 	}
 	for i := range list {
 		entry := decodeJSON(list[i])
-		list[i] = nil
 		if url, isText := entry.(string); isText {
 			entry = map[string]any{"url": url}
 		}
+		var invalid error
 		objects := 0
-		invalid := b.add(i+1, append(b.flatten(nil, "", entry, &objects), algorithm...))
-		if invalid == nil {
-			continue
+		switch {
+		case damaged && len(bytes.TrimSpace(list[i])) == 0:
+		case damaged && !json.Valid(list[i]):
+			invalid = errors.New("this is not valid JSON")
+		default:
+			invalid = b.add(i+1, append(b.flatten(nil, "", "", entry, &objects), algorithm...))
 		}
-		original, _ := json.Marshal(entry) // it was decoded from JSON
-		if err := b.reject(i+1, string(original), locate(invalid, "entry", i+1)); err != nil {
-			return err
+		if invalid != nil {
+			if err := b.reject(i+1, string(list[i]), locate(invalid, unit, i+1)); err != nil {
+				return err
+			}
 		}
+		list[i] = nil
+	}
+	if b.options.URLColumn != "" && b.hasSkipped && !b.hasChosen { // the name is probably misspelled
+		return fmt.Errorf("no entry of the list has a URL in the field %.60q", b.options.URLColumn)
 	}
 	return nil
+}
+
+// looksLikeJSONLines reports whether a text has several lines, of which the first or the second has the form of an object.
+func looksLikeJSONLines(text []byte) bool {
+	lines := bytes.SplitN(text, []byte("\n"), 3)
+	return len(lines) > 1 && text[0] == '{' && slices.ContainsFunc(lines[:2], func(line []byte) bool {
+		return bytes.HasPrefix(line, []byte("{")) && bytes.HasSuffix(bytes.TrimSpace(line), []byte("}"))
+	})
 }
 
 // readJSON returns the entries of a document, and the fields outside of the entries. The entries are not decoded
@@ -132,24 +156,38 @@ func (b *builder) readJSON(text []byte) (list []json.RawMessage, outer []field, 
 	if bytes.HasPrefix(members["url"], []byte(`"`)) && !hasArray(members) {
 		return documents, nil, nil
 	}
-	for _, name := range listMembers {
+	names := listMembers
+	chosen, inner, isNested := strings.Cut(b.options.URLColumn, ".")
+	for key, value := range members {
+		if strings.EqualFold(key, chosen) && isArray(value) {
+			if !isNested {
+				return documents, nil, nil // JSON Lines with one line
+			}
+			names = []string{key}
+			b.options.URLColumn = inner
+		}
+	}
+	for _, name := range names {
 		for _, key := range slices.Sorted(maps.Keys(members)) {
 			if isArray(members[key]) && strings.EqualFold(key, name) {
 				err = json.Unmarshal(members[key], &list)
 				delete(members, key)
 				others, _ := json.Marshal(members) // they were decoded from JSON
-				return list, b.flatten(nil, "", decodeJSON(others), new(int)), err
+				return list, b.flatten(nil, "", "", decodeJSON(others), new(int)), err
 			}
 		}
+	}
+	if chosen != "" {
+		return documents, nil, nil
 	}
 	return nil, nil, errors.New(`it has no list "files"`)
 }
 
-// decodeJSON returns the value of valid JSON.
+// decodeJSON returns the value of valid JSON, and nil for other text.
 func decodeJSON(text []byte) (value any) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	_ = d.Decode(&value) // it is valid
+	_ = d.Decode(&value) // the caller checks the text
 	return value
 }
 
@@ -168,20 +206,24 @@ func hasArray(members map[string]json.RawMessage) bool {
 const maxLabel = 200
 
 // flatten appends a field for each text and number in a value, labeled with its path. Objects counts
-// the objects visited so far.
-func (b *builder) flatten(fields []field, path string, value any, objects *int) []field {
+// the objects visited so far. For item, see [field].
+func (b *builder) flatten(fields []field, path, item string, value any, objects *int) []field {
 	object := *objects
-	var walk func(path string, value any)
-	walk = func(path string, value any) {
+	var walk func(path string, position int, value any)
+	walk = func(path string, position int, value any) {
 		path = path[max(0, len(path)-maxLabel):]
 		switch v := value.(type) {
 		case nil, bool:
 		case map[string]any:
 			*objects++
-			fields = b.flatten(fields, path+".", v, objects)
+			inner := item
+			if position > 0 && len(item) < maxLabel {
+				inner += strconv.Itoa(*objects) + "."
+			}
+			fields = b.flatten(fields, path+".", inner, v, objects)
 		case []any:
-			for _, item := range v {
-				walk(path, item)
+			for i, element := range v {
+				walk(path, i+1, element)
 			}
 		default:
 			text := strings.TrimFunc(fmt.Sprint(v), isBlank)
@@ -190,13 +232,15 @@ func (b *builder) flatten(fields []field, path string, value any, objects *int) 
 				label:     path,
 				value:     text,
 				member:    true,
-				object:    object,
+				column:    position,
+				object:    int32(object),
+				item:      item,
 			})
 		}
 	}
 	members, _ := value.(map[string]any)
 	for _, key := range slices.Sorted(maps.Keys(members)) {
-		walk(path+key, members[key])
+		walk(path+key, 0, members[key])
 	}
 	return fields
 }

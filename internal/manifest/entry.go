@@ -18,12 +18,14 @@ type field struct {
 	fieldName
 	// label is the name of the column or the path of the member, "" for a column without a name.
 	label, value string
-	// column is the position of a cell, counted from 1.
+	// column is the position of a cell, or of a value in a JSON array, counted from 1.
 	column int
 	// member is set if the field is not a table cell.
 	member bool
 	// object distinguishes the nested objects of a JSON entry; the entry itself is 0.
-	object int
+	object int32
+	// item is the path of the objects in arrays that enclose the field, such as "1.4.".
+	item string
 }
 
 // String names the field in messages.
@@ -40,6 +42,11 @@ func (f field) String() string {
 // isPlainURL reports whether the field's name marks it as the URL of the entry.
 func (f field) isPlainURL() bool { return f.role == roleURL && f.subject == "" }
 
+// isBeside reports whether two fields may describe the same file, which those of two objects in an array do not.
+func (f field) isBeside(other field) bool {
+	return strings.HasPrefix(f.item, other.item) || strings.HasPrefix(other.item, f.item)
+}
+
 // file holds the entries that come from one field of a row. That is usually one entry, but may be
 // several if the field has URLs separated by semicolons.
 type file struct {
@@ -53,11 +60,15 @@ type file struct {
 // each with its own columns.
 func (b *builder) add(n int, fields []field) error {
 	b.handOver()
-	if b.options.URLColumn != "" {
-		fields = slices.DeleteFunc(fields, func(f field) bool { return isSource(f.value) && !b.isURLColumn(f.label) })
-	} else if hasNoFiles(fields) {
-		b.warn("rows without a URL in any column are skipped; the first is line %d", cmp.Or(b.firstEmptyRow, n))
-		b.firstEmptyRow = cmp.Or(b.firstEmptyRow, n)
+	chosen := slices.IndexFunc(fields, isChosen)
+	if chosen >= 0 {
+		b.hasChosen = true
+		fields = b.narrow(fields, fields[chosen])
+	} else if b.options.URLColumn != "" || hasNoFiles(fields) {
+		if !b.hasSkipped {
+			b.warn("rows without a URL in %.60s are skipped; the first is line %d", cmp.Or(b.options.URLColumn, "any column"), n)
+		}
+		b.hasSkipped = true
 		return nil
 	}
 	nameAlgorithms(fields)
@@ -68,7 +79,8 @@ func (b *builder) add(n int, fields []field) error {
 	// An unsupported digest is handled after the other digests are known.
 	for _, late := range []bool{false, true} {
 		for i, f := range fields {
-			if f.value == "" || hasUnsupportedPrefix(f) != late || slices.ContainsFunc(files, func(x file) bool { return x.source == i }) {
+			_, isFile := slices.BinarySearchFunc(files, i, func(x file, i int) int { return x.source - i })
+			if isFile || f.value == "" || hasUnsupportedPrefix(f) != late {
 				continue
 			}
 			if err := b.use(files, fields, f); err != nil {
@@ -130,7 +142,7 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 			}
 			x.entries = append(x.entries, e)
 		}
-		if len(files) == 0 || !isMirror(f, fields[files[0].source]) {
+		if len(files) == 0 || !isFurtherURL(f, fields[files[0].source], fields) {
 			files = append(files, x)
 		}
 	}
@@ -140,15 +152,38 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 	return files, nil
 }
 
-// findSources returns the indexes of the fields that name files. A field called "url" or the like
-// excludes all others.
-func (b *builder) findSources(fields []field) []int {
-	if b.options.URLColumn != "" {
-		if i := slices.IndexFunc(fields, func(f field) bool { return b.isURLColumn(f.label) && f.value != "" }); i >= 0 {
-			return []int{i}
-		}
-		return nil
+// isFurtherURL reports whether a source is a mirror of the first one. The values of one JSON array are different
+// files, unless they share a name and a checksum, as "urls" does in the lists of build tools.
+func isFurtherURL(f, first field, fields []field) bool {
+	if !f.member || f.label != first.label {
+		return isMirror(f, first)
 	}
+	return f.item == first.item && isMirror(f, first) && slices.ContainsFunc(fields, func(d field) bool {
+		return d.role == roleDigest && d.subject == f.subject && d.column == 0 && d.isBeside(f) && !isMissing(d.value)
+	})
+}
+
+// findSources returns the indexes of the fields that name files, in ascending order.
+func (b *builder) findSources(fields []field) []int {
+	if b.options.URLColumn == "" {
+		return b.usualSources(fields)
+	}
+	return withSiblings(fields, slices.IndexFunc(fields, isChosen))
+}
+
+// withSiblings returns the index i, and those of the later values of the same JSON member or chosen column.
+func withSiblings(fields []field, i int) []int {
+	found := []int{i}
+	for n := i + 1; n < len(fields); n++ {
+		if f := fields[n]; f.chosen || (f.member && f.label == fields[i].label && !isMissing(f.value)) {
+			found = append(found, n)
+		}
+	}
+	return found
+}
+
+// usualSources is findSources without [Options.URLColumn]. A field called "url" or the like excludes all others.
+func (b *builder) usualSources(fields []field) []int {
 	// Each rule applies only if those before it match no field.
 	for _, rule := range []func(f field) bool{
 		func(f field) bool { return strings.EqualFold(f.label, "url") && isSource(f.value) },
@@ -156,7 +191,7 @@ func (b *builder) findSources(fields []field) []int {
 		func(f field) bool { return f.isPlainURL() && f.value != "" && (b.base != nil || f.label == "") },
 	} {
 		if i := slices.IndexFunc(fields, rule); i >= 0 {
-			return []int{i}
+			return withSiblings(fields, i)
 		}
 	}
 	var found []int
@@ -187,7 +222,7 @@ func isHostPath(f field) bool {
 }
 
 // splitSources returns the URLs of a field. A URL may itself contain semicolons, so they separate
-// URLs only if the field has no scheme, or if a digest field has the same number of values.
+// URLs only if the field has no scheme, if it is the chosen column, or if a digest field has the same number of values.
 func splitSources(f field, fields []field) []string {
 	sources := strings.Split(f.value, ";")
 	if isHostPath(f) {
@@ -197,7 +232,8 @@ func splitSources(f field, fields []field) []string {
 		return sources
 	}
 	paired := func(d field) bool { return d.role == roleDigest && strings.Count(d.value, ";") == len(sources)-1 }
-	if slices.ContainsFunc(fields, paired) && !slices.ContainsFunc(sources, func(s string) bool { return !isSource(s) }) {
+	areURLs := !slices.ContainsFunc(sources, func(s string) bool { return !isSource(s) })
+	if len(sources) == 1 || (areURLs && (f.chosen || slices.ContainsFunc(fields, paired))) {
 		return sources
 	}
 	return []string{f.value}
@@ -210,6 +246,10 @@ func (b *builder) resolve(source string) string {
 	}
 	if base := b.base.String(); place.SchemeOf(base).HasBuckets() { // keys are not percent-encoded
 		return b.base.Scheme + "://" + b.base.Host + strings.TrimSuffix(b.base.Path, "/") + "/" + strings.TrimPrefix(source, "/")
+	}
+	if b.baseHasName && !strings.HasPrefix(source, "/") {
+		b.baseHasName = false // one warning is enough
+		b.warn("the base does not end in a slash, so relative URLs replace its last part; if that part is a folder, add a slash")
 	}
 	reference, err := url.Parse(source)
 	if err != nil || reference.Scheme != "" {
@@ -233,18 +273,14 @@ func isMirror(f, source field) bool {
 // use applies a field to the file that it describes. It warns about an unused field that the author
 // may expect to apply.
 func (b *builder) use(files []file, fields []field, f field) error {
-	var entries []Entry
-	if i := slices.IndexFunc(files, func(x file) bool { return x.subject == f.subject }); i >= 0 {
-		entries = files[i].entries
-	} else if f.subject == "" && len(files) == 1 {
-		entries = files[0].entries
-	} else if f.subject == "" && f.role == roleDigest && !f.member && fields[files[0].source].column == f.column-1 {
-		entries = files[0].entries // the column right after the first file's
-	}
-	first := &files[0].entries[0]
+	entries := entriesOf(files, fields, f)
 	switch {
-	case isMirror(f, fields[files[0].source]):
-		first.Mirrors = append(first.Mirrors, f.value)
+	case isMirror(f, fields[files[0].source]) && (entries != nil || len(files) == 1 || !f.member):
+		e := &files[0].entries[0]
+		if entries != nil {
+			e = &entries[0]
+		}
+		e.Mirrors = append(e.Mirrors, f.value)
 	case (f.role == roleDigest || f.role == roleSize) && entries != nil:
 		return b.describe(entries, f)
 	case f.role != roleDigest && onServer(f.value) && !f.member:
@@ -257,6 +293,32 @@ func (b *builder) use(files []file, fields []field, f field) error {
 		b.warnIfDigest(f)
 	}
 	return nil
+}
+
+// entriesOf returns the entries that a field describes, or nil if that is not clear.
+func entriesOf(files []file, fields []field, f field) []Entry {
+	if f.subject == "" && !slices.ContainsFunc(files, func(x file) bool { return x.subject == "" }) {
+		if len(files) == 1 || (f.role == roleDigest && !f.member && fields[files[0].source].column == f.column-1) {
+			return files[0].entries // the only file, or the one right before this column
+		}
+	}
+	var found *file
+	for i, x := range files {
+		source := &fields[x.source]
+		switch {
+		case x.subject != f.subject || !f.isBeside(*source):
+		case !f.member, f.role != roleMirror && f.column > 0 && f.column == source.column: // parallel arrays
+			return x.entries
+		case found == nil:
+			found = &files[i]
+		case fields[found.source].label == source.label && f.column == 0:
+			return nil // one value for several URLs
+		}
+	}
+	if found == nil || (f.column > 0 && len(files) > 1 && fields[found.source].column > 0) {
+		return nil
+	}
+	return found.entries
 }
 
 // describe applies a field with digests or sizes, which has a value for each entry.

@@ -18,8 +18,8 @@ func TestEntriesOfUnevenLists(t *testing.T) {
 		{"session", "http://h/a\thttp://m/a\t\n gid=2089b05ecca3d829\n split=5\n out=x\n", "", "http://h/a\thttp://m/a\n  out=x\n"},
 		{"bad option", "http://h/a\nhttp://h/b\n checksum=md5:1\n out=x\nhttp://h/c\n", "", "http://h/a\nhttp://h/c\n!2"},
 		{"option of a bad row", "http://h/a\nhttp://h/b\tx\ty\n out=z\n", "", "http://h/a\n!2"},
-		{"column", "id,Big,url\n1,http://h/a,http://h/page\n2,,http://h/page\n", "big", "http://h/a\n!3"},
-		{"member", `[{"big": "http://h/a", "url": "http://h/page"}, {}]`, "big", "http://h/a\n!2"},
+		{"column", "id,Big,url\n1,http://h/a,http://h/page\n2,,http://h/page\n", "big", "http://h/a\n"},
+		{"member", `[{"big": "http://h/a", "url": "http://h/page"}, {}]`, "big", "http://h/a\n"},
 		{"line break in a URL", `["http://h/a\n out=/x"]`, "", "http://h/a%0A out=/x\n"},
 	} {
 		list, err := Parse([]byte(c.text), Options{URLColumn: c.column, SkipInvalid: true, IsRemote: isRemote})

@@ -6,6 +6,8 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"net/url"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,7 +39,10 @@ func (b *builder) parseLines(text []byte) error {
 	}
 	i := p.findHeading(lines)
 	if name := b.options.URLColumn; name != "" && !slices.ContainsFunc(p.columns, b.isURLColumn) {
-		return fmt.Errorf("the list has no column %.60q", name)
+		if !p.isSavedList(lines) {
+			return fmt.Errorf("the list has no column %.60q", name)
+		}
+		b.options.URLColumn = ""
 	}
 	for freed := 0; i < len(lines); {
 		for ; freed < p.row-1; freed++ {
@@ -126,12 +131,35 @@ func (p *lineParser) addRow(n int, text string) error {
 	if len(text) > maxRow {
 		return errcode.Errorf(errcode.URLTooLong, "a line has at most %d bytes", maxRow)
 	}
+	if fields := p.checksumFields(text); fields != nil {
+		return p.add(n, fields)
+	}
 	cells, guessed := p.cells(text)
 	if guessed && !slices.ContainsFunc(cells, LooksLikeDigest) && p.leavesFolder(cells[1]) {
 		return errors.New("the word after the URL would be a name outside the destination folder; " +
 			"write a space within a URL as %20, or put a tab before the name")
 	}
 	return p.add(n, p.fields(cells))
+}
+
+// checksumFields returns the fields of a line of a file such as SHA256SUMS, whose paths are relative to the base. It
+// returns nil for any other line.
+func (p *lineParser) checksumFields(text string) []field {
+	if p.base == nil || len(p.columns) > 0 || !strings.Contains(text, " ") || strings.Contains(text, "\t") || strings.Contains(text, "://") {
+		return nil
+	}
+	algorithm, digits, name := splitChecksumLine(text, "")
+	if name == "" || !LooksLikeDigest(digits) {
+		return nil
+	}
+	name = path.Clean(name)
+	if !place.SchemeNamed(p.base.Scheme).HasBuckets() {
+		name = (&url.URL{Path: name}).String() // a file name may contain % and #
+	}
+	return []field{
+		{fieldName: fieldName{role: roleDigest, algorithm: algorithm}, value: digits, column: 1},
+		{fieldName: fieldName{role: roleURL}, value: name, column: 2},
+	}
 }
 
 // leavesFolder reports whether a destination is not below the folder of the list.

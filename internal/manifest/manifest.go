@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/url"
 	"slices"
+	"strings"
 
 	"godwit/internal/textfile"
 	"godwit/transfer/content"
@@ -59,7 +60,8 @@ type Options struct {
 	Base string
 	// MaxBytes bounds a compressed list after decompression.
 	MaxBytes int64
-	// URLColumn is the only column or JSON member that has URLs, in any case. If it is "", the names and values decide.
+	// URLColumn is the only column or JSON member whose URLs are downloaded, in any case. If it is "", the names
+	// and values decide.
 	URLColumn string
 	// SkipInvalid continues after a line or a JSON entry that cannot be read.
 	SkipInvalid bool
@@ -88,6 +90,7 @@ func Parse(saved []byte, o Options) (List, error) {
 		if b.base, err = url.Parse(o.Base); err != nil || !isSource(o.Base) {
 			return List{}, errors.New("the base is not a URL")
 		}
+		b.baseHasName = b.base.Path != "" && !strings.HasSuffix(b.base.Path, "/")
 	}
 	switch {
 	case LooksLikeMetalink(text):
@@ -141,8 +144,10 @@ type builder struct {
 	unreadableSize bool
 	// hasSizes is set if an entry has a size, which is not final until the end of the list.
 	hasSizes bool
-	// firstEmptyRow is the line of the first row that has no files, 0 for none.
-	firstEmptyRow int
+	// hasSkipped is set after a row without files, and hasChosen after one with a URL in [Options.URLColumn].
+	hasSkipped, hasChosen bool
+	// baseHasName is set until a relative URL has replaced the last segment of the base.
+	baseHasName bool
 }
 
 // partSize is the number of entries that [Options.Take] receives at a time, at least.

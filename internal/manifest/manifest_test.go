@@ -118,7 +118,16 @@ func FuzzParse(f *testing.F) {
 	f.Add(expand("a_url,a_md5,size,hash type\nhttp://h/a;http://h/b,MD5HEX;MD5HEX,1;2,md5\n"))
 	f.Add(expand(`[{"url": "http://h/a#md5=MD5HEX", "hashes": [{"alg": "SHA-256", "content": "SHA256B64"}]}]`))
 	f.Add(expand(`<metalink><file name="a"><hash type="md5">MD5HEX</hash><url>ftp://h/a</url></file></metalink>`))
+	f.Add(expand(`{"a_url": ["http://h/a", "http://h/b"], "a_md5": ["MD5HEX"], "f": [{"url": "http://h/c"}]}` + "\n{NaN}"))
+	f.Add(expand("MD5HEX *a b\nSHA256 (c) = SHA256HEX"))
 	f.Fuzz(func(t *testing.T, text string) {
+		narrowed, _ := Parse([]byte(text), Options{Base: "http://h/", URLColumn: "a_url", SkipInvalid: true})
+		relative, _ := Parse([]byte(text), Options{Base: "http://h/", SkipInvalid: true})
+		for _, e := range append(narrowed.Entries, relative.Entries...) {
+			if e.URL == "" || e.Line < 1 {
+				t.Fatalf("with a base, %q has the entry %+v, want a URL and a line number", text, e)
+			}
+		}
 		entries, err := parse(text)
 		lenient, fatal := Parse([]byte(text), Options{SkipInvalid: true})
 		if fatal == nil && (err == nil) != (len(lenient.Invalid) == 0) {

@@ -9,7 +9,7 @@ import (
 )
 
 // role is the meaning of a field for a download.
-type role int
+type role uint8
 
 const (
 	roleOther role = iota
@@ -27,12 +27,15 @@ const (
 
 // fieldName is the meaning of the name of a column or JSON member.
 type fieldName struct {
-	role role
 	// subject is the rest of the name, which identifies the file, such as "fastq" in "FASTQ_MD5".
 	// It is "" in names such as "md5sum" and "file_md5".
 	subject string
 	// algorithm is the digest algorithm in the name, "" for none. It may be unsupported.
 	algorithm string
+	role      role
+	// chosen marks [Options.URLColumn]. alternative is set if its name promises the main file of a row, as
+	// "mirror" and "download_url" do.
+	chosen, alternative bool
 }
 
 // The words of names, in lower case.
@@ -99,15 +102,13 @@ func (b *builder) nameOf(label string) fieldName {
 	if !known {
 		name = parseName(label)
 		if b.isURLColumn(label) {
+			name.alternative = name.role == roleMirror || strings.Contains(splitWords(label), "download")
 			name.role = roleURL
+			name.chosen = true
 		}
 		b.names[label] = name
 	}
 	return name
-}
-
-func (b *builder) isURLColumn(label string) bool {
-	return label != "" && strings.EqualFold(label, b.options.URLColumn)
 }
 
 // parseName returns the meaning of the name of a column or the path of a JSON member.
