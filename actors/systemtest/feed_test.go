@@ -1,6 +1,9 @@
 package systemtest
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -87,4 +90,50 @@ func TestFeedNamesTheCopiesOfAMirror(t *testing.T) {
 		in.empty()
 		in.want(in.request(), syncs.StatusSucceeded, "collected new there", "there changed")
 	})
+}
+
+func TestFeedDeliversTheWholeSetOfANewDoneFile(t *testing.T) {
+	for pattern, doneFile := range map[string]string{"READY": "READY", "{name}.done": "d/a.done"} {
+		t.Run(pattern, func(t *testing.T) {
+			inFeed(t, func(in *inbox) {
+				in.spec.DoneFile = pattern
+				set := strings.Join(slices.Sorted(slices.Values([]string{"d/a", doneFile})), " ")
+				in.put("d/a", doneFile)
+				in.start()
+				in.want(in.request(), syncs.StatusSucceeded, set, set)
+				in.putLater("d/a", 1)
+				in.want(in.request(), syncs.StatusSucceeded, set, set)
+				in.putLater(doneFile, 2)
+				in.want(in.request(), syncs.StatusSucceeded, set, set+" "+set)
+				in.want(in.request(), syncs.StatusSucceeded, set, set+" "+set)
+			})
+		})
+	}
+}
+
+// The recipient is late. An equal copy of the first set must not stand in for the file of the second.
+func TestOutboxDeliversTheWholeSetAfterALateCollection(t *testing.T) {
+	for _, removes := range []bool{false, true} {
+		t.Run(fmt.Sprint("removes ", removes), func(t *testing.T) {
+			inFeed(t, func(in *inbox) {
+				in.spec.RemoveSource = removes
+				in.spec.DoneFile = "READY"
+				in.spec.Task = nil
+				in.put("READY", "constant", "daily")
+				in.start()
+				in.request()
+				in.putLater("constant", 1)
+				in.change(func() { in.from.write(inboxDir+"daily", "tuesday", preservedTime.Add(time.Hour)) })
+				in.putLater("READY", 2)
+				in.request()
+				in.empty()
+				run := in.request()
+				in.change(func() {
+					if got := in.to.files(); run.Status != syncs.StatusSucceeded || len(got) != 3 {
+						in.Errorf("the run is %s, and has delivered %q; want the whole set", run.Status, got)
+					}
+				})
+			})
+		})
+	}
 }

@@ -40,6 +40,10 @@ func (r *Rules) decideArrival(e *Entry) {
 		e.Outcome = New
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
+	case r.Outbox && r.DoneFile != "" && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
+		// The older file belongs to an earlier set that the recipient has yet to collect. If it were adopted as the
+		// copy, it would leave with that set, and the new done file would arrive without it.
+		r.replace(e, Changed)
 	case s.Kind == content.Link:
 		e.Succeed(Adopted, r.InSync(*s, *d))
 	default:

@@ -46,6 +46,14 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 		r.decideArrival(e)
 		return
 	}
+	// The partner has written a whole set again, and one file has the content that it had before. If the feed left
+	// that file out, the new done file would announce an incomplete set. A copy that is still there belongs to the
+	// earlier set, and will be collected with it. TestFeedDeliversTheWholeSetOfANewDoneFile in package systemtest
+	// shows this.
+	if r.DoneFile != "" && e.isWrittenAgain() {
+		r.deliverAgain(e)
+		return
+	}
 	if e.Synced.MissingSince != 0 {
 		e.Synced = clone(e.Synced)
 		e.Synced.MissingSince = 0
@@ -84,7 +92,22 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 // take that for an unchanged file, and the recipient would wait for the done file forever.
 // TestFeedDeliversTheDoneFileOfANewSource shows this for a new source.
 func (r *Rules) isRewrittenDoneFile(e *Entry) bool {
-	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || modifiedAfter(e.Source, &e.Synced.Source))
+	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || e.isWrittenAgain())
+}
+
+// isWrittenAgain reports whether the source is later than the version that was delivered.
+func (e *Entry) isWrittenAgain() bool {
+	return e.Synced != nil && modifiedAfter(e.Source, &e.Synced.Source)
+}
+
+// deliverAgain chooses the action for a source that counts as a new version whatever its content is.
+func (r *Rules) deliverAgain(e *Entry) {
+	if e.Destination != nil {
+		r.replace(e, Changed)
+		return
+	}
+	e.Action = Copy
+	e.Outcome = Changed
 }
 
 func (feed) keepsEntry(last, e *Entry) bool { return mirror{}.keepsEntry(last, e) }
@@ -97,7 +120,7 @@ func (feed) errDiffers() *errcode.Error {
 // mayBeLaterDelivery is false for a delivered file that is only read again to confirm its version. Such a file
 // would otherwise wait forever for a new done file.
 func (f feed) mayBeLaterDelivery(e *Entry, doneFile *File) bool {
-	return f.deliverer.mayBeLaterDelivery(e, doneFile) && !e.hasSyncedSource()
+	return f.deliverer.mayBeLaterDelivery(e, doneFile) && (!e.hasSyncedSource() || e.isWrittenAgain())
 }
 
 func (feed) checkSourceShown(_, _ *Entry) *errcode.Error { return nil }
