@@ -158,7 +158,7 @@ func DecodeSourceChange(b *recordpb.SyncSourceChange) *syncs.SourceChange {
 }
 
 func encodeOpenEvents(s *syncs.State) *recordpb.SyncOpenEvents {
-	if !s.Spec.RemoveSource && len(s.OpenEvents) == 0 {
+	if !s.Spec.DeliversOnce() && len(s.OpenEvents) == 0 {
 		return nil
 	}
 	b := &recordpb.SyncOpenEvents{}

@@ -23,6 +23,8 @@ import (
 const (
 	// announceRetry is the wait after the events of a move could not be created.
 	announceRetry = 10 * time.Second
+	// tryTimeout limits the requests for extra attempts, so that tasks that cannot be reached do not hold up a run.
+	tryTimeout = 10 * time.Second
 	// confirmTimeout limits the look at the copies of one page, so that a silent server cannot keep a run
 	// from ending.
 	confirmTimeout = 2 * time.Minute
@@ -86,35 +88,59 @@ func (w *worker) findEventEnd(ctx context.Context, c *syncs.FindEventEnd) (syncs
 	return syncs.EventEndFound{Last: last}, err
 }
 
-// checkEvents finds the first task that has not ended, or that has failed to deliver files. A task that
-// cannot be reached has not ended, and a task that cannot be read is never delivered.
+// checkEvents finds the first open event.
 func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.EventsChecked {
 	if c.TryAgain != "" {
 		_ = groups.TryTaskAgain(ctx, w.cfg.Cluster, c.TryAgain) // the task still follows its plan
 	}
 	for _, series := range c.Events {
+		for open := range w.openEvents(ctx, series) {
+			return open
+		}
+	}
+	return syncs.EventsChecked{}
+}
+
+func (w *worker) tryEvents(ctx context.Context, c *syncs.TryEvents) (tried syncs.EventsTried) {
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	defer cancel()
+	for _, series := range c.Events {
+		ended := true
+		for event := range w.openEvents(ctx, series) {
+			ended = false
+			_ = groups.TryTaskAgain(ctx, w.cfg.Cluster, event.Open) // the next run tries again
+		}
+		if ended {
+			tried.Ended = append(tried.Ended, series)
+		}
+	}
+	return tried
+}
+
+// openEvents yields the tasks of a series that have not ended, or that have failed to deliver files. A task that
+// cannot be reached has not ended, and is the last. A task that cannot be read is never delivered.
+func (w *worker) openEvents(ctx context.Context, series syncs.EventSeries) iter.Seq[syncs.EventsChecked] {
+	return func(yield func(syncs.EventsChecked) bool) {
 		for part := series.Part; ; part++ {
-			id := syncs.EventID(series.First, part)
-			state, err := groups.ReadTask(ctx, w.cfg.Cluster, id)
+			event := syncs.EventsChecked{Open: syncs.EventID(series.First, part)}
+			state, err := groups.ReadTask(ctx, w.cfg.Cluster, event.Open)
 			if errcode.Has(err, errcode.TaskNotFound) {
-				break
+				return
 			}
 			if err != nil && record.IsUnreadable(backend.AsError(err)) {
 				continue
 			}
 			if state.Phase == task.PhasePending {
-				return syncs.EventsChecked{Open: id, NextAttempt: state.NotBefore}
-			}
-			if !state.Phase.Ended() {
-				return syncs.EventsChecked{Open: id}
+				event.NextAttempt = state.NotBefore
 			}
 			canceled := state.Err != nil && state.Err.Code == errcode.TaskCanceled
-			if state.Phase == task.PhaseDeadLetter && !canceled && series.NamesFiles {
-				return syncs.EventsChecked{Open: id, Failed: true}
+			event.Failed = state.Phase == task.PhaseDeadLetter && !canceled && series.NamesFiles
+			open := event.Failed || !state.Phase.Ended()
+			if (open && !yield(event)) || err != nil {
+				return
 			}
 		}
 	}
-	return syncs.EventsChecked{}
 }
 
 func (w *worker) confirmArrivals(ctx context.Context, c *syncs.ConfirmArrivals) (syncs.Result, *errcode.Error) {

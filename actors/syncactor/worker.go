@@ -76,6 +76,8 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 		result, err = w.appendPages(ctx, &c)
 	case syncs.CheckEvents:
 		result = w.checkEvents(ctx, &c)
+	case syncs.TryEvents:
+		result = w.tryEvents(ctx, &c)
 	case syncs.FindEventEnd:
 		result, err = w.findEventEnd(ctx, &c)
 	case syncs.ConfirmArrivals:

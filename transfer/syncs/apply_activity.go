@@ -57,6 +57,8 @@ type activity struct {
 	next Step
 	// awaited is zero while the activity waits for no event.
 	awaited eventWait
+	// triedEvents means that an outbox has tried its open events.
+	triedEvents bool
 	// eventEnd is the path after which the dispatcher stops for an early event; "" for none.
 	eventEnd string
 	// status and reason are the outcome of the run while its folders are finished.
@@ -195,6 +197,8 @@ func (m *machine) onResult(result Result) {
 		m.onFailuresFound(r.Failures)
 	case EventsChecked:
 		m.onEventsChecked(r)
+	case EventsTried:
+		m.onEventsTried(r.Ended)
 	case EventEndFound:
 		m.onEventEndFound(r.Last)
 	case ArrivalsConfirmed:

@@ -22,7 +22,7 @@ const (
 	maxCommandWait = time.Minute
 	// eventRetry is how long a waiting run pauses between two requests to retry a failed event.
 	eventRetry = time.Minute
-	// maxOpenEvents bounds [State.OpenEvents]. Only runs that end while they wait make the list grow.
+	// maxOpenEvents bounds [State.OpenEvents]. In an inbox, only runs that end while they wait make the list grow.
 	maxOpenEvents = 100
 )
 
@@ -77,16 +77,23 @@ func (s *State) followsOpenEvent(run *Run) bool {
 
 // openEvents notes that events are open. A series without an id has none.
 func (s *State) openEvents(series EventSeries) {
-	if series.First == "" || !s.Spec.awaitsEvents() {
+	if series.First == "" || !s.Spec.DeliversOnce() || s.Spec.Task == nil {
 		return
 	}
 	kept := s.OpenEvents[max(len(s.OpenEvents)+1-maxOpenEvents, 0):]
 	s.OpenEvents = append(slices.Clip(kept), series)
 }
 
-// mustAwaitEvents reports whether the activity has to wait before it changes any file.
-func (m *machine) mustAwaitEvents() bool {
-	return len(m.OpenEvents) > 0 && m.activity.kind == runActivity && !m.run().DryRun && !m.Spec.Outbox
+// mustCheckEvents reports whether the activity has to look at open events before it changes any file.
+func (m *machine) mustCheckEvents() bool {
+	return len(m.OpenEvents) > 0 && m.activity.kind == runActivity && !m.run().DryRun && !m.activity.triedEvents
+}
+
+func (m *machine) onEventsTried(ended []EventSeries) {
+	hasEnded := func(series EventSeries) bool { return slices.Contains(ended, series) }
+	m.OpenEvents = slices.DeleteFunc(slices.Clone(m.OpenEvents), hasEnded)
+	m.activity.triedEvents = true
+	m.startStep(m.run().Step)
 }
 
 func (m *machine) onEventsChecked(r EventsChecked) {
@@ -160,7 +167,7 @@ func (m *machine) confirmArrivals() bool {
 			Run:      run.Number,
 			After:    run.Early.After,
 			OneEvent: m.activity.kind == abortActivity,
-			Blocked:  len(m.OpenEvents) > 0 || m.outlasts(run.Err),
+			Blocked:  (len(m.OpenEvents) > 0 && !m.Spec.Outbox) || m.outlasts(run.Err),
 			LastRun:  m.Work.Removing,
 		},
 	})

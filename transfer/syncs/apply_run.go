@@ -113,7 +113,12 @@ func (m *machine) startStep(step Step) {
 	}
 	m.activity.began = m.Now
 	switch {
-	case m.mustAwaitEvents():
+	case m.mustCheckEvents() && m.Spec.Outbox:
+		// The recipient may be back hours before the next attempt of a failed event is due, and would learn of
+		// newer files first. An outbox does not wait for the event, but each run tries it once.
+		// TestEachRunOfAnOutboxTriesItsOpenEvents in package systemtest shows this.
+		m.call(TryEvents{m.OpenEvents})
+	case m.mustCheckEvents():
 		// An event of this move has not been delivered yet, and its recipient may clear the whole destination
 		// when it gets the event. Files that the run moved in the meantime would be cleared before any event
 		// names them, and their sources would be gone. The step waits for the event.

@@ -142,6 +142,8 @@ type (
 		Events   []EventSeries
 		TryAgain string
 	}
+	// TryEvents asks for an extra attempt at each event whose delivery has failed. Answered by EventsTried.
+	TryEvents struct{ Events []EventSeries }
 	// FindFailures summarizes what has failed in a run. Answered by FailuresFound.
 	FindFailures struct {
 		Run          int64
@@ -279,6 +281,7 @@ func (AppendPages) effect()       {}
 func (RenameFolders) effect()     {}
 func (FinishFolders) effect()     {}
 func (FindFailures) effect()      {}
+func (TryEvents) effect()         {}
 func (CheckEvents) effect()       {}
 func (FindEventEnd) effect()      {}
 func (ConfirmArrivals) effect()   {}
@@ -303,6 +306,7 @@ func (AppendPages) call()       {}
 func (RenameFolders) call()     {}
 func (FinishFolders) call()     {}
 func (FindFailures) call()      {}
+func (TryEvents) call()         {}
 func (CheckEvents) call()       {}
 func (FindEventEnd) call()      {}
 func (ConfirmArrivals) call()   {}

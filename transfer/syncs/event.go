@@ -162,6 +162,8 @@ type (
 		NextAttempt time.Time
 		Failed      bool
 	}
+	// EventsTried has the series that have no open event.
+	EventsTried struct{ Ended []EventSeries }
 	// FailuresFound has the most frequent failure first.
 	FailuresFound struct{ Failures []Failure }
 	// EventEndFound has the result of [EventEnd].
@@ -238,6 +240,7 @@ func (PagesAppended) event()     {}
 func (FoldersRenamed) event()    {}
 func (FoldersFinished) event()   {}
 func (FailuresFound) event()     {}
+func (EventsTried) event()       {}
 func (EventsChecked) event()     {}
 func (EventEndFound) event()     {}
 func (ArrivalsConfirmed) event() {}
@@ -259,6 +262,7 @@ func (PagesAppended) result()     {}
 func (FoldersRenamed) result()    {}
 func (FoldersFinished) result()   {}
 func (FailuresFound) result()     {}
+func (EventsTried) result()       {}
 func (EventsChecked) result()     {}
 func (EventEndFound) result()     {}
 func (ArrivalsConfirmed) result() {}

@@ -236,8 +236,8 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	f.awaitAllEvents(ctx, append(earlier, last))
-	if f.session.Embedded() && f.works && (m.GetSilent() || last.GetSilent()) {
-		f.awaitOpenTasks(ctx, m.GetName())
+	if f.session.Embedded() && f.works && (m.GetSilent() || last.GetSilent() || m.GetOutbox()) {
+		f.awaitOpenTasks(ctx, m, last.GetTask())
 	}
 	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include that run
 		last.RunTime = earlier[n-1].GetRunTime()
@@ -310,11 +310,12 @@ func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 	}
 }
 
-// awaitOpenTasks calls awaitTask for the tasks of a sync that are yet to be tried. The event of a silence belongs
-// to no run, and would be sent again if the node stopped during its delivery.
-func (f syncFollower) awaitOpenTasks(ctx context.Context, name string) {
+// awaitOpenTasks calls awaitTask for the tasks of a sync that are yet to be tried, and for the earlier events that the
+// run of an outbox has tried again. They would be sent once more if the node stopped during their delivery. The
+// task own has been awaited already.
+func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string) {
 	for t, err := range f.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
-		if err == nil && t.GetSync() == name && t.GetError() == nil {
+		if err == nil && t.GetSync() == m.GetName() && t.GetId() != own && (t.GetError() == nil || m.GetOutbox()) {
 			f.awaitTask(ctx, f.session, t.GetId())
 		}
 	}

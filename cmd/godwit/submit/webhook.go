@@ -32,7 +32,7 @@ func (r *Runner) AwaitWebhook(ctx context.Context, s *session.Session, t *pb.Tra
 	}
 }
 
-// awaitTask keeps the embedded node running until a task has had its first attempt.
+// awaitTask keeps the embedded node running until a task has had an attempt, and none is in progress.
 func (r *Runner) awaitTask(ctx context.Context, s *session.Session, id string) {
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
@@ -42,7 +42,7 @@ func (r *Runner) awaitTask(ctx context.Context, s *session.Session, id string) {
 		if err == nil && t.GetStatus() == pb.Task_SUCCEEDED {
 			return
 		}
-		if t.GetError() != nil {
+		if t.GetError() != nil && t.GetStatus() != pb.Task_RUNNING {
 			why = progress.ErrorText(t.GetError())
 			break
 		}
