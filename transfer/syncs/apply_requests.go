@@ -63,10 +63,11 @@ func (m *machine) change(ev Event) *errcode.Error {
 		return m.onRunRequest(ev)
 	case Pause:
 		m.Paused = true
+		m.AllowedRun = 0
 	case Interrupt:
 		m.Interrupted = m.Interrupted || m.Active() != nil || m.Queued
 	case Resume:
-		m.resume()
+		m.resume(m.unpause)
 	case Cancel:
 		m.dropQueued()
 		m.CancelPreview(m.Now.UTC())
@@ -139,9 +140,9 @@ func (m *machine) create(ev Create) *errcode.Error {
 	switch {
 	case ev.Run && m.repeatsUntilStable():
 		m.queue(spec.DryRun, Scope{})
-		m.resume()
+		m.resume(m.unpause)
 	case ev.Run:
-		m.requestRun()
+		m.requestRun(m.unpause)
 	}
 	return nil
 }
@@ -234,9 +235,9 @@ func (m *machine) preview(spec *Spec, sealed []byte, change *SourceChange, scope
 
 // requestRun queues a run, and resumes the active one. The active run is not enough for the caller,
 // because it may have listed the source before the request.
-func (m *machine) requestRun() {
+func (m *machine) requestRun(release func()) {
 	m.queue(m.Spec.DryRun, Scope{Requested: true})
-	m.resume()
+	m.resume(release)
 	if m.activity != nil {
 		// The active run may be waiting for an event whose delivery has failed, and the new run waits behind
 		// it. Clearing tried makes the active run retry that event at once.
@@ -253,8 +254,22 @@ func (m *machine) queue(dry bool, scope Scope) {
 	m.Work.QueuedDryRun = dry
 }
 
-// resume lets runs proceed. An unfinished run is followed by one that lists the source again.
-func (m *machine) resume() {
+// allowRuns lets the unfinished and the queued run proceed, and leaves a paused sync paused for all others. Otherwise
+// trying a changed sync once would turn its schedule on again. The pause of a single command has nothing else to hold back.
+func (m *machine) allowRuns() {
+	switch {
+	case !m.Paused || m.Spec.OneOff():
+		m.unpause()
+	case m.Queued:
+		m.AllowedRun = m.QueuedRun
+	default:
+		m.AllowedRun = m.newest()
+	}
+}
+
+// resume lets runs proceed. An unfinished run is followed by one that lists the source again. The function release is
+// unpause or allowRuns.
+func (m *machine) resume(release func()) {
 	active := m.Active()
 	if active != nil && m.Work.Ending == "" {
 		// The active run has waited for a user, so its listing may be days old. It must not count as a
@@ -273,7 +288,7 @@ func (m *machine) resume() {
 	if m.Paused || m.reached(m.outageDeadline()) {
 		m.Outage.Since = time.Time{}
 	}
-	m.unpause()
+	release()
 	m.Interrupted = false
 	m.Outage.Err = nil
 	m.nextAttempt = time.Time{}
@@ -345,15 +360,15 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		m.Work.Approved = true
 	}
 	if !ev.OnlyDeletions {
-		m.resume()
+		m.resume(m.allowRuns)
 		return nil
 	}
-	// The user has approved only the reviewed deletions, but ending the pause also starts the queued run. An
+	// The user has approved only the reviewed deletions, but the queued run proceeds with them. An
 	// empty binding keeps that run from replacing, deleting or removing files that nobody has reviewed.
 	if m.Queued && m.waits() {
 		m.QueuedBinding = &Binding{}
 	}
-	m.unpause()
+	m.allowRuns()
 	m.Interrupted = false
 	m.SupersedePreview()
 	return nil

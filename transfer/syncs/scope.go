@@ -75,7 +75,8 @@ func (s *State) HasPartialRun() bool {
 	return (s.Queued && s.QueuedScope.Partial) || (active != nil && active.Partial) || (s.Previewing() && s.Preview.Run.Partial)
 }
 
-// onRunRequest handles a [RequestRun]. A request for some paths comes from a program, and ends no pause.
+// onRunRequest handles a [RequestRun], which ends no pause. A request for some paths comes from a program, so its run
+// waits during a pause.
 func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	scope, err := requestedScope(ev.Files)
 	scope.Retry = ev.Retry
@@ -86,7 +87,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 		return m.preview(&m.Spec, m.Sealed.Sync, nil, scope)
 	case !scope.Partial:
 		m.bind(ev.Binding)
-		m.requestRun()
+		m.requestRun(m.allowRuns)
 		return nil
 	case m.Queued && m.QueuedScope.with(scope).tooLarge():
 		return m.refuse(errcode.State, "512 KiB of paths already wait for the next run; try again when it has started")
@@ -97,7 +98,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	m.queue(m.Spec.DryRun, scope)
 	m.SupersedePreview()
 	if m.OnDemand && m.Interrupted && !m.Paused {
-		m.resume()
+		m.resume(m.unpause)
 	}
 	return nil
 }

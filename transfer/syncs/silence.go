@@ -116,6 +116,7 @@ func (m *machine) unpause() {
 		m.Expectation.Since = m.Now.UTC()
 	}
 	m.Paused = false
+	m.AllowedRun = 0
 }
 
 // silenceDue returns when this node has to report a silence, zero for never. The node of a command does so

@@ -139,8 +139,10 @@ type State struct {
 	Updated time.Time `record:"updated"`
 	// ConfiguredBy is the caller who last changed the settings, "" if that is not known.
 	ConfiguredBy string `record:"configured_by"`
-	// Paused: no run starts or proceeds until the sync is resumed.
-	Paused bool `record:"paused"`
+	// Paused: no run starts or proceeds until the sync is resumed, except those up to the number AllowedRun, which a
+	// user has asked for during the pause.
+	Paused     bool  `record:"paused"`
+	AllowedRun int64 `record:"allowed_run"`
 	// Runs are the last runs, newest first. Only the first may not have ended.
 	Runs []Run `record:"runs"`
 	// Past is the history before the last run, newest first. It is replaced and never modified.
@@ -173,7 +175,7 @@ type State struct {
 	// Apart means that a run has checked that the source and the destination of a move are not two names for
 	// one folder.
 	Apart bool `record:"apart"`
-	// OpenEvents are the events of a move that are not known to have ended, oldest first.
+	// OpenEvents are the events of a move or a feed that are not known to have ended, oldest first.
 	OpenEvents []EventSeries
 	// Interrupted: the process of a command has ended, and its runs wait until a user resumes them.
 	Interrupted bool `record:"interrupted"`
@@ -289,10 +291,13 @@ func (s *State) queued() *Run {
 	return run
 }
 
+// isPaused reports whether a pause holds back the run with a number.
+func (s *State) isPaused(run int64) bool { return s.Paused && (s.AllowedRun == 0 || run > s.AllowedRun) }
+
 // ShowPause gives an unfinished run the status StatusPaused if it waits for a user, and a reason in an outage.
 func (s *State) ShowPause(run *Run) {
 	switch {
-	case s.Paused:
+	case s.isPaused(run.Number):
 		run.Status = StatusPaused
 		run.Reason = "the sync is paused"
 	case s.Interrupted:

@@ -150,8 +150,16 @@ func (s *Sync) Idle() (idle bool, until time.Time) {
 	return idle, cmp.Or(s.Expires(), earliest(s.scheduled(), s.silenceDue()))
 }
 
-// waits reports whether runs wait for a user.
-func (s *Sync) waits() bool { return s.Paused || s.Interrupted }
+// waits reports whether the active run, or else the next one, waits for a user.
+func (s *Sync) waits() bool {
+	next := s.AllowedRun + 1
+	if active := s.Active(); active != nil {
+		next = active.Number
+	} else if s.Queued {
+		next = s.QueuedRun
+	}
+	return s.isPaused(next) || s.Interrupted
+}
 
 // scheduled returns when the schedule starts the next run, zero for never.
 func (s *Sync) scheduled() time.Time {

@@ -64,7 +64,7 @@ type Sync struct {
 	QueuedScope *SyncScope `protobuf:"bytes,33,opt,name=queued_scope,json=queuedScope,proto3" json:"queued_scope,omitempty"`
 	// The folders of a move are known not to be one under different names.
 	Apart bool `protobuf:"varint,34,opt,name=apart,proto3" json:"apart,omitempty"`
-	// Set for every move. Earlier versions omit it, so that any of their events may be open.
+	// Set for every move and feed. Earlier versions omit it, so that any of their events may be open.
 	OpenEvents *SyncOpenEvents `protobuf:"bytes,45,opt,name=open_events,json=openEvents,proto3" json:"open_events,omitempty"`
 	// The preview that the queued run is bound to.
 	QueuedBinding *SyncBinding `protobuf:"bytes,50,opt,name=queued_binding,json=queuedBinding,proto3" json:"queued_binding,omitempty"`
@@ -88,8 +88,10 @@ type Sync struct {
 	OutageSince    *timestamppb.Timestamp `protobuf:"bytes,110,opt,name=outage_since,json=outageSince,proto3" json:"outage_since,omitempty"`
 	OutageError    *Error                 `protobuf:"bytes,111,opt,name=outage_error,json=outageError,proto3" json:"outage_error,omitempty"`
 	OutageInFlight int64                  `protobuf:"varint,112,opt,name=outage_in_flight,json=outageInFlight,proto3" json:"outage_in_flight,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The last run that may proceed in spite of a pause. Earlier versions drop it, so that the run waits too.
+	AllowedRun    int64 `protobuf:"varint,130,opt,name=allowed_run,json=allowedRun,proto3" json:"allowed_run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sync) Reset() {
@@ -391,6 +393,13 @@ func (x *Sync) GetOutageError() *Error {
 func (x *Sync) GetOutageInFlight() int64 {
 	if x != nil {
 		return x.OutageInFlight
+	}
+	return 0
+}
+
+func (x *Sync) GetAllowedRun() int64 {
+	if x != nil {
+		return x.AllowedRun
 	}
 	return 0
 }
@@ -2186,7 +2195,7 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x0e\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa4\x0e\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
@@ -2233,7 +2242,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"listedFrom\x12=\n" +
 	"\foutage_since\x18n \x01(\v2\x1a.google.protobuf.TimestampR\voutageSince\x12:\n" +
 	"\foutage_error\x18o \x01(\v2\x17.godwit.record.v1.ErrorR\voutageError\x12(\n" +
-	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\"n\n" +
+	"\x10outage_in_flight\x18p \x01(\x03R\x0eoutageInFlight\x12 \n" +
+	"\vallowed_run\x18\x82\x01 \x01(\x03R\n" +
+	"allowedRun\"n\n" +
 	"\vSyncPastRun\x12+\n" +
 	"\x03run\x18\x01 \x01(\v2\x19.godwit.record.v1.SyncRunR\x03run\x12\x18\n" +
 	"\acompact\x18\x02 \x01(\bR\acompact\x12\x18\n" +
