@@ -349,7 +349,7 @@ func TestExportAndImportKeepNamespaces(t *testing.T) {
 	if report := must(statestore.CheckRecords(p.ctx, statestore.CheckConfig{Records: from, Pages: pages.Folder(p.state)}))(p); len(report.Findings) > 0 {
 		t.Errorf("the check has found %+v", report.Findings)
 	}
-	must(statestore.ExportRecords(p.ctx, from, "test", &exported))(p)
+	must(statestore.ExportRecords(p.ctx, from, from, "test", &exported))(p)
 	to := must(recordlog.Open(dir))(p)
 	must(statestore.ImportRecords(p.ctx, to, bytes.NewReader(exported.Bytes()), statestore.ImportConfig{}))(p)
 	if err := errors.Join(from.Close(), to.Close()); err != nil {

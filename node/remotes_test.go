@@ -368,7 +368,7 @@ func TestRemotesSurviveExportAndANewSecretsKey(t *testing.T) {
 	var exported bytes.Buffer
 	from := must(recordlog.Open(p.state))(p)
 	dir := t.TempDir()
-	must(statestore.ExportRecords(p.ctx, from, "test", &exported))(p)
+	must(statestore.ExportRecords(p.ctx, from, from, "test", &exported))(p)
 	to := must(recordlog.Open(dir))(p)
 	must(statestore.ImportRecords(p.ctx, to, bytes.NewReader(exported.Bytes()), statestore.ImportConfig{}))(p)
 	if err := errors.Join(from.Close(), to.Close()); err != nil {

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/syncs"
 )
 
-// RestoreSync changes the record of a sync for an import; see [syncs.State.EventSalt]. A backup has no
-// plans, so an active run is canceled without a task, and a new run takes its place.
+// RestoreSync changes the record of a sync for an import; see [syncs.State.EventSalt]. A backup may lack
+// the plan, so an active run is canceled without a task, and a new run takes its place.
 func RestoreSync(env *recordpb.Envelope) error {
 	b := &recordpb.Sync{}
 	if err := proto.Unmarshal(env.GetBody(), b); err != nil {
@@ -31,6 +31,12 @@ func RestoreSync(env *recordpb.Envelope) error {
 	return err
 }
 
+// MayDeliverOnce reports whether a record may be that of a feed or a move, whose settings are sealed. Release 0.6.0
+// shows a feed only by its format.
+func MayDeliverOnce(b *recordpb.Sync) bool {
+	return b.GetOpenEvents() != nil || b.GetMinFormat() == formatFeeds
+}
+
 func replaceRun(b *recordpb.Sync, active *recordpb.SyncRun) {
 	if b.GetWork() == nil {
 		b.Work = &recordpb.SyncWork{}
@@ -46,7 +52,7 @@ func replaceRun(b *recordpb.Sync, active *recordpb.SyncRun) {
 	}
 }
 
-// dropReport keeps only the summary of a past run, because a backup has no reports.
+// dropReport keeps only the summary of a past run, because a backup may lack its report.
 func dropReport(past *recordpb.SyncPastRun) {
 	if run := past.GetRun(); run != nil {
 		past.Omitted += pages.TableOf(run.GetTable()).Counts().Changes()

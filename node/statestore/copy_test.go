@@ -25,7 +25,7 @@ import (
 func export(t testing.TB, records storage.RecordStore) ([]byte, Summary) {
 	t.Helper()
 	var out bytes.Buffer
-	summary, err := ExportRecords(t.Context(), records, "test", &out)
+	summary, err := ExportRecords(t.Context(), records, records, "test", &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func TestDamagedRecordsAreLeftOut(t *testing.T) {
 		t.Error(err)
 	}
 	empty := storagetest.NewMemory()
-	if _, err := ExportRecords(t.Context(), empty, "", io.Discard); !errors.Is(err, ErrNoStore) {
+	if _, err := ExportRecords(t.Context(), empty, empty, "", io.Discard); !errors.Is(err, ErrNoStore) {
 		t.Errorf("an empty store was copied: %v", err)
 	}
 }
@@ -308,7 +308,7 @@ func TestInterruptedImports(t *testing.T) {
 			if _, err := record.CheckCluster(t.Context(), target); err == nil {
 				t.Errorf("write %d: a node would start", k)
 			}
-			if _, err := ExportRecords(t.Context(), target, "", io.Discard); !errors.Is(err, ErrNoStore) {
+			if _, err := ExportRecords(t.Context(), target, target, "", io.Discard); !errors.Is(err, ErrNoStore) {
 				t.Errorf("write %d: half a store was copied: %v", k, err)
 			}
 		}

@@ -35,7 +35,7 @@ const (
 
 // shardsPrefix is the key prefix of records in shards, and probePrefix is the key prefix of probes.
 //
-// An export omits probes, the table of owners, summaries of ended records and pages of syncs,
+// An export omits probes, the table of owners, summaries of ended records and pages of mirrors,
 // because nodes recreate them.
 const (
 	shardsPrefix = "shards/"

@@ -11,19 +11,23 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/pages"
 )
 
 // ErrNoStore is wrapped by the errors for a place without state, or whose cluster record cannot be
 // read.
 var ErrNoStore = errors.New("the store holds no cluster state")
 
+// maxIndexChanges is how often an export begins again with a sync whose index has changed.
+const maxIndexChanges = 10
+
 // ExportRecords writes a copy of all records except the leases of nodes. Nodes may keep running: each
 // record is read atomically, at some time during the export. Damaged and unserved records are omitted,
-// and named in the summary.
+// and named in the summary. The copy also has the pages of feeds and moves, which are read from objects.
 //
 // Each record is read before the records that it refers to. The order is warm sets, completion
 // groups, transfers, groups, tasks. A group that has fired is therefore exported with its task.
-func ExportRecords(ctx context.Context, records storage.RecordStore, version string, w io.Writer) (Summary, error) {
+func ExportRecords(ctx context.Context, records storage.RecordStore, objects pages.Objects, version string, w io.Writer) (Summary, error) {
 	rec, cluster, err := readCluster(ctx, records)
 	if err != nil {
 		return Summary{}, err
@@ -48,6 +52,9 @@ func ExportRecords(ctx context.Context, records storage.RecordStore, version str
 				c.trailer.LeftOut = append(c.trailer.LeftOut, one.Key)
 				return nil
 			}
+			if parseKey(one.Key).kind == kindSync {
+				return c.sync(ctx, records, objects, one.Record)
+			}
 			return c.record(one.Key, one.Body)
 		})
 		if err != nil {
@@ -58,6 +65,43 @@ func ExportRecords(ctx context.Context, records storage.RecordStore, version str
 		return Summary{}, err
 	}
 	return Summary{Header: header, Trailer: c.trailer}, nil
+}
+
+// sync writes the record of a sync. If that is a feed or a move, it first writes the pages, because nothing else
+// shows what has been delivered. A run that ends meanwhile removes pages, so the record is then read again.
+func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, objects pages.Objects, rec storage.Record) error {
+	written := map[string]bool{}
+	isNew := func(key string) bool { return !written[key] }
+	write := func(key string, body []byte) error {
+		written[key] = true
+		return c.record(key, body)
+	}
+	for range maxIndexChanges {
+		s := syncOf(rec)
+		if !record.MayDeliverOnce(s) {
+			return c.record(rec.Key, rec.Body)
+		}
+		if err := pages.Open(objects, pagePrefix(s)).Each(ctx, isNew, write); err != nil {
+			return fmt.Errorf("read the index of %s: %w", rec.Key, err)
+		}
+		now, err := readOne(ctx, records, rec.Key)
+		if err != nil || now == nil { // the sync may have been removed
+			return err
+		}
+		later := syncOf(now.Record)
+		if later == nil || slices.Equal(pages.TableOf(s.GetIndex()), pages.TableOf(later.GetIndex())) {
+			return c.record(rec.Key, rec.Body)
+		}
+		rec = now.Record
+	}
+	return fmt.Errorf("the index of %s keeps changing; pause that sync, and export again", rec.Key)
+}
+
+// syncOf returns nil for a record that this version cannot read.
+func syncOf(rec storage.Record) *recordpb.Sync {
+	m, _ := checkStored(rec.Key, rec.Body)
+	s, _ := m.(*recordpb.Sync)
+	return s
 }
 
 // isDamaged reports whether an import would refuse the record. Records of a newer version are

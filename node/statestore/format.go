@@ -22,6 +22,8 @@ import (
 //	records/<key>           the record as it is stored, byte by byte
 //	godwit-state.sum.json   {"records":N,"bytes":N,"sha256":…,"leftOut":[…]}
 //
+// The pages of syncs are stored like records. Earlier versions skip them in an import.
+//
 // The sum is the SHA-256 of the header's bytes and, for each record in order, of
 // the lengths of key and record (64 bits each, little endian), key, and record.
 // An archive without a trailer is not whole.

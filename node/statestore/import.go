@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -16,6 +17,7 @@ import (
 	"godwit/internal/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/pages"
 )
 
 // Reasons why an import is refused. Nothing was written.
@@ -34,6 +36,8 @@ type ImportConfig struct {
 	// LeaseExpiry is how long a lease is observed before its node counts as stopped. It must be
 	// longer than the interval between renewals.
 	LeaseExpiry time.Duration
+	// Pages receives the pages of syncs. The default is the store of the records.
+	Pages pages.Objects
 }
 
 // ImportRecords restores a copy into an empty store. It reads the copy twice, so that nothing is written
@@ -70,7 +74,10 @@ func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSe
 	if err := writeTeams(ctx, records, teams); err != nil {
 		return Summary{}, err
 	}
-	if err := restore(ctx, records, r, uint64(max(time.Now().Unix(), 1))); err != nil {
+	if cfg.Pages == nil {
+		cfg.Pages = records
+	}
+	if err := restore(ctx, records, cfg.Pages, r, uint64(max(time.Now().Unix(), 1))); err != nil {
 		return Summary{}, err
 	}
 	if err := unlock(ctx, records, cluster, version); err != nil {
@@ -181,18 +188,22 @@ func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.
 	return nil
 }
 
-// restore writes all records of a copy except those of the cluster and of teams.
-func restore(ctx context.Context, records storage.RecordStore, r io.Reader, epoch uint64) error {
+// restore writes the pages of a copy, and all records except those of the cluster and of teams.
+func restore(ctx context.Context, records storage.RecordStore, objects pages.Objects, r io.Reader, epoch uint64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxWrites)
 	_, err := readCopy(r, func(key string, body []byte) error {
-		if kind := parseKey(key).kind; kind == kindCluster || kind == kindTeams || kind == kindLease || kind == kindProbe {
+		isPage := strings.HasPrefix(key, pages.Root)
+		if kind := parseKey(key).kind; kind == kindCluster || kind == kindTeams || kind == kindLease || (kind == kindProbe && !isPage) {
 			return nil
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		g.Go(panics.Func(ctx, func() error {
+			if isPage {
+				return pages.Backup{key: body}.Restore(ctx, objects)
+			}
 			renewed, err := resetEnvelope(key, body, epoch)
 			if err == nil {
 				_, err = create(ctx, records, key, renewed)

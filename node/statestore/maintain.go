@@ -68,8 +68,8 @@ func OpenError(err error) error {
 // Export writes a copy of the records in a configuration's state store; see
 // [ExportRecords].
 func Export(ctx context.Context, cfg config.Config, w io.Writer) (out Summary, err error) {
-	err = withRecords(cfg, false, func(cfg config.Config, _ config.StateStore, records storage.RecordStore) error {
-		out, err = ExportRecords(ctx, records, cfg.Version, w)
+	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
+		out, err = ExportRecords(ctx, records, at.Pages(records), cfg.Version, w)
 		return err
 	})
 	return out, err
@@ -78,11 +78,11 @@ func Export(ctx context.Context, cfg config.Config, w io.Writer) (out Summary, e
 // Import restores a copy into a configuration's state store; see [ImportRecords]. It probes
 // the store first.
 func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace bool) (out Summary, err error) {
-	err = withRecords(cfg, true, func(cfg config.Config, _ config.StateStore, records storage.RecordStore) error {
+	err = withRecords(cfg, true, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
 		if err := CheckReliable(ctx, records); err != nil {
 			return err
 		}
-		out, err = ImportRecords(ctx, records, r, ImportConfig{Replace: replace, LeaseExpiry: leaseWatch})
+		out, err = ImportRecords(ctx, records, r, ImportConfig{Replace: replace, LeaseExpiry: leaseWatch, Pages: at.Pages(records)})
 		if err != nil {
 			return err
 		}

@@ -78,9 +78,8 @@ func (c *checker) readSync(ctx context.Context, name string) (s *recordpb.Sync, 
 	if err != nil || one == nil {
 		return nil, err == nil, err
 	}
-	m, _ := checkStored(one.Key, one.Body)
-	s, readable = m.(*recordpb.Sync)
-	return s, readable, nil
+	s = syncOf(one.Record)
+	return s, s != nil, nil
 }
 
 func pagePrefix(s *recordpb.Sync) string {

@@ -32,7 +32,7 @@ func TestPagesOfSyncs(t *testing.T) {
 		t.Fatalf("an intact store: %+v", r)
 	}
 	var exported bytes.Buffer
-	if _, err := ExportRecords(ctx, w.records, "test", &exported); err != nil {
+	if _, err := ExportRecords(ctx, w.records, w.records, "test", &exported); err != nil {
 		t.Fatal(err)
 	}
 	restored := newTestStore(t)
@@ -54,6 +54,37 @@ func TestPagesOfSyncs(t *testing.T) {
 	for s, stays := range map[*pages.Store]bool{kept: true, damaged: true, earlier: false, removed: false} {
 		if _, err := s.Get(ctx, ref); (err == nil) != stays {
 			t.Errorf("the page should stay: %v; reading it: %v", stays, err)
+		}
+	}
+}
+
+func TestBackupHasThePagesOfAFeed(t *testing.T) {
+	ctx := t.Context()
+	w := newTestStore(t)
+	created := time.Unix(100, 0)
+	prefix := pages.Prefix("feed", created)
+	folder := pages.Folder(t.TempDir())
+	ref, err := pages.Open(folder, prefix).Put(ctx, 1, []syncs.Entry{{Path: "a"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	feed := record.EncodeSync(&syncs.State{
+		Spec:    syncs.Spec{Name: "feed", Options: syncs.Options{Outbox: true}},
+		Created: created,
+		Index:   syncs.Table{ref},
+	}, syncs.Sealed{})
+	w.put(kindSync, "feed", feed)
+	var exported bytes.Buffer
+	if _, err := ExportRecords(ctx, w.records, folder, "test", &exported); err != nil {
+		t.Fatal(err)
+	}
+	restored := newTestStore(t)
+	for _, to := range []pages.Objects{restored.records, pages.Folder(t.TempDir())} {
+		if _, err := ImportRecords(ctx, restored.records, bytes.NewReader(exported.Bytes()), ImportConfig{Replace: true, Pages: to}); err != nil {
+			t.Fatal(err)
+		}
+		if entries, err := pages.Open(to, prefix).Get(ctx, ref); err != nil || len(entries) != 1 {
+			t.Errorf("the index in a %T has %v, %v; want the delivered file", to, entries, err)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func TestUnservedRecordsAreNamedAndKept(t *testing.T) {
 		if r := check(t, CheckConfig{Records: c, Repair: true}); len(r.Findings) != 2 || len(content(t, w.records)) != 3 {
 			t.Errorf("repair: %+v", r.Findings)
 		}
-		if summary, err := ExportRecords(t.Context(), c, "test", io.Discard); err != nil || !slices.Equal(summary.LeftOut, keys) {
+		if summary, err := ExportRecords(t.Context(), c, c, "test", io.Discard); err != nil || !slices.Equal(summary.LeftOut, keys) {
 			t.Errorf("export: %+v, %v", summary, err)
 		}
 		if err := wipe(t.Context(), c); err != nil || len(content(t, w.records)) != 1 {

@@ -48,6 +48,27 @@ func (s *Store) Backup(ctx context.Context, limit int, tables ...syncs.Table) (B
 	return backup, failure
 }
 
+// Each calls visit with the stored form of each page that wanted selects by its key. It omits pages that are removed
+// meanwhile.
+func (s *Store) Each(ctx context.Context, wanted func(key string) bool, visit func(key string, body []byte) error) error {
+	for listed, err := range list(ctx, s.objects, s.prefix) {
+		if err != nil {
+			return err
+		}
+		if !wanted(listed.Key) {
+			continue
+		}
+		object, err := s.objects.Get(ctx, listed.Key)
+		if err == nil {
+			err = visit(listed.Key, object.Body)
+		}
+		if err != nil && !IsLost(err) {
+			return err
+		}
+	}
+	return nil
+}
+
 // Size returns the size of the pages in bytes.
 func (b Backup) Size() (size int) {
 	for _, body := range b {
