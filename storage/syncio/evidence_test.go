@@ -273,6 +273,27 @@ func TestUnrecordedReplacementCountsAsChanged(t *testing.T) {
 	p.to.expect(map[string]string{"f": "new"})
 }
 
+// Both versions have the same size and time, so only the token shows that the run has written the second.
+func TestUnrecordedReplacementIsDeletedWithItsSource(t *testing.T) {
+	p := newPair(t, "file", "file")
+	source := filepath.Join(p.from.folder, "f")
+	write := func(text string) {
+		must(t, os.WriteFile(source+".new", []byte(text), 0o600))
+		must(t, os.Chtimes(source+".new", time.Time{}, time.Unix(1_600_000_000, 0)))
+		must(t, os.Rename(source+".new", source))
+	}
+	p.from.put("f", "")
+	write("old")
+	p.run("f=new")
+	write("new")
+	entries := p.plan()
+	must(t, p.Apply(t.Context(), []syncs.Entry{entries[0]}, syncio.Hooks{}))
+	must(t, os.Remove(source))
+	p.finish(entries, syncio.Hooks{Resumed: true}, "f=changed")
+	p.run("f=deleted")
+	p.to.expect(map[string]string{})
+}
+
 func TestFileThatBecameAFolderIsBlocked(t *testing.T) {
 	for _, destination := range []string{"file", "sftp", "ftp", "webdav"} {
 		t.Run(destination, func(t *testing.T) {

@@ -36,12 +36,20 @@ func (r *recovery) recover(ctx context.Context, e *syncs.Entry) error {
 // files are written again.
 func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
 	x := r.destination
-	if !x.Scheme.IsStore() || e.Action != syncs.Copy || e.Source.Kind != content.Regular {
+	if !x.Scheme.IsStore() || (e.Action != syncs.Copy && e.Action != syncs.Verify) || e.Source.Kind != content.Regular {
 		return nil
 	}
 	info, err := x.Backend.Stat(ctx, x.At(e.Path))
 	if err != nil || info.Token != r.token(e.Path) || (e.Source.Size >= 0 && info.Size != e.Source.Size) {
 		return nil //nolint:nilerr // copying reports the error
+	}
+	// The attempt has compared the files and replaced the copy. Another comparison finds that out, unless the source
+	// is gone. If the copy stayed unrecorded then, --delete would keep it as the file of another writer.
+	// TestUnrecordedReplacementIsDeletedWithItsSource shows this.
+	if e.Action == syncs.Verify {
+		if _, err := r.source.Describe(ctx, e.Path); !filetree.IsMissing(err) {
+			return nil
+		}
 	}
 	if x.Local != nil {
 		// Check the time too. If another program writes to a local file, the file keeps its token
@@ -56,6 +64,9 @@ func (r *recovery) findByToken(ctx context.Context, e *syncs.Entry) error {
 			return err
 		}
 		info.HasCRC64 = true
+	}
+	if e.Action == syncs.Verify {
+		e.Outcome = syncs.Changed
 	}
 	r.succeedUnread(e, r.attempt.listed, info)
 	return nil
