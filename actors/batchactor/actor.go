@@ -88,7 +88,7 @@ func (a *batchActor) Receive(ctx actor.Context) {
 	}
 }
 
-// leave prepares the move to another node.
+// leave prepares the stop of the node, or the move to another node.
 func (a *batchActor) leave(ctx actor.Context) {
 	if !a.Owns() || !a.state.Exists() {
 		a.release(ctx)

@@ -3,9 +3,11 @@ package batchactor
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/base/owner"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/syncio"
@@ -19,7 +21,9 @@ import (
 // copySmall executes the entries that need no transfer.
 func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 	report := a.Reporter(ctx)
+	grace, endGrace := context.WithCancel(a.Scope)
 	hooks := syncio.Hooks{
+		Grace:       grace,
 		Resumed:     e.Interrupted,
 		Guard:       a.cfg.Guard,
 		Connection:  a.slot.connect,
@@ -40,7 +44,8 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 	deletes := a.state.Deletes
 	a.slot.unfinished = len(e.Entries)
 	most := a.state.MaxConnections()
-	a.slot.stop = a.start(ctx, func(c context.Context) batch.Event {
+	stop := a.start(ctx, func(c context.Context) batch.Event {
+		defer endGrace()
 		syncer, err := open(c)
 		switch {
 		case err != nil:
@@ -56,6 +61,10 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 		}
 		return batch.SmallEnded{Err: backend.AsError(err)}
 	})
+	a.slot.stop = func() {
+		stop()
+		time.AfterFunc(owner.PublishGrace, panics.Guard(grace, endGrace))
+	}
 }
 
 // pacer returns the function that counts the bytes of a slot and applies all rate limits.

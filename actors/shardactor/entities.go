@@ -207,17 +207,20 @@ func (s *shard) stopMonitoring(r *entityRow) {
 	}
 }
 
+// batchGrace is how long a batch may take to finish the files that it is publishing, and to record its progress.
+const batchGrace = owner.PublishGrace + 2*time.Second
+
 // stopEntities stops all entities after their pending messages, which would otherwise get no
-// response. If the node stays, a batch first gets some time to record its progress.
+// response. A batch first records its progress, or else a feed would deliver the last files again.
 func (s *shard) stopEntities(ctx actor.Context, msg *message.StopAll) {
 	for _, r := range s.entities {
 		r.shown = nil
 		r.schedule(ctx, time.Time{})
 		switch {
 		case !r.isActive():
-		case r.at.Kind == record.KindBatch && msg.NodeStays:
+		case r.at.Kind == record.KindBatch:
 			ctx.Send(r.pid, msg)
-			r.timer = owner.SendLater(ctx, msg.Grace, &entity.Released{At: r.at})
+			r.timer = owner.SendLater(ctx, max(msg.Grace, batchGrace), &entity.Released{At: r.at})
 		default:
 			r.poison(ctx)
 		}

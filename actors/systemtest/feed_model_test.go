@@ -15,14 +15,15 @@ import (
 func TestFeedModel(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
-	var arrivals, deaths atomic.Int64
+	var arrivals, deaths, stops atomic.Int64
 	cases := playCases(t, func(r *randomCase) {
 		c := playFeed(r)
 		arrivals.Add(int64(len(c.arrivals)))
-		deaths.Add(int64(c.lives - 1))
+		deaths.Add(int64(c.lives - 1 - c.stops))
+		stops.Add(int64(c.stops))
 	})
-	t.Logf("%d cases with %d arrivals and %d deaths", cases, arrivals.Load(), deaths.Load())
-	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*deaths.Load() < int64(cases)) {
+	t.Logf("%d cases with %d arrivals, %d deaths and %d stops", cases, arrivals.Load(), deaths.Load(), stops.Load())
+	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*min(deaths.Load(), stops.Load()) < int64(cases)) {
 		t.Error("too little has happened to test anything")
 	}
 }
@@ -37,6 +38,7 @@ func playFeed(r *randomCase) *moveCase {
 		c.Fatalf("Normalize of the feed: %v", invalid)
 	}
 	c.spec = spec
+	c.allowStops()
 	c.play()
 	return c
 }

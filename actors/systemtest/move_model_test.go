@@ -25,17 +25,18 @@ import (
 
 // TestMoveModel empties an inbox while a partner fills it and a consumer takes the copies. Between any two
 // steps of the node they may act, a user may pause or cancel, the destination may lose its files or get
-// false copies, and the node may die. The consumer of an outbox does not wait for events.
+// false copies, and the node may die or be stopped. The consumer of an outbox does not wait for events.
 func TestMoveModel(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
-	var arrivals, renamed, collected, events, deaths atomic.Int64
+	var arrivals, renamed, collected, events, deaths, stops atomic.Int64
 	cases := playCases(t, func(r *randomCase) {
 		c := newMoveCase(r)
 		c.chooseKind()
 		if !c.spec.Outbox { // an outbox takes a destroyed copy for collected
 			c.allowAccidents()
 		}
+		c.allowStops()
 		c.play()
 		renamed.Add(int64(c.renamed))
 		for _, a := range c.arrivals {
@@ -45,11 +46,12 @@ func TestMoveModel(t *testing.T) {
 		}
 		arrivals.Add(int64(len(c.arrivals)))
 		events.Add(int64(len(c.events)))
-		deaths.Add(int64(c.lives - 1))
+		deaths.Add(int64(c.lives - 1 - c.stops))
+		stops.Add(int64(c.stops))
 	})
-	t.Logf("%d cases with %d arrivals (%d renamed, %d collected without an event), %d events and %d deaths",
-		cases, arrivals.Load(), renamed.Load(), collected.Load(), events.Load(), deaths.Load())
-	lacksKind := min(renamed.Load(), collected.Load()) < int64(cases/50) // about a quarter is usual
+	t.Logf("%d cases with %d arrivals (%d renamed, %d collected without an event), %d events, %d deaths and %d stops",
+		cases, arrivals.Load(), renamed.Load(), collected.Load(), events.Load(), deaths.Load(), stops.Load())
+	lacksKind := min(renamed.Load(), collected.Load(), stops.Load()) < int64(cases/50) // about a quarter is usual
 	if !t.Failed() && (arrivals.Load() < int64(cases) || 4*deaths.Load() < int64(cases) || lacksKind) {
 		t.Error("too little has happened to test anything")
 	}
@@ -126,6 +128,7 @@ type moveCase struct {
 	from, to movePlace
 	faults   moveFaults
 	accidents
+	orderlyStops
 	// source and destination have the files of both places after the last change.
 	source, destination files
 	// written is the file that the node writes in this step.
@@ -259,6 +262,7 @@ func (c *moveCase) round() {
 		c.tell("removals of %s* are refused, renames too: %t", c.faults.refused, c.faults.locked)
 	}
 	c.chooseAccidents()
+	c.chooseStops()
 	c.revive()
 	c.storeFails.Store(c.chance(5))
 	c.life.steps.Store(int64(pick(c, never, 1+c.below(40), 1+c.below(120))))
@@ -275,6 +279,7 @@ func (c *moveCase) calmDown() {
 	c.tell("the faults end")
 	c.faults = noMoveFaults
 	c.endAccidents()
+	c.stopRarity = 0
 	c.revive()
 	for c.writers > 0 && c.violation == "" {
 		c.wait(c.spec.StableFor)
@@ -321,6 +326,8 @@ func (c *moveCase) wait(d time.Duration) {
 	case "cancel":
 		c.tell("the user cancels")
 		c.ask(c.sys.Syncs().Cancel)
+	case "stop":
+		c.stop()
 	case "pause":
 		c.tell("the user pauses")
 		c.ask(c.sys.Syncs().Pause)
@@ -416,6 +423,7 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 	if c.chance(c.faults.user) && len(c.request) == 0 {
 		c.request <- pick(c, "cancel", "pause")
 	}
+	c.mayRequestStop(c.stopRarity)
 	latency := time.Duration(1+c.below(2000)) * time.Microsecond
 	if c.chance(c.faults.delay) {
 		latency *= 2000
@@ -437,7 +445,8 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 	}
 	c.mayHaveAccident()
 	c.followLinks()
-	fails := ctx.Err() != nil || c.chance(c.faults.lostCall)
+	canceled := ctx.Err() != nil
+	fails := canceled || c.chance(c.faults.lostCall)
 	if fails && c.chance(2) {
 		c.tell("a request is lost")
 		c.noteLook(false)
@@ -447,9 +456,14 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 	err := do()
 	c.checkStep()
 	c.noteLook(!fails)
+	if len(c.arrivals) > earlier {
+		c.mayRequestStop(2)
+	}
 	if fails {
 		c.tell("a reply is lost")
-		c.doubt(c.arrivals[earlier:])
+		if !canceled || !c.stopped {
+			c.doubt(c.arrivals[earlier:])
+		}
 		return lost
 	}
 	return err
@@ -458,12 +472,14 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 // revive starts a node unless one is alive, and postpones its death.
 func (c *moveCase) revive() {
 	c.storeFails.Store(false)
-	if c.life != nil {
-		for left := c.life.steps.Load(); left > 0; left = c.life.steps.Load() {
-			if c.life.steps.CompareAndSwap(left, never) {
-				return
-			}
-		}
+	switch {
+	case c.life == nil:
+	case c.stopped:
+		c.tell("the node starts again")
+		c.stopped = false
+	case c.postponeDeath():
+		return
+	default:
 		c.yield(c.sys.Abandon)
 		c.tell("the node has died, and starts again")
 		c.doubt(c.arrivals)

@@ -146,6 +146,8 @@ type transferActor struct {
 
 	// leaving means that the transfer is being released to its next owner.
 	leaving bool
+	// awaitsPublication means that the release waits until the file has its final name.
+	awaitsPublication bool
 	// leavingReason is why, or "" on a node without a cluster.
 	leavingReason transfer.EndReason
 	// runWithUnsentRequest is the last run that did not start a request of an upload because the run was
@@ -236,6 +238,9 @@ func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 		t.onSaved(ctx, msg)
 	case *eventReported:
 		t.onEvent(ctx, msg)
+		if t.awaitsPublication && !t.publishes() {
+			t.endPublicationWait(ctx)
+		}
 	case *effectDue:
 		if t.state.StillNeeds(msg.effect) {
 			t.Queue(msg.effect)
@@ -252,6 +257,8 @@ func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 		t.onCopying(ctx, msg)
 	case *partsFinished:
 		t.handOver(ctx)
+	case *publicationOverdue:
+		t.endPublicationWait(ctx)
 	case *trialDue:
 		t.onTrialDue(ctx, msg)
 	case *trialSurvived:

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	"godwit/transfer"
@@ -14,6 +15,9 @@ import (
 
 // partsFinished reports that all running parts have finished, or that the wait for them timed out.
 type partsFinished struct{}
+
+// publicationOverdue reports that the wait for the publication of the file has timed out.
+type publicationOverdue struct{}
 
 // onStopAll stops gracefully: a running transfer is queued again and recorded as released, so that
 // the next owner need not wait.
@@ -28,9 +32,30 @@ func (t *transferActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	switch {
 	case !t.Owns():
 		t.released(ctx)
+	case t.publishes():
+		t.awaitsPublication = true
+		t.Later(ctx, max(msg.Grace, owner.PublishGrace), &publicationOverdue{})
 	case msg.Grace > 0 && t.state.Phase == transfer.PhaseRunning && (t.state.Gen.Resumable || t.uploads()):
 		t.finishParts(ctx, msg.Grace)
 	default:
+		t.handOver(ctx)
+	}
+}
+
+// publishes reports whether the file may get its final name at any moment. If the transfer were halted now, and a
+// recipient took the file away, the next owner would find nothing and deliver the file again.
+func (t *transferActor) publishes() bool {
+	s := &t.state
+	if s.Phase == transfer.PhaseCompleting {
+		return !s.Delivered && s.NotBefore.IsZero()
+	}
+	sends := s.Phase == transfer.PhaseRunning && t.uploads() && s.Session.Protocol.WritesFiles()
+	return sends && s.Size() > 0 && s.Done()+t.run.InFlight() >= s.Size()
+}
+
+func (t *transferActor) endPublicationWait(ctx actor.Context) {
+	if t.awaitsPublication {
+		t.awaitsPublication = false
 		t.handOver(ctx)
 	}
 }

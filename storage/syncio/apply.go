@@ -35,7 +35,7 @@ func (s *Syncer) applyEach(ctx context.Context, entries []syncs.Entry, hooks Hoo
 	if hooks.Memory == nil {
 		hooks.Memory = backend.NewBufferPool(syncs.LargeFile)
 	}
-	p := &page{pair: s.pair, guard: hooks.Guard, preview: preview}
+	p := &page{pair: s.pair, guard: hooks.Guard, grace: hooks.Grace, preview: preview}
 	again := newRelister(s.pair, entries)
 	return s.execute(ctx, entries, hooks, selects, func(_ int, e *syncs.Entry, at *attempt) action {
 		a := s.newApplier(p, at, &hooks, again)

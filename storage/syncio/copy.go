@@ -138,6 +138,8 @@ func (c *copier) copyOnServer(ctx context.Context, e *syncs.Entry) (copied bool,
 	if err := c.inherit(ctx, e, &to); err != nil {
 		return false, err
 	}
+	ctx, done := c.publishing(ctx)
+	defer done()
 	info, err := filecopy.OnServer(ctx, c.source.file(e.Path, e.Source), to)
 	noteWrite(e, err)
 	if err != nil || info.ETag == "" {

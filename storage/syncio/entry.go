@@ -1,6 +1,9 @@
 package syncio
 
 import (
+	"context"
+
+	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/storage/filetree"
@@ -14,8 +17,31 @@ import (
 type page struct {
 	*pair
 	guard Guard
+	// grace is [Hooks.Grace].
+	grace context.Context
 	// preview means that nothing may be changed.
 	preview bool
+}
+
+// publishing returns the context for the requests that publish a file. If such a request were cut off, the recipient of
+// an outbox could collect a file that the run has not recorded, and the file would be delivered again. So when ctx
+// ends, no further change begins, but one that has begun gets its answer. TestFeedModel in package systemtest shows this.
+func (p *page) publishing(ctx context.Context) (_ context.Context, done func()) {
+	if p.grace == nil || !p.rules.Outbox || ctx.Err() != nil {
+		return ctx, func() {}
+	}
+	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	unlink := context.AfterFunc(p.grace, cancel)
+	mayChange := func() error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return storage.CheckPrecondition(ctx)
+	}
+	return storage.WithPrecondition(lasting, mayChange), func() {
+		unlink()
+		cancel()
+	}
 }
 
 // attempt is what an attempt at an entry has, besides the entry.

@@ -21,6 +21,9 @@ type Hooks struct {
 	Memory filecopy.Memory
 	// Resumed reports that an earlier call with these entries may have been interrupted.
 	Resumed bool
+	// Grace ends some time after the context of the call. Until then, an outbox waits for the answers to requests
+	// that publish files.
+	Grace context.Context
 	// Connection is called before an entry uses connections, and may block.
 	Connection func(ctx context.Context) (release func(), err error)
 	// Guard is called before each attempt to change the destination, and may block.

@@ -72,7 +72,9 @@ func (r renamer) rename(ctx context.Context, e *syncs.Entry) error {
 		r.attempt.item.AwaitDisk(ctx) // many files share a flush
 	}
 	replace := e.Destination != nil && e.Source.Kind == content.Regular
-	if err := filemove.Rename(ctx, r.source.movable(e.Path), r.destination.movable(e.Path), replace); err != nil {
+	lasting, done := r.publishing(ctx)
+	defer done()
+	if err := filemove.Rename(lasting, r.source.movable(e.Path), r.destination.movable(e.Path), replace); err != nil {
 		return r.renameFailed(ctx, e, err)
 	}
 	r.rules.EndRenamed(e, *e.Source)

@@ -46,6 +46,8 @@ func (c *copier) write(ctx context.Context, e *syncs.Entry, file *filecopy.File,
 	if e.Unrecorded {
 		resent = int64(len(file.Bytes()))
 	}
+	ctx, done := c.publishing(ctx)
+	defer done()
 	// A truncated copy is written again at once or not at all.
 	repairing := false
 	for {

@@ -14,8 +14,8 @@ const (
 	tickInterval = time.Second
 	// checkpointInterval is the shortest time between two writes of progress to the record.
 	checkpointInterval = 10 * time.Second
-	// feedCheckpointInterval applies to a feed, whose unrecorded files may be delivered twice after a crash.
-	feedCheckpointInterval = 2 * time.Second
+	// outboxCheckpointInterval applies with --outbox, where unrecorded files may be delivered twice after a crash.
+	outboxCheckpointInterval = 2 * time.Second
 	// A batch that has received no request for orphanAfter asks its sync whether it is still needed.
 	// An idle batch then asks every orphanRecheck.
 	orphanAfter   = 30 * time.Second
@@ -178,7 +178,7 @@ func (m *machine) onReport(ev Event) {
 	case Preempted:
 		m.stopSmall()
 	case Leaving:
-		m.leaving = true
+		m.onLeaving()
 	case SmallEnded:
 		m.onSmallEnded(ev)
 	case LargeFound:
@@ -244,8 +244,8 @@ func (m *machine) advance() {
 }
 
 func (m *machine) checkpointInterval() time.Duration {
-	if m.Spec.IsFeed() {
-		return feedCheckpointInterval
+	if m.Spec.Outbox {
+		return outboxCheckpointInterval
 	}
 	return checkpointInterval
 }
@@ -331,9 +331,18 @@ func (m *machine) onProblem(err *errcode.Error) {
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
 }
 
+// onLeaving does not wait for a step, which the next owner repeats. The step may need transfers that have stopped with
+// the node, and would then hold up the stop.
+func (m *machine) onLeaving() {
+	m.leaving = true
+	if m.step != noStep {
+		m.release()
+	}
+}
+
 // release records the progress, so that the next node need not find it out. The transfers keep running.
 func (m *machine) release() {
-	if m.hasUnrecordedProgress() {
+	if m.hasUnrecordedProgress() && !m.deleting {
 		m.persist()
 	}
 	m.do(Release{})

@@ -27,8 +27,8 @@
 //     from the sync's name and the path, so a transfer that an earlier run has left is resumed. One that had
 //     completed before the batch was created proves nothing, and is replaced. Transfers get their own slots and run
 //     at the same time. If the run has a limit, they run one at a time, after the small files.
-//  4. The finished entries are added to the record at most every 10 s, or every 2 s in a feed, which is a sync
-//     that should deliver each file once. A single finished file causes no write.
+//  4. The finished entries are added to the record at most every 10 s, or every 2 s with --outbox, whose
+//     recipient may collect the copies at any time. A single finished file causes no write.
 //  5. When no entry is pending, the batch stores all entries as a result page. It records the name of that page,
 //     which ends the batch, and tells the sync. The sync also polls, so a lost message costs only time.
 //  6. The sync sends [Delete] when it has the result. The batch deletes its transfers, and then its record. Unless
@@ -48,12 +48,14 @@
 //
 // # Interruptions
 //
-// Each of these first stops the attempt. Small files that were in flight start again from their first byte.
+// Each of these first stops the attempt. Small files that were in flight start again from their first byte. With
+// --outbox, a file that is getting its final name is awaited for a few seconds, because nothing would show later whether
+// it has arrived.
 //
 //   - [Pause] records the progress and pauses the transfers. The batch continues only at the next Create.
 //   - [Cancel] pauses the transfers, and ends the batch without an error. Its remaining entries stay pending.
 //   - [Preempted] gives the slot to other work, and requests a slot again. The transfers keep running.
-//   - [Leaving] records the progress, so that another node can continue at once. The transfers keep running.
+//   - [Leaving] records the progress, when the node stops or the batch moves. The transfers are not paused.
 //
 // After a crash, the next node reads the record and the page, and does not execute the recorded entries again. The
 // others may have been written since the last record, so the attempt first removes their temporary files and looks

@@ -55,7 +55,7 @@ type (
 	SlotGranted struct{}
 	// Preempted reports that other work needs the slot.
 	Preempted struct{}
-	// Leaving reports that the batch moves to another node. Answered by Release.
+	// Leaving reports that the node stops, or that the batch moves to another node. Answered by Release.
 	Leaving struct{}
 	// SmallDone reports the outcome of an entry of CopySmall.
 	SmallDone struct {

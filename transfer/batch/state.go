@@ -44,7 +44,7 @@ type State struct {
 	// parked means that the transfers have been paused.
 	parked   bool
 	deleting bool
-	// leaving means that the batch moves to another node, and starts nothing here.
+	// leaving means that the node stops or the batch moves away, so the batch starts nothing here.
 	leaving bool
 
 	step  step
