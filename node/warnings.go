@@ -112,7 +112,7 @@ func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	if err != nil {
 		return // the next check decides
 	}
-	if fitting > 0 && fitting < n.cfg.Retention { // a restart with a shorter retention keeps expired records for some hours
+	if fitting > 0 && fitting < n.cfg.Retention { // otherwise the node is deleting expired records
 		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: set --retention %s, or give the node more memory", most, fitting)
 	}
 	n.metrics.HistoryLarge(err != nil)

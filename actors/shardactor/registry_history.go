@@ -4,7 +4,10 @@ import (
 	"math/bits"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"godwit/actors/internal/sharding/index"
+	"godwit/actors/record"
 	"godwit/transfer/namespace"
 )
 
@@ -13,23 +16,35 @@ type FitRetention struct{ Most int }
 
 // fitRetention returns 0 unless ended transfers take more than four fifths of their room. It then returns a retention
 // that keeps at most half. That is a power of two of minutes or hours, so that the advice seldom changes.
-func (r *registry) fitRetention(most int) time.Duration {
+//
+// Such a node also deletes some of the expired transfers that it keeps in case its clock is wrong. Otherwise it could be
+// killed although its retention fits, and each restart would keep them anew. See TestCrowdedNodeDeletesWhatIsOverdue.
+func (r *registry) fitRetention(ctx actor.Context, most int) time.Duration {
 	large := most - most/5
 	if r.index.Len() <= large {
 		return 0
 	}
 	var byAge [64]int // by the number of bits of the age in minutes
 	ended := 0
+	overdue := map[int]bool{}
 	now := time.Now()
 	r.index.Each(&index.Query{Namespace: namespace.All}, func(e *index.Entry) bool {
 		if at := e.Finished(); !at.IsZero() {
 			byAge[bits.Len(uint(max(now.Sub(at)/time.Minute, 0)))]++
 			ended++
+			if now.Sub(at) > r.shardConfig.Entities.Retention.Period {
+				overdue[record.ShardOf(e.ID)] = true
+			}
 		}
 		return true
 	})
 	if ended <= large {
 		return 0
+	}
+	for n := range overdue {
+		if run := r.shards[n]; run != nil && run.state == shardReady {
+			ctx.Send(r.actorOf(ctx, n, run), &sweep{crowded: true})
+		}
 	}
 	n := 0
 	for kept := byAge[0] + byAge[1]; kept <= most/2; kept += byAge[n+1] {

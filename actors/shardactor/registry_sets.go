@@ -64,7 +64,7 @@ func (r *registry) receiveSets(ctx actor.Context) {
 	case *Status:
 		r.onStatus(ctx, msg)
 	case *FitRetention:
-		ctx.Respond(r.fitRetention(msg.Most))
+		ctx.Respond(r.fitRetention(ctx, msg.Most))
 	case *ordersReceived:
 		r.onOrders(ctx, msg)
 	case *verified:

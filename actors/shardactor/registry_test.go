@@ -17,6 +17,7 @@ import (
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/copying/ends"
+	"godwit/actors/internal/copying/spool"
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/ownership"
@@ -45,6 +46,8 @@ type testFixture struct {
 	system   *actor.ActorSystem
 	records  *record.Store
 	registry *actor.PID
+	// retention may be changed before begin.
+	retention *record.Retention
 }
 
 // inRegistry runs a test with a node that reads all records at the start, and with one that has
@@ -73,11 +76,12 @@ func inRegistryWith(t *testing.T, summarized bool, test func(w *testFixture)) {
 			Failed: func(err error) { t.Error(err) },
 			Shards: func(_ ownership.Owner, parent *actor.PID) *Config {
 				entities := &entity.Config{Self: self, Records: w.records, NewScope: newScope, Retention: record.Retention{Period: 24 * time.Hour}}
+				w.retention = &entities.Retention
 				return &Config{
 					Config: transferactor.Config{
 						Self: self, Alone: true, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: nobody,
 						Stores: ends.Stores{Backends: actorstest.Backends(nil, nil)},
-						Claims: claims, CallTimeout: time.Second,
+						Claims: claims, CallTimeout: time.Second, Spool: &spool.Spool{},
 						Publish: func(string, *record.Snapshot) {}, Links: admission.NewLinks(), Cordoned: func() bool { return false },
 					},
 					Entities: entities, Groups: &groupactor.Config{Config: entities},

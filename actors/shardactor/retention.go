@@ -31,7 +31,7 @@ func (s *shard) receiveUpkeep(ctx actor.Context) bool {
 	case *transferactor.Purged:
 		s.onPurged(ctx, msg)
 	case *sweep:
-		s.onSweep(ctx)
+		s.onSweep(ctx, msg)
 	case *wakeDue:
 		s.onWakeDue(ctx)
 	case *wakeTimedOut:
@@ -46,8 +46,8 @@ func (s *shard) receiveUpkeep(ctx actor.Context) bool {
 	return true
 }
 
-// sweep starts the deletion of expired transfers.
-type sweep struct{}
+// sweep starts the deletion of expired transfers. With crowded, that includes those within [record.OverdueGrace].
+type sweep struct{ crowded bool }
 
 // scheduleExpiry schedules a sweep for when an ended transfer expires. All transfers of a shard
 // share one timer.
@@ -75,13 +75,13 @@ func (s *shard) sweepAt(ctx actor.Context, at time.Time) {
 }
 
 // onSweep deletes expired transfers through their actors, and schedules the next sweep.
-func (s *shard) onSweep(ctx actor.Context) {
+func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 	s.sweeping.stop()
 	if s.leaving {
 		return
 	}
 	var next time.Time
-	expired := s.expired(time.Now(), &next)
+	expired := s.expired(time.Now(), msg.crowded, &next)
 	for n, id := range expired {
 		if n == maxSweep {
 			next = time.Now()
@@ -101,7 +101,7 @@ func (s *shard) onSweep(ctx actor.Context) {
 }
 
 // expired returns the ids of the expired transfers, and sets next to when the next one expires.
-func (s *shard) expired(now time.Time, next *time.Time) (ids []string) {
+func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (ids []string) {
 	for _, e := range s.cfg.Index.Shard(s.number) {
 		due := s.cfg.Started.Add(e.Expires)
 		switch t := s.transfers[e.ID]; {
@@ -110,7 +110,7 @@ func (s *shard) expired(now time.Time, next *time.Time) (ids []string) {
 		case t != nil:
 			due = t.due(now, s.cfg.Entities.Retention)
 		}
-		if due.Before(now) {
+		if due.Before(now) || (crowded && now.Sub(e.Finished()) > s.cfg.Entities.Retention.Period) {
 			ids = append(ids, e.ID)
 		} else if next.IsZero() || due.Before(*next) {
 			*next = due
