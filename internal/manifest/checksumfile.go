@@ -17,7 +17,13 @@ import (
 type ChecksumFile struct {
 	// byName has the lines by the last segment of their paths, "" for lines without a path.
 	byName map[string][]checksumLine
+	// byEnd has the lines with common names by each longer end of their paths, such as "b/x" and "a/b/x". Otherwise
+	// Find would compare each download with all lines, if each folder has a file of the same name.
+	byEnd map[string][]checksumLine
 }
+
+// commonName is the number of lines from which a name is common.
+const commonName = 16
 
 type checksumLine struct {
 	sum  content.Checksum
@@ -49,7 +55,7 @@ func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 	if err != nil {
 		return ChecksumFile{}, err
 	}
-	file := ChecksumFile{byName: map[string][]checksumLine{}}
+	file := ChecksumFile{byName: map[string][]checksumLine{}, byEnd: map[string][]checksumLine{}}
 	section := ""
 	for line := range strings.Lines(powerShellItem().ReplaceAllString(string(text), "$1 $2 ")) {
 		switch line = strings.TrimFunc(line, isBlank); {
@@ -67,7 +73,30 @@ func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 			file.addLine(line, section)
 		}
 	}
+	for _, lines := range file.byName {
+		if len(lines) >= commonName {
+			file.addEnds(lines)
+		}
+	}
 	return file, nil
+}
+
+func (f ChecksumFile) addEnds(lines []checksumLine) {
+	for _, line := range lines {
+		for end := strings.TrimPrefix(line.path, "/"); strings.Contains(end, "/"); _, end, _ = strings.Cut(end, "/") {
+			f.byEnd[end] = append(f.byEnd[end], line)
+		}
+	}
+}
+
+// closest returns the lines that may share the most folders with a path.
+func (f ChecksumFile) closest(wanted string) []checksumLine {
+	for end := wanted; strings.Contains(end, "/"); _, end, _ = strings.Cut(end, "/") {
+		if lines := f.byEnd[end]; lines != nil {
+			return lines
+		}
+	}
+	return f.byName[path.Base(wanted)]
 }
 
 // addPowerShellRow adds the cells of a match of powerShellRow.
@@ -168,7 +197,7 @@ func (f ChecksumFile) Find(source, destination string) (content.Checksums, *errc
 		folder = path.Dir(u.Path)
 	}
 	for _, wanted := range []string{path.Join(folder, place.FileName(source)), destination} {
-		if lines := f.byName[path.Base(wanted)]; len(lines) > 0 {
+		if lines := f.closest(wanted); len(lines) > 0 {
 			return bestMatch(lines, wanted)
 		}
 	}

@@ -1,8 +1,11 @@
 package manifest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"godwit/internal/costtest"
 )
 
 func TestChecksumFile(t *testing.T) {
@@ -36,6 +39,31 @@ func TestChecksumFile(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestCommonNameIsNotComparedWithEachLine(t *testing.T) {
+	const folders = 200
+	digits := func(n int) string { return fmt.Sprintf("%064x", n) }
+	text := digits(folders) + "  x\n" + digits(folders+1) + "  /old/7/raw/x\n"
+	for n := range folders {
+		text += fmt.Sprintf("%s  ./%d/raw/x\n", digits(n), n)
+	}
+	file, err := ParseChecksumFile([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := func(folder string, n int) {
+		if sums, e := file.Find("http://h/"+folder+"/x", "file:///d/x"); e != nil || sums.Strongest().Digits != digits(n) {
+			t.Errorf("in %s: got %v (%v), want the checksum %x", folder, sums, e, n)
+		}
+	}
+	want("other", folders)
+	want("old/7/raw", folders+1)
+	before := costtest.Allocated()
+	for n := range folders {
+		want(fmt.Sprintf("set/%d/raw", n), n)
+	}
+	costtest.Allocated().Since(before).Check(t, folders, costtest.Allocations{Count: 50, Bytes: 3000})
 }
 
 func TestTruncatedTableOfPowerShell(t *testing.T) {
