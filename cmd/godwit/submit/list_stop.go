@@ -24,6 +24,9 @@ func (l *listRun) stop(ctx context.Context, all, rest []*outcome) {
 		l.session.Halt(unfinishedIDs(all)...)
 		return
 	}
+	if len(rest) > watchedChunkSize {
+		l.display.Note(fmt.Sprintf("Sending the other %d files to the server, which continues the list. Interrupt again to leave them out.", len(rest)))
+	}
 	for chunk := range slices.Chunk(rest, watchedChunkSize) { // a server continues the whole list
 		l.submit(ctx, chunk)
 	}
