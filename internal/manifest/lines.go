@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode"
 
+	"godwit/internal/textfile"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
@@ -77,6 +78,25 @@ func (p *lineParser) rowIsValid() bool {
 // maxRow bounds a row in bytes, because its cells are examined many times before their lengths are checked.
 const maxRow = 4 << 20
 
+// errLongRow is the error for a row above maxRow.
+func errLongRow() error {
+	return errcode.Errorf(errcode.URLTooLong, "a line has at most %d bytes", maxRow)
+}
+
+// CheckStart returns an error if the bytes that were read of a saved list end within an overlong line. The caller
+// then need not read the rest. Only documents in JSON and XML may have such lines.
+func CheckStart(read []byte) error {
+	start := len(read) - 2*(maxRow+1) // a character of UTF-16 may take twice the bytes
+	if start < 0 || bytes.ContainsAny(read[start:], "\r\n") {
+		return nil
+	}
+	head := textfile.Normalize(read[:64<<10])
+	if LooksLikeMetalink(head) || looksLikePrefetchList(head) || looksLikeJSON(withoutComments(head)) || isCompressed(read) {
+		return nil
+	}
+	return locate(errLongRow(), "line", bytes.Count(read, []byte("\n"))+1)
+}
+
 // maxRowLines is how many lines are searched for the end of a quoted cell.
 const maxRowLines = 100
 
@@ -129,7 +149,7 @@ func (p *lineParser) line(n int, text string) error {
 func (p *lineParser) addRow(n int, text string) error {
 	p.row = n
 	if len(text) > maxRow {
-		return errcode.Errorf(errcode.URLTooLong, "a line has at most %d bytes", maxRow)
+		return errLongRow()
 	}
 	if fields := p.checksumFields(text); fields != nil {
 		return p.add(n, fields)

@@ -27,6 +27,22 @@ func TestOverlongRowIsNotExamined(t *testing.T) {
 	}
 }
 
+func TestCheckStartRefusesOnlyOverlongLines(t *testing.T) {
+	long := strings.Repeat("a", 2*maxRow+2)
+	for head, refused := range map[string]bool{
+		"http://h/a\nhttp://h/": true, "// files\n[\"http://h/": false, "\ufeff{": false, "<?xml?><metalink>": false, "\x1f\x8b": false,
+	} {
+		if err := CheckStart([]byte(head + long)); (err != nil) != refused {
+			t.Errorf("after %q: got %v", head, err)
+		}
+	}
+	for _, end := range []string{"\n", "\r"} {
+		if err := CheckStart([]byte(long[:maxRow] + end + long[:2*maxRow])); err != nil {
+			t.Errorf("a line that is not too long in UTF-16: %v", err)
+		}
+	}
+}
+
 func TestPartsMakeTheWholeList(t *testing.T) {
 	const rows = 2*partSize + 10
 	for name, tc := range map[string]struct {

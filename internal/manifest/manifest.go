@@ -115,9 +115,11 @@ func Parse(saved []byte, o Options) (List, error) {
 	return b.List, nil
 }
 
+func isCompressed(saved []byte) bool { return bytes.HasPrefix(saved, []byte("\x1f\x8b")) }
+
 // decode returns the text of a saved list.
 func decode(saved []byte, maxBytes int64) ([]byte, error) {
-	if bytes.HasPrefix(saved, []byte("\x1f\x8b")) {
+	if isCompressed(saved) {
 		r, err := gzip.NewReader(bytes.NewReader(saved))
 		if err == nil {
 			saved, err = io.ReadAll(io.LimitReader(r, maxBytes+1))

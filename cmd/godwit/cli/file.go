@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -25,6 +26,8 @@ type File struct {
 	Stdin io.Reader
 	// MaxSize is the size in bytes above which the file is refused; 0 means 16 MiB.
 	MaxSize int64
+	// Check, if not nil, receives all bytes that were read so far, after each 4 MiB. Its error ends the reading.
+	Check func(read []byte) error
 }
 
 // Text returns the text of the file, whatever its encoding and line endings; see [textfile.Decode].
@@ -89,8 +92,17 @@ func (f File) Head(n int64) ([]byte, error) {
 			content.Grow(int(min(info.Size(), n)) + bytes.MinRead)
 		}
 	}
-	if _, err := content.ReadFrom(io.LimitReader(in, n)); err != nil {
-		return nil, Unreadable(f.Flag, err)
+	for in = io.LimitReader(in, n); ; {
+		_, err := io.CopyN(&content, in, 4<<20)
+		switch {
+		case errors.Is(err, io.EOF):
+			return content.Bytes(), nil
+		case err != nil:
+			return nil, Unreadable(f.Flag, err)
+		case f.Check != nil:
+			if err := f.Check(content.Bytes()); err != nil {
+				return nil, err
+			}
+		}
 	}
-	return content.Bytes(), nil
 }

@@ -95,3 +95,16 @@ func TestInterruptionEndsTheChecks(t *testing.T) {
 		}
 	}
 }
+
+func TestOverlongLineIsNotReadWhole(t *testing.T) {
+	list := "http://h/a\nhttp://h/" + strings.Repeat("b", 13<<20) + "\nhttp://h/c\n"
+	in := strings.NewReader(list)
+	c := newGetCommand(parse(t, getCmd, "-i", "-"))
+	c.App.Stdin = in
+	if _, err := c.lists.readList(nil); err == nil || !strings.Contains(err.Error(), "line 2: a line has at most") || in.Len() == 0 {
+		t.Errorf("got %v with %d bytes left, want the refusal of line 2 before its end", err, in.Len())
+	}
+	if _, all := filesOf(t, list, nil); len(all) != 2 {
+		t.Errorf("with --skip-invalid, got %d downloads, want 2", len(all))
+	}
+}

@@ -50,7 +50,7 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	if r.isStoredList() {
 		return nil, nil
 	}
-	saved, err := cli.File{Flag: "--input-file", Name: r.input, Stdin: r.App.Stdin, MaxSize: cli.MaxList}.Bytes()
+	saved, err := cli.File{Flag: "--input-file", Name: r.input, Stdin: r.App.Stdin, MaxSize: cli.MaxList, Check: r.checkStart}.Bytes()
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +60,14 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 		}
 		return cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest))
 	})
+}
+
+// checkStart refuses an overlong line before it is read whole, unless the lines after it are needed.
+func (r *listReader) checkStart(read []byte) error {
+	if err := manifest.CheckStart(read); err != nil && !r.skipInvalid {
+		return listError(err)
+	}
+	return nil
 }
 
 // entryCheck returns the error of an entry of the input file, which it may also change.
