@@ -156,3 +156,29 @@ func TestUnreadableFilesAndFoldersAreReported(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestFollowAllStaysInsideTheFileRoot(t *testing.T) {
+	p := newParity(t)
+	outside := t.TempDir()
+	if err := errors.Join(
+		os.Mkdir(p.root+"/model", 0o700),
+		os.WriteFile(p.root+"/blob", nil, 0o600),
+		os.WriteFile(outside+"/f", nil, 0o600),
+		os.Symlink("../blob", p.root+"/model/inside"),
+		os.Symlink(outside+"/f", p.root+"/model/file"),
+		os.Symlink(outside, p.root+"/model/folder"),
+	); err != nil {
+		t.Fatal(err)
+	}
+	isLink := map[string]bool{}
+	req := &pb.ListEntriesRequest{Url: "file://" + p.root + "/model/", Recursive: true, FollowLinks: true, FollowOutside: true}
+	for entry, err := range p.c.Entries(p.ctx, req) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		isLink[entry.GetPath()] = entry.GetLink()
+	}
+	if want := map[string]bool{"inside": false, "file": true, "folder": true}; !maps.Equal(isLink, want) {
+		t.Errorf("the entries that are links: %v, want %v", isLink, want)
+	}
+}

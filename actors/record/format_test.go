@@ -46,6 +46,9 @@ func TestFormatOfIgnorableOptions(t *testing.T) {
 		"azure":       {syncs.Spec{Options: syncs.Options{Update: true}, Template: request.Spec{Source: place.EndAt("az://c/")}}, 7, 7},
 		"digest":      {syncs.Spec{Template: request.Spec{Source: digest}}, 5, 5},
 		"name later":  {syncs.Spec{Template: request.Spec{NameLater: true}}, 12, 12},
+		"follow all":  {syncs.Spec{Links: syncs.LinksFollowAll, Options: syncs.Options{Outbox: true}}, 1, 13},
+		"follow":      {syncs.Spec{Links: syncs.LinksFollow, Template: request.Spec{Source: place.EndAt("ftp://h/")}}, 1, 13},
+		"perms":       {syncs.Spec{Perms: true, Template: request.Spec{Source: place.EndAt("sftp://h/")}}, 1, 13},
 	} {
 		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec.Template}, owner, 1, testSealer{})
 		if err != nil || env.GetFormat() != c.transfer {

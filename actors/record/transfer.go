@@ -63,10 +63,12 @@ const (
 	formatFeeds = 11
 	// formatNameLater is the format of downloads that readers of format 11 would save under a temporary name.
 	formatNameLater = 12
+	// formatLinksAndModes is the format of syncs that follow links or copy modes where readers of format 12 cannot.
+	formatLinksAndModes = 13
 	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
 	LastReleaseFormat = formatFeeds
 	// NewestFormat is the newest format that this version knows.
-	NewestFormat = formatNameLater
+	NewestFormat = formatLinksAndModes
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
@@ -131,6 +133,11 @@ func specFormat(s *request.Spec) uint32 {
 // all. It applies to the records of the sync and of its batches.
 func SyncFormat(s *syncs.Spec) uint32 {
 	template := specFormat(&s.Template)
+	fromServer := !s.Template.Source.Scheme().IsLocal()
+	hasServer := fromServer || !s.Template.Destination.Scheme().IsLocal()
+	if s.Links == syncs.LinksFollowAll || (s.Links.Follows() && fromServer) || (s.Perms && hasServer) {
+		return formatLinksAndModes
+	}
 	if s.IsFeed() || s.ExpectEvery != 0 {
 		return formatFeeds
 	}

@@ -57,10 +57,11 @@ func TestSurfaceHasTheEngine(t *testing.T) {
 }
 
 // newDefaults lists the flag defaults that have changed since a release. With all the new values, a
-// lost node is detected as quickly as with the old values.
+// lost node is detected as quickly as with the old values. It also has the flags that accept more words.
 var newDefaults = strings.NewReplacer(
 	`--gossip-probe-interval - duration, default "500ms"`, `--gossip-probe-interval - duration, default "1s"`,
 	`--gossip-suspicion - int, default "4"`, `--gossip-suspicion - int, default "1"`,
+	`--links - skip|keep|follow,`, `--links - skip|keep|follow|follow-all,`,
 )
 
 // surface lists the public interfaces of godwit, one per line.

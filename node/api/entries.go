@@ -110,16 +110,18 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 		return retry.Do(ctx, busy, func() error { return identify(ctx, s.places(ctx), at, send) })
 	}
 	opts := backend.ListOptions{
-		Recursive:   req.GetRecursive(),
-		After:       req.GetAfter(),
-		SortFirst:   req.GetSortFirst(),
-		AnyIndex:    req.GetAnyIndex(),
-		FollowLinks: req.GetFollowLinks(),
+		Recursive:     req.GetRecursive(),
+		After:         req.GetAfter(),
+		SortFirst:     req.GetSortFirst(),
+		AnyIndex:      req.GetAnyIndex(),
+		FollowLinks:   req.GetFollowLinks(),
+		FollowOutside: req.GetFollowOutside(),
 	}
 	backends := s.places(ctx)
 	opts.Skip = backends.Hidden(at.URL())
 	if opts.FollowLinks { // a link may lead to the node's own files
 		opts.Skip = filetree.HiddenIn(backends, filetree.AsFolder(at).URL(), true)
+		opts.Unfollowed = filetree.RefusedIn(backends, filetree.AsFolder(at).URL())
 	}
 	list := func(opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 		return walk.Place(ctx, backends, at, opts)

@@ -2134,9 +2134,14 @@ paths:
           schema:
             format: int32
             type: integer
-        - description: Lists the targets of local symbolic links in place of the links, as a sync does with links FOLLOW.
+        - description: Lists the targets of symbolic links in place of the links, as a sync does with links FOLLOW.
           in: query
           name: followLinks
+          schema:
+            type: boolean
+        - description: With follow_links, also follows the links that lead out of the folder, as FOLLOW_ALL does.
+          in: query
+          name: followOutside
           schema:
             type: boolean
       responses:
@@ -3430,12 +3435,13 @@ components:
           $ref: '#/components/schemas/SyncFilter'
           description: For folders only.
         links:
-          description: 'KEEP compares the targets of symbolic links as texts. By default those of the source are skipped. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link.'
+          description: 'KEEP compares the targets of symbolic links as texts. By default those of the source are skipped. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link, if that is inside the source. FOLLOW_ALL: Also copies targets outside the source. A local target must be in the same file root.'
           enum:
             - LINKS_UNSPECIFIED
             - SKIP
             - KEEP
             - FOLLOW
+            - FOLLOW_ALL
           type: string
         oneWay:
           description: Ignores the files and folders that only the destination has.
@@ -3495,6 +3501,10 @@ components:
           type: string
         skipped:
           description: Symbolic links and special files of the source that were not compared.
+          format: int64
+          type: string
+        skippedLinks:
+          description: The symbolic links among them. Absent if nothing was skipped.
           format: int64
           type: string
       type: object
@@ -4936,7 +4946,10 @@ components:
           description: Reads a web page as the index of a folder even if it has no known title.
           type: boolean
         followLinks:
-          description: Lists the targets of local symbolic links in place of the links, as a sync does with links FOLLOW.
+          description: Lists the targets of symbolic links in place of the links, as a sync does with links FOLLOW.
+          type: boolean
+        followOutside:
+          description: With follow_links, also follows the links that lead out of the folder, as FOLLOW_ALL does.
           type: boolean
         identify:
           description: Lists nothing, and returns the one entry "./". Its etag is the same for all names that symbolic links give this folder on its server, and is absent if the server does not resolve links.
@@ -6438,12 +6451,13 @@ components:
           format: int32
           type: integer
         links:
-          description: 'SKIP when unspecified. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link.'
+          description: 'SKIP when unspecified. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link, if that is inside the source. FOLLOW_ALL: Also copies targets outside the source. A local target must be in the same file root.'
           enum:
             - LINKS_UNSPECIFIED
             - SKIP
             - KEEP
             - FOLLOW
+            - FOLLOW_ALL
           type: string
         maxDelete:
           description: 'The limit above which deletions wait for approval: a number of files, a percentage of the destination such as "25%", or "off". When empty, approval is needed if the deletions exceed both 10 % and 100 files.'
@@ -6497,7 +6511,7 @@ components:
           readOnly: true
           type: integer
         perms:
-          description: Copies permission bits between local folders.
+          description: Copies permission bits. Each end must be a local folder or on an SFTP server.
           type: boolean
         predecessor:
           description: 'Output only: the sync from which this one is taking over the files at the destination, and which it then removes; see CreateSyncRequest.replace.'

@@ -35,6 +35,8 @@ func ToComparison(m *pb.ComparePlacesRequest) (syncs.Spec, *errcode.Error) {
 		spec.Links = syncs.LinksKeep
 	case pb.Sync_FOLLOW:
 		spec.Links = syncs.LinksFollow
+	case pb.Sync_FOLLOW_ALL:
+		spec.Links = syncs.LinksFollowAll
 	}
 	return spec, e
 }
@@ -64,6 +66,10 @@ func Differences(findings []check.Finding, counts *pb.ComparisonCounts) (differe
 			counts.Equal++
 		case f.Result == syncs.NotCompared:
 			counts.Skipped++
+			counts.SkippedLinks = new(counts.GetSkippedLinks())
+			if f.Link {
+				*counts.SkippedLinks++
+			}
 		}
 		if m.GetKind() != pb.Difference_KIND_UNSPECIFIED {
 			differences = append(differences, m)

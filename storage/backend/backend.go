@@ -89,7 +89,7 @@ type Info struct {
 	// version. Listings and writes do not set it.
 	Validator content.Validator
 	// Changed is the time of the last change of any kind, including a rename, and Mode holds the
-	// permissions. A listing has them only for local files.
+	// permissions. A listing has them only for local files, and Mode also on SFTP, where 0 is unknown.
 	Changed time.Time
 	Mode    fs.FileMode
 
@@ -191,9 +191,11 @@ type ListOptions struct {
 	SortFirst bool
 	// AnyIndex accepts the index page of an unknown web server.
 	AnyIndex bool
-	// FollowLinks lists the targets of local links instead of the links. A link that is broken,
-	// leads out of the listed folder or forms a loop is listed as a link.
-	FollowLinks bool
+	// FollowLinks lists the targets of symbolic links instead of the links. A link that is broken or forms a
+	// loop is listed as a link. So is one that leads out of the listed folder, unless FollowOutside is set.
+	FollowLinks, FollowOutside bool
+	// Unfollowed, if not nil, selects further links that are listed as links. It may be called concurrently.
+	Unfollowed func(path string) bool
 }
 
 // SplitPoints yields ascending paths after a path, each with an estimate of the number of files since the one before.
@@ -295,6 +297,15 @@ type TimeSetter interface {
 	// SetModTime returns the new ETag of the file, or "" if the server has no ETags. If the server
 	// cannot or may not change the time, the error is not temporary.
 	SetModTime(ctx context.Context, at Location, change TimeChange) (etag string, err error)
+}
+
+// ModeSetter is a Backend on a server whose files and folders have permissions. Its methods follow symbolic links.
+type ModeSetter interface {
+	// Describe is like Stat, but also describes a folder.
+	Describe(ctx context.Context, at Location) (Info, error)
+	// SetMode sets the permissions of a file, or the [FolderBits] of a folder. If the server refuses or ignores
+	// the change, the error is not temporary.
+	SetMode(ctx context.Context, at Location, mode fs.FileMode) error
 }
 
 // TimeChange is the argument of [TimeSetter.SetModTime].

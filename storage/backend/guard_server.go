@@ -151,6 +151,11 @@ func (g Guard) SetModTime(ctx context.Context, at Location, change TimeChange, s
 	})
 }
 
+// SetMode guards [ModeSetter.SetMode].
+func (g Guard) SetMode(ctx context.Context, at Location, set func(context.Context, Location) error) error {
+	return g.CreateFolders(ctx, at, set) // the same right is needed
+}
+
 // step makes one call of an upload, with a copy of the upload. The call is not repeated here, because
 // the session may have advanced. If a refused login was renewed in the meantime, the failure is
 // temporary.

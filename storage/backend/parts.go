@@ -138,7 +138,7 @@ type CompleteOptions struct {
 	Metadata  content.Metadata
 	Inherited content.Attributes
 	Header    http.Header
-	// ExactMode gives a local file all the permissions in Metadata.
+	// ExactMode gives a local file, or one on an SFTP server, all the permissions in Metadata.
 	ExactMode bool
 	// BeforeEnd, if not nil, is called by a Put to a bucket before each request sends its last byte, after
 	// another check of the precondition. If either fails, that request publishes nothing.

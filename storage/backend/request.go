@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"io/fs"
 	"net/http"
 	"time"
 
@@ -136,6 +137,7 @@ func (r *Response) Info() Info {
 		Precision: time.Second,
 		ETag:      r.Validator.ETag,
 		Validator: r.Validator,
+		Mode:      fs.FileMode(r.Attributes.Mode),
 	}
 }
 

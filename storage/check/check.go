@@ -16,6 +16,7 @@ import (
 	"godwit/storage/filetree"
 	"godwit/storage/filework"
 	"godwit/storage/syncio"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
@@ -35,6 +36,8 @@ type Finding struct {
 	Path   string
 	Result syncs.ComparisonResult
 	Err    *errcode.Error
+	// Link means that the source is a symbolic link.
+	Link bool
 }
 
 // Compare compares two files or folders with the filter and the options of spec, and changes nothing. It
@@ -109,10 +112,11 @@ func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec
 		return nil, e
 	}
 	opts := filetree.Options{
-		Follow:      spec.Links == syncs.LinksFollow || !from.IsFolder(),
-		AnyIndex:    spec.AnyIndex,
-		SortFirst:   spec.SortFirst,
-		Connections: spec.Template.Connections,
+		Follow:        spec.Links.Follows() || !from.IsFolder(),
+		FollowOutside: spec.Links == syncs.LinksFollowAll,
+		AnyIndex:      spec.AnyIndex,
+		SortFirst:     spec.SortFirst,
+		Connections:   spec.Template.Connections,
 	}
 	source, err := filetree.New(backends, from, opts)
 	if err != nil {
@@ -122,6 +126,7 @@ func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec
 	if err != nil {
 		return nil, err
 	}
+	source.Avoid(destination)
 	source.Lister = filetree.Resuming(source.Lister, busy)
 	destination.Lister = filetree.Resuming(destination.Lister, busy)
 	pool := &filework.Pool{Trees: []*filetree.Tree{source, destination}, Connections: opts.Connections}
@@ -174,7 +179,7 @@ func (c *checker) compareFiles(ctx context.Context, entries []syncs.Entry) ([]Fi
 	found := make([]Finding, len(entries))
 	var pending []int
 	for i, e := range entries {
-		found[i] = Finding{Path: e.Path, Err: e.Err}
+		found[i] = Finding{Path: e.Path, Err: e.Err, Link: e.Source != nil && e.Source.Kind == content.Link}
 		if e.Err == nil {
 			pending = append(pending, i)
 		}

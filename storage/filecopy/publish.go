@@ -20,7 +20,7 @@ type Target struct {
 	// Backend is a [backend.PartWriter], or the [backend.StreamWriter] of a file server.
 	Backend backend.Backend
 	At      backend.Location
-	// Of the options, a file server uses only Token, Size, Replace and Metadata. The name of its
+	// Of the options, a file server uses only Token, Size, Replace, ExactMode and Metadata. The name of its
 	// temporary file is derived from the token, so that a later attempt finds it without a record.
 	backend.CompleteOptions
 
@@ -117,6 +117,7 @@ func (to *Target) upload() (*upload.Upload, error) {
 		Size:        to.Size,
 		Replace:     to.Replace,
 		Mode:        func() fs.FileMode { return fs.FileMode(to.Metadata.Mode) },
+		ExactMode:   to.ExactMode,
 		Connections: 1,
 		Outgoing: request.Outgoing{
 			InPlace:   to.InPlace,

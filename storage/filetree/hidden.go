@@ -1,6 +1,7 @@
 package filetree
 
 import (
+	"os"
 	"strings"
 
 	"godwit/storage/backend"
@@ -11,13 +12,36 @@ import (
 // HiddenIn returns a function that reports whether a path below a folder belongs to the node. The
 // result may be nil.
 func HiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(path string) bool {
-	switch {
-	case followLinks && backends.Rules != nil: // any path may lead there
-		return func(path string) bool { return backends.Rules(place.BelowURL(folder, path)) != nil }
-	case backends.Hidden != nil:
-		return backends.Hidden(folder)
+	var hidden func(path string) bool
+	if backends.Hidden != nil {
+		hidden = backends.Hidden(folder)
 	}
-	return nil
+	if !followLinks || backends.Rules == nil {
+		return hidden
+	}
+	// Any path may lead to the node's files. A link that the rules refuse is listed as a link, or a run would
+	// leave it out in silence.
+	refused := RefusedIn(backends, folder)
+	return func(path string) bool {
+		return (hidden != nil && hidden(path)) || (refused(path) && !isLink(place.BelowURL(folder, path)))
+	}
+}
+
+// RefusedIn returns a function that reports whether the access rules refuse a path below a folder.
+func RefusedIn(backends *backend.Resolver, folder string) func(path string) bool {
+	return func(path string) bool {
+		return backends.Rules != nil && backends.Rules(place.BelowURL(folder, path)) != nil
+	}
+}
+
+// isLink reports whether a URL is that of a local symbolic link.
+func isLink(url string) bool {
+	at := place.Of(url)
+	if !at.Scheme().IsLocal() || at.IsFolder() {
+		return false
+	}
+	_, err := os.Readlink(at.Path())
+	return err == nil
 }
 
 // HiddenPart returns the shortest prefix of path that belongs to the node itself, with a final

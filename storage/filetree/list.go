@@ -15,11 +15,13 @@ import (
 // ListOptions returns the options that list all files of the tree.
 func (t *Tree) ListOptions() backend.ListOptions {
 	return backend.ListOptions{
-		Recursive:   true,
-		SortFirst:   t.SortFirst,
-		FollowLinks: t.Follow,
-		AnyIndex:    t.AnyIndex,
-		Concurrency: t.Connections,
+		Recursive:     true,
+		SortFirst:     t.SortFirst,
+		FollowLinks:   t.Follow,
+		FollowOutside: t.FollowOutside,
+		Unfollowed:    t.Unfollowed,
+		AnyIndex:      t.AnyIndex,
+		Concurrency:   t.Connections,
 	}
 }
 

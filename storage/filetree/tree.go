@@ -17,8 +17,9 @@ import (
 
 // Options say how a tree is listed and read.
 type Options struct {
-	// Follow lists the targets of symbolic links in place of the links.
-	Follow bool
+	// Follow lists the targets of symbolic links in place of the links, and FollowOutside also those that are
+	// not in the folder.
+	Follow, FollowOutside bool
 	// AnyIndex accepts the index pages of an unknown web server.
 	AnyIndex bool
 	// Growing allows files to be appended to while they are read.
@@ -45,6 +46,8 @@ type Tree struct {
 	// Hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
 	// can belong to the node.
 	Hidden func(path string) bool
+	// Unfollowed is the same as in [backend.ListOptions].
+	Unfollowed func(path string) bool
 
 	backends *backend.Resolver
 }
@@ -62,6 +65,7 @@ func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree
 	}
 	t := &Tree{Options: opts, Backend: b, Lister: lister, Root: root, Scheme: root.Scheme(), backends: backends}
 	t.Hidden = HiddenIn(backends, root.URL(), opts.Follow)
+	t.Unfollowed = RefusedIn(backends, root.URL())
 	if files, ok := b.(backend.FileSystem); ok {
 		t.RealPath = strings.TrimSuffix(realPath(t.Name("")), "/")
 		t.WholeLocal = files
@@ -72,6 +76,19 @@ func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree
 		t.Backend = t.Local
 	}
 	return t, nil
+}
+
+// Avoid keeps a local tree from following the links that lead into another local tree, or to a folder above that.
+// Each run of a sync would otherwise copy the result of the last.
+func (t *Tree) Avoid(other *Tree) {
+	if !t.FollowOutside || t.Local == nil || other.Local == nil {
+		return
+	}
+	refused := t.Unfollowed
+	t.Unfollowed = func(path string) bool {
+		target := realPath(t.Name(path)) + "/"
+		return refused(path) || strings.HasPrefix(target, other.RealPath+"/") || strings.HasPrefix(other.RealPath+"/", target)
+	}
 }
 
 // realPath resolves the links in the part of an absolute path that exists.

@@ -14,6 +14,8 @@ func (t *Tree) Version(info backend.Info) content.Version {
 	v := info.Version()
 	switch {
 	case v.Kind != content.Regular:
+	case t.Scheme.SSH:
+		v.Mode = uint32(info.Mode.Perm())
 	case t.Local == nil:
 		v.Changed = time.Time{}
 	default:
@@ -35,12 +37,18 @@ func (t *Tree) Stat(ctx context.Context, path string) (*content.Version, error) 
 	return new(t.Version(info)), nil
 }
 
-// Describe is like Stat, but does not follow a local symbolic link.
+// Describe is like Stat, but follows a local symbolic link only if the tree does.
 func (t *Tree) Describe(ctx context.Context, path string) (backend.Info, error) {
 	if t.Local == nil {
 		return t.Backend.Stat(ctx, t.At(path))
 	}
-	return t.Local.Lstat(ctx, t.At(path))
+	info, err := t.Local.Lstat(ctx, t.At(path))
+	if info.Link && t.Follow && path != "" && !t.Unfollowed(path) {
+		if target, err := t.Backend.Stat(ctx, t.At(path)); err == nil {
+			return target, nil
+		}
+	}
+	return info, err
 }
 
 // Exact reports whether a version changes whenever the content does.

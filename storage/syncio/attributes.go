@@ -19,17 +19,23 @@ import (
 type attributeKeeper struct{ *page }
 
 // keep gives a file that has the right content the modification time unless that is zero, and
-// a local file the mode that the rules ask for. The file has the version v; the result is its new version.
+// the mode that the rules ask for. The file has the version v; the result is its new version.
 func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	switch {
 	case a.preview, v.Kind != content.Regular:
 		return v, nil
 	case x.Local == nil:
-		return a.keepTimeOnServer(ctx, e, v, modified)
+		v, err := a.keepTimeOnServer(ctx, e, v, modified)
+		if err != nil {
+			return v, err
+		}
+		return a.keepModeOnServer(ctx, e, v)
 	}
 	mode := v.Mode
-	if a.rules.HasModes() {
+	if a.source.Local == nil {
+		mode = a.rules.Mode(e.Source.Mode, v.Mode, e.Synced)
+	} else {
 		source, err := a.source.Backend.Stat(ctx, a.source.At(e.Path))
 		switch {
 		case err == nil:
@@ -58,7 +64,26 @@ func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Ve
 	return a.written(ctx, e.Path, v.Size)
 }
 
-// keepTimeOnServer is keep for a file on a server. If the server cannot set the time, the
+// keepModeOnServer gives a file on a server the mode that the rules ask for.
+func (p *page) keepModeOnServer(ctx context.Context, e *syncs.Entry, v content.Version) (content.Version, error) {
+	x := p.destination
+	setter, ok := x.Backend.(backend.ModeSetter)
+	mode := p.rules.Mode(e.Source.Mode, v.Mode, e.Synced)
+	if !ok || mode == v.Mode {
+		return v, nil
+	}
+	if err := p.guard.check(ctx); err != nil {
+		return v, err
+	}
+	// The recipient of an outbox may have collected the file.
+	if err := setter.SetMode(ctx, x.At(e.Path), fs.FileMode(mode)); err != nil && !filetree.IsMissing(err) {
+		return v, err
+	}
+	v.Mode = mode
+	return v, nil
+}
+
+// keepTimeOnServer is keep for the time of a file on a server. If the server cannot set the time, the
 // file stays as it is. The index gets the new time of the source anyway, so no later run tries again.
 func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination

@@ -285,8 +285,12 @@ func (d *deleter) openFolders(ctx context.Context, path string) {
 	}
 	x := d.destination
 	for folder := range foldersOf(path) {
-		if mode, found := x.folderMode(folder); found && mode&ownerAccess != ownerAccess {
-			_ = x.Local.ChmodFolder(ctx, x.At(folder), mode|ownerAccess) // the deletion reports the error
-		}
+		_ = x.opened.do(ctx, folder, func() error { // the deletion reports the error
+			mode, found, err := x.folderMode(ctx, folder)
+			if !found || mode&ownerAccess == ownerAccess {
+				return err
+			}
+			return x.chmodFolder(ctx, folder, mode|ownerAccess)
+		})
 	}
 }

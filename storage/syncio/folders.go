@@ -5,11 +5,14 @@ import (
 	"errors"
 	"io/fs"
 	"iter"
+	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"godwit/storage/backend"
+	"godwit/storage/filetree"
+	"godwit/transfer/errcode"
 	"godwit/transfer/syncs"
 )
 
@@ -53,14 +56,15 @@ func lastFolderOf(path string) string { return path[:strings.LastIndexByte(path,
 // prepareFolders creates the folders above a path with the modes of those above the path original in
 // model, limited by the umask, so that no file becomes reachable for more users than its original. With
 // exact it also sets the modes of existing folders, and ignores the umask. The owner always gets full
-// access; see [Folders.Finish]. Nothing is done unless both ends are local, or the side clones folders.
+// access; see [Folders.Finish]. Nothing is done unless exact is set, both ends are local, or the side clones folders.
 func (x *side) prepareFolders(ctx context.Context, path string, model *side, original string, exact bool) error {
 	if x.clonesFolders && x != model {
 		if err := x.cloneFolders(ctx, path, model); err != nil {
 			return err
 		}
 	}
-	if x.Local == nil || model.Local == nil || x.prepared.isDone(lastFolderOf(path)) {
+	bothLocal := x.Local != nil && model.Local != nil
+	if !(bothLocal || exact) || x.prepared.isDone(lastFolderOf(path)) {
 		return nil
 	}
 	originals := slices.Collect(foldersOf(original))
@@ -74,30 +78,59 @@ func (x *side) prepareFolders(ctx context.Context, path string, model *side, ori
 }
 
 func (x *side) prepareFolder(ctx context.Context, folder string, model *side, original string, exact bool) error {
-	mode, found := model.folderMode(original)
+	mode, found, err := model.folderMode(ctx, original)
 	if !found {
-		return nil
-	}
-	store := x.Local
-	if folder == "" {
-		store = x.WholeLocal
-	}
-	if err := store.CreateFolder(ctx, x.At(folder), mode|ownerAccess); err != nil {
 		return err
 	}
-	if exact {
-		_ = x.Local.ChmodFolder(ctx, x.At(folder), mode|ownerAccess) // Finish reports the error
+	switch creator, onServer := x.Backend.(backend.FolderCreator); {
+	case x.Local == nil && onServer:
+		err = creator.CreateFolders(ctx, x.At(folder))
+	case folder == "":
+		err = x.WholeLocal.CreateFolder(ctx, x.At(folder), mode|ownerAccess)
+	default:
+		err = x.Local.CreateFolder(ctx, x.At(folder), mode|ownerAccess)
 	}
-	return nil
+	if err == nil && exact {
+		_ = x.chmodFolder(ctx, folder, mode|ownerAccess) // Finish reports the error
+	}
+	return err
 }
 
-// folderMode returns the mode of a local folder, whose path is "" or ends in a slash.
-func (x *side) folderMode(folder string) (mode fs.FileMode, found bool) {
+// folderMode returns the mode of a folder, whose path is "" or ends in a slash. A folder of which a server tells no
+// mode is not found.
+func (x *side) folderMode(ctx context.Context, folder string) (mode fs.FileMode, found bool, err error) {
+	server, onServer := x.Backend.(backend.ModeSetter)
+	if !onServer {
+		mode, found = x.localFolderMode(folder)
+		return mode, found, nil
+	}
+	info, err := server.Describe(ctx, x.At(folder))
+	if err != nil && !filetree.IsRefused(err) {
+		return 0, false, err
+	}
+	return info.Mode, info.Dir && info.Mode != 0, nil
+}
+
+func (x *side) localFolderMode(folder string) (mode fs.FileMode, found bool) {
 	info, err := os.Stat(x.Name(folder))
 	if err != nil || !info.IsDir() {
 		return 0, false
 	}
 	return info.Mode() & backend.FolderBits, true
+}
+
+// chmodFolder sets the mode of a folder. The folder of the side itself may belong to another user, as a shared
+// folder does, and then keeps its mode.
+func (x *side) chmodFolder(ctx context.Context, folder string, mode fs.FileMode) (err error) {
+	if server, onServer := x.Backend.(backend.ModeSetter); onServer {
+		err = server.SetMode(ctx, x.At(folder), mode)
+	} else {
+		err = x.Local.ChmodFolder(ctx, x.At(folder), mode)
+	}
+	if folder == "" && (errors.Is(err, fs.ErrPermission) || errcode.Has(err, errcode.Status)) {
+		return nil
+	}
+	return err
 }
 
 // Finish gives the folders of the destination the modes of their sources, if the sync copies
@@ -106,53 +139,54 @@ func (f *Folders) Finish(ctx context.Context) (folderErrs []syncs.FolderError) {
 	if !f.rules.Perms {
 		return nil
 	}
-	x := f.destination
-	var finish func(folder string)
-	finish = func(folder string) {
-		want, inSource := f.source.folderMode(folder)
-		have, exists := x.folderMode(folder)
-		if !inSource || !exists || x.HiddenPart(folder) != "" || len(folderErrs) >= syncs.MaxFolderErrors {
-			return
+	wanted, err := f.folderModes(ctx, f.source, func(string) bool { return true })
+	if err != nil {
+		return []syncs.FolderError{{Err: backend.AsError(err)}}
+	}
+	present, err := f.folderModes(ctx, f.destination, func(folder string) bool {
+		_, inSource := wanted[folder]
+		return inSource
+	})
+	if err != nil {
+		return []syncs.FolderError{{AtDestination: true, Err: backend.AsError(err)}}
+	}
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(present))) {
+		mode, inSource := wanted[folder]
+		mode |= ownerListing
+		if !inSource || mode == present[folder] || len(folderErrs) >= syncs.MaxFolderErrors {
+			continue
 		}
-		subfolders, err := f.subfolders(ctx, folder)
-		for _, below := range subfolders {
-			finish(below)
-		}
-		want |= ownerListing
-		if err == nil && want != have {
-			err = f.chmodFolder(ctx, folder, want)
+		err := f.guard.check(ctx)
+		if err == nil {
+			err = f.destination.chmodFolder(ctx, folder, mode)
 		}
 		if err != nil {
 			folderErrs = append(folderErrs, syncs.FolderError{Folder: folder, AtDestination: true, Err: backend.AsError(err)})
 		}
 	}
-	finish("")
 	return folderErrs
 }
 
-// chmodFolder sets the mode of a folder of the destination. The destination folder itself may belong to
-// another user, as a shared folder does, and then keeps its mode.
-func (f *Folders) chmodFolder(ctx context.Context, folder string, mode fs.FileMode) error {
-	if err := f.guard.check(ctx); err != nil {
-		return err
+// folderModes returns the known modes of the selected folders of a side that wanted accepts. The plan has reported
+// the folders that cannot be listed.
+func (f *Folders) folderModes(ctx context.Context, x *side, wanted func(folder string) bool) (map[string]fs.FileMode, error) {
+	mode, found, err := x.folderMode(ctx, "")
+	if !found {
+		return nil, err
 	}
-	err := f.destination.Local.ChmodFolder(ctx, f.destination.At(folder), mode)
-	if folder == "" && errors.Is(err, fs.ErrPermission) {
-		return nil
+	modes := map[string]fs.FileMode{"": mode}
+	opts := x.ListOptions()
+	opts.Folders = true
+	opts.Skip = func(path string) bool {
+		return !strings.HasSuffix(path, "/") || !wanted(path) || f.rules.Filter.SkipsFolder(path) || x.HiddenPart(path) != ""
 	}
-	return err
-}
-
-// subfolders returns the selected folders in a folder of a local destination.
-func (f *Folders) subfolders(ctx context.Context, folder string) (folders []string, err error) {
-	x := f.destination
-	for info, err := range x.Local.List(ctx, x.At(folder), backend.ListOptions{}) {
-		if err != nil && info.Path == "" {
-			return folders, err
-		}
-		if path := folder + info.Path; err == nil && info.Dir && !f.rules.Filter.SkipsFolder(path) {
-			folders = append(folders, path)
+	for info, err := range x.Lister.List(ctx, x.Root, opts) {
+		switch {
+		case err != nil && info.Path == "":
+			return nil, err
+		case err == nil && (info.Mode != 0 || x.Local != nil):
+			modes[info.Path] = info.Mode
 		}
 	}
-	return folders, nil
+	return modes, nil
 }

@@ -90,7 +90,7 @@ func (x *side) holdsRoot(point string) bool {
 // only a few of them does not show that the disk is there, because programs also write into a mount point
 // while nothing is mounted on it. A subfolder that does not exist at all counts as removed on purpose.
 func (x *side) hasLost(folder string, sample func(folder string) []syncs.Entry) bool {
-	if _, exists := x.folderMode(folder); !exists && folder != "" {
+	if _, exists := x.localFolderMode(folder); !exists && folder != "" {
 		return false
 	}
 	entries := sample(folder)

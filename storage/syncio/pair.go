@@ -28,8 +28,9 @@ type pair struct {
 // side is a folder of a sync, with what the run has done to its subfolders.
 type side struct {
 	*filetree.Tree
-	// spelled has the folders whose spelling was checked, and prepared those that were created.
-	spelled, prepared perFolder
+	// spelled has the folders whose spelling was checked, and prepared those that were created, and opened
+	// those in which files may be deleted.
+	spelled, prepared, opened perFolder
 	// firstSpellings has the first of those checked folders for each parent and folded name.
 	firstSpellings sync.Map
 	// writing has the locks of [side.lockSpellings].

@@ -39,8 +39,11 @@ func (v *verifier) recheck(ctx context.Context, e *syncs.Entry) error {
 	}
 	sameSource := was.Source.Same(e.Source) && !was.Recent
 	if sameSource && !v.rules.Unverified(e) && (was.HasCRC64 || err != nil) {
-		e.Succeed(e.Outcome, &was)
-		return nil
+		synced, err := v.policy.correctMode(ctx, v.attributes, e, &was)
+		if err == nil {
+			e.Succeed(e.Outcome, synced)
+		}
+		return err
 	}
 	if err == nil {
 		was.CRC64 = there.CRC64

@@ -22,7 +22,7 @@ func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *syncs.S
 	to := backend.LocationOf(&spec.Template, spec.Template.Destination)
 	from.Admitted = false
 	to.Admitted = false
-	opts := filetree.Options{Follow: spec.Links == syncs.LinksFollow, AnyIndex: spec.AnyIndex, SortFirst: spec.SortFirst}
+	opts := filetree.Options{Follow: spec.Links.Follows(), FollowOutside: spec.Links == syncs.LinksFollowAll, AnyIndex: spec.AnyIndex, SortFirst: spec.SortFirst}
 	sourceSide, sourceErr := newSide(backends, from, opts)
 	destinationSide, destinationErr := newSide(backends, to, opts)
 	selection := spec.Selection()

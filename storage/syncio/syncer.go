@@ -69,7 +69,8 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	}
 	opts := filetree.Options{SortFirst: rules.SortFirst, Connections: t.Connections}
 	sourceOpts := opts
-	sourceOpts.Follow = rules.Links == syncs.LinksFollow
+	sourceOpts.Follow = rules.Links.Follows()
+	sourceOpts.FollowOutside = rules.Links == syncs.LinksFollowAll
 	sourceOpts.AnyIndex = rules.AnyIndex
 	sourceOpts.Growing = t.MayGrow(t.Source.Place)
 	var err error
@@ -82,6 +83,7 @@ func New(backends *backend.Resolver, spec *syncs.Spec, rules *syncs.Rules) (*Syn
 	if err := s.checkDestruction(); err != nil {
 		return nil, err
 	}
+	s.source.Avoid(s.destination.Tree)
 	s.destination.inPlace = t.Outgoing.InPlace
 	s.pool = &filework.Pool{
 		Trees:       []*filetree.Tree{s.source.Tree, s.destination.Tree},

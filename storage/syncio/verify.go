@@ -68,7 +68,7 @@ func (v *verifier) decideExactly(ctx context.Context, e *syncs.Entry) error {
 		e.Outcome = syncs.Adopted
 		return nil
 	}
-	if inSync && v.rules.HasModes() {
+	if inSync && v.rules.SetsModes() {
 		var err error
 		if decided.Synced, err = v.policy.correctMode(ctx, v.attributes, e, decided.Synced); err != nil {
 			return err

@@ -96,6 +96,9 @@ func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Di
 		if x.isTruncated(written, resent) {
 			return errTruncated
 		}
+		if written, err = c.keepModeOnServer(ctx, e, written); err != nil { // the upload ignores a refusal
+			return err
+		}
 		c.succeed(e, read, written)
 	// The bucket may have answered with the object of an earlier attempt, because all attempts of a run share
 	// one token. That object may have other content than was just sent.

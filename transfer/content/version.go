@@ -34,7 +34,7 @@ type Version struct {
 	// Seen is when the server has reported the version, by its own clock if it tells the time; zero
 	// for a listing. It is not later than the start of reading, and is not part of the version.
 	Seen time.Time
-	// Mode has the permission bits of a local file; zero elsewhere. It is not part of the content.
+	// Mode has the permission bits of a local file, or those that an SFTP server reports; zero elsewhere. It is not part of the content.
 	Mode uint32
 }
 

@@ -223,6 +223,7 @@ const (
 	LinksSkipped   Code = "sync.links_skipped"
 	ListedExcluded Code = "sync.listed_excluded"
 	ListedMissing  Code = "sync.listed_missing"
+	ModesDiffer    Code = "sync.modes_differ"
 	NotDeleted     Code = "sync.not_deleted"
 	SourceEmptied  Code = "sync.source_emptied"
 

@@ -214,6 +214,7 @@ var codeTable = [...]Info{
 	{LinksSkipped, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Let the sync follow or keep symbolic links, or exclude them."},
 	{ListedExcluded, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Change the filter of the sync, or the list."},
 	{ListedMissing, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the missing paths with 'godwit sync report NAME --only vanished'."},
+	{ModesDiffer, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Let the sync copy permissions, as its message says."},
 	{NotDeleted, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. List the kept files with 'godwit sync report NAME --only skipped'."},
 	{SourceEmptied, Permanent, "UNKNOWN", exitFailed, 409, "This is a warning. Check that the source is the right folder, and that its disk is mounted."},
 

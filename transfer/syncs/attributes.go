@@ -6,10 +6,47 @@ import (
 	"time"
 
 	"godwit/transfer/content"
+	"godwit/transfer/place"
 )
 
-// HasModes reports whether both ends are local, so that files have permission bits.
-func (r *Rules) HasModes() bool { return r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal() }
+// hasModes reports whether the files of a kind of place have permission bits.
+func hasModes(s place.Scheme) bool { return s.IsLocal() || s.SSH }
+
+// SetsModes reports whether a run may change the permission bits of an existing copy.
+func (r *Rules) SetsModes() bool {
+	return r.Perms || (r.SourceScheme.IsLocal() && r.DestinationScheme.IsLocal())
+}
+
+// watchesModes reports whether a run warns of the permission bits that it does not copy.
+func (r *Rules) watchesModes() bool {
+	return !r.SetsModes() && !r.RemoveSource && !r.Outbox && hasModes(r.SourceScheme) && hasModes(r.DestinationScheme)
+}
+
+// leavesOtherMode reports whether the copy of a decided entry keeps other permissions than its source has, and no
+// run has seen that yet. What a server does to each new file is in the index from the start, and so is no news.
+func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bool {
+	const (
+		usualUmask  = 0o022
+		allMayWrite = 0o002
+		ownerAccess = 0o700
+	)
+	if !r.watchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
+		return false
+	}
+	differing := (s.Mode ^ d.Mode) &^ (s.Mode & usualUmask)
+	if e.Action == Copy && r.DestinationScheme.IsLocal() { // the new file has no more than its source
+		differing &= s.Mode &^ ownerAccess
+	}
+	if last != nil && last.Synced != nil && last.Synced.Source.Mode != 0 && last.Synced.Destination.Mode != 0 {
+		return differing != 0 && !last.Synced.hasModes(s, d)
+	}
+	// A disk or a server that has no permissions usually reports that everybody may write each file.
+	return differing != 0 && (s.Mode|d.Mode)&allMayWrite == 0
+}
+
+func (s *Synced) hasModes(source, destination *content.Version) bool {
+	return s.Source.Mode == source.Mode && s.Destination.Mode == destination.Mode
+}
 
 // Mode returns the permission bits for an existing copy. Without Perms, the copy keeps its bits, except those
 // for group and others that its source lacks. These are removed only once for each mode of the source, so that
@@ -17,7 +54,7 @@ func (r *Rules) HasModes() bool { return r.SourceScheme.IsLocal() && r.Destinati
 func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	const notOwner = 0o077
 	switch {
-	case !r.HasModes():
+	case !r.SetsModes(), source == 0 && r.SourceScheme.SSH: // the server reports no permissions
 		return destination
 	case r.Perms:
 		return source

@@ -30,6 +30,9 @@ type Findings struct {
 	// Excluded counts the named paths of a partial run that are not selected, and FirstExcluded is the first.
 	Excluded      int64  `record:"excluded_files"`
 	FirstExcluded string `record:"first_excluded_file"`
+	// OtherModes counts the copies that newly lack the permissions of their sources, and FirstOtherMode is the first.
+	OtherModes     int64  `record:"other_modes"`
+	FirstOtherMode string `record:"first_other_mode"`
 	// LeftProbe is the location of a file that has tested the folders and could not be removed, or "".
 	LeftProbe string `record:"left_probe"`
 }
@@ -107,6 +110,10 @@ func warningsOf(spec *Spec, run *Run) (warnings []warning) {
 	}
 	if found.Excluded > 0 {
 		add(errcode.ListedExcluded, "the filter of the sync excludes %d of the listed files, such as %.200q", found.Excluded, found.FirstExcluded)
+	}
+	if found.OtherModes > 0 {
+		add(errcode.ModesDiffer, "the permissions of %s differ from those at the source, such as %.200q; pass --perms to copy them",
+			files(found.OtherModes), found.FirstOtherMode)
 	}
 	if found.LeftProbe != "" {
 		add(informative, "%s; it can be deleted", errcode.LeftProbe(found.LeftProbe))

@@ -47,6 +47,11 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	if !e.IsInSync() || s.Kind != content.Regular {
 		return
 	}
+	if r.watchesModes() && !e.Synced.hasModes(s, d) { // so that only one run warns of them
+		e.Synced = clone(e.Synced)
+		e.Synced.Source.Mode = s.Mode
+		e.Synced.Destination.Mode = d.Mode
+	}
 	switch {
 	case r.Unverified(e):
 		e.reopen(Verify, s, d, was)

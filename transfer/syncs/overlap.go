@@ -71,7 +71,7 @@ func (s *Spec) NestedDestination() string {
 
 // NestedSource returns the path of the source within the destination if that is allowed, and otherwise "".
 func (s *Spec) NestedSource() string {
-	if s.Delete != "" || s.Links == LinksFollow || !s.Template.OnOneServer() {
+	if s.Delete != "" || s.Links.Follows() || !s.Template.OnOneServer() {
 		return ""
 	}
 	folder := pathWithin(s.Template.Destination.Place, s.Template.Source.Place)

@@ -41,8 +41,9 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			p.at.After = path
 			s, sourceKnown := p.source.take(path)
 			d, destinationKnown := p.destination.take(path)
+			belowLink := p.hiddenByLink(path, s, false) // as for a sync, the source may have the path
 			switch {
-			case !sourceKnown, !r.Filter.SelectsPath(path):
+			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path):
 			case !destinationKnown && s != nil:
 				for _, folderErr := range unread {
 					if strings.HasPrefix(path, folderErr.Folder) {
@@ -89,7 +90,7 @@ func (r *Rules) Judge(s, d *content.Version) (ComparisonResult, *errcode.Error) 
 	case s == nil:
 		return OnlyAtDestination, nil
 	case r.isBrokenLink(s):
-		return Undecided, errcode.Errorf(errcode.ListFailed, "the link is on a server, is broken, leads out of the source or forms a loop")
+		return Undecided, errcode.Errorf(errcode.ListFailed, "the link is broken, leads out of the source or forms a loop")
 	case r.skips(s):
 		return NotCompared, nil
 	case !r.Filter.selectsVersion(s, r.Started):

@@ -274,7 +274,7 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 	// A link to a folder may hide selected files even if its own name is not selected, as with --include
 	// '*.jpg'. Links are therefore tracked for all paths.
 	belowLink := p.hiddenByLink(path, from.version, selected && !unwanted && destination != nil) && !unwanted
-	if belowLink && p.rules.Links == LinksFollow {
+	if belowLink && p.rules.Links.Follows() {
 		from.known = false
 	}
 	if selected {
@@ -293,6 +293,11 @@ func (p *planner) decide(path string, from, to side, last *Entry) {
 		found := &p.at.Findings
 		found.Excluded++
 		found.FirstExcluded = cmp.Or(found.FirstExcluded, path)
+	}
+	if p.rules.leavesOtherMode(&e, source, destination, last) {
+		found := &p.at.Findings
+		found.OtherModes++
+		found.FirstOtherMode = cmp.Or(found.FirstOtherMode, path)
 	}
 	// The source contains files that are never listed, such as godwit's own data folder, and the destination
 	// has a file at such a path. The listing says nothing about whether the source has that file, but
@@ -382,7 +387,7 @@ func (p *planner) hiddenByLink(path string, source *content.Version, hasCopy boo
 		}
 		return false
 	}
-	if hasCopy && p.rules.Links == LinksFollow && link != p.brokenLink {
+	if hasCopy && p.rules.Links.Follows() && link != p.brokenLink {
 		p.brokenLink = link
 		p.page.FolderErrors = append(p.page.FolderErrors, FolderError{Folder: link + "/", Err: errBrokenLink()})
 	}

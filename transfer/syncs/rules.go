@@ -64,7 +64,12 @@ const (
 	LinksKeep LinkMode = "KEEP"
 	// LinksFollow copies the target. The listing must report targets in place of links.
 	LinksFollow LinkMode = "FOLLOW"
+	// LinksFollowAll also copies the targets that are outside the source.
+	LinksFollowAll LinkMode = "FOLLOW_ALL"
 )
+
+// Follows reports whether a sync copies the targets of links.
+func (m LinkMode) Follows() bool { return m == LinksFollow || m == LinksFollowAll }
 
 // clockMargin is how far the clock of a server may be behind that of the node, if the server has not
 // told its time.
@@ -93,7 +98,7 @@ type Rules struct {
 	SourceScheme, DestinationScheme place.Scheme
 	// DestinationMoved is that of the [Run].
 	DestinationMoved bool
-	// Perms makes the permission bits of local files equal; see [Rules.Mode].
+	// Perms makes the permission bits of files equal; see [Rules.Mode].
 	Perms bool
 	// Checksums are the declared digests by path.
 	Checksums map[string]content.Checksum
@@ -341,7 +346,7 @@ func (r *Rules) skips(v *content.Version) bool {
 
 // isBrokenLink reports whether a source is a link that should be followed and cannot be.
 func (r *Rules) isBrokenLink(v *content.Version) bool {
-	return v.Kind == content.Link && r.Links == LinksFollow
+	return v.Kind == content.Link && r.Links.Follows()
 }
 
 func errBrokenLink() *errcode.Error {

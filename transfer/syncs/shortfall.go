@@ -31,9 +31,12 @@ func (s *State) shortfall(spec *Spec, run *Run) string {
 		return SomeListedMissing(missing)
 	case missing > 0 && missing == vanished && !hasFiles && uncopyable == 0 && !mayHaveFolders:
 		return NoListedPath
+	case counts.SkippedLinks > 0 && spec.Links == LinksFollowAll:
+		return fmt.Sprintf("%s could not be followed, because a link must not be broken, form a loop, or lead to the destination "+
+			"or out of its file root; repair or exclude such links", links(counts.SkippedLinks))
 	case counts.SkippedLinks > 0 && spec.Links == LinksFollow:
 		return fmt.Sprintf("%s could not be followed, because a link must not be broken, lead out of the source or form a loop; "+
-			"choose a source that contains the targets, or exclude such links", links(counts.SkippedLinks))
+			"pass --links follow-all for targets outside the source, or exclude such links", links(counts.SkippedLinks))
 	case hasFiles, mayBeIdle, spec.Links == LinksSkip:
 		return ""
 	case counts.SkippedLinks > 0:
@@ -77,9 +80,9 @@ func (r *Run) isScheduled() bool { return !r.Requested && !r.DryRun }
 
 // adviceOnLinks says what to do about links that a sync skips.
 func adviceOnLinks(spec *Spec) string {
-	local := spec.Template.Source.Scheme().IsLocal()
-	keeps := local && spec.Template.Destination.Scheme().IsLocal()
-	switch follows := local && !spec.RemoveSource; {
+	source := spec.Template.Source.Scheme()
+	keeps := source.IsLocal() && spec.Template.Destination.Scheme().IsLocal()
+	switch follows := showsLinks(source) && !spec.RemoveSource; {
 	case keeps && follows:
 		return "pass --links follow or --links keep, or exclude the links"
 	case keeps:

@@ -54,7 +54,7 @@ type Spec struct {
 	// replaced or deleted; "" for none.
 	BackupDir string   `option:"backup_dir"`
 	Links     LinkMode `option:"links"`
-	// Perms copies the permission bits between local folders.
+	// Perms copies the permission bits; see [Rules.Mode].
 	Perms bool `option:"perms"`
 	// StableFor is how long a source must have kept its version before it is copied; 0 for no wait.
 	StableFor time.Duration `option:"stable_for"`
@@ -353,6 +353,9 @@ func normalizeTemplate(s *Spec) *errcode.Error {
 
 func writable(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != place.ReadOnly }
 
+// showsLinks reports whether the listings of a kind of place have symbolic links.
+func showsLinks(s place.Scheme) bool { return s.IsLocal() || (s.ServesFiles() && !s.OverHTTP()) }
+
 // mayDeleteSource reports whether a sync could delete its own source, because it deletes under a
 // prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
 // they may be names of one server.
@@ -368,8 +371,9 @@ func normalizeModes(s *Spec) *errcode.Error {
 	}
 	s.Compare = cmp.Or(s.Compare, CompareVersion)
 	s.IfExists = cmp.Or(s.IfExists, request.IfExistsOverwrite)
-	local := s.Template.Source.Scheme().IsLocal()
-	bothLocal := local && s.Template.Destination.Scheme().IsLocal()
+	source := s.Template.Source.Scheme()
+	destination := s.Template.Destination.Scheme()
+	bothLocal := source.IsLocal() && destination.IsLocal()
 	switch {
 	case !slices.Contains([]Comparison{CompareVersion, CompareChecksum, CompareSize}, s.Compare):
 		return errcode.Invalid(errcode.Enum, "compare", "the comparison is VERSION, CHECKSUM or SIZE")
@@ -377,15 +381,15 @@ func normalizeModes(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Enum, "if_exists", "the policy is OVERWRITE, SKIP or FAIL")
 	case !slices.Contains([]DeleteMode{"", DeleteOwn, DeleteAll}, s.Delete):
 		return errcode.Invalid(errcode.Enum, "delete", "the mode is OWN or ALL")
-	case !slices.Contains([]LinkMode{"", LinksSkip, LinksKeep, LinksFollow}, s.Links):
-		return errcode.Invalid(errcode.Enum, "links", "the mode is SKIP, KEEP or FOLLOW")
+	case !slices.Contains([]LinkMode{"", LinksSkip, LinksKeep, LinksFollow, LinksFollowAll}, s.Links):
+		return errcode.Invalid(errcode.Enum, "links", "the mode is SKIP, KEEP, FOLLOW or FOLLOW_ALL")
 	case s.Links == LinksKeep && !bothLocal:
 		return errcode.Invalid(errcode.Field, "links", "links can be kept only between local folders; "+
-			"omit this option to skip links, or follow them if the source is local")
-	case s.Links == LinksFollow && !local:
-		return errcode.Invalid(errcode.Field, "links", "links can be followed only in a local source; omit this option")
-	case s.Perms && !bothLocal:
-		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders; omit this option")
+			"omit this option to skip links, or follow them")
+	case s.Links.Follows() && !showsLinks(source):
+		return errcode.Invalid(errcode.Field, "links", "links can be followed only in a local folder, on SFTP and on FTP; omit this option")
+	case s.Perms && !(hasModes(source) && hasModes(destination)):
+		return errcode.Invalid(errcode.Field, "perms", "permissions can be copied only between local folders and SFTP servers; omit this option")
 	}
 	return nil
 }

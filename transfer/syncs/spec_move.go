@@ -30,7 +30,7 @@ func normalizeMove(s *Spec) *errcode.Error {
 	case !writable(s.Template.Source.Scheme()):
 		return errcode.Invalid(errcode.URLScheme, field,
 			"files can be removed only from a source that is a path or begins with %s", place.Prefixes(writable))
-	case s.Links == LinksFollow:
+	case s.Links.Follows():
 		return errcode.Invalid(errcode.Field, "links", "a move would remove the files that the links lead to; keep or skip the links")
 	}
 	return cmp.Or(normalizeReplacing(s), request.CheckMoveOptions(&s.Template, field))

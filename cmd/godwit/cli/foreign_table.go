@@ -55,7 +55,7 @@ var flagHints = []flagHint{
 	{"p preserve", likeCp, "for permissions between local folders, use 'godwit sync --perms'"},
 	{"p", "sync", "use --perms if both folders are local, or else omit it"},
 	{"l", "sync", "use --links keep if both folders are local, or else omit it"},
-	{"L copy-links follow-symlinks", "sync cp mv", "use --links follow if SRC is local, or else omit it"},
+	{"L copy-links follow-symlinks", "sync cp mv", "use --links follow-all if SRC is local or on SFTP or FTP, or else omit it"},
 	{"no-follow-symlinks skip-links", "sync", "omit it: that is the default"},
 	{"create-empty-src-dirs", "", "use --empty-dirs unless DST is a bucket"},
 	{"no-parent no-host-directories", "get", "omit it: only what is below the URL is downloaded, directly into DEST"},

@@ -97,6 +97,9 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 				if c.oneWay && counts.GetExtra() > 0 {
 					return errNoOneWay
 				}
+				if req.GetLinks() == pb.Sync_FOLLOW_ALL && counts.GetSkipped() > 0 && counts.SkippedLinks == nil {
+					return errNoFollowAll
+				}
 				for _, d := range response.GetDifferences() {
 					if err := c.writeDifference(write, d); err != nil {
 						return err
@@ -150,6 +153,8 @@ const noWildcards = "'godwit check' takes no wildcards. Name the folders, and se
 
 var errNoOneWay = &cli.Error{Code: client.CodeIncompatible, Message: "the server is too old for --one-way"}
 
+var errNoFollowAll = &cli.Error{Code: client.CodeIncompatible, Message: "the server is too old for --links follow-all"}
+
 var errNothingSelected = &cli.Error{
 	Code:    string(errcode.SourceMissing),
 	Message: "nothing was compared: no regular file of SRC or DST is selected",
@@ -198,6 +203,13 @@ func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	)
 	if unequal != "" {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: unequal + "; " + equal})
+	}
+	// A sync is incomplete in the first case, and warns in the second.
+	if n.GetSkipped() > 0 && n.GetEqual() == 0 {
+		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "nothing was compared: " + equal, Advice: "To compare links, pass --links."})
+	}
+	if links := int(n.GetSkippedLinks()); links > 0 {
+		c.App.Warn("the comparison has skipped " + cli.Counted(links, "symbolic link", "symbolic links") + "; pass --links, or exclude the links")
 	}
 	if !c.App.Structured() && !c.Quiet.Quiet {
 		fmt.Fprintln(c.App.Stderr, equal)

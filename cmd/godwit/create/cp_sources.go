@@ -289,11 +289,12 @@ func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m 
 			return
 		}
 		listing := &pb.ListEntriesRequest{
-			Place:       m.GetTemplate().GetSource(),
-			Recursive:   true,
-			SortFirst:   m.GetSortFirst(),
-			AnyIndex:    m.GetAnyIndex(),
-			FollowLinks: m.GetLinks() == pb.Sync_FOLLOW,
+			Place:         m.GetTemplate().GetSource(),
+			Recursive:     true,
+			SortFirst:     m.GetSortFirst(),
+			AnyIndex:      m.GetAnyIndex(),
+			FollowLinks:   m.GetLinks() == pb.Sync_FOLLOW || m.GetLinks() == pb.Sync_FOLLOW_ALL,
+			FollowOutside: m.GetLinks() == pb.Sync_FOLLOW_ALL,
 		}
 		for entry, err := range sf.wildcards.candidates(ctx, s, listing) {
 			if err != nil {

@@ -320,11 +320,11 @@ func (inv *invocation) flagTable() []flagGroup {
 			{
 				name:  "links",
 				value: &inv.links,
-				words: []string{"skip", "keep", "follow"},
+				words: []string{"skip", "keep", "follow", "follow-all"},
 				field: "links",
 				in:    copyCmds | syncCmds | checkCmd,
 				on:    folders,
-				usage: "what to do with symbolic links (default skip)",
+				usage: "what to do with symbolic links; follow stays inside SRC (default skip)",
 			},
 			{
 				name:  "empty-dirs",
@@ -340,7 +340,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				field: "perms",
 				in:    copyCmds | syncCmds,
 				on:    folders,
-				usage: "copy permission bits between local folders",
+				usage: "copy permission bits, locally and to or from SFTP",
 			},
 			{
 				name:  "inplace",

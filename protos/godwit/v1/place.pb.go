@@ -104,8 +104,10 @@ type ListEntriesRequest struct {
 	// How often in a row to retry while the place is busy; by default the call fails at once. The
 	// listing resumes where it has stopped.
 	Retries int32 `protobuf:"varint,8,opt,name=retries,proto3" json:"retries,omitempty"`
-	// Lists the targets of local symbolic links in place of the links, as a sync does with links FOLLOW.
-	FollowLinks   bool `protobuf:"varint,9,opt,name=follow_links,json=followLinks,proto3" json:"follow_links,omitempty"`
+	// Lists the targets of symbolic links in place of the links, as a sync does with links FOLLOW.
+	FollowLinks bool `protobuf:"varint,9,opt,name=follow_links,json=followLinks,proto3" json:"follow_links,omitempty"`
+	// With follow_links, also follows the links that lead out of the folder, as FOLLOW_ALL does.
+	FollowOutside bool `protobuf:"varint,10,opt,name=follow_outside,json=followOutside,proto3" json:"follow_outside,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -199,6 +201,13 @@ func (x *ListEntriesRequest) GetRetries() int32 {
 func (x *ListEntriesRequest) GetFollowLinks() bool {
 	if x != nil {
 		return x.FollowLinks
+	}
+	return false
+}
+
+func (x *ListEntriesRequest) GetFollowOutside() bool {
+	if x != nil {
+		return x.FollowOutside
 	}
 	return false
 }
@@ -911,7 +920,9 @@ type ComparisonCounts struct {
 	Differing   int64 `protobuf:"varint,5,opt,name=differing,proto3" json:"differing,omitempty"`
 	Failed      int64 `protobuf:"varint,6,opt,name=failed,proto3" json:"failed,omitempty"`
 	// Symbolic links and special files of the source that were not compared.
-	Skipped       int64 `protobuf:"varint,7,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	Skipped int64 `protobuf:"varint,7,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The symbolic links among them. Absent if nothing was skipped.
+	SkippedLinks  *int64 `protobuf:"varint,8,opt,name=skipped_links,json=skippedLinks,proto3,oneof" json:"skipped_links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -991,6 +1002,13 @@ func (x *ComparisonCounts) GetFailed() int64 {
 func (x *ComparisonCounts) GetSkipped() int64 {
 	if x != nil {
 		return x.Skipped
+	}
+	return 0
+}
+
+func (x *ComparisonCounts) GetSkippedLinks() int64 {
+	if x != nil && x.SkippedLinks != nil {
+		return *x.SkippedLinks
 	}
 	return 0
 }
@@ -1271,7 +1289,7 @@ var File_godwit_v1_place_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
-	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\xac\x02\n" +
+	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\xd3\x02\n" +
 	"\x12ListEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1c\n" +
@@ -1282,7 +1300,9 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\tany_index\x18\x06 \x01(\bR\banyIndex\x12\x1f\n" +
 	"\bidentify\x18\a \x01(\bH\x00R\bidentify\x88\x01\x01\x12\x18\n" +
 	"\aretries\x18\b \x01(\x05R\aretries\x12!\n" +
-	"\ffollow_links\x18\t \x01(\bR\vfollowLinksB\v\n" +
+	"\ffollow_links\x18\t \x01(\bR\vfollowLinks\x12%\n" +
+	"\x0efollow_outside\x18\n" +
+	" \x01(\bR\rfollowOutsideB\v\n" +
 	"\t_identify\"d\n" +
 	"\tRetryWait\x12&\n" +
 	"\x05cause\x18\x01 \x01(\v2\x10.godwit.v1.ErrorR\x05cause\x12/\n" +
@@ -1357,7 +1377,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\aDIFFERS\x10\x03\x12\n" +
 	"\n" +
 	"\x06FAILED\x10\x04B\v\n" +
-	"\t_raw_path\"\xcc\x01\n" +
+	"\t_raw_path\"\x88\x02\n" +
 	"\x10ComparisonCounts\x12\x14\n" +
 	"\x05equal\x18\x01 \x01(\x03R\x05equal\x12\"\n" +
 	"\requal_by_time\x18\x02 \x01(\x03R\vequalByTime\x12\x18\n" +
@@ -1365,7 +1385,9 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x05extra\x18\x04 \x01(\x03R\x05extra\x12\x1c\n" +
 	"\tdiffering\x18\x05 \x01(\x03R\tdiffering\x12\x16\n" +
 	"\x06failed\x18\x06 \x01(\x03R\x06failed\x12\x18\n" +
-	"\askipped\x18\a \x01(\x03R\askipped\"\x9a\x02\n" +
+	"\askipped\x18\a \x01(\x03R\askipped\x12(\n" +
+	"\rskipped_links\x18\b \x01(\x03H\x00R\fskippedLinks\x88\x01\x01B\x10\n" +
+	"\x0e_skipped_links\"\x9a\x02\n" +
 	"\x12PlanRemovalRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x1c\n" +
 	"\trecursive\x18\x02 \x01(\bR\trecursive\x12-\n" +
@@ -1488,6 +1510,7 @@ func file_godwit_v1_place_proto_init() {
 	file_godwit_v1_place_proto_msgTypes[3].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[8].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[9].OneofWrappers = []any{}
+	file_godwit_v1_place_proto_msgTypes[10].OneofWrappers = []any{}
 	file_godwit_v1_place_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

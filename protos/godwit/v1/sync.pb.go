@@ -212,8 +212,10 @@ const (
 	Sync_SKIP              Sync_Links = 1
 	// Creates the same link at the destination.
 	Sync_KEEP Sync_Links = 2
-	// Copies the target of the link.
+	// Copies the target of the link, if that is inside the source.
 	Sync_FOLLOW Sync_Links = 3
+	// Also copies targets outside the source. A local target must be in the same file root.
+	Sync_FOLLOW_ALL Sync_Links = 4
 )
 
 // Enum value maps for Sync_Links.
@@ -223,12 +225,14 @@ var (
 		1: "SKIP",
 		2: "KEEP",
 		3: "FOLLOW",
+		4: "FOLLOW_ALL",
 	}
 	Sync_Links_value = map[string]int32{
 		"LINKS_UNSPECIFIED": 0,
 		"SKIP":              1,
 		"KEEP":              2,
 		"FOLLOW":            3,
+		"FOLLOW_ALL":        4,
 	}
 )
 
@@ -364,7 +368,7 @@ type Sync struct {
 	BackupDir string `protobuf:"bytes,8,opt,name=backup_dir,json=backupDir,proto3" json:"backup_dir,omitempty"`
 	// SKIP when unspecified.
 	Links Sync_Links `protobuf:"varint,9,opt,name=links,proto3,enum=godwit.v1.Sync_Links" json:"links,omitempty"`
-	// Copies permission bits between local folders.
+	// Copies permission bits. Each end must be a local folder or on an SFTP server.
 	Perms bool `protobuf:"varint,10,opt,name=perms,proto3" json:"perms,omitempty"`
 	// Runs only report what they would do. In responses, it is also set for a single dry run. See also
 	// CreateSyncRequest.replace.
@@ -2997,7 +3001,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xab\x19\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xbb\x19\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -3106,13 +3110,15 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x06Delete\x12\x16\n" +
 	"\x12DELETE_UNSPECIFIED\x10\x00\x12\a\n" +
 	"\x03OWN\x10\x01\x12\a\n" +
-	"\x03ALL\x10\x02\">\n" +
+	"\x03ALL\x10\x02\"N\n" +
 	"\x05Links\x12\x15\n" +
 	"\x11LINKS_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SKIP\x10\x01\x12\b\n" +
 	"\x04KEEP\x10\x02\x12\n" +
 	"\n" +
-	"\x06FOLLOW\x10\x03B\f\n" +
+	"\x06FOLLOW\x10\x03\x12\x0e\n" +
+	"\n" +
+	"FOLLOW_ALL\x10\x04B\f\n" +
 	"\n" +
 	"_namespaceB\n" +
 	"\n" +

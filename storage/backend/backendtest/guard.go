@@ -153,6 +153,10 @@ func (p Place) calls(ctx context.Context, name string) []call {
 	if b, ok := p.Backend.(backend.LinkDescriber); ok {
 		add("Lstat", backend.Read, func() error { return second(b.Lstat(ctx, at)) })
 	}
+	if b, ok := p.Backend.(backend.ModeSetter); ok {
+		add("Describe", backend.Read, func() error { return second(b.Describe(ctx, at)) })
+		add("SetMode", backend.Change, func() error { return b.SetMode(ctx, at, 0o640) })
+	}
 	if b, ok := p.Backend.(backend.LinkResolver); ok {
 		add("RealPath", backend.Read, func() error { return second(b.RealPath(ctx, at)) })
 	}

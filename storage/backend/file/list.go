@@ -26,25 +26,23 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 	top := at.Name()
 	return walk.Tree{
 		ReportsLinks: true,
+		Links:        o.linksBelow(top),
 		ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
 			if o.mounts != nil {
 				if err := o.mounts.Await(ctx, filepath.Join(top, below), false); err != nil {
 					return backend.AsError(err)
 				}
 			}
+			base := top
 			folder := below
-			if opts.FollowLinks {
-				folder = resolve(top, below)
-			}
-			err := o.readDir(ctx, top, folder, func(info fs.FileInfo, target string) error {
-				entry := describeEntry(info, target)
-				if entry.Link && opts.FollowLinks {
-					if to := follow(top, below, info.Name()); to != nil {
-						entry = describeEntry(to, "")
-						entry.Path = info.Name()
-					}
+			if opts.FollowLinks && below != "" {
+				if target, inside := o.resolveLinks(filepath.Join(top, below)); inside {
+					base = target
+					folder = ""
 				}
-				return add(entry)
+			}
+			err := o.readDir(ctx, base, folder, func(info fs.FileInfo, target string) error {
+				return add(describeEntry(info, target))
 			})
 			switch kind := storage.KindOf(err); {
 			case err == nil:
@@ -59,6 +57,27 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 			return backend.AsError(err)
 		},
 	}.List(ctx, opts)
+}
+
+// linksBelow resolves the symbolic links below a folder. A link that leaves the root of the folder counts as broken.
+func (o *Backend) linksBelow(top string) *walk.Links {
+	return &walk.Links{
+		Stat: func(_ context.Context, path string) (backend.Info, error) {
+			target, inside := o.resolveLinks(filepath.Join(top, path))
+			info, err := os.Stat(target)
+			if !inside || err != nil {
+				return backend.Info{}, errcode.Errorf(errcode.SourceMissing, "the link is broken")
+			}
+			return describeEntry(info, ""), nil
+		},
+		RealPath: func(_ context.Context, path string) (string, error) {
+			resolved, err := realPath(filepath.Join(top, path))
+			if err != nil {
+				return "", errcode.Errorf(errcode.ListFailed, "the links of a path cannot be resolved: %v", err)
+			}
+			return resolved, nil
+		},
+	}
 }
 
 // describeEntry converts the description of a file. Target is the text of a link.
@@ -77,6 +96,7 @@ func describeEntry(info fs.FileInfo, target string) backend.Info {
 		entry.Mode = info.Mode().Perm()
 	case fs.ModeDir:
 		entry.Dir = true
+		entry.Mode = info.Mode() & backend.FolderBits
 	case fs.ModeSymlink:
 		entry.Link = true
 		entry.Target = target

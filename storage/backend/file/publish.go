@@ -215,7 +215,7 @@ func (c *publisher) mode(replaced fs.FileInfo) fs.FileMode {
 	if c.opts.Metadata.HasMode {
 		mode = fs.FileMode(c.opts.Metadata.Mode).Perm()
 	}
-	if c.opts.ExactMode {
+	if c.opts.ExactMode && c.opts.Metadata.HasMode {
 		return mode
 	}
 	if replaced != nil {

@@ -33,8 +33,18 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 			}
 			return nil
 		},
+		Links:       fileserver.Links(at, c.describeTarget, c.realPath),
 		Concurrency: at.Scheme().Connections,
 	}.List(ctx, opts)
+}
+
+// describeTarget describes what a symbolic link leads to. Only CWD tells a folder from a missing file.
+func (c *Client) describeTarget(ctx context.Context, link backend.Location) (backend.Info, error) {
+	if folder, err := c.realPath(ctx, link); err != nil || folder != "" {
+		return backend.Info{Dir: true}, err
+	}
+	info, err := c.statFile(ctx, link)
+	return backend.Info{Size: info.Size, ModTime: info.ModTime, Precision: info.Precision}, err
 }
 
 // lister reads the folders of one listing. It is safe for concurrent use.

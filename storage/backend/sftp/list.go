@@ -41,7 +41,8 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 		}
 		return nil
 	}
-	return walk.Tree{ReadDir: readDir, Concurrency: listedAtATime}.List(ctx, opts)
+	links := fileserver.Links(at, c.describeAny, c.realPath)
+	return walk.Tree{ReadDir: readDir, Links: links, Concurrency: listedAtATime}.List(ctx, opts)
 }
 
 // listOne calls add for each entry of a folder.

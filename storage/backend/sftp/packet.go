@@ -216,7 +216,7 @@ type dirEntry struct {
 
 // info returns the entry as a listing has it.
 func (e dirEntry) info() backend.Info {
-	info := backend.Info{Path: e.name, Size: content.UnknownSize}
+	info := backend.Info{Path: e.name, Size: content.UnknownSize, Mode: e.copiedMode()}
 	if e.modified > 0 {
 		info.ModTime = e.modTime()
 		info.Precision = time.Second

@@ -38,9 +38,9 @@ func TestParseNames(t *testing.T) {
 		got = append(got, typedInfo{entry.info(), entry.kind() != 0})
 	}
 	want := []typedInfo{
-		{backend.Info{Path: "../f", Size: 1<<32 + 5, ModTime: time.Unix(99, 0), Precision: time.Second}, true},
+		{backend.Info{Path: "../f", Size: 1<<32 + 5, ModTime: time.Unix(99, 0), Precision: time.Second, Mode: 0o644}, true},
 		{backend.Info{Path: "link", Link: true, Size: -1}, true},
-		{backend.Info{Path: "folder", Dir: true, Size: -1}, true},
+		{backend.Info{Path: "folder", Dir: true, Size: -1, Mode: 0o755}, true},
 		{backend.Info{Path: "dark secret.txt", Size: -1}, false},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {

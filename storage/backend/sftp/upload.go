@@ -251,7 +251,7 @@ func entryOf(a attributes) fileserver.Entry {
 }
 
 // SetAttributes sets the file's time to that of the source. The permissions come from the replaced
-// file, if any, and otherwise from the source.
+// file, if there is one and they need not be exact, and otherwise from the source.
 func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) error {
 	if !own.Exists {
 		own = c.writer.created
@@ -259,6 +259,9 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 	mode := own.Mode
 	if mode != 0 && !c.writer.KeepMode {
 		mode = cmp.Or(replaced.Mode, sourceMode(c.upload, own.Mode))
+	}
+	if c.upload.ExactMode {
+		mode = cmp.Or(c.upload.Mode(), mode)
 	}
 	modified := c.upload.Outgoing.SourcePin.Modified
 	return optional(c.callConfirmed(func(r caller) error {

@@ -42,6 +42,8 @@ type Tree struct {
 	ReadDir func(ctx context.Context, dir string, add func(backend.Info) error) error
 	// ReportsLinks is set if a link is never reported as a folder, so that there are no loops.
 	ReportsLinks bool
+	// Links is nil if the place cannot follow symbolic links.
+	Links *Links
 	// Concurrency is how many calls of ReadDir may run at a time; 0 means 1. With more, folders are
 	// read before their turn, in other goroutines, and some are read twice. The gate of the host
 	// may delay calls. No call waits for the consumer of the listing, or outlasts the listing.
@@ -203,6 +205,17 @@ func (w *walker) room() int {
 // readOnce fills a folder with the entries that keep selects. It calls before for each entry, and stops
 // at its error. It may run in any goroutine.
 func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, before func() error) error {
+	add := func(entry item) error {
+		if !keep(entry) {
+			return nil
+		}
+		if entry.isSubfolder() {
+			f.subfolders++
+		}
+		return f.entries.add(entry)
+	}
+	links := sorter{limit: minSortMemory}
+	defer links.close()
 	var text []byte
 	err := w.ReadDir(ctx, f.path, func(info backend.Info) error {
 		if err := before(); err != nil {
@@ -218,20 +231,30 @@ func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, 
 		}
 		entry := item{Info: info, Unsafe: !safeName(info.Path)}
 		entry.Path = f.path + info.Path
-		if info.Dir {
-			entry.Path += "/"
-			entry.Size = unknownSize
+		switch {
+		case info.Dir:
+			return add(asFolder(entry))
+		case w.mayFollow(entry) && (keep(entry) || keep(asFolder(entry))):
+			return links.add(entry)
 		}
-		if !keep(entry) {
-			return nil
-		}
-		if entry.isSubfolder() {
-			f.subfolders++
-		}
-		return f.entries.add(entry)
+		return add(entry)
 	})
+	if err == nil {
+		err = links.finish()
+	}
 	if err != nil {
 		return err
+	}
+	for entry, err := range links.sorted() {
+		if err == nil {
+			entry, err = w.follow(ctx, f.path, entry)
+		}
+		if err == nil {
+			err = add(entry)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return f.entries.finish()
 }

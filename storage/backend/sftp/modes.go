@@ -1,0 +1,107 @@
+package sftp
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net/url"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+// These bits are beside the permissions in a mode of the protocol.
+const (
+	modeSticky = 0o1000
+	modeSetgid = 0o2000
+)
+
+// copiedMode returns the permissions, and for a folder all of [backend.FolderBits].
+func (a attributes) copiedMode() fs.FileMode {
+	if a.kind() == modeDir && a.mode&modeSticky != 0 {
+		return a.perm() | fs.ModeSticky
+	}
+	return a.perm()
+}
+
+// Describe implements [backend.ModeSetter].
+func (c *Client) Describe(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return c.Guard.Stat(ctx, at, c.describeAny)
+}
+
+// describeAny is Describe without the guard.
+func (c *Client) describeAny(ctx context.Context, at backend.Location) (info backend.Info, _ error) {
+	err := c.withAttributes(ctx, at, func(_ caller, _ string, found attributes) error {
+		info = dirEntry{attributes: found}.info()
+		return nil
+	})
+	return info, err
+}
+
+// SetMode implements [backend.ModeSetter].
+func (c *Client) SetMode(ctx context.Context, at backend.Location, mode fs.FileMode) error {
+	return c.Guard.SetMode(ctx, at, func(ctx context.Context, at backend.Location) error {
+		return c.withAttributes(ctx, at, func(r caller, name string, found attributes) error {
+			return r.setMode(name, found, mode)
+		})
+	})
+}
+
+// setMode changes a mode, and looks at the result, because some servers confirm a change that they do not make.
+func (r caller) setMode(name string, found attributes, mode fs.FileMode) error {
+	if found.copiedMode() == mode {
+		return nil
+	}
+	bits := uint32(mode.Perm())
+	if mode&fs.ModeSticky != 0 {
+		bits |= modeSticky
+	}
+	if found.kind() == modeDir { // the files of a shared folder get their group by this bit
+		bits |= found.mode & modeSetgid
+	}
+	if err := upload.MayChange(r.ctx); err != nil {
+		return err
+	}
+	err := r.do(newPacket(packetSetstat, name).uint32(attrPermissions).uint32(bits))
+	if err == nil {
+		found, err = r.stat(packetStat, name)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist), optional(err) != nil:
+		return err
+	case err != nil, found.perm() != 0 && found.perm() != mode.Perm():
+		return errcode.Errorf(errcode.Status, "the server does not set the permissions %03o%s; omit --perms", mode.Perm(), serverText(err))
+	}
+	return nil
+}
+
+// withAttributes calls use with the attributes of a file or a folder. It follows symbolic links.
+func (c *Client) withAttributes(ctx context.Context, at backend.Location, use func(caller, string, attributes) error) error {
+	u, err := url.Parse(at.URL())
+	if err != nil {
+		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
+	}
+	name := fileserver.Clean(pathOf(u))
+	var refusal error
+	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error {
+		found, err := r.stat(packetStat, name)
+		if err == nil {
+			err = use(r, name, found)
+		}
+		if errcode.Has(err, errcode.Status) { // the session stays usable
+			refusal = err
+			return nil
+		}
+		return err
+	})
+	switch {
+	case err == nil:
+		return refusal
+	case isRefusal(err) && !errors.Is(err, fs.ErrNotExist):
+		return errcode.Errorf(errcode.Status, "the server refuses to describe the path%s", serverText(err))
+	}
+	return network.Describe(ctx, refused(err, name), u.Host)
+}

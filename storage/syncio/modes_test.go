@@ -1,0 +1,105 @@
+package syncio_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncs"
+)
+
+var endsWithSFTP = [][2]string{{"file", "sftp"}, {"sftp", "file"}, {"sftp", "sftp"}}
+
+func (p *side) chmodAll(modes map[string]fs.FileMode) {
+	for name, mode := range modes {
+		must(p.T, os.Chmod(filepath.Join(p.folder, name), mode))
+	}
+}
+
+func TestPermsOverSFTP(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		t.Run(ends[0]+" to "+ends[1], func(t *testing.T) {
+			p := newPair(t, ends[0], ends[1])
+			p.spec.Perms = true
+			deploy := func(modes map[string]fs.FileMode, want ...string) {
+				t.Helper()
+				p.from.chmodAll(modes)
+				p.run(want...)
+				if errs := p.Folders(nil).Finish(t.Context()); errs != nil {
+					t.Fatal(errs)
+				}
+				for name, mode := range modes {
+					info, err := os.Stat(filepath.Join(p.to.folder, name))
+					must(t, err)
+					if info.Mode().Perm() != mode {
+						t.Errorf("run %d: %s has the mode %o, want %o", p.number, name, info.Mode().Perm(), mode)
+					}
+				}
+			}
+			p.from.put("d/page", "x")
+			p.from.put("secret", "y")
+			deploy(map[string]fs.FileMode{"d": 0o700, "d/page": 0o600, "secret": 0o666}, "d/page=new", "secret=new")
+			deploy(map[string]fs.FileMode{"d": 0o775, "d/page": 0o755, "secret": 0o600})
+			p.from.put("d/page", "edited")
+			deploy(map[string]fs.FileMode{".": 0o751, "d/page": 0o664}, "d/page=changed")
+		})
+	}
+}
+
+func TestPermsFailIfAServerIgnoresOrRefusesThem(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.spec.Perms = true
+	p.from.put("script", "x")
+	p.run("script=new")
+	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+	for _, status := range []sftptest.Status{sftptest.OK, sftptest.Denied} {
+		p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+			if r.Type == "setstat" {
+				return status
+			}
+			serve()
+			return sftptest.OK
+		})
+		p.run("script=" + string(errcode.Status))
+	}
+}
+
+// otherModes returns the number of files of whose modes the next run would warn.
+func (p *pair) otherModes() (n int64) {
+	in := syncs.Input{
+		Source:      p.Lister().ListSource(p.Context(), ""),
+		Destination: p.Lister().ListDestination(p.Context(), ""),
+		Index:       func(yield func([]syncs.Entry, error) bool) { yield(p.index, nil) },
+	}
+	for page, err := range syncs.Plan(p.spec.Rules(p.number+1, time.Now()), in) {
+		must(p.T, err)
+		n = page.Next.Findings.OtherModes
+	}
+	return n
+}
+
+func TestOneRunWarnsOfOtherModes(t *testing.T) {
+	for _, ends := range endsWithSFTP {
+		p := newPair(t, ends[0], ends[1])
+		expect := func(when string, want int64) {
+			if got := p.otherModes(); got != want {
+				t.Errorf("%v, %s: %d files have other modes, want %d", ends, when, got, want)
+			}
+		}
+		p.from.put("page", "x")
+		p.from.put("shared", "y")
+		p.from.chmodAll(map[string]fs.FileMode{"shared": 0o664})
+		p.run("page=new", "shared=new")
+		expect("after the first run", 0)
+		p.from.chmodAll(map[string]fs.FileMode{"page": 0o644})
+		expect("after chmod", 1)
+		p.run()
+		expect("after the warning", 0)
+		p.index = nil
+		expect("without an index", 1)
+	}
+}
