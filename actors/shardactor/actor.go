@@ -43,8 +43,9 @@ type shard struct {
 	ownerCheckScheduled bool
 	// began is when this node acquired the shard.
 	began time.Time
-	// sweeping deletes expired transfers.
+	// sweeping deletes expired transfers. deleting means that the last sweep has not ended.
 	sweeping alarm
+	deleting atomic.Bool
 	waking   waking
 	// spawned counts started actors, so that their names are unique.
 	spawned int

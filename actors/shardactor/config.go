@@ -39,6 +39,8 @@ type Config struct {
 	// Verifying is a semaphore that limits how many shards may read the records of unverified
 	// summaries at the same time.
 	Verifying chan struct{}
+	// Sweeping is a semaphore for the shards that delete expired transfers.
+	Sweeping chan struct{}
 
 	// cachedRecords counts the transfers whose created field is set.
 	cachedRecords atomic.Int32

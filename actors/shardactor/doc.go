@@ -39,6 +39,7 @@
 //  6. If a paused transfer has something to do later, the shard wakes it at that time, one transfer after another.
 //  7. When an ended transfer has no work left, its entry becomes its summary, and the shard drops its row.
 //  8. After the retention period, the shard has the ended transfer deleted, at most 16 per second.
+//     At most 32 shards do so at a time.
 //
 // Entities get and lose their actors in the same way, and name the time at which they must be started again.
 //

@@ -106,6 +106,7 @@ func (r *registry) configure(ctx actor.Context) {
 	r.shardConfig = r.cfg.Shards(r.self, ctx.Self())
 	r.shardConfig.Index = r.index
 	r.shardConfig.Verifying = make(chan struct{}, parallelVerifications)
+	r.shardConfig.Sweeping = make(chan struct{}, parallelSweeps)
 	summaries := index.NewSummaries(r.cfg.Records, r.index, r.cfg.StoreOverNetwork)
 	summaries.KeepPacked = r.shardConfig.OnDemand
 	r.summaries = summaries

@@ -1,12 +1,14 @@
 package shardactor
 
 import (
+	"context"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/actors/transferactor"
 	"godwit/transfer"
@@ -22,6 +24,9 @@ const (
 	minSweepInterval = time.Second
 	// sweepRetryDelay is the delay before transfers that should be deleted are checked again.
 	sweepRetryDelay = time.Minute
+	// parallelSweeps is how many shards delete transfers at a time, and sweepTimeout is how long one may hold up the others.
+	parallelSweeps = 32
+	sweepTimeout   = 5 * time.Second
 )
 
 // receiveUpkeep handles messages about transfers that do not run: they are woken, repaired or
@@ -80,17 +85,23 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 	if s.leaving {
 		return
 	}
+	if s.deleting.Load() {
+		s.sweepAt(ctx, time.Now())
+		return
+	}
 	var next time.Time
 	expired := s.expired(time.Now(), msg.crowded, &next)
-	for n, id := range expired {
-		if n == maxSweep {
-			next = time.Now()
-			break
-		}
-		t, _ := s.find(id)
-		// Do not delete a transfer that was retried and has ended again meanwhile.
-		ended := t.entry.Finished().Add(time.Nanosecond)
-		s.deliver(ctx, t, &message.Command{ID: t.entry.ID, Event: transfer.Purge{EndedBefore: ended}}, nil)
+	if len(expired) > maxSweep {
+		expired = expired[:maxSweep]
+		next = time.Now()
+	}
+	if len(expired) > 0 {
+		s.deleting.Store(true)
+		s.scope.Go(ctx, func(c context.Context) any {
+			defer s.deleting.Store(false)
+			s.deleteInTurn(c, expired)
+			return nil
+		})
 	}
 	if again := time.Now().Add(sweepRetryDelay); len(expired) > 0 && (next.IsZero() || next.After(again)) {
 		next = again
@@ -100,8 +111,28 @@ func (s *shard) onSweep(ctx actor.Context, msg *sweep) {
 	}
 }
 
-// expired returns the ids of the expired transfers, and sets next to when the next one expires.
-func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (ids []string) {
+// deleteInTurn waits for the turn of the shard, and has transfers deleted. After a long stop, or with a shorter retention,
+// all shards would otherwise start their actors at once, which takes 500 MiB. See TestFewShardsDeleteAtATime.
+func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) {
+	select {
+	case s.cfg.Sweeping <- struct{}{}:
+		defer func() { <-s.cfg.Sweeping }()
+	case <-ctx.Done():
+		return
+	}
+	var deletions []*actor.Future
+	for _, e := range expired {
+		// Do not delete a transfer that was retried and has ended again meanwhile.
+		purge := transfer.Purge{EndedBefore: e.Finished().Add(time.Nanosecond)}
+		deletions = append(deletions, s.root.RequestFuture(s.self, &message.Command{ID: e.ID, Event: purge}, sweepTimeout))
+	}
+	for _, d := range deletions {
+		_ = d.Wait() // a later sweep retries
+	}
+}
+
+// expired returns the expired transfers, and sets next to when the next one expires.
+func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*index.Entry) {
 	for _, e := range s.cfg.Index.Shard(s.number) {
 		due := s.cfg.Started.Add(e.Expires)
 		switch t := s.transfers[e.ID]; {
@@ -111,12 +142,12 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (ids []str
 			due = t.due(now, s.cfg.Entities.Retention)
 		}
 		if due.Before(now) || (crowded && now.Sub(e.Finished()) > s.cfg.Entities.Retention.Period) {
-			ids = append(ids, e.ID)
+			found = append(found, e)
 		} else if next.IsZero() || due.Before(*next) {
 			*next = due
 		}
 	}
-	return ids
+	return found
 }
 
 // onPurged stops the actor of a deleted transfer.
