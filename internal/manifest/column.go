@@ -20,7 +20,8 @@ func isChosen(f field) bool { return f.chosen && !isMissing(f.value) }
 func (b *builder) narrow(fields []field, chosen field) []field {
 	// Fields such as "md5" do not say which file they describe. That is the one that comes first without the option.
 	main := chosen
-	if slices.ContainsFunc(fields, func(f field) bool { return !f.chosen && (f.role == roleMirror || (f.subject == "" && f.role != roleOther)) }) {
+	isAmbiguous := func(f field) bool { return f.role == roleMirror || (f.subject == "" && f.role != roleOther) }
+	if slices.ContainsFunc(fields, func(f field) bool { return !f.chosen && isAmbiguous(f) }) {
 		if usual := b.usualSources(fields); len(usual) > 0 && !isSameFile(chosen, fields[usual[0]], fields) {
 			main = fields[usual[0]]
 		}

@@ -34,6 +34,8 @@ func TestURLColumnOnlyNarrows(t *testing.T) {
 	check("fastq_ftp", runs, "ftp://h.org/a md5:MD5HEX, ftp://h.org/b md5:OTHERMD5", "the first is line 3")
 	check("Submitted_FTP", runs, "ftp://h.org/s md5:OTHERMD5, ftp://h.org/t md5:MD5HEX", "the first is line 3")
 	check("fastq", runs, "error")
+	check("fastq_ftp", "run\tfastq_ftp\nR2\tNA\n", "error")
+	check("url", "url,destination\nhttp://h/a,s3://b/k", "http://h/a")
 	check("images", "id,images\n1,http://h/a;http://h/b", "http://h/a, http://h/b")
 	check("image", "image,image\nhttp://h/a,http://h/b", "http://h/a|http://h/b")
 
@@ -64,6 +66,8 @@ func TestArraysOfURLs(t *testing.T) {
 	for _, c := range []struct{ column, entry, want, warning string }{
 		{"urls", `"urls": ["http://h/1/a", "http://h/2/a"]`, "http://h/1/a, http://h/2/a", ""},
 		{"urls", `"urls": ["http://h/a", "http://m/a"], "md5": "MD5HEX"`, "http://h/a|http://m/a md5:MD5HEX", ""},
+		{"urls", `"urls": ["http://h/a", "http://m/1/a"], "name": "x"`, "http://h/a|http://m/1/a >x", ""},
+		{"urls", `"urls": ["http://h/1/a", "http://h/2/a"], "name": "x"`, "http://h/1/a, http://h/2/a", `"name"`},
 		{"urls", `"urls": ["http://h/a", "http://h/b"], "md5": "MD5HEX"`, "http://h/a, http://h/b", `"md5"`},
 		{"urls", `"urls": ["http://h/a", "http://h/b"], "name": "x"`, "http://h/a, http://h/b", `"name"`},
 		{"urls", `"urls": ["http://h/a", "http://h/b"], "mirrors": ["http://m/c"]`, "http://h/a, http://h/b", `"mirrors"`},
@@ -85,6 +89,7 @@ func TestBadLineOfJSONLines(t *testing.T) {
 	const good, bad = `{"url": "http://h/a"}` + "\n", `{"url": "http://h/b", "width": NaN}` + "\n"
 	checkOptions(t, Options{}, good+"\n"+bad+good, "http://h/a, http://h/a !3")
 	checkOptions(t, Options{}, bad+bad+good, "http://h/a !1 !2")
+	checkOptions(t, Options{}, "\n// a comment\n"+good+bad, "http://h/a !4")
 	checkOptions(t, Options{URLColumn: "url"}, good+`{"url": "http://h/`, "http://h/a !2")
 	checkOptions(t, Options{}, "{\n  \"files\": [\n"+good+"NaN]}", "error")
 	if _, err := parse(good + bad); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") {
@@ -96,6 +101,9 @@ func TestChecksumFileWithBase(t *testing.T) {
 	const sums = "MD5HEX  ./d/a\nSHA256HEX *b c#1%20\nSHA256 (d:e) = SHA256HEX\nMD5HEX f\nMD5HEX0  g\nh i\n"
 	checkOptions(t, Options{Base: "http://h/v/"}, sums,
 		"http://h/v/d/a md5:MD5HEX, http://h/v/b%20c%231%2520 sha256:SHA256HEX, http://h/v/d:e sha256:SHA256HEX, http://h/v/f md5:MD5HEX, http://h/v/h%20i !5")
+	const signed = "-----BEGIN PGP SIGNED MESSAGE-----\r\nHash: SHA256\r\n\r\nMD5HEX  a\r\nMD5HEX0  b\r\n" +
+		"-----BEGIN PGP SIGNATURE-----\r\n\r\niQIz/BAEB\r\n=Ab0c\r\n-----END PGP SIGNATURE-----\r\n"
+	checkOptions(t, Options{Base: "http://h/"}, signed, "http://h/a md5:MD5HEX !5")
 	checkOptions(t, Options{Base: "s3://b/v"}, "MD5HEX  ./a b", "s3://b/v/a b md5:MD5HEX")
 	checkOptions(t, Options{Base: "http://h/v"}, "MD5HEX  a\nb", "http://h/a md5:MD5HEX, http://h/b", "add a slash")
 	checkOptions(t, Options{Base: "http://h/v"}, "/a\nMD5HEX  http://m/b", "http://h/a, http://m/b md5:MD5HEX")

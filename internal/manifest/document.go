@@ -75,12 +75,15 @@ var listMembers = []string{"files", "urls", "items", "entries"}
 
 // parseJSON reads an array of URLs or objects, which may also be a member of an object, or objects
 // that follow each other, as in JSON Lines.
-func (b *builder) parseJSON(text []byte) error {
+func (b *builder) parseJSON(whole []byte) error {
+	text := withoutComments(whole)
 	list, outer, err := b.readJSON(text)
 	unit := "entry"
 	damaged := err != nil && looksLikeJSONLines(text) // as by Python, which writes NaN
 	if damaged {
 		unit = "line"
+		above, _, _ := bytes.Cut(whole, text)
+		list = make([]json.RawMessage, bytes.Count(above, []byte("\n")))
 		for line := range bytes.Lines(text) {
 			list = append(list, line)
 		}
@@ -117,9 +120,6 @@ func (b *builder) parseJSON(text []byte) error {
 			}
 		}
 		list[i] = nil
-	}
-	if b.options.URLColumn != "" && b.hasSkipped && !b.hasChosen { // the name is probably misspelled
-		return fmt.Errorf("no entry of the list has a URL in the field %.60q", b.options.URLColumn)
 	}
 	return nil
 }

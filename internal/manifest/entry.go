@@ -153,13 +153,15 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 }
 
 // isFurtherURL reports whether a source is a mirror of the first one. The values of one JSON array are different
-// files, unless they share a name and a checksum, as "urls" does in the lists of build tools.
+// files, unless they end in the same name and the entry describes one file, as in the lists of build tools. Only a
+// checksum shows that for two URLs of one server, because "name" may be that of an album.
 func isFurtherURL(f, first field, fields []field) bool {
 	if !f.member || f.label != first.label {
 		return isMirror(f, first)
 	}
 	return f.item == first.item && isMirror(f, first) && slices.ContainsFunc(fields, func(d field) bool {
-		return d.role == roleDigest && d.subject == f.subject && d.column == 0 && d.isBeside(f) && !isMissing(d.value)
+		describes := d.role == roleDigest || ((d.role == roleDest || d.role == roleSize) && place.OriginOf(f.value) != place.OriginOf(first.value))
+		return describes && d.subject == f.subject && d.column == 0 && d.isBeside(f) && !isMissing(d.value)
 	})
 }
 

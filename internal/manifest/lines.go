@@ -38,6 +38,7 @@ func (b *builder) parseLines(text []byte) error {
 	for line := range bytes.SplitSeq(text, []byte("\n")) {
 		lines = append(lines, string(line))
 	}
+	clearSignature(lines)
 	i := p.findHeading(lines)
 	if name := b.options.URLColumn; name != "" && !slices.ContainsFunc(p.columns, b.isURLColumn) {
 		if !p.isSavedList(lines) {
@@ -58,6 +59,16 @@ func (b *builder) parseLines(text []byte) error {
 		i += n
 	}
 	return nil
+}
+
+// clearSignature empties the lines that PGP has put around a signed list, which would be taken for paths.
+func clearSignature(lines []string) {
+	if lines[0] == "-----BEGIN PGP SIGNED MESSAGE-----" {
+		clear(lines[:slices.Index(lines, "")+1])
+		if i := slices.Index(lines, "-----BEGIN PGP SIGNATURE-----"); i >= 0 {
+			clear(lines[i : i+slices.Index(lines[i:], "-----END PGP SIGNATURE-----")+1])
+		}
+	}
 }
 
 // rejectRow rejects the current row because of line n. If that line is an option, the entries of the row are removed,

@@ -98,7 +98,7 @@ func Parse(saved []byte, o Options) (List, error) {
 	case looksLikePrefetchList(text):
 		err = b.parsePrefetchList(text)
 	case looksLikeJSON(withoutComments(text)):
-		err = b.parseJSON(withoutComments(text))
+		err = b.parseJSON(text)
 	case looksLikeHTML(text):
 		err = errors.New("the list is a web page; to download the files of an index page, use get -r")
 	default:
@@ -106,6 +106,9 @@ func Parse(saved []byte, o Options) (List, error) {
 	}
 	if err != nil {
 		return List{}, err
+	}
+	if b.hasSkipped && !b.hasChosen && o.URLColumn != "" { // it is probably the wrong column
+		return List{}, fmt.Errorf("no entry of the list has a URL in %.60q", o.URLColumn)
 	}
 	if b.unreadableSize {
 		for i := range b.Entries {
