@@ -148,7 +148,6 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 
 // follow sends a request and follows its redirects to the final response.
 func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*backend.Response, *errcode.Error) {
-	requested := h.requested
 	for {
 		x, err := c.send(ctx, req, &h)
 		if err != nil {
@@ -159,7 +158,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			h.observe(h.url, status, x.Response.Header)
 		}
 		if !network.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
-			r, e := c.accept(req, &h, x, resourceOf(requested, h.url))
+			r, e := c.accept(req, &h, x, resourceOf(h.requested, h.url))
 			if e != nil && errcode.IsMissing(e) && x.Resent() && h.method == http.MethodGet {
 				// The first request may have taken a file that the server delivers only once.
 				e = network.OpenError(errcode.Errorf(errcode.Reset, "the connection was lost, and the repeated request has found no file"), h.url)
@@ -178,7 +177,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			return nil, network.OpenError(e, h.url)
 		}
 		if h = next; !place.SchemeNamed(h.url.Scheme).OverHTTP() {
-			r, e := c.openFTP(ctx, *req, h, resourceOf(requested, h.url))
+			r, e := c.openFTP(ctx, *req, h, resourceOf(h.requested, h.url))
 			return c.orEarlierMirror(ctx, req, h, r, e)
 		}
 		if _, _, hasLogin := c.loginFor(&h); hasLogin {

@@ -213,7 +213,7 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 		return nil, f
 	}
 	x.Response = resp
-	r := &Reply{URL: target, Status: resp.StatusCode, Header: resp.Header, exchange: x}
+	r := &Reply{URL: target, Status: resp.StatusCode, Header: resp.Header, exchange: x, elsewhere: !network.SameOrigin(home, target)}
 	r.read(x, c.config.StallTimeout)
 	_ = resp.Body.Close()
 	read, left, _ := s.state()

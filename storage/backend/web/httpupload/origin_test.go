@@ -1,9 +1,11 @@
 package httpupload
 
 import (
+	"cmp"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"godwit/internal/network"
@@ -88,4 +90,29 @@ func TestUploadsToAllowedHosts(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestPasswordThatAnAllowedHostRefusesIsSentOnce(t *testing.T) {
+	var logins atomic.Int32
+	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		logins.Add(1)
+		w.WriteHeader(http.StatusUnauthorized)
+	}))
+	defer other.Close()
+	front := httptest.NewServer(http.RedirectHandler(other.URL, http.StatusTemporaryRedirect))
+	defer front.Close()
+	u := newSender(t, outgoing.ProtocolTus, resumabletest.NewTus(t, resumabletest.Options{}), 1000)
+	u.d.URL = front.URL + resumabletest.Path
+	u.d.Outgoing.AllowedHosts = []string{other.URL}
+	u.d.Headers = []place.Header{place.LoginHeader("bob:sesame")}
+	var first int32
+	for range 3 {
+		if _, f := u.once(t.Context()); f == nil || !strings.Contains(f.Err.Message, "Unauthorized at "+other.URL) {
+			t.Fatalf("got %+v, want a refusal that names %s", f, other.URL)
+		}
+		first = cmp.Or(first, logins.Load())
+	}
+	if logins.Load() != first {
+		t.Errorf("the password was sent %d times, want only the %d of the first upload", logins.Load(), first)
+	}
 }

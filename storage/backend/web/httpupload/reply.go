@@ -34,6 +34,8 @@ type Reply struct {
 	// before the response arrived. Left is the number of bytes that were not sent.
 	Broken, sent bool
 	Left         int64
+	// elsewhere means that URL has another origin than the upload.
+	elsewhere bool
 	// exchange has ended.
 	exchange *network.Exchange
 }
@@ -92,6 +94,10 @@ func (r *Reply) Forgotten() *upload.Failure {
 func (r *Reply) Refused() *upload.Failure {
 	e := network.StatusError(r.Status, r.Header, time.Now())
 	switch r.Status {
+	case http.StatusUnauthorized:
+		if r.elsewhere {
+			e.Message += " at " + originOf(r.URL)
+		}
 	case http.StatusRequestEntityTooLarge:
 		e.Code = errcode.UploadTooLarge
 	case http.StatusInsufficientStorage, http.StatusRequestedRangeNotSatisfiable:
