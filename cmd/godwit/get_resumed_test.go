@@ -71,6 +71,9 @@ func TestListTakesOneCommit(t *testing.T) {
 		push('1')
 		var once sync.Once
 		hub.Set(hftest.Faults{Before: func(w http.ResponseWriter, r *http.Request) bool {
+			if r.Header.Get("X-Repo-Commit") != "" {
+				t.Error("the hub was sent the header that is meant for the node")
+			}
 			if strings.HasSuffix(r.URL.Path, "/b.bin") {
 				once.Do(func() { push('2') })
 			}
@@ -80,8 +83,11 @@ func TestListTakesOneCommit(t *testing.T) {
 			}
 			return false
 		}})
-		getWithCode(t, 7, args...)
+		getWithCode(t, 7, append(args, "--save-failed", "failed")...)
 		hub.Set(hftest.Faults{})
+		if name == "here" {
+			getWithCode(t, 0, "-i", "failed", name+"/")
+		}
 		getWithCode(t, 0, args...)
 		expect('1')
 
@@ -104,6 +110,28 @@ func TestListTakesOneCommit(t *testing.T) {
 		getWithCode(t, 0, append([]string{"hf://Org/model/a.bin", filepath.Join(root, name) + "/", "--if-newer"}, flags...)...)
 		getWithCode(t, 7, args...)
 	}
+}
+
+func TestListsThatNeedNoHub(t *testing.T) {
+	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	t.Chdir(t.TempDir())
+	hub := hftest.New(t)
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	t.Setenv("HF_ENDPOINT", hub.URL)
+	commit := hub.Commit(map[string][]byte{"a.bin": []byte("a"), "b.bin": []byte("b")})
+	files := []string{"hf://Org/model/a.bin", "hf://Org/model/b.bin"}
+	getWithCode(t, 0, files...)
+	hub.Set(hftest.Faults{Before: func(w http.ResponseWriter, _ *http.Request) bool {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return true
+	}})
+	getWithCode(t, 0, files...)
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	getWithCode(t, 0, append(files, "--if-exists", "skip")...)
+	getWithCode(t, 0, "hf://Org/model@"+commit+"/a.bin", "hf://Org/model@"+commit+"/b.bin", "pinned/", "--no-start")
 }
 
 // versionedFile serves a file that is filled with a letter. The response with the letter 1 stalls in its middle.
@@ -173,6 +201,31 @@ func TestIfNewerAsksAgainForUnfinishedWork(t *testing.T) {
 			if err := os.Rename("new", name); err != nil {
 				t.Fatal(err)
 			}
+			getWithCode(t, 0, args...)
+			expectFilled(t, name+".copy", '2', size)
+		})
+	}
+
+	// The first command pauses, and the second finds another version.
+	dav := httptest.NewServer(davHandler(root))
+	t.Cleanup(dav.Close)
+	world := newCopyWorld(t)
+	useAzure(t)
+	useGoogle(t)
+	for name, source := range map[string]string{
+		"s3": "s3://bucket/f", "azure": "az://bucket/f", "google": "gs://bucket/f", "webdav": "webdav://" + dav.Listener.Addr().String() + "/dav",
+	} {
+		t.Run(name, func(t *testing.T) {
+			speedtest.Full(t)
+			const size = 4 << 20
+			put := func(letter string) {
+				writeDated(t, "new", strings.Repeat(letter, size), time.Now())
+				world.cp(t, 0, "new", source, "--if-exists", "overwrite")
+			}
+			args := []string{source, name + ".copy", "--if-newer"}
+			put("1")
+			getWithCode(t, 10, append(args, "--limit-rate", "100K", "--timeout", "2s")...)
+			put("2")
 			getWithCode(t, 0, args...)
 			expectFilled(t, name+".copy", '2', size)
 		})

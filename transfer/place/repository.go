@@ -29,6 +29,11 @@ const CommitHeader = "X-Repo-Commit"
 // DefaultRevision is the branch of a URL without a revision.
 const DefaultRevision = "main"
 
+// IsCommit reports whether a revision is the full hash of a commit.
+func IsCommit(revision string) bool {
+	return len(revision) == 40 && strings.Trim(revision, "0123456789abcdef") == ""
+}
+
 // repoTypes are the types of repositories, the default first.
 var repoTypes = []string{"models", "datasets", "spaces"}
 

@@ -3,6 +3,8 @@ package submit
 import (
 	"cmp"
 	"context"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,14 +20,21 @@ import (
 func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Request) {
 	revisions := map[place.RepoPath][]*Request{}
 	for _, want := range all {
-		if place.SchemeOf(want.Source).Repositories && want.isDownload() {
+		if place.SchemeOf(want.Source).Repositories && want.isDownload() && commitIn(want.Options.GetHeaders()) == "" {
 			p, _ := place.ParseRepoPath(want.Source, "") // the request was checked
 			revision := place.RepoPath{Type: p.Type, ID: p.ID, Revision: cmp.Or(p.Revision, place.DefaultRevision)}
 			revisions[revision] = append(revisions[revision], want)
 		}
 	}
+	retries := isTemporary
 	for revision, files := range revisions {
-		commit, err := r.chooseCommit(ctx, s, revision.ID, files)
+		if len(files) == 1 || place.IsCommit(revision.Revision) {
+			continue
+		}
+		commit, err := r.chooseCommit(ctx, s, revision.ID, files, retries)
+		if err != nil { // the other lines of the list must not wait for the hub once for each repository
+			retries = isBusy
+		}
 		var packer Packer
 		for _, want := range files {
 			if err != nil {
@@ -35,26 +44,33 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 				t := want.Message()
 				t.Headers = append(t.Headers, &pb.Header{Name: place.CommitHeader, Value: commit})
 				want.Options = packer.Pack(t).Options
+				if r.FailedFile != "" { // the saved list lacks the finished files, whose commit a retry must take
+					want.Notes = new(want.notes())
+					want.Notes.Text = want.savedText() + "  header=" + place.CommitHeader + ": " + commit + "\n"
+				}
 			}
 		}
 	}
 }
 
-// chooseCommit returns the commit for the files of a revision, or "" for a single file and for a refusal that
+// chooseCommit returns the commit for the files of a revision, or "" if all files are kept, and for a refusal that
 // the transfers will report. A command that keeps earlier downloads stays at their commit.
-func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request) (string, error) {
-	if len(files) == 1 {
-		return "", nil
-	}
+func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
 	if !r.AsksServers && !overwrites(files[0].Options) {
-		if commit, err := begunCommit(ctx, s, repository, files); commit != "" || err != nil {
+		isMissing := func(file *Request) bool {
+			_, err := os.Lstat(localFile(s, file.Message()))
+			return err != nil
+		}
+		// Files that are all in place need no hub, even if their records have expired or name no commit.
+		commit, err := begunCommit(ctx, s, repository, files)
+		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
 			return commit, err
 		}
 	}
 	q := acquirer{session: s, note: r.note}
 	for _, file := range files {
 		var found *pb.InspectSourceResponse
-		err := q.withRetries(ctx, file.Message(), isTemporary, func() (err error) {
+		err := q.withRetries(ctx, file.Message(), retries, func() (err error) {
 			found, err = s.InspectSource(ctx, file.Message(), &pb.InspectSourceRequest{})
 			return err
 		})

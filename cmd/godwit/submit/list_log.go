@@ -123,7 +123,7 @@ func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error
 		w := bufio.NewWriter(g.failed)
 		for _, o := range all {
 			if !o.logged || o.failure() != nil {
-				fmt.Fprint(w, cmp.Or(o.want.notes().Text, manifest.Format(manifest.Entry{URL: o.want.Source})))
+				fmt.Fprint(w, o.want.savedText())
 			}
 		}
 		err := cmp.Or(w.Flush(), g.failed.Close())
@@ -136,6 +136,11 @@ func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error
 		return unwritable(g.err)
 	}
 	return nil
+}
+
+// savedText returns the entry for --save-failed.
+func (r *Request) savedText() string {
+	return cmp.Or(r.notes().Text, manifest.Format(manifest.Entry{URL: r.Source}))
 }
 
 // failureLine describes a failed outcome.

@@ -15,7 +15,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"godwit/internal/network"
@@ -131,7 +130,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 // identify replaces the CDN's description of a file with the hub's description.
 func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get(place.CommitHeader)
-	if !isCommit(commit) {
+	if !place.IsCommit(commit) {
 		return notHub("the response names no commit")
 	}
 	size, ok := network.ParseNumber(header.Get("X-Linked-Size"))
@@ -171,10 +170,6 @@ func (c *Client) identify(ctx context.Context, at backend.Location, file place.R
 	return nil
 }
 
-func isCommit(revision string) bool {
-	return len(revision) == 40 && strings.Trim(revision, "0123456789abcdef") == ""
-}
-
 func revisionOf(p place.RepoPath) string {
 	return url.PathEscape(cmp.Or(p.Revision, place.DefaultRevision))
 }
@@ -189,6 +184,7 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 		return backend.Request{}, e
 	}
 	at.Place = place.Of(endpoint + path)
+	at.Headers = slices.DeleteFunc(slices.Clone(at.Headers), func(h place.Header) bool { return h.Name == place.CommitHeader })
 	if c.config.Token != "" && !slices.ContainsFunc(at.Headers, place.Header.IsAuthorization) {
 		if c.config.Shared {
 			// Drop the caller's headers and network settings. A caller could otherwise capture the
@@ -196,9 +192,9 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 			at.Headers = nil
 			at.Network = at.Network.WithoutRouting()
 		}
-		at.Headers = append(slices.Clip(at.Headers), c.config.login())
+		at.Headers = append(at.Headers, c.config.login())
 	}
-	at.Headers = append(slices.Clip(at.Headers), place.Header{Name: "Accept-Encoding", Value: "identity"})
+	at.Headers = append(at.Headers, place.Header{Name: "Accept-Encoding", Value: "identity"})
 	return at.Request(), nil
 }
 

@@ -45,7 +45,7 @@ func (c *Client) pinRevision(ctx context.Context, at backend.Location) (string, 
 
 // pin replaces the revision of a path with its commit.
 func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath) (place.RepoPath, *errcode.Error) {
-	if isCommit(p.Revision) {
+	if place.IsCommit(p.Revision) {
 		return p, nil
 	}
 	var info struct {
@@ -54,7 +54,7 @@ func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath)
 	if _, e := c.call(ctx, at, p, "/revision/"+revisionOf(p)+"?expand=sha", &info); e != nil {
 		return p, e
 	}
-	if !isCommit(info.SHA) {
+	if !place.IsCommit(info.SHA) {
 		return p, notHub("the response names no commit")
 	}
 	p.Revision = info.SHA
