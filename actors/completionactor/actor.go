@@ -16,6 +16,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/namespace"
 )
 
@@ -103,7 +104,7 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 		a.state.Unsuccessful = nil
 	}
 	a.report(completion.Recovered{})
-	if a.state.Phase.Ended() && time.Now().After(a.ExpiresAt(a.state.Finished)) {
+	if a.state.Phase.Ended() && time.Now().After(a.expiry()) {
 		a.report(completion.Delete{})
 	}
 	return nil
@@ -126,7 +127,17 @@ func (a *aggregator) Idle() (bool, time.Time) {
 	if !a.exists || !a.state.Phase.Ended() {
 		return !a.exists, time.Time{}
 	}
-	return true, a.ExpiresAt(a.state.Finished)
+	return true, a.expiry()
+}
+
+// expiry returns when an ended group is deleted. A program that comes back after a month may still retry its group.
+func (a *aggregator) expiry() time.Time {
+	due := a.ExpiresAt(a.state.Finished)
+	last := a.state.Finished.Add(request.MaxKeep)
+	if a.state.Failed > 0 && a.state.Spec.Labels[request.KeepLabel] == "true" && last.After(due) {
+		return last
+	}
+	return due
 }
 
 func (a *aggregator) apply(ev completion.Event) *errcode.Error {

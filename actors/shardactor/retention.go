@@ -15,7 +15,7 @@ import (
 )
 
 // Ended transfers are kept for Config.Retention, so that users can see their result. They are then
-// deleted by sweeps, and by short-lived nodes when they stop.
+// deleted by sweeps, and by short-lived nodes when they stop. Both spare those with the label request.KeepLabel.
 
 // These constants limit the transfers per sweep and the time between sweeps, so that a node that
 // was down for a long time does not overload its store with deletions.
@@ -141,7 +141,12 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*
 		case t != nil:
 			due = t.due(now, s.cfg.Entities.Retention)
 		}
-		if due.Before(now) || (crowded && now.Sub(e.Finished()) > s.cfg.Entities.Retention.Period) {
+		overdue := due.Before(now) || (crowded && now.Sub(e.Finished()) > s.cfg.Entities.Retention.Period)
+		if overdue && e.IsKept() {
+			overdue = false
+			due = now.Add(s.cfg.Entities.Retention.Period) // it is checked again then
+		}
+		if overdue {
 			found = append(found, e)
 		} else if next.IsZero() || due.Before(*next) {
 			*next = due

@@ -168,6 +168,11 @@ func (e *Entry) Created() time.Time { return timeOf(e.created) }
 // Finished is when the transfer ended, zero while it has not.
 func (e *Entry) Finished() time.Time { return timeOf(e.finished) }
 
+// IsKept reports whether an ended transfer must outlast the retention period, because its program has not seen its end.
+func (e *Entry) IsKept() bool {
+	return !e.acknowledged && request.HasLabel(e.common.Value().labels, request.KeepLabel, "true") && time.Since(e.Finished()) < request.MaxKeep
+}
+
 // NotBefore is when a queued transfer may run, zero for immediately.
 func (e *Entry) NotBefore() time.Time {
 	if e.delay == nil {

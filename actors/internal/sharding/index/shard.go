@@ -127,7 +127,7 @@ func (x *Index) RemoveEntity(at record.Address) {
 	delete(s.entities, at)
 }
 
-// EndedBefore returns the ids of the transfers of a shard that ended before a time.
+// EndedBefore returns the ids of the transfers of a shard that ended before a time, except those that are kept.
 func (x *Index) EndedBefore(shard int, t time.Time) (ids []string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -135,7 +135,7 @@ func (x *Index) EndedBefore(shard int, t time.Time) (ids []string) {
 		return nil
 	}
 	for _, e := range x.unpacked(shard).entries {
-		if e.finished != 0 && e.Finished().Before(t) {
+		if e.finished != 0 && e.Finished().Before(t) && !e.IsKept() {
 			ids = append(ids, e.ID)
 		}
 	}
