@@ -100,7 +100,7 @@ func TestArgumentsAndEnvironmentOfACommand(t *testing.T) {
 	out := "\n" + got.Output
 	for _, want := range []string{
 		"\n<; touch " + mark + ">\n<$(touch " + mark + ")>\n<--flag>\n<a\nb>\n", "\nREGION=eu\n", "\nPATH=/usr/bin:/bin\n",
-		"\nGODWIT_TASK_ID=", "\nGODWIT_TASK_ATTEMPT=1\n", "\n/\n", `"labels":{"a":"$(touch ` + mark + `)\"; --flag"}`,
+		"\nGODWIT_TASK_ID=", "\nGODWIT_GROUP=", "\nGODWIT_TASK_ATTEMPT=1\n", "\n/\n", `"labels":{"a":"$(touch ` + mark + `)\"; --flag"}`,
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is not in %s", want, out)
@@ -112,7 +112,7 @@ func TestArgumentsAndEnvironmentOfACommand(t *testing.T) {
 			variables[name] = true
 		}
 	}
-	for _, known := range []string{"REGION", "PATH", "GODWIT_TASK_ID", "GODWIT_TASK_ATTEMPT", "GODWIT_ATTENTION", "PWD", "OLDPWD", "SHLVL", "_"} { // some are the shell's
+	for _, known := range []string{"REGION", "PATH", "GODWIT_TASK_ID", "GODWIT_TASK_ATTEMPT", "GODWIT_ATTENTION", "GODWIT_GROUP", "PWD", "OLDPWD", "SHLVL", "_"} { // some are the shell's
 		delete(variables, known)
 	}
 	if len(variables) > 0 || strings.Contains(out, "CANARY") {

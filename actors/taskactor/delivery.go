@@ -191,6 +191,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		return
 	}
 	command.Attention = r.attention
+	command.Group = r.group.State.Spec.ID
 	// A number that occurs nowhere else in the event serves as a placeholder for the members.
 	members := r.members
 	marker := fmt.Append(nil, rand.Uint64()|1<<63)

@@ -38,6 +38,8 @@ type Command struct {
 	// Name is the name of the command in the node's configuration, and Task the id of its task.
 	Name, Task string
 	Attempt    int
+	// Group is the id of the task's completion group, or "".
+	Group string
 	// Attention is the code of why the work that the task reports needs attention, or "".
 	Attention errcode.Code
 	Input     io.Reader

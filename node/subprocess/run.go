@@ -30,6 +30,8 @@ type Request struct {
 	// Task and Attempt identify the run; Input is its standard input.
 	Task    string
 	Attempt int
+	// Group is the id of the task's completion group, or "".
+	Group string
 	// Attention is the code of why the work needs attention, or "".
 	Attention errcode.Code
 	Input     io.Reader
@@ -95,6 +97,9 @@ func (p prepared) command(req Request, out *tail) *exec.Cmd {
 	ns, id := namespace.Split(req.Task)
 	env := append(slices.Clone(p.env), "PATH="+searchPath, "GODWIT_TASK_ID="+id, "GODWIT_TASK_ATTEMPT="+strconv.Itoa(req.Attempt))
 	env = append(env, "GODWIT_ATTENTION="+string(req.Attention))
+	if req.Group != "" {
+		env = append(env, "GODWIT_GROUP="+namespace.Plain(req.Group))
+	}
 	if ns != namespace.Default {
 		env = append(env, "GODWIT_TASK_NAMESPACE="+ns)
 	}

@@ -41,9 +41,13 @@ func (a *App) LookupFor(cmd *cobra.Command) func(string) (string, bool) {
 	}
 	// The command of --then gets these variables, and may run godwit. GODWIT_STATUS is then no selection of
 	// transfers, and GODWIT_THEN would make that command run again without end.
-	if _, isTask := a.Lookup("GODWIT_TASK_ID"); isTask {
+	if task, isTask := a.Lookup("GODWIT_TASK_ID"); isTask {
 		ignored[EnvVariable("status")] = true
 		ignored[EnvVariable("then")] = true
+		// The task of a completion group gets the ID of that group, which is no value for --group.
+		if group, _ := a.Lookup(EnvVariable("group")); group != "" && strings.HasPrefix(task, "task_"+group) {
+			ignored[EnvVariable("group")] = true
+		}
 	}
 	return func(name string) (string, bool) {
 		if ignored[name] {
