@@ -5,9 +5,15 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
+	"strings"
 
+	"godwit/client"
 	pb "godwit/protos/godwit/v1"
 )
+
+// maxAdded is how many members a node adds to a group in one call.
+const maxAdded = 10000
 
 // Group says what happens once when all its transfers have ended, with any outcome, even if your program has exited.
 type Group struct {
@@ -19,72 +25,115 @@ type Group struct {
 // StartGroup starts all requests, or none if one is refused. It returns their transfers in the same order.
 func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) ([]*Transfer, error) {
 	g.ID = cmp.Or(g.ID, rand.Text())
-	members := &pb.CreateTransfersRequest{Start: new(false)}
-	queues := map[string]bool{}
+	// The members join afterwards, because a node deletes no member of an open group.
+	members, err := m.createMembers(ctx, g.ID, rs)
+	var fresh []string
+	for _, t := range members {
+		if t.Group == "" {
+			fresh = append(fresh, t.ID)
+			t.Group = g.ID
+		}
+	}
+	if err == nil {
+		err = m.enable(ctx, g, members, fresh)
+	}
+	if err != nil {
+		m.discard(context.WithoutCancel(ctx), fresh)
+		return nil, translate(err)
+	}
+	return members, nil
+}
+
+// createMembers returns a transfer for each request that was accepted. The new ones are idle, and have no group.
+func (m *Manager) createMembers(ctx context.Context, group string, rs []Request) (members []*Transfer, _ error) {
+	var wanted []*pb.Transfer
+	atOnce := max(len(rs), 1)
 	for i, r := range rs {
-		r.ID = cmp.Or(r.ID, fmt.Sprintf("%s.%d", g.ID, i+1)) // a repeated call must find the same members
+		r.ID = cmp.Or(r.ID, fmt.Sprintf("%s.%d", group, i+1)) // a repeated call must find the same members
 		t, err := m.message(r)
+		if err == nil && r.Queue != "" {
+			atOnce = 1 // a node creates the transfers of one call in any order, which would be that of the queue
+			err = m.createQueue(ctx, r.Queue)
+		}
 		if err != nil {
 			return nil, err
 		}
-		t.CompletionGroup = g.ID
-		members.Transfers = append(members.Transfers, t)
-		queues[r.Queue] = true
+		wanted = append(wanted, t)
 	}
-	for name := range queues {
-		if err := m.createQueue(ctx, name); err != nil {
-			return nil, err
+	for part := range slices.Chunk(wanted, atOnce) {
+		results, err := m.client.CreateMany(ctx, &pb.CreateTransfersRequest{Transfers: part, Start: new(false)})
+		for i, result := range results {
+			t := result.GetTransfer()
+			refusal := errorOf("create transfer", part[i].GetId(), result.GetError())
+			if client.CodeOf(refusal) == "id.conflict" {
+				t, refusal = m.findMember(ctx, group, part[i])
+			}
+			if refusal == nil {
+				members = append(members, m.snapshot(t))
+			}
+			err = cmp.Or(err, refusal)
+		}
+		if err != nil {
+			return members, err
 		}
 	}
-	group, err := m.client.CreateCompletionGroup(ctx, g.message())
-	if err != nil {
-		return nil, translate(err)
-	}
-	return m.fill(ctx, group, members)
+	return members, nil
 }
 
-// fill creates the members of a group, and enables it.
-func (m *Manager) fill(ctx context.Context, group *pb.CompletionGroup, members *pb.CreateTransfersRequest) ([]*Transfer, error) {
-	results, err := m.client.CreateMany(ctx, members)
+// findMember repeats a request whose transfer has joined the group since, or a retry of that group.
+func (m *Manager) findMember(ctx context.Context, group string, want *pb.Transfer) (*pb.Transfer, error) {
+	found, err := m.client.Get(ctx, want.GetId())
 	if err != nil {
-		return nil, translate(err)
+		return nil, err
 	}
-	var all []*Transfer
-	older := 0
-	for i, result := range results {
-		if refusal := result.GetError(); refusal != nil {
-			m.discard(ctx, group, results)
-			return nil, errorOf("create transfer", members.GetTransfers()[i].GetId(), refusal)
-		}
-		all = append(all, m.snapshot(result.GetTransfer()))
-		if finish := result.GetTransfer().GetFinishTime(); finish != nil && finish.AsTime().Before(group.GetCreateTime().AsTime()) {
-			older++
-		}
+	if joined := found.GetCompletionGroup(); joined == group || strings.HasPrefix(joined, group+"-r") {
+		want.CompletionGroup = joined
 	}
-	// Members outlast the record of their group until they are acknowledged. That group has already run its command.
-	if older > 0 && older == len(all) {
-		m.discard(ctx, group, nil)
-		return all, nil
-	}
-	if _, err := m.client.EnableCompletionGroup(ctx, group.GetId()); err != nil {
-		return nil, translate(err)
-	}
-	return all, nil
+	return m.client.Create(ctx, want, false) // the node compares the other settings
 }
 
-// discard removes a group that will not be enabled. Transfers would otherwise yield its members, which never end.
-// It ignores errors, because the caller has a result of its own.
-func (m *Manager) discard(ctx context.Context, group *pb.CompletionGroup, members []*pb.CreateTransferResult) {
-	if group.GetEnabled() {
-		return
-	}
-	for _, member := range members {
-		if t := member.GetTransfer(); t.GetStatus() == pb.Transfer_IDLE {
-			_, _ = m.client.Cancel(ctx, t.GetId(), "another member of its group was refused")
-			_ = m.client.Delete(ctx, t.GetId())
+// enable creates a group, adds the members whose IDs are fresh, and enables it.
+func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fresh []string) error {
+	if len(members) > 0 && len(fresh) == 0 {
+		// Members outlast the record of their group until they are acknowledged. That group has run its command.
+		if _, err := m.client.CompletionGroup(ctx, g.ID); client.CodeOf(err) == "completion.not_found" {
+			return nil
 		}
 	}
-	_ = m.client.DeleteCompletionGroup(ctx, group.GetId())
+	if _, err := m.client.CreateCompletionGroup(ctx, g.message()); err != nil {
+		return err
+	}
+	for ids := range slices.Chunk(fresh, maxAdded) {
+		if _, err := m.client.AddTransfers(ctx, g.ID, ids...); err != nil {
+			return err
+		}
+	}
+	// The group starts its members in any order, and the first to start would take the turn of its queue.
+	begun := map[string]bool{"": true}
+	for _, t := range members {
+		if !begun[t.queue] && t.Status == Idle {
+			if _, err := m.client.Start(ctx, t.ID); err != nil {
+				return err
+			}
+		}
+		begun[t.queue] = true
+	}
+	return errorOnly(m.client.EnableCompletionGroup(ctx, g.ID))
+}
+
+// discard removes the transfers that have joined no group. Transfers would otherwise yield them, and they would never
+// end. It ignores errors, because the caller has one to report.
+func (m *Manager) discard(ctx context.Context, ids []string) {
+	for _, id := range ids {
+		t, err := m.client.Get(ctx, id)
+		if err != nil {
+			return
+		}
+		if t.GetStatus() == pb.Transfer_IDLE && t.GetCompletionGroup() == "" {
+			_, _ = m.client.Cancel(ctx, id, "its group was refused")
+			_ = m.client.Delete(ctx, id)
+		}
+	}
 }
 
 func (g Group) message() *pb.CompletionGroup {

@@ -21,7 +21,7 @@ import (
 type Status string
 
 const (
-	Idle      Status = "IDLE"      // its group has not started it yet
+	Idle      Status = "IDLE"      // not started yet; after an interrupted StartGroup, repeat that call, or Cancel
 	Queued    Status = "QUEUED"    // waits for its turn, or for its next attempt
 	Running   Status = "RUNNING"   // moves bytes
 	Paused    Status = "PAUSED"    // by Pause, or by a status in Request.PauseOn

@@ -14,6 +14,7 @@ import (
 	"os"
 
 	"godwit/client"
+	"godwit/embedded/handover"
 	"godwit/node"
 	"godwit/node/config"
 )
@@ -33,6 +34,9 @@ type Options struct {
 	// of that program, and continues after the engine is closed and after this program has exited. That process
 	// exits when no engine is open and all work has ended. Several engines and commands may then share a data folder.
 	Background string
+	// Commands are programs with their arguments, by the name that a completion group has as its Exec. They need
+	// Background, which also shows the notifications of a group for the channel "desktop".
+	Commands map[string][]string
 }
 
 // Engine runs transfers and syncs until it is closed. It is safe for concurrent use.
@@ -41,7 +45,7 @@ type Engine struct {
 	*client.Client
 	// An engine has a keeper if it has Options.Background, and otherwise a node.
 	node   *node.Attachment
-	keeper *keeperNode
+	keeper *handover.Node
 }
 
 // Open starts an engine that keeps its state in dataDir, and creates that folder if necessary. Work that was
@@ -53,6 +57,9 @@ func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 	}
 	if opts == nil {
 		opts = &Options{}
+	}
+	if len(opts.Commands) > 0 && opts.Background == "" {
+		return nil, errors.New("open engine: the option Commands needs the option Background")
 	}
 	e := &Engine{}
 	calls := client.Config{Servers: []string{node.AttachedURL}}
@@ -70,9 +77,9 @@ func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 		e.node, err = node.Attach(ctx, cfg)
 		calls.HTTPClient = untilClosed{e.node}
 	} else {
-		e.keeper, err = joinKeeper(ctx, opts.Background, cfg)
+		e.keeper, err = handover.Join(ctx, opts.Background, cfg, opts.Commands)
 		calls.HTTPClient = e.keeper
-		calls.Intercept = e.handOver
+		calls.Intercept = e.keeper.Intercept
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open engine in %s: %w", dataDir, err)

@@ -81,11 +81,11 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // go command, "x/..." is x and all packages below it; "x/*" leaves x itself out. Every package may
 // import panics.
 var layers = map[string][]string{
-	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
+	"cmd":      {"client", "embedded/handover", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
 	".":        {"client", "protos/godwit/v1"},
 	"examples": {".", "client"},
 	"client":   {"protos/..."},
-	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/errcode"},
+	"embedded": {"client", "node", "node/background", "node/config", "protos/godwit/v1", "transfer/errcode", "transfer/request"},
 	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
 	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/filecopy", "storage/filemove", "storage/filetree", "storage/syncio", "storage/pages", "internal/caller", "internal/hostgate", "internal/invariants", "internal/manifest", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"internal/retry", "protos/..."},

@@ -15,6 +15,7 @@
 // Locks in the [Folder] tell which processes live, because a process id may belong to a zombie or another program.
 //
 //	start.lock        held while a keeper is started or retires, and while tickets are revived
+//	groups.lock       held while the ticket of a completion group is written, and while a keeper looks for its end
 //	KEY.lock          held by the keeper with that key, and has its cgroup
 //	KEY.users         shared by the commands that are about to give this keeper a ticket
 //	tickets/ID.OWNER  OWNER is the key of a keeper, or the reason why the ticket is parked
@@ -54,6 +55,9 @@
 //
 // A keeper exits a second after its last ticket, unless other commands use its node or are about to give it a ticket.
 // It also stays while a task has not finished its first attempt.
+//
+// A program's completion group has one ticket with all its members; see embedded/handover. The keeper enables the group,
+// waits until the node has seen its end, and shows its notification before it runs the shell command.
 //
 // # Crashes and signals
 //

@@ -17,6 +17,7 @@ import (
 const (
 	ticketsFolder = "tickets"
 	startLock     = "start.lock"
+	groupsLock    = "groups.lock"
 	// These follow the key of a keeper.
 	keeperSuffix = ".lock"
 	usersSuffix  = ".users"
@@ -125,11 +126,20 @@ func (f Folder) forget(key string) {
 }
 
 // lockStart waits for the start lock.
-func (f Folder) lockStart(ctx context.Context) (*os.File, error) {
-	stuck := fmt.Errorf("another godwit process holds %s and does not respond", f.path(startLock))
+func (f Folder) lockStart(ctx context.Context) (*os.File, error) { return f.lock(ctx, startLock) }
+
+// LockGroups waits for the lock under which the ticket of a completion group is written, and under which a keeper
+// decides that a group has ended.
+func (f Folder) LockGroups(ctx context.Context) (unlock func(), err error) {
+	lock, err := f.lock(ctx, groupsLock)
+	return func() { release(lock) }, err
+}
+
+func (f Folder) lock(ctx context.Context, name string) (*os.File, error) {
+	stuck := fmt.Errorf("another godwit process holds %s and does not respond", f.path(name))
 	ctx, cancel := context.WithTimeoutCause(ctx, lockTimeout, stuck)
 	defer cancel()
-	return awaitLock(ctx, f.path(startLock))
+	return awaitLock(ctx, f.path(name))
 }
 
 // awaitLock creates a file if necessary, and waits until it has its exclusive lock.

@@ -12,3 +12,6 @@ import (
 func newSession() *syscall.SysProcAttr { return nil }
 func setUmask(fs.FileMode)             {}
 func closeInherited()                  {}
+
+// LeaveTerminal does nothing.
+func LeaveTerminal() {}

@@ -14,6 +14,9 @@ import (
 // newSession detaches a child from the terminal, so that it gets neither Ctrl-C nor SIGHUP.
 func newSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
+// LeaveTerminal does the same for this process. It has no effect on a process that leads its group.
+func LeaveTerminal() { _, _ = unix.Setsid() }
+
 func setUmask(mask fs.FileMode) { unix.Umask(int(mask)) }
 
 // closeInherited closes the descriptors that the command has inherited and passed on. Otherwise ssh, $(…) and

@@ -42,6 +42,8 @@ type Outcome struct {
 	Status, Attention string
 	// Event is the standard input.
 	Event []byte
+	// Announce is called once for a ticket, before its shell command, which may be a window that stays open.
+	Announce func()
 }
 
 // RunThen runs the shell command of a ticket, unless it has run before. If ctx
@@ -53,11 +55,15 @@ func (k *Keeper) RunThen(ctx context.Context, t *Ticket, outcome Outcome) error 
 	if !k.exists(t.Name) {
 		return ErrReplaced
 	}
+	first := !k.BeganThen(t)
 	result, err := awaitLock(ctx, k.thenPath(t.Name))
 	if err != nil {
 		return err
 	}
 	defer result.Close() // the wrapper may still need the lock
+	if first && outcome.Announce != nil {
+		outcome.Announce()
+	}
 	code, err := exitCode(result)
 	if err == nil && code == "" {
 		if err = k.runShell(ctx, t, outcome, result); err == nil {

@@ -31,6 +31,8 @@ type Ticket struct {
 	Dir  string `json:"dir,omitempty"`
 	// Notify asks for a desktop notification at the end.
 	Notify bool `json:"notify,omitempty"`
+	// Group is nil unless the transfers are the members of a completion group. The ticket then has a shell command.
+	Group *Group `json:"group,omitempty"`
 
 	Environment Environment `json:"environment"`
 	Needs       Needs       `json:"needs"`
@@ -43,6 +45,14 @@ type Ticket struct {
 	// Problem says why the ticket is [Waiting] or [Failed], and Since when.
 	Problem string    `json:"problem,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
+}
+
+// Group is a completion group whose end a keeper announces.
+type Group struct {
+	ID string `json:"id"`
+	// Success and Failure are the templates of a desktop notification, or "".
+	Success string `json:"success,omitempty"`
+	Failure string `json:"failure,omitempty"`
 }
 
 // SyncRun is a run of a sync.
@@ -90,6 +100,9 @@ func (n Name) request() string {
 
 func (t *Ticket) newID() string {
 	request := digest(t.Transfers, t.syncNames(), t.Then, t.Dir)
+	if t.Group != nil {
+		request = digest(t.Group.ID) // a repeated call may have added members
+	}
 	return request + "-" + rand.Text()[:12]
 }
 

@@ -2,7 +2,8 @@
 // starts such processes at a login. The comment of package godwit/node/background tells the whole algorithm.
 //
 // Read keep.go first, which has the loop of a keeper. follow.go keeps the work of one ticket going, outage.go repeats
-// it after an outage, and result.go describes how it has ended. This file has the command for a login.
+// it after an outage, and result.go describes how it has ended. group.go adds what a completion group needs, and
+// relay.go serves package godwit. This file has the command for a login.
 //
 // docs/adr/background.md has the reasons for this design.
 //
@@ -26,7 +27,7 @@ import (
 // New makes the command.
 func New(a *cli.App) *cobra.Command {
 	var target session.Target
-	var isKeeper, detach bool
+	var isKeeper, isRelay, detach bool
 	cmd := &cobra.Command{
 		Use:   "background",
 		Short: "Resume all background work",
@@ -45,6 +46,9 @@ Without --detach, the command waits until no such work is left, as a login unit 
 			if isKeeper {
 				return keep(cmd.Context(), a, &target, folder)
 			}
+			if isRelay {
+				return relay(cmd.Context(), a, dataDir)
+			}
 			if !detach {
 				return supervise(cmd.Context(), a, folder)
 			}
@@ -56,6 +60,8 @@ Without --detach, the command waits until no such work is left, as a login unit 
 	cmd.Flags().BoolVar(&detach, "detach", false, "exit at once, and let the work continue in the background")
 	cmd.Flags().BoolVar(&isKeeper, background.KeeperFlag, false, "follow the work that standard input describes")
 	cmd.Flag(background.KeeperFlag).Hidden = true
+	cmd.Flags().BoolVar(&isRelay, "relay", false, "serve the API to the program that writes to standard input")
+	cmd.Flag("relay").Hidden = true
 	return cmd
 }
 

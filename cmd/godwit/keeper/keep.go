@@ -185,6 +185,9 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 			return k.Park(t, background.Waiting, lost)
 		}
 	}
+	if err := k.enableGroup(ctx, t); err != nil {
+		return err
+	}
 	r, err := k.followAndRepeat(ctx, t)
 	switch {
 	case err != nil:
@@ -200,6 +203,9 @@ func (k *keeper) finish(ctx context.Context, t *background.Ticket) error {
 			t.Denied = true
 			return k.Park(t, background.Waiting, lost)
 		}
+	}
+	if fired, err := k.groupHasFired(ctx, t, r); !fired || err != nil {
+		return err // the ticket stays, and is followed again
 	}
 	text := r.String()
 	failure, err := k.runThen(ctx, t, r)
@@ -231,7 +237,11 @@ func (k *keeper) runThen(ctx context.Context, t *background.Ticket, r *result) (
 	if err != nil {
 		return "", err
 	}
-	err = k.RunThen(ctx, t, background.Outcome{Status: r.status(), Attention: r.attention(), Event: event})
+	outcome := background.Outcome{Status: r.status(), Attention: r.attention(), Event: event}
+	if t.Group != nil {
+		outcome.Announce = func() { k.show(ctx, r.notice(t.Group)) }
+	}
+	err = k.RunThen(ctx, t, outcome)
 	if failed, ok := errors.AsType[*background.ThenError](err); ok {
 		return failed.Error(), nil
 	}

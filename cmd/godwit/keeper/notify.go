@@ -15,10 +15,17 @@ import (
 // notifyTimeout bounds the program that shows a notification.
 const notifyTimeout = 10 * time.Second
 
-// tell logs a text. It also shows a desktop notification, if the ticket asks for one and the system has a program for that.
+// tell logs a text. It also shows it, if the ticket asks for that.
 func (k *keeper) tell(ctx context.Context, t *background.Ticket, text string) {
 	k.log("%s", text)
-	if !t.Notify {
+	if t.Notify {
+		k.show(ctx, text)
+	}
+}
+
+// show shows a desktop notification, if the text is not empty and the system has a program for that.
+func (k *keeper) show(ctx context.Context, text string) {
+	if text == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, notifyTimeout)

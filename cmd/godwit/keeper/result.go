@@ -28,6 +28,8 @@ type result struct {
 	syncs     []*pb.Sync
 	// incomplete reports that the command could not record all of its work.
 	incomplete bool
+	// group is the completion group of the ticket, or nil.
+	group *pb.CompletionGroup
 }
 
 // paused reports whether some of the work waits for the user who has paused it.
@@ -115,8 +117,11 @@ func summary(all []submit.Verdict) string {
 	return text
 }
 
-// event returns what a task of a completion group would get, if the work were its members.
-func (r *result) event(id string, now time.Time) ([]byte, error) {
+// members counts the parts of the work by their outcome. A group also remembers members that have been deleted.
+func (r *result) members() *pb.CompletionMembers {
+	if r.group != nil {
+		return r.group.GetMembers()
+	}
 	members := &pb.CompletionMembers{}
 	for _, v := range r.verdicts() {
 		members.Total++
@@ -129,10 +134,15 @@ func (r *result) event(id string, now time.Time) ([]byte, error) {
 			members.Failed++
 		}
 	}
+	return members
+}
+
+// event returns what a task of a completion group would get, if the work were its members.
+func (r *result) event(id string, now time.Time) ([]byte, error) {
 	data, err := json.Marshal(map[string]any{
 		"id":        id,
 		"status":    r.status(),
-		"members":   json.RawMessage(cli.CompactJSON(members)),
+		"members":   json.RawMessage(cli.CompactJSON(r.members())),
 		"transfers": encodeAll(r.transfers),
 		"syncs":     encodeAll(r.syncs),
 	})

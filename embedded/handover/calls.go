@@ -1,4 +1,4 @@
-package embedded
+package handover
 
 import (
 	"context"
@@ -12,27 +12,54 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// handOver makes a call of an engine with [Options.Background], and then gives the keeper a ticket for the work
-// that the call has started.
-func (e *Engine) handOver(ctx context.Context, request proto.Message, call func() (proto.Message, error)) (proto.Message, error) {
-	const op = "hand over to the background"
+const op = "hand over to the background"
+
+// call sends a request to the node.
+type call = func() (proto.Message, error)
+
+// Intercept makes a call, and gives the keeper a ticket for the work that it starts. See [client.Config.Intercept].
+func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	if lasting := needsLastingProcess(request); lasting != "" {
 		message := lasting + " needs a service, or an engine without Options.Background"
 		return nil, &client.Error{Op: op, Code: client.CodeInvalid, Message: message}
 	}
+	switch r := request.(type) {
+	case *pb.CreateCompletionGroupRequest:
+		return n.createGroup(ctx, r, call)
+	case *pb.EnableCompletionGroupRequest:
+		return n.closeGroup(ctx, r.GetId(), r, call)
+	case *pb.RetryCompletionGroupRequest:
+		return n.closeGroup(ctx, r.GetId(), r, call)
+	case *pb.CancelTransferRequest, *pb.BulkTransfersRequest:
+		defer n.settleGroups(context.WithoutCancel(ctx))
+	}
+	return n.start(ctx, request, call)
+}
+
+// start makes a call, and then writes a ticket if the call has started work.
+func (n *Node) start(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	response, err := call()
 	if err != nil {
 		return nil, err
 	}
 	ctx = context.WithoutCancel(ctx) // the work has started, and would stop with the keeper if it got no ticket
-	work := &background.Work{HasSecret: background.RemotesWithSecret(ctx, e.Remote)}
-	if err = e.addStarted(ctx, work, request, response); err == nil && !work.Empty() {
-		err = e.keeper.handover.Commit(ctx, work)
+	work := n.newWork(ctx)
+	if err = n.addStarted(ctx, work, request, response); err == nil && !work.Empty() {
+		err = n.handover.Commit(ctx, work)
 	}
-	if err != nil {
-		return nil, &client.Error{Op: op, Code: string(errcode.StoreUnavailable), Message: err.Error(), Retryable: true, Err: err}
+	return response, handoverError(err)
+}
+
+func (n *Node) newWork(ctx context.Context) *background.Work {
+	return &background.Work{HasSecret: background.RemotesWithSecret(ctx, n.Client.Remote)}
+}
+
+// handoverError describes a failure to use the data folder. It returns nil for nil.
+func handoverError(err error) error {
+	if err == nil {
+		return nil
 	}
-	return response, nil
+	return &client.Error{Op: op, Code: string(errcode.StoreUnavailable), Message: err.Error(), Retryable: true, Err: err}
 }
 
 // needsLastingProcess names what a request asks for that would never happen, because the keeper exits when the
@@ -55,7 +82,7 @@ func needsLastingProcess(request proto.Message) string {
 }
 
 // addStarted adds the work that a request has started.
-func (e *Engine) addStarted(ctx context.Context, work *background.Work, request, response proto.Message) error {
+func (n *Node) addStarted(ctx context.Context, work *background.Work, request, response proto.Message) error {
 	switch request := request.(type) {
 	case *pb.CreateTransferRequest, *pb.StartTransferRequest, *pb.ResumeTransferRequest, *pb.RetryTransferRequest:
 		t := response.(*pb.Transfer)
@@ -74,18 +101,18 @@ func (e *Engine) addStarted(ctx context.Context, work *background.Work, request,
 		changed := response.(*pb.BulkTransfersResponse)
 		if slices.Contains(starts, request.GetAction()) && changed.GetChanged() > 0 {
 			allNamed := int(changed.GetMatched()) == len(changed.GetIds())
-			return e.addProceeding(ctx, work, func(t *pb.Transfer) bool { return !allNamed || slices.Contains(changed.GetIds(), t.GetId()) })
+			return n.addProceeding(ctx, work, func(t *pb.Transfer) bool { return !allNamed || slices.Contains(changed.GetIds(), t.GetId()) })
 		}
 	case *pb.ResumeGroupRequest:
-		return e.addProceeding(ctx, work, func(t *pb.Transfer) bool { return t.GetGroup() == request.GetName() })
+		return n.addProceeding(ctx, work, func(t *pb.Transfer) bool { return t.GetGroup() == request.GetName() })
 	case *pb.EnableCompletionGroupRequest, *pb.RetryCompletionGroupRequest:
 		group := response.(*pb.CompletionGroup)
 		isMember := func(t *pb.Transfer) bool { return t.GetCompletionGroup() == group.GetId() }
 		if group.GetStartOnEnable() {
 			// The group starts its members after its response. One that is still idle would otherwise get no ticket.
-			return e.addProceeding(ctx, work, isMember, pb.Transfer_IDLE)
+			return n.addProceeding(ctx, work, isMember, pb.Transfer_IDLE)
 		}
-		return e.addProceeding(ctx, work, isMember)
+		return n.addProceeding(ctx, work, isMember)
 	}
 	return nil
 }
@@ -98,9 +125,9 @@ func addUnfinished(work *background.Work, state, places *pb.Transfer) {
 
 // addProceeding adds the selected transfers that run, or that will run without a further request. Transfers with
 // a status in starting count as such.
-func (e *Engine) addProceeding(ctx context.Context, work *background.Work, selects func(*pb.Transfer) bool, starting ...pb.Transfer_Status) error {
+func (n *Node) addProceeding(ctx context.Context, work *background.Work, selects func(*pb.Transfer) bool, starting ...pb.Transfer_Status) error {
 	statuses := append([]pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}, starting...)
-	for t, err := range e.List(ctx, &pb.ListTransfersRequest{Statuses: statuses}) {
+	for t, err := range n.Client.List(ctx, &pb.ListTransfersRequest{Statuses: statuses}) {
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,182 @@
+package handover
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/node/background"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// A node without a configuration has neither commands nor channels. A completion group therefore keeps the name of its
+// command and the texts of its notification in these labels, which its retry inherits, and a keeper acts on them.
+const (
+	runLabel     = "godwit/run"
+	successLabel = "godwit/success"
+	failureLabel = "godwit/failure"
+)
+
+// desktop is the channel of the notifications that a keeper shows.
+const desktop = "desktop"
+
+// shellCommands returns each command in the syntax of a shell.
+func shellCommands(commands map[string][]string) (map[string]string, error) {
+	all := map[string]string{}
+	for name, words := range commands {
+		if len(words) == 0 {
+			return nil, fmt.Errorf("the command %q names no program", name)
+		}
+		program, err := exec.LookPath(words[0])
+		if err == nil {
+			program, err = filepath.Abs(program)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("the command %q: %w", name, err)
+		}
+		for _, word := range append([]string{program}, words[1:]...) {
+			all[name] += " '" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return all, nil
+}
+
+func isForDesktop(n *pb.Notification) bool { return n.GetChannel() == desktop }
+
+func refuseGroup(g *pb.CompletionGroup, code errcode.Code, message string) error {
+	return &client.Error{Op: "hand over completion group", ID: g.GetId(), Code: string(code), Message: message}
+}
+
+// createGroup creates a group with labels in place of its command and its desktop notification.
+func (n *Node) createGroup(ctx context.Context, req *pb.CreateCompletionGroupRequest, call call) (proto.Message, error) {
+	g := proto.CloneOf(req.GetCompletionGroup())
+	at := slices.IndexFunc(g.GetNotifications(), isForDesktop)
+	switch {
+	case g.GetExec() == "" && at < 0:
+		return call()
+	case g.GetPolicy() > pb.CompletionGroup_ALL_FINISHED, g.GetAutoEnableAfter() != nil:
+		return nil, refuseGroup(g, errcode.Field, "a command or a desktop notification with a policy or auto_enable_after needs a service")
+	case slices.ContainsFunc(g.GetNotifications()[at+1:], isForDesktop):
+		return nil, refuseGroup(g, errcode.Template, "a group has one desktop notification")
+	}
+	texts := map[string]string{runLabel: g.GetExec()}
+	if at >= 0 {
+		texts[successLabel] = g.GetNotifications()[at].GetSuccess()
+		texts[failureLabel] = g.GetNotifications()[at].GetFailure()
+	}
+	for _, label := range []string{successLabel, failureLabel} {
+		if _, err := (request.Notice{}).Render(texts[label]); err != nil {
+			return nil, refuseGroup(g, err.Code, err.Message)
+		}
+	}
+	maps.Copy(texts, g.GetLabels())
+	g.Labels = texts
+	g.Exec = ""
+	g.Notifications = slices.DeleteFunc(g.GetNotifications(), isForDesktop)
+	if err := n.checkCommand(g); err != nil {
+		return nil, err
+	}
+	if req.GetAgain() {
+		return n.Client.CreateCompletionGroupAgain(ctx, g)
+	}
+	return n.Client.CreateCompletionGroup(ctx, g)
+}
+
+func (n *Node) checkCommand(g *pb.CompletionGroup) error {
+	if name := g.GetLabels()[runLabel]; name != "" && n.commands[name] == "" {
+		return refuseGroup(g, errcode.Command, fmt.Sprintf("Options.Commands has no command %q", name))
+	}
+	return nil
+}
+
+// closeGroup makes a call that enables the group with an id, or that creates its retry. If the group has a command or a
+// desktop notification, only one ticket for it is ever finished (TestGroupEndsOnce).
+func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, call call) (proto.Message, error) {
+	unlock, err := n.folder().LockGroups(ctx)
+	if err != nil {
+		return nil, handoverError(err)
+	}
+	defer unlock()
+	g, err := n.Client.CompletionGroup(ctx, id)
+	if _, labeled := g.GetLabels()[runLabel]; err == nil && !labeled {
+		return n.start(ctx, req, call)
+	}
+	if err == nil {
+		err = n.checkCommand(g)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if _, retries := req.(*pb.RetryCompletionGroupRequest); retries {
+		return n.retryGroup(ctx, call)
+	}
+	// The ticket comes first, and its keeper enables the group too, so a crash cannot come between the two. An enabled
+	// group gets no other ticket. Otherwise a program that repeats its calls at each start would start itself for ever.
+	if !g.GetEnabled() {
+		if err := n.commitGroup(ctx, g); err != nil {
+			return nil, err
+		}
+	}
+	return call()
+}
+
+// retryGroup makes a call that creates the retry of a group, or that finds the retry which an earlier call has created.
+func (n *Node) retryGroup(ctx context.Context, call call) (proto.Message, error) {
+	began := time.Now()
+	response, err := call()
+	if err != nil {
+		return nil, err
+	}
+	g := response.(*pb.CompletionGroup)
+	if HasFired(g) && g.GetCreateTime().AsTime().Before(began) {
+		return g, nil
+	}
+	return g, n.commitGroup(context.WithoutCancel(ctx), g)
+}
+
+// HasFired reports whether a completion group has seen the end of all its members.
+func HasFired(g *pb.CompletionGroup) bool {
+	return g.GetStatus() != pb.CompletionGroup_OPEN && g.GetStatus() != pb.CompletionGroup_ENABLED
+}
+
+// commitGroup writes the ticket of a group, in place of any earlier one.
+func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup) error {
+	labels := g.GetLabels()
+	work := n.newWork(ctx)
+	work.Group = &background.Group{ID: g.GetId(), Success: labels[successLabel], Failure: labels[failureLabel]}
+	// The variables are those of a service's task. An ID needs no quotes. Without a program, the command does nothing,
+	// but still keeps the ticket through a pause.
+	work.Then = fmt.Sprintf("unset NETRC; GODWIT_GROUP=%[1]s GODWIT_TASK_ID=task_%[1]s-$GODWIT_TASK_ID%s", g.GetId(), n.commands[labels[runLabel]])
+	work.Dir = "/"
+	for t, err := range n.Client.List(ctx, &pb.ListTransfersRequest{CompletionGroup: g.GetId()}) {
+		if err != nil {
+			return err
+		}
+		work.AddTransfer(t.GetId(), t)
+	}
+	if work.Empty() {
+		return refuseGroup(g, errcode.Members, "a group with a command or a desktop notification needs a member")
+	}
+	return handoverError(n.handover.Commit(ctx, work))
+}
+
+// settleGroups finishes the groups whose tickets were parked by a pause, and whose members have ended since. A keeper
+// does so when it has followed a resumed member to its end, but it follows no member that is canceled during its pause.
+func (n *Node) settleGroups(ctx context.Context) {
+	n.revive(ctx, func(t *background.Ticket) bool {
+		return t.Group != nil && t.Owner == background.Paused && !slices.ContainsFunc(t.Transfers, func(id string) bool {
+			member, err := n.Client.Get(ctx, id)
+			return err == nil && !client.Terminal(member.GetStatus())
+		})
+	})
+}

@@ -1,0 +1,253 @@
+package godwit
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"godwit/client"
+	"godwit/embedded"
+	"godwit/node/background"
+	pb "godwit/protos/godwit/v1"
+)
+
+// group returns a group whose texts begin with the folder of the world.
+func (w *world) group(run string) Group {
+	return Group{ID: "album", Run: run, Success: w.dir + " {total} ready", Failure: w.dir + " {id} lacks {failed}+{canceled}"}
+}
+
+// startAlbum starts a group of two downloads, the second from a path of the server.
+func (w *world) startAlbum(m *Manager, run, second string) []*Transfer {
+	w.Helper()
+	members, err := m.StartGroup(w.ctx, w.group(run), w.get("/file", "a"), w.get(second, "b"))
+	check(w.T, err)
+	return members
+}
+
+// ends returns the runs of commands and the notifications so far.
+func (w *world) ends() (runs, shown string) {
+	for line := range strings.Lines(readFile(bin + "/shown")) {
+		if text, ours := strings.CutPrefix(line, w.dir+" "); ours {
+			shown += text
+		}
+	}
+	return strings.ReplaceAll(readFile(w.dir+"/runs"), " it's $1\n", "\n"), shown
+}
+
+func (w *world) awaitRuns(n int) {
+	w.Helper()
+	w.await("a run of the command", func() bool { return strings.Count(readFile(w.dir+"/runs"), "\n") >= n })
+}
+
+func (w *world) wantEnds(wantRuns, wantShown string) {
+	w.Helper()
+	w.awaitQuiet()
+	if runs, shown := w.ends(); runs != wantRuns || shown != wantShown {
+		w.Errorf("got the runs %q and the notifications %q, want %q and %q", runs, shown, wantRuns, wantShown)
+	}
+}
+
+// pause pauses a member, and waits until the keeper has parked the ticket of its group.
+func (w *world) pause(member *Transfer) {
+	w.Helper()
+	check(w.T, member.Pause(w.ctx))
+	w.await("the parking of the ticket", func() bool {
+		return len(must(filepath.Glob(w.dir+"/state/background/tickets/*."+background.Paused))) > 0
+	})
+}
+
+func (w *world) awaitRequest() {
+	w.Helper()
+	w.await("the request", func() bool { return w.held.Load() > 0 })
+}
+
+func TestGroupEndsOnce(t *testing.T) {
+	// Each case begins while the second member waits for the server.
+	for name, meanwhile := range map[string]func(*world, *Manager, *Transfer){
+		"exit": func(*world, *Manager, *Transfer) {},
+		"repeat": func(w *world, m *Manager, _ *Transfer) {
+			w.startAlbum(m, "finish", "/held")
+			other := w.open()
+			w.startAlbum(other, "finish", "/held")
+			other.Close()
+		},
+		"pause": func(w *world, m *Manager, held *Transfer) {
+			w.pause(held)
+			m.Close()
+			w.wantEnds("", "")
+			next := w.open()
+			check(w.T, must(next.Get(w.ctx, held.ID)).Resume(w.ctx))
+			next.Close()
+		},
+		"killed keeper": func(w *world, m *Manager, held *Transfer) {
+			w.signal(syscall.SIGKILL, "--keeper")
+			must(m.Get(w.ctx, held.ID))
+		},
+		"killed relay": func(w *world, m *Manager, held *Transfer) {
+			w.signal(syscall.SIGKILL, "--relay")
+			must(m.Get(w.ctx, held.ID))
+		},
+		"power loss": func(w *world, m *Manager, _ *Transfer) {
+			m.Close()
+			w.signal(syscall.SIGKILL, "")
+			w.open().Close()
+		},
+		"shutdown": func(w *world, m *Manager, _ *Transfer) {
+			w.signal(syscall.SIGTERM, "")
+			w.open().Close()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			m := w.open()
+			members := w.startAlbum(m, "finish", "/held")
+			w.awaitRequest()
+			meanwhile(w, m, members[1])
+			m.Close()
+			w.release()
+			w.wantEnds("album COMPLETED\n", "2 ready\n")
+			if got := readFile(w.dir+"/a") + readFile(w.dir+"/b"); got != content+content {
+				t.Errorf("the files have %q", got)
+			}
+		})
+	}
+}
+
+func TestGroupOfAnEngineEndsOnce(t *testing.T) {
+	w := newWorld(t)
+	engine := must(embedded.Open(w.ctx, w.dir+"/state", &embedded.Options{Background: "godwit", Commands: w.commands()}))
+	w.startAlbum(New(engine.Client), "finish", "/held")
+	check(t, engine.Close())
+	w.release()
+	w.wantEnds("album COMPLETED\n", "2 ready\n")
+}
+
+// TestCancelEndsAPausedGroup also covers a group with a notification alone.
+func TestCancelEndsAPausedGroup(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	members := w.startAlbum(m, "", "/held")
+	w.pause(members[1])
+	check(t, members[1].Cancel(w.ctx))
+	w.await("the notification", func() bool {
+		_, shown := w.ends()
+		return shown != ""
+	})
+	m.Close()
+	w.wantEnds("", "album lacks 0+1\n")
+}
+
+// TestStartedProgramDoesNotStartItself kills the keeper while the command runs, and then acts as that command.
+func TestStartedProgramDoesNotStartItself(t *testing.T) {
+	w := newWorld(t)
+	first := w.open()
+	w.startAlbum(first, "stay", "/file")
+	first.Close()
+	w.awaitRuns(1)
+	if _, shown := w.ends(); shown == "" {
+		t.Error("the notification waits for the command")
+	}
+	w.signal(syscall.SIGKILL, "")
+	m := w.open()
+	w.startAlbum(m, "stay", "/file")
+	check(t, os.WriteFile(w.dir+"/go", nil, 0o600))
+
+	// The record of the group expires, but not those of its members.
+	w.await("the removal of the ticket", func() bool { return len(must(os.ReadDir(w.dir+"/state/background/tickets"))) == 0 })
+	check(t, m.Client().DeleteCompletionGroup(w.ctx, "album"))
+	w.startAlbum(m, "stay", "/file")
+	m.Close()
+	w.wantEnds("album COMPLETED\n", "2 ready\n")
+}
+
+func TestRetriedGroupEndsOnceMore(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	w.startAlbum(m, "finish", "/flaky")
+	w.awaitRuns(1)
+	w.release()
+	check(t, m.RetryGroup(w.ctx, "album"))
+	w.awaitRuns(2)
+	check(t, m.RetryGroup(w.ctx, "album"))
+	if got := w.startAlbum(m, "finish", "/flaky")[1]; got.Status != Completed || got.Group != "album-r1" {
+		t.Errorf("a repeated StartGroup finds %+v", got)
+	}
+	m.Close()
+	w.wantEnds("album FAILED\nalbum-r1 COMPLETED\n", "album lacks 1+0\n1 ready\n")
+}
+
+func TestGroupKeepsTheOrderOfAQueue(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	var requests []Request
+	var want []string
+	for _, id := range strings.Fields("h g f e d c b a") {
+		requests = append(requests, Request{ID: id, URL: w.url + "/held?" + id, Path: w.dir + "/" + id, Queue: "playlist"})
+		want = append(want, id)
+	}
+	must(m.StartGroup(w.ctx, Group{}, requests...))
+	w.awaitRequest()
+	if got := must(m.Client().Group(w.ctx, "playlist")).GetMembers().GetOrder(); !slices.Equal(got, want) {
+		t.Errorf("the queue has the order %v", got)
+	}
+	w.await("the start of the first transfer", func() bool { return must(m.Get(w.ctx, "h")).Status == Running })
+}
+
+// TestKeeperEnablesAGroup leaves a ticket as a relay does that dies before it has enabled the group.
+func TestKeeperEnablesAGroup(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	must(m.Client().CreateCompletionGroup(w.ctx, w.group("finish").message()))
+	member := must(m.message(w.get("/file", "a")))
+	member.CompletionGroup = "album"
+	id := must(m.Client().Create(w.ctx, member, false)).GetId()
+	m.Close()
+	machine := strings.TrimSpace(readFile("/etc/machine-id"))
+	ticket := `{"transfers": ["` + id + `"], "then": "echo ran >runs", "dir": "` + w.dir + `", "group": {"id": "album"},
+		"environment": {"machine": "` + machine + `", "umask": 18}}`
+	check(t, os.WriteFile(w.dir+"/state/background/tickets/a-b.gone", []byte(ticket), 0o600))
+	w.open().Close()
+	w.wantEnds("ran\n", "")
+}
+
+func TestRefusedGroupStartsNothing(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	good := w.get("/file", "a")
+	for code, start := range map[string]func() ([]*Transfer, error){
+		"exec.unknown":     func() ([]*Transfer, error) { return m.StartGroup(w.ctx, Group{Run: "nothing"}, good) },
+		"template.invalid": func() ([]*Transfer, error) { return m.StartGroup(w.ctx, Group{Success: "{nothing}"}, good) },
+		"label.invalid": func() ([]*Transfer, error) {
+			return m.StartGroup(w.ctx, Group{Success: strings.Repeat("a", 257)}, good)
+		},
+		"members.invalid": func() ([]*Transfer, error) { return m.StartGroup(w.ctx, Group{Run: "finish"}) },
+		"url.scheme": func() ([]*Transfer, error) {
+			return m.StartGroup(w.ctx, w.group("finish"), good, Request{URL: "nothing://a/b", Path: w.dir + "/b"})
+		},
+	} {
+		if _, err := start(); client.CodeOf(err) != code {
+			t.Errorf("got %v, want the code %s", err, code)
+		}
+	}
+	w.startAlbum(m, "finish", "/file")
+	for code, requests := range map[string][]Request{
+		"id.conflict":        {w.get("/other", "a")},
+		"completion.enabled": {good, w.get("/file", "b"), w.get("/file", "c")},
+	} {
+		if _, err := m.StartGroup(w.ctx, w.group("finish"), requests...); client.CodeOf(err) != code {
+			t.Errorf("other members of the same group: got %v, want the code %s", err, code)
+		}
+	}
+	quorum := &pb.CompletionGroup{Exec: "finish", Policy: pb.CompletionGroup_QUORUM, Quorum: 1}
+	if _, err := m.Client().CreateCompletionGroup(w.ctx, quorum); client.CodeOf(err) != "field.unsupported" {
+		t.Errorf("a group with a quorum got %v", err)
+	}
+	if got := w.unacknowledged(m); got != "album.1 album.2" {
+		t.Errorf("Transfers yields %q", got)
+	}
+	m.Close()
+	w.wantEnds("album COMPLETED\n", "2 ready\n")
+}

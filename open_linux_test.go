@@ -1,0 +1,119 @@
+package godwit
+
+import (
+	"bytes"
+	"debug/buildinfo"
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"godwit/internal/speedtest"
+	"godwit/transfer/request"
+)
+
+func TestOpenExplainsItsFailure(t *testing.T) {
+	w := newWorld(t)
+	// The script is written by another process, because a fork of this one could keep it open for writing.
+	old := w.dir + "/old"
+	check(t, exec.Command("sh", "-c", `printf '#!/bin/sh\necho unknown flag >&2; exit 2\n' >"$0"; chmod +x "$0"`, old).Run())
+	for program, want := range map[string]error{old: ErrOutdated, w.dir + "/none": exec.ErrNotFound, "no-godwit": exec.ErrNotFound} {
+		if _, err := Open(w.ctx, w.dir+"/state", &Options{Program: program}); !errors.Is(err, want) {
+			t.Errorf("with the program %s: got %v, want %v", program, err, want)
+		}
+	}
+	if _, err := Open(w.ctx, old+"/state", nil); err == nil || errors.Is(err, ErrOutdated) || !strings.Contains(err.Error(), "not a directory") {
+		t.Errorf("with a folder below a file: %v", err)
+	}
+	if _, err := Open(w.ctx, w.dir+"/state", &Options{Commands: map[string][]string{"a": {"no-program"}}}); err == nil || !strings.Contains(err.Error(), "no-program") {
+		t.Errorf("with a command that does not exist: %v", err)
+	}
+}
+
+func TestTransferOutlastsItsManager(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	r := w.get("/held", "a")
+	r.Path = must(filepath.Rel(must(os.Getwd()), r.Path))
+	id := must(m.Start(w.ctx, r)).ID
+	if relay := w.processes("--relay")[0]; must(syscall.Getpgid(relay)) == syscall.Getpgrp() {
+		t.Error("Ctrl-C would end the relay")
+	}
+	check(t, m.Close())
+	if _, err := m.Get(w.ctx, id); !errors.Is(err, http.ErrServerClosed) {
+		t.Errorf("a call after Close got %v", err)
+	}
+	w.release()
+	w.awaitQuiet()
+	if got := readFile(w.dir + "/a"); got != content {
+		t.Errorf("the file has %q", got)
+	}
+	next := w.open()
+	if got := w.unacknowledged(next); got != id {
+		t.Errorf("Transfers yields %q, want %q", got, id)
+	}
+	if got := must(next.Client().Get(w.ctx, id)).GetLabels(); got[request.KeepLabel] != "true" {
+		t.Errorf("with the labels %v, the transfer expires after a week", got)
+	}
+}
+
+// TestRelayForwardsUnknownFields expects the refusal of the node. A relay that dropped the field would get none.
+func TestRelayForwardsUnknownFields(t *testing.T) {
+	w := newWorld(t)
+	relay := &http.Client{Transport: w.open().relay.transport}
+	for method, body := range map[string]string{
+		"TransferService/CreateTransfer":          `{"transfer": {"future": 1, "source": {"url": "` + w.url + `"}, "destination": {"url": "file://` + w.dir + `/a"}}}`,
+		"CompletionService/CreateCompletionGroup": `{"completionGroup": {"future": 1, "exec": "finish"}}`,
+	} {
+		response := must(relay.Post("http://localhost/godwit.v1."+method, "application/json", strings.NewReader(body)))
+		got := string(must(io.ReadAll(response.Body)))
+		response.Body.Close()
+		if response.StatusCode != http.StatusBadRequest || !strings.Contains(got, "future") {
+			t.Errorf("%s: got %s %s", method, response.Status, got)
+		}
+	}
+}
+
+func TestApplicationIsSmall(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	dir := t.TempDir()
+	root := must(os.Getwd())
+	module, requirements, _ := strings.Cut(readFile("go.mod"), "\n")
+	module = strings.TrimPrefix(module, "module ")
+	for name, text := range map[string]string{
+		"go.mod": "module example.org/app\n" + requirements + "require " + module + " v0.0.0\nreplace " + module + " => " + root + "\n",
+		"go.sum": readFile("go.sum"),
+		"main.go": `package main
+			import ("context"; "fmt"; "` + module + `")
+			func main() {
+				m, _ := godwit.Open(context.Background(), "state", nil)
+				fmt.Println(m.StartGroup(context.Background(), godwit.Group{}, godwit.Request{}))
+			}`,
+	} {
+		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	// The flags of the environment must not strip the program.
+	if output, err := exec.Command("go", "build", "-C", dir, "-ldflags=", "-o", "app").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	size := must(os.Stat(dir + "/app")).Size()
+	modules := len(must(buildinfo.ReadFile(dir + "/app")).Deps)
+	t.Logf("the application has %.1f MiB, and links %d modules", float64(size)/(1<<20), modules)
+	if size > 20<<20 || modules > 5 {
+		t.Error("the limits are 20 MiB and 5 modules")
+	}
+}
+
+func TestDocumentationIsShort(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	if lines := bytes.Count(must(exec.Command("go", "doc", "-all", ".").Output()), []byte("\n")); lines > 200 {
+		t.Errorf("go doc -all prints %d lines, want at most 200", lines)
+	}
+}

@@ -1,0 +1,197 @@
+package godwit
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"godwit/internal/cloudtest"
+	"godwit/internal/speedtest"
+)
+
+const content = "the content of every file"
+
+// bin is first in $PATH. It has the godwit program, and a notify-send that appends its text to the file "shown" there.
+var bin string
+
+func TestMain(m *testing.M) {
+	bin = must(os.MkdirTemp("", "godwit-bin-"))
+	defer os.RemoveAll(bin)
+	for _, variable := range cloudtest.Environ(nil, "PATH="+bin+":"+os.Getenv("PATH")) {
+		name, value, _ := strings.Cut(variable, "=")
+		os.Setenv(name, value)
+	}
+	speedtest.Parallel(8)
+	m.Run()
+}
+
+var build = sync.OnceValues(func() ([]byte, error) {
+	if err := os.WriteFile(bin+"/notify-send", []byte("#!/bin/sh\necho \"$4\" >>"+bin+"/shown\n"), 0o700); err != nil {
+		return nil, err
+	}
+	return exec.Command("go", "build", "-o", bin, "./cmd/godwit").CombinedOutput()
+})
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// world is the folder of an application, and a web server. The server responds to /status/N with that status, and to
+// a PUT or POST with its body. Until release is called, /held waits and /flaky is missing.
+type world struct {
+	*testing.T
+	ctx      context.Context
+	dir, url string
+	release  func()
+	// held counts the requests for /held.
+	held atomic.Int32
+}
+
+func newWorld(t *testing.T) *world {
+	speedtest.Slow(t)
+	if output, err := build(); err != nil {
+		t.Fatalf("building godwit: %v\n%s", err, output)
+	}
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	t.Cleanup(cancel)
+	released, release := context.WithCancel(ctx)
+	w := &world{T: t, ctx: ctx, dir: speedtest.MemoryDir(t), release: release}
+	server := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+		status, isStatus := strings.CutPrefix(r.URL.Path, "/status/")
+		switch {
+		case isStatus:
+			rw.WriteHeader(must(strconv.Atoi(status)))
+			return
+		case r.Method == http.MethodPut, r.Method == http.MethodPost:
+			body, _ := io.ReadAll(r.Body)
+			rw.Write(append([]byte(r.Method+" "+r.Header.Get("X-Test")+" "), body...))
+			return
+		case r.URL.Path == "/flaky" && released.Err() == nil:
+			http.NotFound(rw, r)
+			return
+		case r.URL.Path == "/held":
+			w.held.Add(1)
+			select {
+			case <-released.Done():
+			case <-r.Context().Done():
+			}
+		}
+		http.ServeContent(rw, r, "", time.Unix(1e9, 0), strings.NewReader(content))
+	}))
+	t.Cleanup(server.Close)
+	w.url = server.URL
+	t.Cleanup(func() {
+		w.signal(syscall.SIGKILL, "")
+		if t.Failed() {
+			t.Logf("the background log:\n%s", readFile(w.dir+"/state/background/log"))
+		}
+	})
+	return w
+}
+
+func readFile(path string) string {
+	text, _ := os.ReadFile(path)
+	return string(text)
+}
+
+// commands has "finish", which appends a line to the file "runs", and "stay", which then waits for the file "go".
+func (w *world) commands() map[string][]string {
+	const record = `echo "$GODWIT_GROUP $GODWIT_STATUS $1" >>"$0/runs"`
+	return map[string][]string{
+		"finish": {"sh", "-c", record, w.dir, "it's $1"},
+		"stay":   {"sh", "-c", record + `; until [ -e "$0/go" ] || [ ! -d "$0" ]; do sleep 0.05; done`, w.dir, "it's $1"},
+	}
+}
+
+func (w *world) open() *Manager {
+	m := must(Open(w.ctx, w.dir+"/state", &Options{Commands: w.commands()}))
+	w.Cleanup(func() { m.Close() })
+	return m
+}
+
+// processes returns the keepers and relays of the world whose command lines contain a word.
+func (w *world) processes(word string) (pids []int) {
+	for _, path := range must(filepath.Glob("/proc/[0-9]*/cmdline")) {
+		if line := readFile(path); strings.HasSuffix(line, "--data-dir\x00"+w.dir+"/state\x00") && strings.Contains(line, word) {
+			pids = append(pids, must(strconv.Atoi(filepath.Base(filepath.Dir(path)))))
+		}
+	}
+	return pids
+}
+
+// signal sends a signal to those processes, and waits until they have exited.
+func (w *world) signal(sig syscall.Signal, word string) {
+	pids := w.processes(word)
+	for _, pid := range pids {
+		syscall.Kill(pid, sig)
+	}
+	for _, pid := range pids {
+		w.await("the exit of a process", func() bool { return readFile("/proc/"+strconv.Itoa(pid)+"/cmdline") == "" })
+	}
+}
+
+func (w *world) await(what string, done func() bool) {
+	w.Helper()
+	tick := time.NewTicker(25 * time.Millisecond)
+	defer tick.Stop()
+	for !done() {
+		select {
+		case <-tick.C:
+		case <-w.ctx.Done():
+			w.Fatalf("%s has not happened", what)
+		}
+	}
+}
+
+// awaitQuiet waits until the background has nothing left to do. No manager may be open.
+func (w *world) awaitQuiet() {
+	w.Helper()
+	w.await("the exit of the background process", func() bool { return len(w.processes("")) == 0 })
+}
+
+// get is the request for a download from a path of the server to a file.
+func (w *world) get(path, name string) Request {
+	return Request{URL: w.url + path, Path: w.dir + "/" + name}
+}
+
+// run starts a transfer and waits for its end.
+func (w *world) run(m *Manager, r Request) (*Transfer, error) {
+	t, err := m.Start(w.ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return t.Wait(w.ctx)
+}
+
+// unacknowledged returns the IDs that Transfers yields, sorted.
+func (w *world) unacknowledged(m *Manager) string {
+	var ids []string
+	for t, err := range m.Transfers(w.ctx) {
+		ids = append(ids, must(t, err).ID)
+	}
+	slices.Sort(ids)
+	return strings.Join(ids, " ")
+}
