@@ -150,12 +150,7 @@ func IsWork(ctx context.Context) bool { return ownership.HasIncarnation(ctx) }
 
 // WorkOf returns the id of the record to whose work a context belongs, and a context that ends with the actor of
 // that record. For any other context it returns that context and "".
-func WorkOf(ctx context.Context) (context.Context, string) {
-	if scope := owner.ScopeOf(ctx); scope != nil {
-		return scope, scope.Record
-	}
-	return ctx, ""
-}
+func WorkOf(ctx context.Context) (context.Context, string) { return owner.WorkOf(ctx) }
 
 // Syncs returns the methods for syncs.
 func (s *System) Syncs() *Syncs { return s.syncs }

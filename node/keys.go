@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/node/config"
@@ -96,19 +94,15 @@ func (m *member) checkKeys(ctx context.Context, sealer *secret.Sealer) error {
 	if err != nil {
 		return err
 	}
-	body, err := proto.Marshal(hello)
-	if err != nil {
-		return err
-	}
 	for _, other := range m.gossip.Topology().Members {
 		if other.Name == m.node.cfg.Name || other.State == actors.MemberDead {
 			continue
 		}
-		var res clusterpb.HelloResult
-		if err := m.askMember(ctx, other, body, &res); err != nil {
+		res, err := m.askMember(ctx, other, hello)
+		if err != nil {
 			return fmt.Errorf("ask node %s for its secrets keys: %w", other.Name, err)
 		}
-		if err := compareKeys(other.Name, hello, &res); err != nil {
+		if err := compareKeys(other.Name, hello, res); err != nil {
 			return err
 		}
 	}

@@ -154,6 +154,18 @@ func (m *member) Call(ctx context.Context, to actors.Member, kind string, body [
 	return answer, err
 }
 
+// exchange sends a request to a member, and decodes its response into res.
+func (m *member) exchange(ctx context.Context, to actors.Member, kind string, req, res proto.Message) error {
+	body, err := proto.Marshal(req)
+	if err != nil {
+		return err
+	}
+	if body, err = m.Call(ctx, to, kind, body); err != nil {
+		return err
+	}
+	return proto.Unmarshal(body, res)
+}
+
 // SetLoad reports the load of this node to the others.
 func (m *member) SetLoad(load placement.Load) {
 	if m.system.Load() != nil && m.gossip != nil {

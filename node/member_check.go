@@ -40,38 +40,31 @@ func (m *member) checkMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	body, err := proto.Marshal(hello)
-	if err != nil {
-		return err
-	}
 	for _, other := range m.gossip.Topology().Members {
-		if other.Name == n.cfg.Name || other.State == "DEAD" {
+		if other.Name == n.cfg.Name || other.State == actors.MemberDead {
 			continue
 		}
 		if err := checkRelease(other); err != nil {
 			return err
 		}
-		var res clusterpb.HelloResult
-		if err := m.askMember(ctx, actors.Member{Name: other.Name, Incarnation: other.Incarnation, RemoteAddr: other.RemoteAddr}, body, &res); err != nil {
+		res, err := m.askMember(ctx, other, hello)
+		if err != nil {
 			n.cfg.Logger.WarnContext(ctx, "a member was not asked whether it has the same key and file roots",
 				slog.String("node", other.Name), slog.Any("error", err))
 			continue
 		}
-		if err := compare(other, n.cfg.FileRoots, hello, &res); err != nil {
+		if err := compare(other, n.cfg.FileRoots, hello, res); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (m *member) askMember(ctx context.Context, to actors.Member, body []byte, res *clusterpb.HelloResult) error {
+func (m *member) askMember(ctx context.Context, to actors.Member, hello *clusterpb.Hello) (*clusterpb.HelloResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
-	answer, err := m.Call(ctx, to, kindHello, body)
-	if err != nil {
-		return err
-	}
-	return proto.Unmarshal(answer, res)
+	res := &clusterpb.HelloResult{}
+	return res, m.exchange(ctx, to, kindHello, hello, res)
 }
 
 // compare returns an error if a member differs in a setting that must be the same on all nodes.

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"godwit/actors"
 	"godwit/cluster/placement"
@@ -58,32 +59,26 @@ func (m *member) Connect(ctx context.Context, to reach.Target) error {
 
 // ConnectFrom implements [reach.Cluster].
 func (m *member) ConnectFrom(ctx context.Context, witness string, to reach.Target) error {
-	body, err := proto.Marshal(encodeTarget(to))
-	if err == nil {
-		_, err = m.callWitness(ctx, witness, kindConnect, body)
-	}
-	return err
+	return m.callWitness(ctx, witness, kindConnect, encodeTarget(to), &emptypb.Empty{})
 }
 
 // UsedBy implements [reach.Cluster]. A witness that does not respond, or has version 0.6.0, names no server.
 func (m *member) UsedBy(ctx context.Context, witness string) (used []reach.Target) {
 	var res clusterpb.UsedResult
-	if body, err := m.callWitness(ctx, witness, kindUsed, nil); err != nil || proto.Unmarshal(body, &res) != nil {
-		return nil
-	}
+	_ = m.callWitness(ctx, witness, kindUsed, &emptypb.Empty{}, &res)
 	for _, server := range res.GetServers() {
 		used = append(used, decodeTarget(server))
 	}
 	return used
 }
 
-func (m *member) callWitness(ctx context.Context, witness, kind string, body []byte) ([]byte, error) {
+func (m *member) callWitness(ctx context.Context, witness, kind string, req, res proto.Message) error {
 	topology := m.gossip.Topology()
 	other := topology.Member(witness)
 	if other == nil {
-		return nil, errors.New("the node has left")
+		return errors.New("the node has left")
 	}
-	return m.Call(ctx, *other, kind, body)
+	return m.exchange(ctx, *other, kind, req, res)
 }
 
 // onConnect makes a test connection for another member.

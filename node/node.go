@@ -551,7 +551,6 @@ func (n *Node) awaitStore(ctx context.Context, step func() error) error {
 
 // startActors examines the file roots, and starts the system.
 func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *actors.System, err error) {
-	n.roots.Ask = n.member.askAboutRoots
 	n.roots.AskEach = n.member.askEach
 	n.roots.Members = n.member.others
 	if !n.role.foreground {

@@ -3,9 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"slices"
-
-	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
 	"godwit/actors/record"
@@ -24,23 +21,13 @@ func (n *Node) reportRoots(ctx context.Context, system *actors.System) {
 	})
 }
 
-// askAboutRoots sends a hello to all other members, and returns the responses that arrive. m may be nil.
-func (m *member) askAboutRoots(ctx context.Context, hello *clusterpb.Hello) []*clusterpb.HelloResult {
-	return slices.DeleteFunc(m.askEach(ctx, m.others(), hello), func(res *clusterpb.HelloResult) bool { return res == nil })
-}
-
 // askEach sends a hello to some members. It returns their responses in the same order, with nil for each that is missing.
 func (m *member) askEach(ctx context.Context, others []actors.Member, hello *clusterpb.Hello) []*clusterpb.HelloResult {
 	hello.Format = record.NewestFormat
 	hello.Marker = cmp.Or(hello.GetMarker(), markerPrefix)
-	body, err := proto.Marshal(hello)
-	if err != nil || len(others) == 0 {
-		return nil
-	}
 	results := make([]*clusterpb.HelloResult, len(others))
 	panics.ForEach(ctx, len(others), others, func(i int, other actors.Member) {
-		res := &clusterpb.HelloResult{}
-		if m.askMember(ctx, other, body, res) == nil {
+		if res, err := m.askMember(ctx, other, hello); err == nil {
 			results[i] = res
 		}
 	})

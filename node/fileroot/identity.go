@@ -73,7 +73,7 @@ func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) e
 	}
 	w.logger.InfoContext(ctx, "file root has an identity", slog.String("root", r.path), slog.String("id", stored.ID))
 	r.identify(stored)
-	w.Ask(ctx, &clusterpb.Hello{RootsChanged: true})
+	w.AskEach(ctx, w.Members(), &clusterpb.Hello{RootsChanged: true})
 	_ = w.inFolder(r, func(f folder) error { // a marker that is left over does no harm
 		if stored != next {
 			return f.remove(next.ID)

@@ -45,7 +45,8 @@ func (w *Watcher) judge(ctx context.Context) Verdict {
 		return Verdict{}
 	}
 	own := w.Severity()
-	others := w.Ask(ctx, &clusterpb.Hello{})
+	others := w.AskEach(ctx, w.Members(), &clusterpb.Hello{})
+	others = slices.DeleteFunc(others, func(res *clusterpb.HelloResult) bool { return res == nil })
 	switch {
 	case slices.ContainsFunc(others, func(res *clusterpb.HelloResult) bool { return res.GetRootSeverity() < own }):
 		return Verdict{placement.NoRoot, worst.text}

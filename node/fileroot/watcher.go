@@ -30,10 +30,8 @@ const (
 type Watcher struct {
 	// Records must be set before Load.
 	Records storage.RecordStore
-	// Ask sends a hello to the other members, and returns the responses that arrive. It must be set before Start.
-	Ask func(context.Context, *clusterpb.Hello) []*clusterpb.HelloResult
-	// Members returns the other members. AskEach returns their responses in the same order, with nil for each
-	// that is missing. Both must be set before Start.
+	// Members returns the other members. AskEach sends them a hello, and returns their responses in the same order,
+	// with nil for each that is missing. Both must be set before Start.
 	Members func() []actors.Member
 	AskEach func(context.Context, []actors.Member, *clusterpb.Hello) []*clusterpb.HelloResult
 

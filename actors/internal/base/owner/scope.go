@@ -31,10 +31,12 @@ func (s *Scope) Value(key any) any {
 	return s.Context.Value(key)
 }
 
-// ScopeOf returns the scope of the record to whose work a context belongs, or nil.
-func ScopeOf(ctx context.Context) *Scope {
-	s, _ := ctx.Value(scopeKey{}).(*Scope)
-	return s
+// WorkOf returns the scope and the id of the record to whose work a context belongs, or else that context and "".
+func WorkOf(ctx context.Context) (context.Context, string) {
+	if s, found := ctx.Value(scopeKey{}).(*Scope); found {
+		return s, s.Record
+	}
+	return ctx, ""
 }
 
 // NewScope begins a scope that ends with its parent at the latest.
