@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
@@ -242,5 +243,25 @@ func TestLookupGoesToAnotherNode(t *testing.T) {
 		if _, err := c.client(ip3+":7480").Inspect(c.Context(), req); !strings.Contains(fmt.Sprint(err), "although node "+ip1+" can") {
 			c.Errorf("a lookup at the last node alone gives %v, want the name of the node that can do it", err)
 		}
+		nameless := between("", "http://"+partnerIP+"/get?id=1", "file://"+c.shared.root+"/")
+		results := must(c.client(ip3+":7480", ip1+":7480").CreateMany(c.Context(), &pb.CreateTransfersRequest{Transfers: []*pb.Transfer{nameless}}))(c)
+		if results[0].GetError() != nil {
+			c.Errorf("a call for many transfers gives %v, want it to go on to the first node", results)
+		}
+	}, allowlist{partnerIP: ip1}.install)
+}
+
+// A load balancer chooses a node for each connection, as a Service of Kubernetes does.
+func TestLookupBehindALoadBalancer(t *testing.T) {
+	speedtest.Slow(t)
+	inTrio(t, func(c *trio) {
+		var dials atomic.Int32
+		transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return c.servers.Dial(ctx, []string{ip1, ip3}[dials.Add(1)%2]+":7480")
+		}}
+		defer transport.CloseIdleConnections()
+		api := must(client.New(client.Config{Servers: []string{ip3 + ":7480"}, HTTPClient: &http.Client{Transport: transport}}))(c)
+		req := &pb.InspectSourceRequest{Transfer: between("", c.serveAt(partnerIP, 0).url+"f", "file://"+c.shared.root+"/f")}
+		must(api.Inspect(c.Context(), req))(c)
 	}, allowlist{partnerIP: ip1}.install)
 }

@@ -15,8 +15,8 @@ import (
 	"godwit/internal/caller"
 	"godwit/internal/panics"
 	"godwit/node/auth"
-	"godwit/node/fileroot"
 	"godwit/node/translate"
+	"godwit/node/verdict"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -90,7 +90,7 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 
 // needsOtherNode reports whether the cause of an error is this node, and not the transfer.
 func needsOtherNode(e *errcode.Error) bool {
-	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || errors.As(e, new(fileroot.Error))
+	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || errors.As(e, new(verdict.Error))
 }
 
 func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {

@@ -14,8 +14,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/node/apigate"
 	"godwit/node/audit"
-	"godwit/node/fileroot"
-	"godwit/node/reach"
+	"godwit/node/verdict"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -69,11 +68,9 @@ func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Ti
 func (s *service) failure(ctx context.Context, method string, err error) *connect.Error {
 	err = stopped(ctx, err)
 	err = s.ownedByService(err)
-	if fault, ok := errors.AsType[fileroot.Error](err); ok {
+	if fault, ok := errors.AsType[verdict.Error](err); ok {
 		err = errcode.Errorf(errcode.ShuttingDown, "%s", fault) // clients try another node only after this code
-	}
-	if fault, ok := errors.AsType[reach.Error](err); ok {
-		err = errcode.Errorf(errcode.ShuttingDown, "this node %s", fault)
+		apigate.EndConnection(ctx)
 	}
 	event := audit.From(ctx)
 	event.Fail(err)

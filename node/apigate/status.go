@@ -52,6 +52,13 @@ func WantStatus(ctx context.Context, status int) {
 	}
 }
 
+// EndConnection makes the client connect again for its next call, which a load balancer may then give to another node.
+func EndConnection(ctx context.Context) {
+	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
+		sw.Header().Set("Connection", "close")
+	}
+}
+
 // HoldFlush sets whether the next messages of a stream may stay in the buffer, because more follow at once.
 // Only the goroutine that writes the response may call it.
 func HoldFlush(ctx context.Context, hold bool) {

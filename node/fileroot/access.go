@@ -10,6 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
+	"godwit/node/verdict"
 	"godwit/storage"
 	"godwit/storage/disk"
 	"godwit/transfer/place"
@@ -65,7 +66,7 @@ func (w *Watcher) check(r *root, path string, test writeTest) error {
 }
 
 func unavailable(path string, f fault) error {
-	return &storage.Error{Op: "open", Name: path, Kind: storage.ErrUnavailable, Err: Error(f.text)}
+	return &storage.Error{Op: "open", Name: path, Kind: storage.ErrUnavailable, Err: verdict.Error(f.text)}
 }
 
 // Check implements file.Mounts.

@@ -7,11 +7,6 @@ import (
 	"syscall"
 )
 
-// Error is the cause of the errors for a root with a fault. It describes the fault.
-type Error string
-
-func (e Error) Error() string { return string(e) }
-
 // errCopy means that a folder has the marker, but the other nodes use another one.
 var errCopy = errors.New("the folder is a copy")
 

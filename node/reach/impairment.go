@@ -83,7 +83,7 @@ func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 		if f.witness != "" {
 			// One URL may lead from HTTP to HTTPS.
 			lost[strings.TrimSuffix(strings.TrimSuffix(targets[i].Address, ":80"), ":443")] = true
-			cause = max(cause, "it "+f.cause)
+			cause = max(cause, f.cause)
 		}
 	}
 	if len(lost) < enough || slices.Contains(findings, finding{}) {

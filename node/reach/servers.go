@@ -15,6 +15,7 @@ import (
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
+	"godwit/node/verdict"
 	"godwit/transfer/errcode"
 )
 
@@ -55,11 +56,6 @@ type Servers struct {
 	doubted   atomic.Pointer[time.Time]
 	judgeSoon chan struct{}
 }
-
-// Error is among the causes of a failed connection that another node could make. It names that node.
-type Error string
-
-func (e Error) Error() string { return string(e) }
 
 // server is the state of the connections to a target.
 type server struct {
@@ -160,7 +156,7 @@ func (ss *Servers) Observer(namespace string) network.Observer {
 		}
 		if cause := ss.delayFailure(ctx, c); cause != "" {
 			e := network.Describe(ctx, err, to.Address) // other errors lose their causes on the way
-			e.Err = errors.Join(e.Err, Error(cause))
+			e.Err = errors.Join(e.Err, verdict.Error(cause))
 			return nil, e
 		}
 		return nil, err
@@ -256,7 +252,7 @@ func (ss *Servers) endComparison(s *server, f finding) {
 	s.compared = time.Now()
 	s.silence = 0
 	if f.witness != "" && s.witness == "" {
-		ss.Logger.Warn("work for a server moves to another node", slog.String("reason", "this node "+f.cause))
+		ss.Logger.Warn("work for a server moves to another node", slog.String("reason", f.cause))
 	}
 	s.finding = f
 }

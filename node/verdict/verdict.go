@@ -21,6 +21,11 @@ const (
 	followInterval = 10 * time.Second
 )
 
+// Error is among the causes of a failure that is the fault of this node, so that another node may succeed.
+type Error string
+
+func (e Error) Error() string { return string(e) }
+
 // Confirm calls judge until it returns current, or has returned another verdict for long enough, and returns
 // that verdict. If ctx ends, it returns current.
 func Confirm[V comparable](ctx context.Context, current V, judge func(context.Context) V) V {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
@@ -49,8 +50,9 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 
 // nameAll names the downloads whose names are left to their servers. One that cannot be named is marked as failed.
 // The files of a slow host are named while the list runs, unless the command needs all names first.
-func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
-	if len(all) == 1 && dl.mayNameLater(all[0]) && nodeKnows(ctx, s, &pb.Transfer{NameLater: new(true)}) {
+func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) (err error) {
+	mayNameLater := len(all) == 1 && dl.mayNameLater(all[0])
+	if mayNameLater && dl.local() && nodeKnows(ctx, s, &pb.Transfer{NameLater: new(true)}) {
 		return dl.nameNowOrLater(ctx, s, all[0])
 	}
 	byHost := map[string][]*file{}
@@ -82,35 +84,49 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 	late := &lateNames{downloader: dl, all: all}
 	for host, files := range byHost {
 		naming := namings[host]
-		if naming.Await(patience) {
+		switch {
+		case !naming.Await(patience):
+			naming.Apply = func() { late.apply(files, naming.Answers) }
+			for _, f := range files {
+				f.note().Naming = naming
+			}
+		case mayNameLater && needsOtherNode(naming.Answers[0].Err): // the download will move to such a node
+			all[0].request, err = dl.withTemporaryName(all[0])
+			return err
+		default:
 			dl.useAnswers(files, naming.Answers)
-			continue
-		}
-		naming.Apply = func() { late.apply(files, naming.Answers) }
-		for _, f := range files {
-			f.note().Naming = naming
 		}
 	}
 	return dl.separateNameless(all)
 }
 
+// needsOtherNode reports whether a lookup has failed because of the node, and so says nothing about the server.
+func needsOtherNode(err error) bool { return client.CodeOf(err) == string(errcode.ShuttingDown) }
+
 // mayNameLater reports whether a single download can be created without its name, which some options need first.
 func (dl *downloader) mayNameLater(f *file) bool {
 	needsName := dl.input != "" || dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
 	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0 && !dl.CustomID
-	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName && dl.local()
+	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName
+}
+
+// withTemporaryName returns the request for a download that the node names.
+func (dl *downloader) withTemporaryName(f *file) (*submit.Request, error) {
+	t := f.request.Message()
+	t.NameLater = new(true)
+	later := dl.requests.Pack(t)
+	err := dl.setName(later, f.hashedName())
+	dl.LaterID = later.ID()
+	return later, err
 }
 
 // nameNowOrLater names a single download. Without an answer from the server, which --detach awaits for only a
 // second, the download joins unfinished work for its URL, or gets a temporary name that the node replaces.
 func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f *file) error {
-	t := f.request.Message()
-	t.NameLater = new(true)
-	later := dl.requests.Pack(t)
-	if err := dl.setName(later, f.hashedName()); err != nil {
+	later, err := dl.withTemporaryName(f)
+	if err != nil {
 		return err
 	}
-	dl.LaterID = later.ID()
 	earlier, err := dl.unfinishedName(ctx, s, f)
 	if err != nil {
 		return err
@@ -204,7 +220,7 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 	for i, f := range files {
 		a := answers[i]
 		switch {
-		case a.Err != nil && (submit.IsBusy(a.Err) || cli.StoppedWaiting(a.Err) || !dl.needsTransfer(f.request.Options)):
+		case a.Err != nil && (submit.IsBusy(a.Err) || cli.StoppedWaiting(a.Err) || needsOtherNode(a.Err) || !dl.needsTransfer(f.request.Options)):
 			f.note().Err = a.Err
 		case a.Diverted, a.Page && sendsFiles[scriptOf(f)]:
 			f.note().Err = errcode.Errorf(errcode.WebPage, "the server sent an HTML page in place of a file; "+
