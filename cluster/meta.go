@@ -67,6 +67,9 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 		HostLimits:    m.HostLimits,
 	}
 	room := min(maxCause, max(0, maxMeta-proto.Size(wire)-causeOverhead))
+	if len(m.Cause) > room { // advice follows a semicolon, and half of a command could do harm
+		m.Cause, _, _ = strings.Cut(m.Cause, "; ")
+	}
 	wire.Cause = strings.ToValidUTF8(m.Cause[:min(len(m.Cause), room)], "")
 	body, err := proto.Marshal(wire)
 	if err != nil {

@@ -16,3 +16,16 @@ func TestLongCauseIsCut(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceIsWholeOrAbsent(t *testing.T) {
+	const fact, advice = "the root is lost", "; run: godwit cp /etc/group /"
+	for cause, want := range map[string]string{
+		fact + advice: fact + advice,
+		fact + advice + strings.Repeat("a", maxCause): fact,
+	} {
+		body, err := Meta{Cause: cause}.encode(false)
+		if got, _, _ := decodeMeta(body); err != nil || got.Cause != want {
+			t.Errorf("the cause is %q (%v), want %q", got.Cause, err, want)
+		}
+	}
+}
