@@ -211,6 +211,9 @@ func TestRootIsAddedInARollingRestart(t *testing.T) {
 				}
 				time.Sleep(2 * time.Minute)
 				s.wantFault(ip1, mounted)
+				if s.nodes[ip1].warnings.names() != warnRoots || s.nodes[ip2].warnings.names() != "" {
+					s.Errorf("the warnings are %v and %v, want one at the first node", s.nodes[ip1].warnings.get(), s.nodes[ip2].warnings.get())
+				}
 				var explanations string
 				for i := range n {
 					_, reasons, err := api.Explain(s.Context(), fmt.Sprint("job", i))

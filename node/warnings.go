@@ -22,6 +22,7 @@ const (
 	warnReload      = "reload-failed"
 	warnRestart     = "restart-needed"
 	warnHosts       = "hosts-differ"
+	warnRoots       = "roots-differ"
 	warnDataDir     = "data-dir-full"
 	warnHistory     = "history-large"
 )
@@ -87,6 +88,7 @@ func (n *Node) watchWarnings(ctx context.Context) error {
 			err := n.compareHostLimits()
 			n.metrics.HostsDiffer(err != nil)
 			n.warn(warnHosts, err)
+			n.warn(warnRoots, n.roots.Lacking())
 			n.warnOfHistory(ctx, n.cfg.MaxHistory())
 		}
 		select {

@@ -3,8 +3,8 @@ package fileroot
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -148,8 +148,7 @@ func (w *Watcher) learnRoots(ctx context.Context, known map[string][]string) map
 	lacked = slices.DeleteFunc(lacked, func(path string) bool { return w.rootOf(filepath.Clean(path)) != nil })
 	slices.Sort(lacked)
 	lacked = slices.Compact(lacked)
-	if before := w.lacked.Swap(&lacked); !slices.Equal(*before, lacked) {
-		w.logger.InfoContext(ctx, "file roots that only other nodes have", slog.Any("roots", lacked))
+	if !slices.Equal(*w.lacked.Swap(&lacked), lacked) {
 		w.changed()
 	}
 	return present
@@ -159,8 +158,20 @@ func (w *Watcher) learnRoots(ctx context.Context, known map[string][]string) map
 func (w *Watcher) lacks(path string) string {
 	for _, root := range *w.lacked.Load() {
 		if contains(filepath.Clean(root), path) {
-			return "the node lacks the file root " + root + ", which other nodes have: restart it with that --file-root"
+			return lackOf(root)
 		}
 	}
 	return ""
+}
+
+// Lacking returns an error if other members have a root that this node lacks.
+func (w *Watcher) Lacking() error {
+	if lacked := *w.lacked.Load(); len(lacked) > 0 {
+		return errors.New(lackOf(lacked[0]))
+	}
+	return nil
+}
+
+func lackOf(root string) string {
+	return "the node lacks the file root " + root + ", which another node has: give all nodes the same --file-root"
 }

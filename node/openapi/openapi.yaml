@@ -5567,7 +5567,7 @@ components:
         version:
           type: string
         warnings:
-          description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ", "data-dir-full" or "history-large". The node''s log has the details.'
+          description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ", "roots-differ", "data-dir-full" or "history-large". The node''s log has the details.'
           items:
             type: string
           type: array

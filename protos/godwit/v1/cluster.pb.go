@@ -109,7 +109,7 @@ type Node struct {
 	// Why the node is impaired, or why calls to it fail, in a sentence for people. Absent otherwise.
 	Cause *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`
 	// What an operator should fix although the node keeps its work: "certificate", "reload-failed",
-	// "restart-needed", "hosts-differ", "data-dir-full" or "history-large". The node's log has the details.
+	// "restart-needed", "hosts-differ", "roots-differ", "data-dir-full" or "history-large". The node's log has the details.
 	Warnings []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The bytes per second that the node has moved for all namespaces over the last five seconds. A
 	// byte that is received and sent counts once. Absent for a node that does not respond.

@@ -31,6 +31,7 @@ const warnings = {
   'reload-failed': 'The configuration could not be reloaded.',
   'restart-needed': 'A changed setting needs a restart.',
   'hosts-differ': 'Its limits for hosts differ from those of other nodes.',
+  'roots-differ': 'It lacks a file root that another node has.',
   'data-dir-full': 'Its data folder is full.',
   'history-large': 'Ended transfers are about to fill its memory.',
 };
