@@ -265,3 +265,13 @@ func TestLookupBehindALoadBalancer(t *testing.T) {
 		must(api.Inspect(c.Context(), req))(c)
 	}, allowlist{partnerIP: ip1}.install)
 }
+
+func TestTwoListedServersImpairNoIdleNode(t *testing.T) {
+	speedtest.Full(t)
+	inTrio(t, func(c *trio) {
+		c.wantStatus(pb.Transfer_COMPLETED, 10*time.Minute, c.createMany(c.serveAt(publicIP, 0).url, nil))
+		ids := []string{c.fetch(c.idAt(ip3), c.serveAt(partnerIP, 0)), c.fetch(c.idAt(ip3), c.serveAt(secondPartnerIP, 0))}
+		c.wantStatus(pb.Transfer_COMPLETED, 30*time.Second, ids)
+		c.wantNobodyImpaired()
+	}, allowlist{partnerIP: ip1, secondPartnerIP: ip1}.install)
+}

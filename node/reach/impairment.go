@@ -76,10 +76,14 @@ func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 		}
 	}
 	targets := slices.Collect(maps.Keys(used))
+	// In an idle cluster, two servers with lists of allowed addresses would otherwise be all that is tested.
+	if former := ss.former.Load(); former != nil {
+		targets = append(targets, *former)
+	}
 	findings := make([]finding, len(targets))
 	panics.ForEach(ctx, len(targets), targets, func(i int, to Target) { findings[i] = ss.test(ctx, to, witnesses) })
 	lost := map[string]bool{}
-	for i, f := range findings {
+	for i, f := range findings[:len(used)] {
 		if f.witness != "" {
 			// One URL may lead from HTTP to HTTPS.
 			lost[strings.TrimSuffix(strings.TrimSuffix(targets[i].Address, ":80"), ":443")] = true

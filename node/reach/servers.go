@@ -52,6 +52,8 @@ type Servers struct {
 	cluster     Cluster
 	servers     map[Target]*server
 	comparisons int
+	// former is the last forgotten server that had responded, or nil.
+	former atomic.Pointer[Target]
 	// doubted is when a server last began to fail only here, or nil. judgeSoon signals that.
 	doubted   atomic.Pointer[time.Time]
 	judgeSoon chan struct{}
@@ -108,6 +110,9 @@ func (ss *Servers) review(context.Context) {
 			s.silence += time.Second
 		case s.open == 0 && s.comparing == nil && len(s.waiting) == 0 && min(time.Since(s.compared), time.Since(s.responded)) > forgetTime:
 			delete(ss.servers, target)
+			if s.seen > 0 && !target.OwnStore {
+				ss.former.Store(&target)
+			}
 		default:
 			s.silence = 0
 		}
