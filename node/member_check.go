@@ -40,10 +40,7 @@ func (m *member) checkMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, other := range m.gossip.Topology().Members {
-		if other.Name == n.cfg.Name || other.State == actors.MemberDead {
-			continue
-		}
+	for _, other := range m.others() {
 		if err := checkRelease(other); err != nil {
 			return err
 		}

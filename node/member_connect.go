@@ -74,11 +74,10 @@ func (m *member) UsedBy(ctx context.Context, witness string) (used []reach.Targe
 
 func (m *member) callWitness(ctx context.Context, witness, kind string, req, res proto.Message) error {
 	topology := m.gossip.Topology()
-	other := topology.Member(witness)
-	if other == nil {
-		return errors.New("the node has left")
+	if other := topology.Member(witness); other != nil {
+		return m.exchange(ctx, *other, kind, req, res)
 	}
-	return m.exchange(ctx, *other, kind, req, res)
+	return errors.New("the node has left")
 }
 
 // onConnect makes a test connection for another member.

@@ -46,7 +46,7 @@ func (i Impairment) Describe() string {
 	case NoRoot, NoRootAnywhere:
 		return "it cannot use a file root of the cluster; check its mounts"
 	case NoRoute:
-		return "it cannot reach a server that other nodes reach; check its network and proxy"
+		return "it reaches none of the servers that other nodes use; check its network and proxy"
 	case Outdated:
 		return "its version cannot run all records of the cluster; upgrade it"
 	}

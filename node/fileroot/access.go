@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"godwit/actors"
@@ -34,12 +35,7 @@ func contains(folder, path string) bool {
 
 // HoldsRoot implements file.Mounts.
 func (w *Watcher) HoldsRoot(folder string) bool {
-	for _, r := range w.roots {
-		if contains(folder, r.path) && hasMarker(r.state.Load().ID) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.roots, func(r *root) bool { return contains(folder, r.path) && hasMarker(r.state.Load().ID) })
 }
 
 // blocks reports whether a use of a root must wait. A write to a root that was never writable fails instead,

@@ -55,8 +55,7 @@ func (f folder) verify(id string) error {
 	if !errors.Is(err, fs.ErrNotExist) || hasMarker(id) {
 		return err
 	}
-	own, err := f.inodeID()
-	if err != nil || own == id {
+	if own, err := f.inodeID(); err != nil || own == id {
 		return err
 	}
 	// Inode numbers may differ among nodes and mounts, so a read-only folder is also judged by its content.

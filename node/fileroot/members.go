@@ -1,11 +1,11 @@
 package fileroot
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -128,23 +128,19 @@ func (w *Watcher) Sees(path, marker string) bool {
 }
 
 // learnRoots notes the roots that only other members have, as during a rolling restart that adds one. It takes and
-// returns the roots of the members by incarnation.
-func (w *Watcher) learnRoots(ctx context.Context, known map[string][]string) map[string][]string {
-	present := map[string][]string{}
-	var strangers []actors.Member
-	for _, m := range w.Members() {
-		if roots, found := known[m.Incarnation]; found {
-			present[m.Incarnation] = roots
-		} else {
-			strangers = append(strangers, m)
-		}
-	}
+// returns the responses of the members by incarnation.
+func (w *Watcher) learnRoots(ctx context.Context, known map[string]*clusterpb.HelloResult) map[string]*clusterpb.HelloResult {
+	members := w.Members()
+	present := map[string]*clusterpb.HelloResult{}
+	strangers := slices.DeleteFunc(slices.Clone(members), func(m actors.Member) bool { return known[m.Incarnation] != nil })
 	for i, res := range w.AskEach(ctx, strangers, &clusterpb.Hello{}) {
-		if res != nil {
-			present[strangers[i].Incarnation] = res.GetRoots()
-		}
+		present[strangers[i].Incarnation] = res
 	}
-	lacked := slices.Concat(slices.Collect(maps.Values(present))...)
+	var lacked []string
+	for _, m := range members {
+		present[m.Incarnation] = cmp.Or(known[m.Incarnation], present[m.Incarnation])
+		lacked = append(lacked, present[m.Incarnation].GetRoots()...)
+	}
 	lacked = slices.DeleteFunc(lacked, func(path string) bool { return w.rootOf(filepath.Clean(path)) != nil })
 	slices.Sort(lacked)
 	lacked = slices.Compact(lacked)

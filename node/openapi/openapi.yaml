@@ -5529,7 +5529,7 @@ components:
         gossipAddr:
           type: string
         impairment:
-          description: 'Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk space or memory), "outdated" (its version cannot run the cluster''s records), "no-root" (it cannot use a file root) or "no-route" (it cannot reach a server that others reach). Absent otherwise.'
+          description: 'Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk space or memory), "outdated" (its version cannot run the cluster''s records), "no-root" (it cannot use a file root) or "no-route" (it reaches none of the servers that others use). Absent otherwise.'
           type: string
         load:
           $ref: '#/components/schemas/NodeLoad'

@@ -169,10 +169,7 @@ func (ss *Servers) Observer(namespace string) network.Observer {
 }
 
 // isDenied reports whether the egress rules forbid a connection, which is no fault of the node.
-func isDenied(err error) bool {
-	e, ok := errors.AsType[*errcode.Error](err)
-	return ok && e.Code == errcode.Egress
-}
+func isDenied(err error) bool { return errcode.Has(err, errcode.Egress) }
 
 // beginDial returns nil before Watch.
 func (ss *Servers) beginDial(ctx context.Context, to Target) *observedConn {

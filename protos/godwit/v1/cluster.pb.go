@@ -104,7 +104,7 @@ type Node struct {
 	// Why the node cannot work, so that other nodes take its shards if they can: "no-store" (it cannot
 	// use the state store), "cut-off" (it cannot reach most other nodes), "shortage" (it lacks disk
 	// space or memory), "outdated" (its version cannot run the cluster's records), "no-root" (it cannot
-	// use a file root) or "no-route" (it cannot reach a server that others reach). Absent otherwise.
+	// use a file root) or "no-route" (it reaches none of the servers that others use). Absent otherwise.
 	Impairment *string `protobuf:"bytes,12,opt,name=impairment,proto3,oneof" json:"impairment,omitempty"`
 	// Why the node is impaired, or why calls to it fail, in a sentence for people. Absent otherwise.
 	Cause *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`

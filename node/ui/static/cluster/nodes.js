@@ -22,7 +22,7 @@ const impairments = {
   'no-store': 'cannot use the state store',
   'cut-off': 'cannot reach most other nodes',
   'no-root': 'cannot use a file root',
-  'no-route': 'cannot reach a server that other nodes reach',
+  'no-route': 'reaches none of the servers that other nodes use',
   shortage: 'lacks disk space or memory',
   outdated: 'needs an upgrade',
 };
