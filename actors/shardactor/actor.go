@@ -16,6 +16,7 @@ import (
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/actors/transferactor"
+	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
 
@@ -426,6 +427,11 @@ func (s *shard) onLost(ctx actor.Context, msg *transferactor.Lost) {
 // transferEnded handles the end of a transfer's actor, and the requests that have waited for it.
 func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []message.Held) {
 	t.retried = false
+	// A transfer that ends while it waits has not withdrawn its request, and releaseAll will not find its row.
+	// See TestCanceledTransferWithdrawsItsRequest.
+	if t.purged || (t.entry.Terminal() && t.entry.Phase() != transfer.PhaseCompleted) {
+		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.id()})
+	}
 	if t.purged {
 		s.forget(ctx, t, waiting)
 		return

@@ -3,6 +3,7 @@ package systemtest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -216,5 +217,31 @@ func TestSmallFileIsGrantedASlotWhileItIsSynced(t *testing.T) {
 		if n := puts.Load(); n != 1 {
 			c.Errorf("published %d times", n)
 		}
+	})
+}
+
+// If the request stayed, and the shard then moved, a slot and the connections of the host would be granted to nobody, for ever.
+func TestCanceledTransferWithdrawsItsRequest(t *testing.T) {
+	t.Parallel()
+	inBubble(t, 1, func(b *bubble) {
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
+		b.config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.node()
+		running := b.createMany(sys, 1)[0]
+		settle(100 * time.Millisecond)
+		waiting := b.createAt(sys, "other.test", 1, 0)[0]
+		isWanted := func() bool {
+			settle(200 * time.Millisecond)
+			hosts, err := sys.HostsHere(b.Context())
+			return err != nil || strings.Contains(fmt.Sprint(hosts), "other.test")
+		}
+		if b.want(sys, waiting, transfer.PhaseQueued); !isWanted() {
+			b.Fatal("no job waits for the second host")
+		}
+		b.command(sys, waiting, transfer.Cancel{})
+		if isWanted() {
+			b.Error("the canceled transfer still waits for a slot")
+		}
+		b.command(sys, running, transfer.Cancel{})
 	})
 }
