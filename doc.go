@@ -14,7 +14,8 @@
 // without progress. A context ends a call, never a transfer. All methods are safe for concurrent use.
 //
 // With errors.Is, an error matches fs.ErrNotExist (no such source, status 404 or 410), fs.ErrPermission (status 401
-// or 403) or fs.ErrExist (the destination exists). It can come from Start or from Wait. client.CodeOf returns its code.
+// or 403) or fs.ErrExist (the destination exists). It can come from Start or from Wait. CodeOf in package godwit/client
+// returns its code, such as "checksum.mismatch".
 //
 // docs/adr/go-package.md has the reasons for this design.
 package godwit

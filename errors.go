@@ -9,6 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
+// Errors for errors.Is.
 var (
 	ErrCanceled = errors.New("the transfer was canceled")                // matches the error of a canceled transfer
 	ErrUnknown  = errors.New("no transfer or group has this ID")         // never matches fs.ErrNotExist

@@ -16,10 +16,13 @@ import (
 const maxAdded = 10000
 
 // Group says what happens once when all its transfers have ended, with any outcome, even if your program has exited.
+// The program of Run may be your own, which then opens the same folder and finds the members in Manager.Transfers.
+// It is started again only if a reboot cuts it off. On a service, the operator defines the commands and the
+// notification channel "desktop", and a command that fails is repeated.
 type Group struct {
 	ID               string // optional: letters, digits and "_-"; an equal StartGroup then runs nothing twice
 	Run              string // optional: a name in Options.Commands; the program finds ID in $GODWIT_GROUP
-	Success, Failure string // optional texts of a desktop notification, with {total}, {completed} and {failed}
+	Success, Failure string // optional desktop notifications of up to 256 bytes, with {total}, {completed} and {failed}
 }
 
 // StartGroup starts all requests, or none if one is refused. It returns their transfers in the same order.

@@ -50,7 +50,8 @@ func (m *Manager) createQueue(ctx context.Context, name string) error {
 	return translate(err)
 }
 
-// Transfers yields every transfer that is not acknowledged, oldest first, including those that have ended.
+// Transfers yields every transfer that is not acknowledged, oldest first, including those that have ended
+// within the last year.
 func (m *Manager) Transfers(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		for t, err := range m.client.List(ctx, &pb.ListTransfersRequest{Unacknowledged: true}) {

@@ -20,7 +20,8 @@ type Options struct {
 
 // Open uses a background process with its state in dir, which it creates. It resumes the work that a crash or a
 // reboot has interrupted. Without a godwit program it fails with exec.ErrNotFound. It does not work on Windows.
-// Several programs may open one dir at a time. The context limits only the start, and opts may be nil.
+// Requests may have relative paths. Several programs may open one dir at a time. The context limits only the
+// start, and opts may be nil.
 func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	if opts == nil {
 		opts = &Options{}

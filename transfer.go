@@ -20,14 +20,15 @@ import (
 // Status is the phase of a transfer.
 type Status string
 
+// A transfer has ended if it is Completed, Failed or Canceled.
 const (
 	Idle      Status = "IDLE"      // not started yet; after an interrupted StartGroup, repeat that call, or Cancel
 	Queued    Status = "QUEUED"    // waits for its turn, or for its next attempt
 	Running   Status = "RUNNING"   // moves bytes
 	Paused    Status = "PAUSED"    // by Pause, or by a status in Request.PauseOn
-	Completed Status = "COMPLETED" // has ended
-	Failed    Status = "FAILED"    // has ended, and keeps its bytes for Retry
-	Canceled  Status = "CANCELED"  // has ended
+	Completed Status = "COMPLETED" // look at Transfer.Attention too
+	Failed    Status = "FAILED"    // keeps its bytes for Retry
+	Canceled  Status = "CANCELED"  // by Cancel
 )
 
 // Transfer is a handle, and the state at one moment. It never changes: Wait, Watch and Manager.Get return newer ones.

@@ -75,7 +75,7 @@ func newWorld(t *testing.T) *world {
 		t.Fatalf("building godwit: %v\n%s", err, output)
 	}
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 2*time.Minute)
 	t.Cleanup(cancel)
 	released, release := context.WithCancel(ctx)
 	w := &world{T: t, ctx: ctx, dir: speedtest.MemoryDir(t), release: release}

@@ -91,7 +91,7 @@ func serveRelay(ctx context.Context, n *handover.Node, greet func(greeting) erro
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(private)
+	defer func() { _ = os.RemoveAll(private) }() // an empty folder does no harm
 	socket := filepath.Join(private, "api.sock")
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", socket)
 	if err != nil {
