@@ -131,7 +131,10 @@ func TestCancelEndsAPausedGroup(t *testing.T) {
 	m := w.open()
 	members := w.startAlbum(m, "", "/held")
 	w.pause(members[1])
-	check(t, members[1].Cancel(w.ctx))
+	m.Close()
+	w.awaitQuiet() // a keeper that has just parked the ticket would look at it once more
+	m = w.open()
+	check(t, must(m.Get(w.ctx, members[1].ID)).Cancel(w.ctx))
 	w.await("the notification", func() bool {
 		_, shown := w.ends()
 		return shown != ""
