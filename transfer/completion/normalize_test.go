@@ -132,7 +132,8 @@ func TestRetrySpec(t *testing.T) {
 			s.Spec.Policy = Quorum
 			s.Spec.Quorum = 1
 		}), []string{"a"}, "", "g-r1", 1},
-		"not ended":         {ended(func(s *State) { s.Phase = PhaseTriggered }), []string{"a"}, errcode.State, "", 0},
+		"by its task":       {ended(func(s *State) { s.Phase = PhaseTriggered }), []string{"a"}, "", "g-r1", 0},
+		"not ended":         {ended(func(s *State) { s.Phase = PhaseEnabled }), []string{"a"}, errcode.State, "", 0},
 		"nothing failed":    {ended(func(*State) {}), nil, errcode.State, "", 0},
 		"not of its number": {ended(func(*State) {}), []string{"x"}, errcode.Members, "", 0},
 	} {
