@@ -86,7 +86,7 @@ linters:
       - path: _test\.go$
         linters: [forbidigo]
         text: actors # in a synctest bubble sleeping is how time passes
-      - path: ^(cmd|chaos|bench|docs|embedded/example)/|_test\.go$
+      - path: ^(cmd|chaos|bench|docs|examples|embedded/example)/|_test\.go$
         linters: [forbidigo]
         text: only commands print
 

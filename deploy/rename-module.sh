@@ -32,7 +32,7 @@ mapfile -t files < <(git grep -lP "^(import |\t)\"\Q$OLD\E\"$" -- '*.go' '*.md')
 ((${#files[@]} == 0)) || replace '^import "|^\t"' '"$' "${files[@]}"
 replace '\^init ' / cmd/godwit/start_test.go
 replace '-require |-replace |\^' '[@=(]' .ci/run
-perl -0pi -e 's/The module path has no host.*?needs the line too\./Add the module with \x60go get $ENV{NEW}\/client\x60./s' docs/client.md
+perl -0pi -e 's/The module path has no host.*?needs the line too\./Add the module with \x60go get $ENV{NEW}\x60./s' docs/porting.md
 
 # The descriptors in generated code have the path with its length, so an edit would damage them.
 protos/generate.sh

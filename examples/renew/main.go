@@ -1,0 +1,89 @@
+// Command renew downloads from links that expire. An expired link pauses its download, and a new link continues it.
+//
+//	renew URL...    starts downloads; each URL responds with a fresh link to a file
+//	renew           attaches, and renews the links that have expired meanwhile
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+
+	"godwit"
+	"godwit/examples/internal/sample"
+)
+
+func main() { sample.Main("renew", run) }
+
+func run(ctx context.Context, issuers []string) error {
+	m, err := sample.Open(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer m.Close()
+
+	requests, err := sample.Downloads(issuers)
+	if err != nil {
+		return err
+	}
+	for _, r := range requests {
+		r.Labels["issuer"] = r.URL // a later run needs it too
+		r.PauseOn = []int{http.StatusForbidden}
+		if r.URL, err = freshLink(ctx, r.URL); err != nil {
+			return err
+		}
+		if _, err := m.Start(ctx, r); err != nil {
+			return err
+		}
+	}
+
+	transfers, err := sample.Mine(ctx, m)
+	if err != nil {
+		return err
+	}
+	for _, t := range transfers {
+		if err := keepRenewing(ctx, t); err != nil {
+			return err
+		}
+	}
+	return sample.Finish(ctx, transfers...)
+}
+
+// keepRenewing returns when the download or its watch has ended.
+func keepRenewing(ctx context.Context, t *godwit.Transfer) error {
+	for t, err := range t.Watch(ctx) {
+		if err != nil || t.Status != godwit.Paused || !errors.Is(t.Err, fs.ErrPermission) {
+			continue
+		}
+		fmt.Printf("the link has expired after %d bytes\n", t.Done)
+		link, err := freshLink(ctx, t.Labels["issuer"])
+		if err != nil {
+			return err
+		}
+		if err := t.Renew(ctx, link); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// freshLink stands for the way in which your application gets its links.
+func freshLink(ctx context.Context, issuer string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, issuer, nil)
+	if err != nil {
+		return "", err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("get a link: %s", response.Status)
+	}
+	link, err := io.ReadAll(io.LimitReader(response.Body, 8<<10))
+	return string(link), err
+}
