@@ -30,9 +30,9 @@ func (r replay) WatchTransfers(_ context.Context, _ *connect.Request[pb.WatchTra
 
 func TestWatchDropsEqualStates(t *testing.T) {
 	_, handler := godwitv1connect.NewTransferServiceHandler(replay{states: []*pb.Transfer{
-		{Id: "a", Status: pb.Transfer_PAUSED, Attempts: 1},
-		{Id: "a", Status: pb.Transfer_PAUSED, Attempts: 1, Priority: pb.PriorityClass_HIGH},
-		{Id: "a", Status: pb.Transfer_PAUSED, Attempts: 2, Priority: pb.PriorityClass_HIGH},
+		{Id: "a", Status: pb.Transfer_QUEUED, Attempts: 1},
+		{Id: "a", Status: pb.Transfer_QUEUED, Attempts: 1, Priority: pb.PriorityClass_HIGH},
+		{Id: "a", Status: pb.Transfer_QUEUED, Attempts: 2, Priority: pb.PriorityClass_HIGH},
 		{Id: "a", Status: pb.Transfer_COMPLETED, Attempts: 3},
 	}})
 	server := httptest.NewServer(handler)
