@@ -235,7 +235,8 @@ func TestCanceledTransferWithdrawsItsRequest(t *testing.T) {
 			hosts, err := sys.HostsHere(b.Context())
 			return err != nil || strings.Contains(fmt.Sprint(hosts), "other.test")
 		}
-		if b.want(sys, waiting, transfer.PhaseQueued); !isWanted() {
+		b.want(sys, waiting, transfer.PhaseQueued)
+		if !isWanted() {
 			b.Fatal("no job waits for the second host")
 		}
 		b.command(sys, waiting, transfer.Cancel{})
