@@ -30,7 +30,7 @@ func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Ve
 		if err != nil {
 			return v, err
 		}
-		return a.keepModeOnServer(ctx, e, v)
+		return a.keepModeOnServer(ctx, e, v, fs.ModePerm)
 	}
 	mode := v.Mode
 	if a.source.Local == nil {
@@ -64,22 +64,23 @@ func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Ve
 	return a.written(ctx, e.Path, v.Size)
 }
 
-// keepModeOnServer gives a file on a server the mode that the rules ask for.
-func (p *page) keepModeOnServer(ctx context.Context, e *syncs.Entry, v content.Version) (content.Version, error) {
+// keepModeOnServer gives a file on a server the mode that the rules ask for, as far as limit has its bits.
+func (p *page) keepModeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
 	x := p.destination
 	setter, ok := x.Backend.(backend.ModeSetter)
-	mode := p.rules.Mode(e.Source.Mode, v.Mode, e.Synced)
+	mode := p.rules.Mode(e.Source.Mode, v.Mode, e.Synced) & uint32(limit)
 	if !ok || mode == v.Mode {
 		return v, nil
 	}
 	if err := p.guard.check(ctx); err != nil {
 		return v, err
 	}
-	// The recipient of an outbox may have collected the file.
-	if err := setter.SetMode(ctx, x.At(e.Path), fs.FileMode(mode)); err != nil && !filetree.IsMissing(err) {
+	switch err := setter.SetMode(ctx, x.At(e.Path), fs.FileMode(mode)); {
+	case err == nil:
+		v.Mode = mode
+	case !filetree.IsMissing(err) && !p.rules.Outbox: // an outbox would deliver the file again in each run
 		return v, err
 	}
-	v.Mode = mode
 	return v, nil
 }
 

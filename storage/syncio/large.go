@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -29,10 +30,19 @@ func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
 	if err := c.preparer.obstacle(ctx, e); err != nil {
 		return err
 	}
-	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil || c.destination.Local == nil {
+	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
 		return err
 	}
-	return c.destination.Local.MakeFolder(ctx, c.destination.At(e.Path))
+	if c.destination.Local != nil {
+		return c.destination.Local.MakeFolder(ctx, c.destination.At(e.Path))
+	}
+	if e.Destination == nil {
+		return nil
+	}
+	// The new file inherits the mode of the one that it replaces, and Finish corrects that only later. A file that
+	// has become a secret must not be open to others meanwhile.
+	_, err := c.keepModeOnServer(ctx, e, *e.Destination, fs.FileMode(e.Destination.Mode))
+	return err
 }
 
 // Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 	"godwit/transfer/syncs"
 )
 
@@ -45,7 +47,10 @@ func TestPermsOverSFTP(t *testing.T) {
 			deploy(map[string]fs.FileMode{"d": 0o700, "d/page": 0o600, "secret": 0o666}, "d/page=new", "secret=new")
 			deploy(map[string]fs.FileMode{"d": 0o775, "d/page": 0o755, "secret": 0o600})
 			p.from.put("d/page", "edited")
-			deploy(map[string]fs.FileMode{".": 0o751, "d/page": 0o664}, "d/page=changed")
+			deploy(map[string]fs.FileMode{"d": 0o555, ".": 0o751, "d/page": 0o444}, "d/page=changed")
+			p.from.chmodAll(map[string]fs.FileMode{"d": 0o755, "d/page": 0o644})
+			p.from.put("d/page", "in a read-only folder")
+			deploy(map[string]fs.FileMode{"d": 0o755, "d/page": 0o664}, "d/page=changed")
 		})
 	}
 }
@@ -65,6 +70,41 @@ func TestPermsFailIfAServerIgnoresOrRefusesThem(t *testing.T) {
 			return sftptest.OK
 		})
 		p.run("script=" + string(errcode.Status))
+	}
+}
+
+// The recipient could collect a file that has failed, and get it again in each run.
+func TestFileWhoseModeIsRefusedIsNotPublished(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.spec.Delete = ""
+	p.spec.Outbox = true
+	p.spec.Perms = true
+	p.from.put("script", "x")
+	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+	p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type == "setstat" {
+			return sftptest.Denied
+		}
+		serve()
+		return sftptest.OK
+	})
+	p.run("script=" + string(errcode.Status))
+	p.to.expect(map[string]string{})
+}
+
+func TestLargeSecretDoesNotInheritAWiderMode(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.spec.Perms = true
+	p.from.put("large", "")
+	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), syncs.LargeFile+1))
+	p.from.chmodAll(map[string]fs.FileMode{"large": 0o700})
+	p.to.put("large", "old")
+	p.to.chmodAll(map[string]fs.FileMode{"large": 0o644})
+	p.finish(p.plan(), syncio.Hooks{Large: func(int, syncs.Entry) {}}, "large=pending")
+	info, err := os.Stat(filepath.Join(p.to.folder, "large"))
+	must(t, err)
+	if info.Mode() != 0o600 {
+		t.Errorf("the transfer replaces a file with the mode %o, want 600", info.Mode())
 	}
 }
 
@@ -101,5 +141,7 @@ func TestOneRunWarnsOfOtherModes(t *testing.T) {
 		expect("after the warning", 0)
 		p.index = nil
 		expect("without an index", 1)
+		p.spec.IfExists = request.IfExistsFail
+		expect("for a copy command", 0)
 	}
 }

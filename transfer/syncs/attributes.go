@@ -33,6 +33,10 @@ func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bo
 	if !r.watchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
 		return false
 	}
+	// A copy command keeps no index, and would warn of the same unchanged file each time.
+	if r.CompareMode != CompareIfCheaper && e.Action != Copy {
+		return false
+	}
 	differing := (s.Mode ^ d.Mode) &^ (s.Mode & usualUmask)
 	if e.Action == Copy && r.DestinationScheme.IsLocal() { // the new file has no more than its source
 		differing &= s.Mode &^ ownerAccess

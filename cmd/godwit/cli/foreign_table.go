@@ -46,14 +46,14 @@ var flagHints = []flagHint{
 
 	// Folders.
 	{"a archive", "sync", "omit it: subfolders and times are always copied, owners never. Add --empty-dirs unless DST is a bucket, " +
-		"and --links keep --perms only if both folders are local"},
+		"--perms locally or with SFTP, and --links keep only if both folders are local"},
 	{"r recursive", "sync check", "omit it: subfolders are always included"},
 	{"r recursive", "put", "omit it: folders are uploaded with their subfolders if URL ends in a slash"},
 	{"R", "cp mv ls rm", "use --recursive"},
 	{"a archive", likeCp, "use --recursive; for links and permissions between local folders, see 'godwit sync --help-all'"},
 	{"t times", "sync", "omit it: modification times are kept where the destination allows that"},
 	{"p preserve", likeCp, "for permissions between local folders, use 'godwit sync --perms'"},
-	{"p", "sync", "use --perms if both folders are local, or else omit it"},
+	{"p", "sync", "use --perms if both folders are local or on SFTP, or else omit it"},
 	{"l", "sync", "use --links keep if both folders are local, or else omit it"},
 	{"L copy-links follow-symlinks", "sync cp mv", "use --links follow-all if SRC is local or on SFTP or FTP, or else omit it"},
 	{"no-follow-symlinks skip-links", "sync", "omit it: that is the default"},

@@ -260,18 +260,22 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 	if mode != 0 && !c.writer.KeepMode {
 		mode = cmp.Or(replaced.Mode, sourceMode(c.upload, own.Mode))
 	}
-	if c.upload.ExactMode {
-		mode = cmp.Or(c.upload.Mode(), mode)
+	exact := c.upload.ExactMode && c.upload.Mode() != 0
+	if exact {
+		mode = c.upload.Mode()
 	}
 	modified := c.upload.Outgoing.SourcePin.Modified
 	return optional(c.callConfirmed(func(r caller) error {
-		if mode != own.Mode {
-			if err := r.setstat(modePacket(name, mode), c.pipelines()); err != nil {
-				return err
-			}
+		var err error
+		switch {
+		case mode == own.Mode:
+		case exact: // a later failure would leave a published file that no run has recorded
+			err = r.setMode(name, attributes{}, mode)
+		default:
+			err = r.setstat(modePacket(name, mode), c.pipelines())
 		}
-		if modified.IsZero() {
-			return nil
+		if err != nil || modified.IsZero() {
+			return err
 		}
 		setting := r.start(timePacket(name, modified))
 		if c.pipelines() {

@@ -39,7 +39,8 @@ type Upload struct {
 	// opened yet. Mode may be nil.
 	Replace bool
 	Mode    func() fs.FileMode
-	// ExactMode asks an SFTP server for all the permissions of Mode, which must not be nil. A refusal is no error.
+	// ExactMode asks an SFTP server for all the permissions of Mode, which must not be nil. After a refusal,
+	// a temporary file does not get its final name.
 	ExactMode bool
 	// Outgoing holds the user's protocol options.
 	Outgoing request.Outgoing
