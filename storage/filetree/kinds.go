@@ -40,6 +40,11 @@ func (t *Tree) HasFolder(ctx context.Context, path string) bool {
 		info, err := t.Describe(ctx, path)
 		return err == nil && info.Dir
 	}
+	return t.LeadsToFolder(ctx, path)
+}
+
+// LeadsToFolder reports whether a path is known to be a folder, or a symbolic link to one.
+func (t *Tree) LeadsToFolder(ctx context.Context, path string) bool {
 	_, err := t.IsEmpty(ctx, t.At(path+"/"))
 	return err == nil
 }

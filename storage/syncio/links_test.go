@@ -43,6 +43,7 @@ func (p *pair) followAll() {
 func TestLinksOnRealServers(t *testing.T) {
 	speedtest.Long(t)
 	newPair(t, "vsftpd", "file").followAll()
+	newPair(t, "vsftpd", "file").skipLinkToFolder()
 
 	p := newPair(t, "vsftpd", "file")
 	p.spec.Links = syncs.LinksFollow
@@ -78,4 +79,24 @@ func TestFeedFollowsLinks(t *testing.T) {
 	p.from.link("b", "a")
 	p.run("a=new", "b=new")
 	p.to.expect(map[string]string{"a": "x", "b": "x"})
+}
+
+func TestFilterDoesNotHideASkippedLinkToAFolder(t *testing.T) {
+	newPair(t, "sftp", "file").skipLinkToFolder()
+	p := newPair(t, "file", "file")
+	p.skipLinkToFolder()
+	p.spec.Links = syncs.LinksFollow
+	p.run("folder=skipped")
+	p.spec.Filter.Exclude = []string{"folder"}
+	p.run()
+}
+
+func (p *pair) skipLinkToFolder() {
+	p.spec.Filter.Include = []string{"*.csv"}
+	p.from.put("a.csv", "x")
+	p.from.beside("other").put("b.csv", "y")
+	p.from.link("file", "a.csv")
+	p.from.link("broken", "nothing")
+	p.from.link("folder", "../other")
+	p.run("a.csv=new", "folder=skipped")
 }

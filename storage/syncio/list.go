@@ -56,7 +56,13 @@ const readAheadFiles = 2048
 // ends the listing, such as a missing source, is yielded as a File with an empty Path.
 func (l *Lister) ListSource(ctx context.Context, after string) iter.Seq[syncs.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(syncs.File) bool) {
-		ls := l.newListing(l.source, after, l.guardWrites(l.policy.markSources(l.source, yield)))
+		guarded := l.guardWrites(l.policy.markSources(l.source, yield))
+		ls := l.newListing(l.source, after, func(f syncs.File) bool {
+			if l.rules.MayHideFolder(f.Path, &f.Version) && l.source.LeadsToFolder(ctx, f.Path) {
+				f.Version.ETag = syncs.LinkToFolder
+			}
+			return guarded(f)
+		})
 		flush := l.omitMarkers(ctx, ls)
 		err := ls.list(ctx)
 		if err == nil {

@@ -43,7 +43,7 @@ func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string)
 			d, destinationKnown := p.destination.take(path)
 			belowLink := p.hiddenByLink(path, s, false) // as for a sync, the source may have the path
 			switch {
-			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path):
+			case !sourceKnown, belowLink && s == nil && d != nil, !r.Filter.SelectsPath(path) && !r.hidesFolder(path, s):
 			case !destinationKnown && s != nil:
 				for _, folderErr := range unread {
 					if strings.HasPrefix(path, folderErr.Folder) {

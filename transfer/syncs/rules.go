@@ -144,6 +144,8 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	case r.DeleteExcluded && r.Excludes(path, source):
 		e.Source = nil
 		r.policy().decideAbsent(r, &e)
+	case r.hidesFolder(path, source):
+		e.setLastingOutcome(Skipped)
 	case !r.Filter.SelectsPath(path):
 		e.ignore()
 	case source == nil:
@@ -342,6 +344,20 @@ func (r *Rules) decide(e *Entry, exact bool) {
 // skips reports whether a source is of a kind that the sync does not copy.
 func (r *Rules) skips(v *content.Version) bool {
 	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
+}
+
+// MayHideFolder reports whether a source is a skipped link whose name is not selected, although files below that name
+// are, as with --include '*.csv'. If such a link leads to a folder, the listing sets its ETag to [LinkToFolder].
+func (r *Rules) MayHideFolder(path string, v *content.Version) bool {
+	return v.Kind == content.Link && r.skips(v) && !r.Filter.SelectsPath(path) && !r.Filter.SkipsFolder(path+"/")
+}
+
+// LinkToFolder is explained at [Rules.MayHideFolder].
+const LinkToFolder = "/"
+
+// hidesFolder reports whether a source, which may be nil, counts as a skipped link in spite of the filter.
+func (r *Rules) hidesFolder(path string, v *content.Version) bool {
+	return v != nil && v.ETag == LinkToFolder && r.MayHideFolder(path, v)
 }
 
 // isBrokenLink reports whether a source is a link that should be followed and cannot be.

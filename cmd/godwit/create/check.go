@@ -204,11 +204,12 @@ func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	if unequal != "" {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: unequal + "; " + equal})
 	}
-	// A sync is incomplete in the first case, and warns in the second.
-	if n.GetSkipped() > 0 && n.GetEqual() == 0 {
+	// A sync is incomplete in the first case, and warns in the second, unless the user has asked it to skip links.
+	unasked := cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
+	if n.GetSkipped() > 0 && n.GetEqual() == 0 && unasked {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "nothing was compared: " + equal, Advice: "To compare links, pass --links."})
 	}
-	if links := int(n.GetSkippedLinks()); links > 0 {
+	if links := int(n.GetSkippedLinks()); links > 0 && unasked {
 		c.App.Warn("the comparison has skipped " + cli.Counted(links, "symbolic link", "symbolic links") + "; pass --links, or exclude the links")
 	}
 	if !c.App.Structured() && !c.Quiet.Quiet {
