@@ -32,5 +32,12 @@ func TestRequestedRunDoesNotEndAPause(t *testing.T) {
 		in.change(func() { in.stalls = "" })
 		in.want(in.after(time.Hour), syncs.StatusPaused, "a b", "a")
 		in.want(in.request(), syncs.StatusSucceeded, "a b", "a b")
+
+		in.put("c")
+		spec, _ := syncs.Normalize(in.spec) // start has checked it
+		if state, err := api.Create(in.Context(), &spec, true, true); err != nil || !state.Paused {
+			in.Fatalf("after the repeated command, the sync is %+v, %v; want it paused", state, err)
+		}
+		in.want(in.after(time.Hour), syncs.StatusSucceeded, "a b c", "a b c")
 	})
 }

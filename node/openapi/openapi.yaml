@@ -6502,7 +6502,7 @@ components:
           readOnly: true
           type: boolean
         paused:
-          description: 'Output only: a user has paused the sync, so no run starts or proceeds.'
+          description: 'Output only: a user has paused the sync, so only runs that a user requests proceed.'
           readOnly: true
           type: boolean
         pendingDeletions:

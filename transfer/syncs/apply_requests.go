@@ -138,11 +138,14 @@ func (m *machine) create(ev Create) *errcode.Error {
 		m.bind(ev.Binding)
 	}
 	switch {
-	case ev.Run && m.repeatsUntilStable():
+	case !ev.Run:
+	case m.OnDemand: // Ctrl-C may have paused the sync, and repeating the command resumes it
+		m.requestRun(m.unpause)
+	case m.repeatsUntilStable() && !m.Paused:
 		m.queue(spec.DryRun, Scope{})
 		m.resume(m.unpause)
-	case ev.Run:
-		m.requestRun(m.unpause)
+	default:
+		m.requestRun(m.allowRuns)
 	}
 	return nil
 }
@@ -150,7 +153,7 @@ func (m *machine) create(ev Create) *errcode.Error {
 // repeatsUntilStable reports whether the schedule starts another run before new files count as stable. The
 // first run then leaves them to later runs, as a scheduled run does.
 func (m *machine) repeatsUntilStable() bool {
-	return !m.OnDemand && m.Spec.Every > 0 && m.Spec.Every <= m.Spec.StableFor
+	return m.Spec.Every > 0 && m.Spec.Every <= m.Spec.StableFor
 }
 
 // sameSettings reports whether two syncs have the same settings, whichever commands have created

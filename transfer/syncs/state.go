@@ -292,7 +292,9 @@ func (s *State) queued() *Run {
 }
 
 // isPaused reports whether a pause holds back the run with a number.
-func (s *State) isPaused(run int64) bool { return s.Paused && (s.AllowedRun == 0 || run > s.AllowedRun) }
+func (s *State) isPaused(run int64) bool {
+	return s.Paused && (s.AllowedRun == 0 || run > s.AllowedRun)
+}
 
 // ShowPause gives an unfinished run the status StatusPaused if it waits for a user, and a reason in an outage.
 func (s *State) ShowPause(run *Run) {

@@ -79,6 +79,27 @@ func (s *server) holdDeletions(t *testing.T, name string, extra ...string) {
 	s.runSync(t, name)
 }
 
+// The page resumes such a sync with a bound run, and a run alone ends no pause.
+func TestResumeEndsThePauseOfASyncThatReplacesFiles(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	name := unique("sync")
+	released := make(chan struct{})
+	defer close(released)
+	s.createSync(t, &pb.Sync{Name: name}, folderServer(t, released, "slow"))
+	p := visit(t, s, "#/syncs")
+	p.press("Run " + name)
+	p.rowShows(name, "0 of 1 file")
+	p.press(name)
+	p.press("Pause " + name)
+	p.shows(".summary", "Paused")
+	p.press("Resume " + name)
+	p.shows("body", "Resume "+name+": started.")
+	if sync, err := s.Sync(t.Context(), name); err != nil || sync.GetPaused() {
+		t.Errorf("the sync is %v, %v; want it resumed", sync, err)
+	}
+}
+
 func TestControlTheRunsOfASync(t *testing.T) {
 	t.Parallel()
 	s := sharedServer(t)

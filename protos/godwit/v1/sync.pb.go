@@ -461,7 +461,7 @@ type Sync struct {
 	Task string `protobuf:"bytes,43,opt,name=task,proto3" json:"task,omitempty"`
 	// Output only: the number of folders that could not be listed.
 	UnlistedFolders int32 `protobuf:"varint,44,opt,name=unlisted_folders,json=unlistedFolders,proto3" json:"unlisted_folders,omitempty"`
-	// Output only: a user has paused the sync, so no run starts or proceeds.
+	// Output only: a user has paused the sync, so only runs that a user requests proceed.
 	Paused bool `protobuf:"varint,45,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Output only: the node that has the sync.
 	Node string `protobuf:"bytes,46,opt,name=node,proto3" json:"node,omitempty"`

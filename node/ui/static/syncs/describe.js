@@ -77,7 +77,7 @@ export const mayDestroy = (sync) => !sync.onlyDryRuns
 // Only a click needs the code that shows a dry run, so no screen waits for it.
 const runPreviewed = async (...request) => (await loadModule('./syncs/run.js')).runPreviewed(...request);
 
-// runButton requests a run, which also resumes a paused one.
+// runButton runs or resumes a sync.
 const runButton = (page, sync, text) => startButton(page, sync, text, async () => {
   const { name } = sync;
   const current = await call('SyncService/GetSync', { name }); // the settings may have been edited since the last poll

@@ -23,6 +23,7 @@ export async function runPreviewed(page, sync, text, { failed } = {}) {
     page.say(`${label}: nothing was started.`);
     return;
   }
-  await call(method, { name, failed, preview: preview.id });
+  const run = await call(method, { name, failed, preview: preview.id });
+  if (run.paused && text === 'Resume') await call('SyncService/ResumeSync', { name }); // a run leaves the schedule paused
   page.say(`${label}: started.`);
 }
