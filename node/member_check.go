@@ -101,7 +101,7 @@ func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 	if hello.GetRootsChanged() {
 		_ = n.roots.Load(ctx) // a node reads again as long as it has lost a root
 	}
-	res.RootSeverity = n.roots.Severity()
+	res.RootSeverity = n.roots.Severity(hello.GetRoots())
 	for _, root := range cleaned(hello.GetRoots()) {
 		if n.roots.Sees(root, hello.GetMarker()) {
 			res.Shared = append(res.Shared, root)

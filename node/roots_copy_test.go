@@ -97,6 +97,28 @@ func TestStoppedClusterMovesToACopy(t *testing.T) {
 	})
 }
 
+// A stale copy cannot be told from a planned move, so the node with the share must not be told that it has the copy.
+func TestFirstNodeOfAStoppedClusterHasAStaleCopy(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		s.startNodes(2)
+		s.kills[ip1]()
+		s.kills[ip2]()
+		s.start(ip1, s.copyOfShare().attach)
+		s.start(ip2)
+		time.Sleep(15 * time.Second)
+		s.wantWriters(map[string]bool{ip1: true, ip2: false})
+		s.wantFault(ip2, copiedMount+": mount one folder on all")
+		if err := s.nodes[ip2].roots.Check(s.shared.root, true); !strings.Contains(fmt.Sprint(err), acceptance) {
+			s.Errorf("a write gets %v; want to be told how to accept the folder", err)
+		}
+
+		s.writeInRoot(acceptance)
+		time.Sleep(15 * time.Second)
+		s.wantWriters(map[string]bool{ip1: false, ip2: true})
+	})
+}
+
 func TestCopyIsMountedUnderARunningNode(t *testing.T) {
 	speedtest.Slow(t)
 	simulate(t, func(s *simulation) {

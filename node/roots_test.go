@@ -26,7 +26,7 @@ const (
 	unmounted     = "is not mounted"
 	frozenMount   = "does not respond"
 	readOnlyMount = "is read-only"
-	copiedMount   = "is a copy"
+	copiedMount   = "differs among nodes"
 )
 
 // acceptance is the name of the file with which an operator accepts a folder.
@@ -37,6 +37,8 @@ type mount struct {
 	config.Host
 	// local is the folder that the host sees without the mount.
 	local string
+	// only is the root that has the fault, or "" for all.
+	only  string
 	fault atomic.Value
 }
 
@@ -52,6 +54,9 @@ func (m *mount) attach(cfg *config.Config) {
 }
 
 func (m *mount) Mount(root string, write bool) (string, error) {
+	if m.only != "" && root != m.only {
+		return root, nil
+	}
 	for m.fault.Load() == frozenMount {
 		time.Sleep(time.Second)
 	}
@@ -201,6 +206,55 @@ func TestFaultOfAllRootsMovesNoShard(t *testing.T) {
 		c.wantFault(ip2, mounted) // a root may be read-only on purpose
 		if n := c.tableWrites.Load(); n > 0 {
 			c.Errorf("the table of owners was written %d times, want never", n)
+		}
+	})
+}
+
+// The nodes are in the middle of a rolling restart that adds or removes a root.
+func TestRootThatOthersLackMovesNoShard(t *testing.T) {
+	speedtest.Slow(t)
+	for name, hasShare := range map[string]bool{"only root": false, "second root": true} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(s *simulation) {
+				roots := func(cfg *config.Config) {
+					if !hasShare {
+						cfg.FileRoots = nil
+					}
+				}
+				m := newMount(s.T)
+				m.only = s.TempDir()
+				s.start(ip1, roots)
+				s.start(ip2, roots, m.attach, func(cfg *config.Config) { cfg.FileRoots = append(cfg.FileRoots, m.only+"/") })
+				for _, fault := range []string{readOnlyMount, unmounted, frozenMount} {
+					m.fault.Store(fault)
+					time.Sleep(25 * time.Second)
+					if got, err := s.client(ip1+":7480").Node(s.Context(), ip2); got.GetShards() == 0 {
+						s.Errorf("the node whose own root %s is %v, %v; want it to have shards", fault, got, err)
+					}
+					if fault == readOnlyMount {
+						s.wantFault(ip2, mounted)
+					} else {
+						s.wantFault(ip2, fault)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestFaultOfAnotherRootHidesNoLostShare(t *testing.T) {
+	speedtest.Slow(t)
+	simulate(t, func(s *simulation) {
+		extra := newMount(s.T)
+		extra.only = s.TempDir()
+		share := newMount(s.T)
+		s.start(ip1, extra.attach, func(cfg *config.Config) { cfg.FileRoots = append(cfg.FileRoots, extra.only) })
+		s.start(ip2, share.attach)
+		extra.fault.Store(unmounted)
+		share.fault.Store(unmounted)
+		time.Sleep(25 * time.Second)
+		if got, err := s.client(ip1+":7480").Node(s.Context(), ip2); err != nil || got.GetShards() > 0 {
+			s.Errorf("the node without the share is %v, %v; want it to have no shards", got, err)
 		}
 	})
 }

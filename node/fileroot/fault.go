@@ -8,7 +8,7 @@ import (
 )
 
 // errCopy means that a folder has the marker, but the other nodes use another one.
-var errCopy = errors.New("the folder is a copy")
+var errCopy = errors.New("the folders of the nodes differ")
 
 // condition is what is known about a root.
 type condition int
@@ -40,7 +40,9 @@ func faultOf(path, id string, err error) fault {
 	case errors.Is(err, syscall.EROFS):
 		return newFault(readOnly, path, "is read-only")
 	case errors.Is(err, errCopy):
-		return newFault(lost, path, "is a copy of the shared folder"+howToAccept(path, id))
+		// The other node may have the copy, if it was the first to start. The text is short, because gossip
+		// drops the command from a long cause.
+		return newFault(lost, path, "differs among nodes: mount one folder on all"+howToAccept(path, id))
 	case errors.Is(err, fs.ErrNotExist):
 		return newFault(lost, path, "is not mounted, or was replaced"+howToAccept(path, id))
 	}
@@ -53,7 +55,7 @@ func howToAccept(path, id string) string {
 	if !strings.HasPrefix(id, inodePrefix) {
 		id = acceptID
 	}
-	return "; only if it is the right one, run there: godwit cp --server= /etc/group " + folder(path).marker(id)
+	return "; only if this one is right, run there: godwit cp --server= /etc/group " + folder(path).marker(id)
 }
 
 // severity is 0 without a fault, 1 if the root can only be read, and otherwise 2.

@@ -2,6 +2,7 @@ package fileroot
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 
 	"godwit/cluster/placement"
@@ -16,10 +17,15 @@ type Verdict struct {
 	Cause      string
 }
 
-// Severity returns how serious the faults of the roots are together; 0 if there is none.
-func (w *Watcher) Severity() (sum uint32) {
+// Severity returns how serious the faults are of the roots that another node has too; 0 if there is none. Other
+// roots do not count, or a rolling restart that adds or removes a read-only root would impair the nodes that have it
+// (TestRootThatOthersLackMovesNoShard). Without theirs, which a node of 0.6.0 does not send, all roots count.
+func (w *Watcher) Severity(theirs []string) (sum uint32) {
 	for _, r := range w.roots {
-		sum += r.state.Load().severity()
+		isSame := func(path string) bool { return filepath.Clean(path) == r.path }
+		if len(theirs) == 0 || slices.ContainsFunc(theirs, isSame) {
+			sum += r.state.Load().severity()
+		}
 	}
 	return sum
 }
@@ -44,11 +50,17 @@ func (w *Watcher) judge(ctx context.Context) Verdict {
 	if worst.condition == usable {
 		return Verdict{}
 	}
-	own := w.Severity()
-	others := w.AskEach(ctx, w.Members(), &clusterpb.Hello{})
+	hello := &clusterpb.Hello{}
+	for _, r := range w.roots {
+		hello.Roots = append(hello.Roots, r.path)
+	}
+	isBetterOff := func(res *clusterpb.HelloResult) bool {
+		return len(res.GetRoots()) > 0 && res.GetRootSeverity() < w.Severity(res.GetRoots())
+	}
+	others := w.AskEach(ctx, w.Members(), hello)
 	others = slices.DeleteFunc(others, func(res *clusterpb.HelloResult) bool { return res == nil })
 	switch {
-	case slices.ContainsFunc(others, func(res *clusterpb.HelloResult) bool { return res.GetRootSeverity() < own }):
+	case slices.ContainsFunc(others, isBetterOff):
 		return Verdict{placement.NoRoot, worst.text}
 	case worst.condition == readOnly:
 		return Verdict{}

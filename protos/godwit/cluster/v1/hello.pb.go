@@ -121,7 +121,7 @@ type HelloResult struct {
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
 	// The sender's roots in which the member sees the marker.
 	Shared []string `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`
-	// How serious the faults of the member's file roots are; 0 if it can read and write all.
+	// How serious the faults of the member's file roots are; 0 if it can read and write all. If the sender names roots, only those count.
 	RootSeverity uint32 `protobuf:"varint,40,opt,name=root_severity,json=rootSeverity,proto3" json:"root_severity,omitempty"`
 	// The member's secrets keys, as in Hello.
 	Keys []string `protobuf:"bytes,10,rep,name=keys,proto3" json:"keys,omitempty"`
