@@ -20,6 +20,10 @@ func (n *Node) openStores() (err error) {
 		n.cfg.Logger.Warn("a parameter of the state store has no effect", slog.String("reason", warning))
 	}
 	n.state.S3.Dial = n.cfg.Dialer()
+	if budget := n.cfg.Buffers(); budget < n.cfg.MemoryBudget {
+		n.cfg.Logger.Info("memory budget reduced to fit the memory limit", slog.String("from", n.cfg.MemoryBudget.String()),
+			slog.String("to", budget.String()), slog.String("limit", n.cfg.Memory.Limit.String()))
+	}
 	n.buffers = backend.NewBufferPool(int64(n.cfg.Buffers()))
 	n.buffers.SetLargest(int64(n.cfg.MemoryBudget)) // a smaller budget must not make transfers with large parts fail
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
