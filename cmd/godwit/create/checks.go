@@ -28,6 +28,8 @@ type listChecks struct {
 	shown    time.Time
 	// read counts the entries of lists.
 	read int
+	// memoryLimit is that of the cgroup in bytes, or 0.
+	memoryLimit int64
 }
 
 // look shows the progress if that is due, and returns the cause of an interruption. It does so only if n is
@@ -43,10 +45,13 @@ func (c *listChecks) look(n int) error {
 	return context.Cause(c.ctx)
 }
 
-// count is like look, for the next entry that is read.
+// count is like look, for the next entry that is read. It also refuses a list that does not fit into the memory.
 func (c *listChecks) count() error {
 	c.read++
-	return c.look(c.read)
+	if err := c.look(c.read); err != nil || c.read%filesPerLook != 0 {
+		return err
+	}
+	return c.checkMemory(0)
 }
 
 // each yields files until the command is interrupted.

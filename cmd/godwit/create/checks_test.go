@@ -1,10 +1,12 @@
 package create
 
 import (
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -92,6 +94,39 @@ func TestInterruptionEndsTheChecks(t *testing.T) {
 		}
 		if checked != want {
 			t.Errorf("%d of %d files were checked, want %d", checked, files, want)
+		}
+	}
+}
+
+func TestListMustFitIntoTheMemoryLimit(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has memory limits")
+	}
+	const tooSmall = 9 << 20 // leaves the process less than it already has
+	var compressed strings.Builder
+	w := gzip.NewWriter(&compressed)
+	if _, err := io.WriteString(w, urlLines(3*filesPerLook)); errors.Join(err, w.Close()) != nil {
+		t.Fatal("the list cannot be compressed")
+	}
+	for name, tc := range map[string]struct {
+		list     string
+		limit    int64
+		refused  bool
+		wantRead int
+	}{
+		"compressed":  {compressed.String(), tooSmall, true, filesPerLook},
+		"long text":   {urlLines(1) + strings.Repeat("# "+strings.Repeat("a", 1<<20)+"\n", 5), tooSmall, true, 0},
+		"many lines":  {urlLines(longList), tooSmall, true, 0},
+		"short list":  {urlLines(10), tooSmall, false, 10},
+		"enough room": {urlLines(filesPerLook), 64 << 30, false, filesPerLook},
+	} {
+		c := newGetCommand(parse(t, getCmd, "-i", "-"))
+		c.App.Stdin = strings.NewReader(tc.list)
+		c.checks.memoryLimit = tc.limit
+		_, err := c.lists.readList(nil)
+		refused := err != nil && strings.Contains(err.Error(), "does not fit into the memory limit")
+		if refused != tc.refused || (err != nil && !refused) || c.checks.read != tc.wantRead {
+			t.Errorf("%s: got %v after %d entries; want %d entries and a refusal: %v", name, err, c.checks.read, tc.wantRead, tc.refused)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
+	"godwit/node/config"
 )
 
 // command has the parts from which the commands of this package are built. A part uses only those above it.
@@ -88,7 +89,7 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 		c.places.TypedEndpoint = c.isTyped("source-endpoint-url")
 		c.places.TypedProfile = c.isTyped("source-profile")
 		return c.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
-			c.checks = listChecks{ctx: ctx, shown: time.Now()}
+			c.checks = listChecks{ctx: ctx, shown: time.Now(), memoryLimit: int64(config.OwnMemory().Limit)}
 			if c.input != "" && !c.Quiet.Quiet && !c.Quiet.NoProgress {
 				c.checks.progress = c.App.Stderr
 			}

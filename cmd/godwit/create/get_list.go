@@ -62,12 +62,13 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 	})
 }
 
-// checkStart refuses an overlong line before it is read whole, unless the lines after it are needed.
+// checkStart refuses an overlong line before it is read whole, unless the lines after it are needed. It also
+// refuses a text that fills the memory.
 func (r *listReader) checkStart(read []byte) error {
 	if err := manifest.CheckStart(read); err != nil && !r.skipInvalid {
 		return listError(err)
 	}
-	return nil
+	return r.checks.checkMemory(0)
 }
 
 // entryCheck returns the error of an entry of the input file, which it may also change.
@@ -168,7 +169,9 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 			runtime.GC() // the last collection has counted the text twice, and would let the heap grow accordingly
 		}
 		var files []*file
-		files, failed = r.entryRequests(r.validEntries(part, check))
+		if files, failed = r.entryRequests(r.validEntries(part, check)); failed != nil {
+			all = nil // the rest of the text is still parsed, which needs memory
+		}
 		for _, f := range files {
 			if part.Metalink {
 				f.edit().fromMetalink = true
@@ -177,7 +180,14 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 		all = append(all, files...)
 		tuneCollector(len(all))
 	}
-	tuneCollector(bytes.Count(saved, []byte("\n"))) // too few for a compressed list, which take corrects
+	lines := bytes.Count(saved, []byte("\n"))
+	if lines >= longList {
+		const stringHeader = 16 // the parser first copies each line into a string
+		if err := r.checks.checkMemory(len(saved) + lines*stringHeader); err != nil {
+			return nil, err
+		}
+	}
+	tuneCollector(lines) // too few for a compressed list, which take corrects
 	rest, err := r.parseList(saved, r.base, take)
 	if err != nil {
 		return nil, err
