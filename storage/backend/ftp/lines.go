@@ -120,6 +120,14 @@ func parseLIST(line string, now time.Time) (backend.Info, bool) {
 	return backend.Info{}, false
 }
 
+// parseLink is like parseLIST, but ignores the lines of other entries than links, whatever format they have.
+func parseLink(line string, now time.Time) (backend.Info, bool) {
+	if !strings.HasPrefix(line, "lrwx") {
+		return noEntry, true
+	}
+	return parseLIST(line, now)
+}
+
 func unixEntry(kind, size, date, name string, now time.Time) backend.Info {
 	entry := backend.Info{Path: name, Size: content.UnknownSize}
 	entry.ModTime, entry.Precision = unixTime(strings.Join(strings.Fields(date), " "), now)

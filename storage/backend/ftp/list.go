@@ -25,7 +25,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	if err != nil {
 		return walk.Fail(err)
 	}
-	l := &lister{client: c, account: c.accountFor(at.Request(), u), top: pathOf(u)}
+	l := &lister{client: c, account: c.accountFor(at.Request(), u), top: pathOf(u), allLinks: opts.FollowLinks}
 	return walk.Tree{
 		ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
 			if err := l.readDir(ctx, dir, add); err != nil {
@@ -53,6 +53,8 @@ type lister struct {
 	account account
 	// top is the listed folder.
 	top string
+	// allLinks is set if the listing must also have the broken links.
+	allLinks bool
 	// noMLSD is set if the server refuses MLSD although it offers MLST.
 	noMLSD atomic.Bool
 }
@@ -87,18 +89,54 @@ func (l *lister) readDir(ctx context.Context, dir string, add func(backend.Info)
 // list lists the current folder.
 func (l *lister) list(ctx context.Context, on *conn, add func(backend.Info) error) error {
 	if on.features.offers("MLST") && !l.noMLSD.Load() {
-		lines, err := l.transfer(ctx, on, "MLSD", "", parseMLSD, add)
+		lines, err := l.sendMLSD(ctx, on, add)
 		if lines > 0 || !isUnknownCommand(err) {
 			return err
 		}
 		l.noMLSD.Store(true)
 	}
+	return l.sendLIST(ctx, on, parseLIST, add)
+}
+
+// maxLinks bounds the links of one folder that sendMLSD keeps in memory.
+const maxLinks = 1 << 20
+
+// sendMLSD lists the current folder, and returns the number of lines with an entry. ProFTPD omits broken links from
+// MLSD but not from LIST. Without them, a sync would delete the copies of a link whose target is away.
+func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) error) (int, error) {
+	omitted := map[string]backend.Info{}
+	if l.allLinks {
+		err := l.sendLIST(ctx, on, parseLink, func(link backend.Info) error {
+			if len(omitted) == maxLinks {
+				return errcode.Errorf(errcode.ListFailed, "the folder has more than %d links", maxLinks)
+			}
+			omitted[link.Path] = link
+			return nil
+		})
+		if err != nil && !isUnknownCommand(err) {
+			return 0, err
+		}
+	}
+	lines, err := l.transfer(ctx, on, "MLSD", "", parseMLSD, func(entry backend.Info) error {
+		delete(omitted, entry.Path)
+		return add(entry)
+	})
+	for _, link := range omitted {
+		if err == nil {
+			err = add(link)
+		}
+	}
+	return lines, err
+}
+
+// sendLIST lists the current folder.
+func (l *lister) sendLIST(ctx context.Context, on *conn, parse lineParser, add func(backend.Info) error) error {
 	// Without -a many servers hide names that begin with a dot. Other servers treat -a as a name.
-	lines, err := l.transfer(ctx, on, "LIST", "-a", parseLIST, add)
+	lines, err := l.transfer(ctx, on, "LIST", "-a", parse, add)
 	// A transient failure is no reason to do without -a.
 	notFound := err == nil || isPermanent(err) || codeOf(err) == codeFileBusy
 	if lines == 0 && !on.lost && notFound {
-		_, err = l.transfer(ctx, on, "LIST", "", parseLIST, add)
+		_, err = l.transfer(ctx, on, "LIST", "", parse, add)
 	}
 	return err
 }

@@ -98,6 +98,33 @@ func TestListWhereMLSDIsOfferedButRefused(t *testing.T) {
 	}
 }
 
+// ProFTPD omits broken links from MLSD.
+func TestFollowedListingHasBrokenLinks(t *testing.T) {
+	const long = "-rw-r--r-- 1 0 0 5 févr. 14  2023 a\r\n" +
+		"lrwxrwxrwx 1 0 0 1 Nov 14  2023 broken -> away\r\nlrwxrwxrwx 1 0 0 1 Nov 14  2023 whole -> a\r\n"
+	for name, tc := range map[string]struct {
+		follow        bool
+		refusal, want string
+	}{
+		"followed":     {true, "", "a broken whole"},
+		"not followed": {false, "426 aborted", "a whole"},
+		"no LIST":      {true, "502 unknown", "a whole"},
+		"LIST fails":   {true, "550 Permission denied", "!list.denied"},
+	} {
+		server := ftptest.New(t, t.TempDir())
+		server.Listing.Facts = "type=file;size=5; a\r\ntype=file;size=5; whole\r\n"
+		server.Listing.Send = func(string) (string, string) { return long, "226 done" }
+		server.Refuse = func(command, _ string) string {
+			return map[string]string{"FEAT": "211-Features\r\n MLST type*;\r\n SIZE\r\n211 End", "LIST": tc.refusal}[command]
+		}
+		client, at := clientOf(t, server, "")
+		got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{FollowLinks: tc.follow}))
+		if strings.Join(got, " ") != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
 // FTP uses the same reply for protected and for missing files.
 func TestRemoveTellsProtectedFromMissingFiles(t *testing.T) {
 	folder := t.TempDir()

@@ -13,6 +13,8 @@ type Listing struct {
 	// Send handles LIST with the given argument. It returns the content to send on the data
 	// connection, and the final reply. If the reply is "", the control connection is closed.
 	Send func(argument string) (content, reply string)
+	// Facts, if not "", is the content of the response to MLSD.
+	Facts string
 }
 
 // browse executes a folder command.
@@ -30,6 +32,12 @@ func (v *visit) browse(command, argument string) {
 		v.say("250 there")
 	case "LIST":
 		v.list(argument)
+	case "MLSD":
+		if facts := v.server.Listing.Facts; facts != "" {
+			v.sendListing(facts, "226 done")
+			return
+		}
+		fallthrough
 	default:
 		v.say("502 unknown")
 	}
@@ -40,7 +48,10 @@ func (v *visit) list(argument string) {
 	if send == nil {
 		send = v.longFormat
 	}
-	content, reply := send(argument)
+	v.sendListing(send(argument))
+}
+
+func (v *visit) sendListing(content, reply string) {
 	v.say("150 coming")
 	if c, err := v.data.Accept(); err == nil {
 		_, _ = io.WriteString(c, content) // the client notices
