@@ -65,6 +65,9 @@ func TestURLColumnOnlyNarrows(t *testing.T) {
 func TestArraysOfURLs(t *testing.T) {
 	for _, c := range []struct{ column, entry, want, warning string }{
 		{"urls", `"urls": ["http://h/1/a", "http://h/2/a"]`, "http://h/1/a, http://h/2/a", ""},
+		{"urls", `"urls": ["http://h/a", "http://m/1/a"]`, "http://h/a|http://m/1/a", ""},
+		{"urls", `"urls": ["http://h/a", "http://m/b"]`, "http://h/a, http://m/b", ""},
+		{"urls", `"urls": ["http://h/a", "http://m/a"], "md5": ["MD5HEX", "OTHERMD5"]`, "http://h/a md5:MD5HEX, http://m/a md5:OTHERMD5", ""},
 		{"urls", `"urls": ["http://h/a", "http://m/a"], "md5": "MD5HEX"`, "http://h/a|http://m/a md5:MD5HEX", ""},
 		{"urls", `"urls": ["http://h/a", "http://m/1/a"], "name": "x"`, "http://h/a|http://m/1/a >x", ""},
 		{"urls", `"urls": ["http://h/1/a", "http://h/2/a"], "name": "x"`, "http://h/1/a, http://h/2/a", `"name"`},
@@ -91,6 +94,17 @@ func TestBadLineOfJSONLines(t *testing.T) {
 	checkOptions(t, Options{}, bad+bad+good, "http://h/a !1 !2")
 	checkOptions(t, Options{}, "\n// a comment\n"+good+bad, "http://h/a !4")
 	checkOptions(t, Options{URLColumn: "url"}, good+`{"url": "http://h/`, "http://h/a !2")
+	for _, column := range []string{"", "url"} {
+		for _, first := range []string{"WARNING: slow", `/a"}`, `http://h/c"}`, "[1", "[INFO] start"} {
+			checkOptions(t, Options{URLColumn: column}, first+"\n"+good+good, "http://h/a, http://h/a !1")
+		}
+		checkOptions(t, Options{URLColumn: column}, "garbage\n"+good, "http://h/a !1")
+		checkOptions(t, Options{URLColumn: column}, "# a comment\n"+good, "http://h/a")
+	}
+	checkOptions(t, Options{}, "[\n"+`{"url": "http://h/b"},`+"\n"+good+"NaN]", "error")
+	if list, _ := Parse([]byte("http://h/b\n"+good), Options{SkipInvalid: true}); len(list.Entries) == 0 || list.Entries[0].URL != "http://h/b" {
+		t.Errorf("got %+v, want the URL of the first line", list)
+	}
 	checkOptions(t, Options{}, "{\n  \"files\": [\n"+good+"NaN]}", "error")
 	if _, err := parse(good + bad); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") {
 		t.Errorf("got %v, want an error for line 2", err)

@@ -50,7 +50,7 @@ func (b *builder) parsePrefetchList(text []byte) error {
 
 func looksLikeJSON(text []byte) bool {
 	text = bytes.TrimSpace(text)
-	return len(text) > 0 && (text[0] == '[' || text[0] == '{')
+	return len(text) > 0 && (text[0] == '[' || text[0] == '{' || beginsWithObjects(text))
 }
 
 func looksLikeHTML(text []byte) bool {
@@ -79,7 +79,7 @@ func (b *builder) parseJSON(whole []byte) error {
 	text := withoutComments(whole)
 	list, outer, err := b.readJSON(text)
 	unit := "entry"
-	damaged := err != nil && looksLikeJSONLines(text) // as by Python, which writes NaN
+	damaged := err != nil && (looksLikeJSONLines(text) || beginsWithObjects(text)) // as by Python, which writes NaN
 	if damaged {
 		unit = "line"
 		above, _, _ := bytes.Cut(whole, text)
@@ -108,7 +108,7 @@ func (b *builder) parseJSON(whole []byte) error {
 		var invalid error
 		objects := 0
 		switch {
-		case damaged && len(bytes.TrimSpace(list[i])) == 0:
+		case damaged && isBlankOrComment(list[i]):
 		case damaged && !json.Valid(list[i]):
 			invalid = errors.New("this is not valid JSON")
 		default:
@@ -130,6 +130,29 @@ func looksLikeJSONLines(text []byte) bool {
 	return len(lines) > 1 && text[0] == '{' && slices.ContainsFunc(lines[:2], func(line []byte) bool {
 		return bytes.HasPrefix(line, []byte("{")) && bytes.HasSuffix(bytes.TrimSpace(line), []byte("}"))
 	})
+}
+
+// beginsWithObjects reports whether at least half of the first lines of a text are JSON objects. It recognizes JSON Lines
+// below a line of a log, or below the cut line of a split file.
+func beginsWithObjects(text []byte) bool {
+	const sample = 20
+	var objects, others int
+	for line := range bytes.Lines(text) {
+		switch {
+		case objects+others == sample:
+			return objects >= others
+		case line[0] == '{' && json.Valid(line):
+			objects++
+		case !isBlankOrComment(line):
+			others++
+		}
+	}
+	return objects > others || (objects == others && objects > 0 && !isSource(string(text[:min(len(text), 100)])))
+}
+
+func isBlankOrComment(line []byte) bool {
+	line = bytes.TrimSpace(line)
+	return len(line) == 0 || line[0] == '#'
 }
 
 // readJSON returns the entries of a document, and the fields outside of the entries. The entries are not decoded

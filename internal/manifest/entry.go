@@ -153,16 +153,26 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 }
 
 // isFurtherURL reports whether a source is a mirror of the first one. The values of one JSON array are different
-// files, unless they end in the same name and the entry describes one file, as in the lists of build tools. Only a
-// checksum shows that for two URLs of one server, because "name" may be that of an album.
+// files, unless they end in the same name, as in the lists of build tools. Two URLs of one server also need a
+// common checksum, and those of two servers must not have checksums, names or sizes of their own.
 func isFurtherURL(f, first field, fields []field) bool {
 	if !f.member || f.label != first.label {
 		return isMirror(f, first)
 	}
-	return f.item == first.item && isMirror(f, first) && slices.ContainsFunc(fields, func(d field) bool {
-		describes := d.role == roleDigest || ((d.role == roleDest || d.role == roleSize) && place.OriginOf(f.value) != place.OriginOf(first.value))
-		return describes && d.subject == f.subject && d.column == 0 && d.isBeside(f) && !isMissing(d.value)
-	})
+	if f.item != first.item || !isMirror(f, first) {
+		return false
+	}
+	oneFile := place.OriginOf(f.value) != place.OriginOf(first.value)
+	for _, d := range fields {
+		switch {
+		case d.subject != f.subject || !d.isBeside(f) || isMissing(d.value):
+		case d.role == roleDigest && d.column == 0:
+			return true
+		case d.column > 0 && (d.role == roleDigest || d.role == roleDest || d.role == roleSize):
+			oneFile = false
+		}
+	}
+	return oneFile
 }
 
 // findSources returns the indexes of the fields that name files, in ascending order.
