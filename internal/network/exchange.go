@@ -136,6 +136,7 @@ func (x *Exchange) Expect(most time.Duration) {
 func (x *Exchange) wait() {
 	if x.most > 0 && x.sent.Load() && !x.answered.Load() {
 		x.silence.Reset(x.most)
+		HoldLogins(x.Context, x.most)
 	}
 }
 

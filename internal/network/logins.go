@@ -21,7 +21,7 @@ const (
 	acceptanceMemory = 10 * time.Minute
 	// loginWait is how long other login attempts wait for the result of the first attempt; servers
 	// delay a refusal by seconds. requestWait is the same for HTTP. It is shorter because an HTTP
-	// attempt also includes the transfer of the request's content.
+	// attempt also includes the transfer of the request's content. [HoldLogins] extends it.
 	loginWait   = 10 * time.Second
 	requestWait = 3 * time.Second
 	// maxRefusedFolders is in how many folders an HTTP server must refuse a login before the
@@ -140,6 +140,18 @@ type attemptKey struct{}
 // at its gate, that request is not sent.
 func (a *LoginAttempt) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, attemptKey{}, a)
+}
+
+// HoldLogins makes the attempts that wait for the one of a context wait for its response, which is due within the given
+// timeout. A server that is slow to refuse would otherwise get the password from all of them. The request must have passed its
+// gate, because the others may hold what it needs there.
+func HoldLogins(ctx context.Context, timeout time.Duration) {
+	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
+	a.update(func(s *loginState) {
+		if a.trial != nil {
+			s.trialEnd = time.Now().Add(timeout + requestWait)
+		}
+	})
 }
 
 // refusedMeanwhile returns the refusal that now applies to the attempt of a context, or nil.

@@ -81,6 +81,34 @@ func TestLoginDoesNotWaitForever(t *testing.T) {
 	})
 }
 
+func TestRequestsWaitForASlowRefusal(t *testing.T) {
+	const files, timeout = 5, time.Minute
+	for delay, want := range map[time.Duration]int32{timeout: 1, time.Hour: files} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &loginServer{}
+			var all sync.WaitGroup
+			for range files {
+				all.Go(func() {
+					u := &url.URL{Scheme: "https", Host: "files.invalid", Path: "/f"}
+					a, e := s.Request(t.Context(), http.MethodGet, u, []place.Header{place.LoginHeader("a:b")}, place.Network{}, false)
+					if e != nil {
+						return
+					}
+					defer a.End()
+					s.attempts.Add(1)
+					HoldLogins(a.Context(t.Context()), timeout)
+					time.Sleep(delay)
+					a.Responded(http.StatusUnauthorized, func() *errcode.Error { return errcode.Errorf(errcode.Status, "no") })
+				})
+			}
+			all.Wait()
+			if got := s.attempts.Load(); got != want {
+				t.Errorf("a refusal after %s: %d logins, want %d", delay, got, want)
+			}
+		})
+	}
+}
+
 func TestRefusedRequests(t *testing.T) {
 	type request struct {
 		method, path string

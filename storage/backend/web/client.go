@@ -256,7 +256,9 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 	if h.trusted {
 		through.SetHost(r, req.Headers)
 	}
-	timer := time.AfterFunc(c.responseTimeout(req), func() { x.Cancel(network.ErrNoAnswer) })
+	timeout := c.responseTimeout(req)
+	network.HoldLogins(ctx, timeout)
+	timer := time.AfterFunc(timeout, func() { x.Cancel(network.ErrNoAnswer) })
 	resp, err := through.Send(x, through.Sources, r, auth)
 	timer.Stop()
 	if err != nil {

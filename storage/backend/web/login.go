@@ -60,25 +60,32 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*
 // explainLogin adds to a refused login which server has refused, and what it was sent, unless that was the user's
 // login. The user would otherwise check a password that is right, and that this server has never seen.
 func (c *Client) explainLogin(h *hop, e *errcode.Error) {
-	if (e.Status != http.StatusUnauthorized && e.Code != errcode.Login) || (h.trusted && h.login == "") {
+	_, password, sent := c.loginFor(h)
+	forbidden := sent && e.Status == http.StatusForbidden
+	if (e.Status != http.StatusUnauthorized && e.Code != errcode.Login && !forbidden) || (h.trusted && h.login == "") {
 		return
 	}
 	server := h.origin()
 	if h.redirects > 0 {
 		server += ", the target of a redirect,"
 	}
-	_, password, sent := c.loginFor(h)
 	var cause, advice string
 	switch {
 	case !sent:
 		cause = "was sent no login, because a password or token goes only to the server that it was given for"
-		advice = "pass a login together with a URL of that server"
-		if c.config.Login != nil {
-			advice = fmt.Sprintf("add \"machine %s login NAME password PASSWORD\" to ~/.netrc, or %s", h.url.Hostname(), advice)
+		advice = fmt.Sprintf("add \"machine %s login NAME password PASSWORD\" to ~/.netrc", h.url.Hostname())
+		if c.config.Login == nil {
+			advice += " and run the command without --server, because a service ignores its caller's ~/.netrc"
+		}
+		if h.redirects == 0 { // the user does not choose the URL of a redirect
+			advice += ", or pass a login together with a URL of that server"
 		}
 	case h.login != "" && strings.HasSuffix(h.login, ":"+password):
 		cause = "has refused the login that the redirect contains"
 		advice = "ask for a new link"
+	case forbidden: // this may concern only one file, so the password is still sent for the others
+		cause = "was sent its login from ~/.netrc"
+		advice = "check the entry for " + h.url.Hostname() + ", and that the account may read this file"
 	default:
 		cause = "has refused its login from ~/.netrc"
 		advice = "correct the entry for " + h.url.Hostname()

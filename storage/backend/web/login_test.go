@@ -8,9 +8,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
+	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -80,6 +82,65 @@ func TestLoginAtAnotherServer(t *testing.T) {
 				t.Errorf("the other server got %d logins, want %d", got, tc.logins)
 			}
 		})
+	}
+}
+
+// redirectToLogin returns the URLs of an archive and of its login host, which responds with a status.
+func redirectToLogin(t *testing.T, status int) (archive, login string) {
+	login = serveFunc(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
+	archive = serveFunc(t, func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, login, http.StatusFound) })
+	return archive, login
+}
+
+func TestForbiddenLoginIsNamed(t *testing.T) {
+	archive, login := redirectToLogin(t, http.StatusForbidden)
+	for password, want := range map[string]bool{"sesame": true, "": false} {
+		_, _, err := fetch(t, newClient(t, nil, storedLogin(password)), first(archive+"/f"))
+		message := backend.AsError(err).Message
+		if strings.Contains(message, login+", the target of a redirect, was sent") != want {
+			t.Errorf("with the password %q: got %q", password, message)
+		}
+	}
+}
+
+func TestServiceSaysThatItIgnoresNetrc(t *testing.T) {
+	archive, _ := redirectToLogin(t, http.StatusUnauthorized)
+	_, _, err := fetch(t, newClient(t, nil), first(archive+"/f"))
+	if message := backend.AsError(err).Message; !strings.HasSuffix(message, "a service ignores its caller's ~/.netrc") {
+		t.Errorf("got %q", message)
+	}
+}
+
+func TestSlowRefusalGetsOnePassword(t *testing.T) {
+	speedtest.Full(t)
+	t.Parallel()
+	var logins atomic.Int32
+	second := make(chan struct{})
+	server := serveFunc(t, func(w http.ResponseWriter, _ *http.Request) {
+		if logins.Add(1) == 2 {
+			close(second)
+		}
+		select {
+		case <-second:
+		case <-time.After(4 * time.Second):
+		}
+		w.WriteHeader(http.StatusUnauthorized)
+	})
+	c := newClient(t, nil)
+	var all sync.WaitGroup
+	for range 4 {
+		all.Go(func() {
+			req := first(server + "/f")
+			req.Headers = []place.Header{place.LoginHeader("bob:sesame")}
+			req.Network.FirstByteTimeout = time.Minute
+			if _, _, err := fetch(t, c, req); backend.AsError(err).Status != http.StatusUnauthorized {
+				t.Errorf("got %v, want status 401", err)
+			}
+		})
+	}
+	all.Wait()
+	if got := logins.Load(); got != 1 {
+		t.Errorf("the server got %d logins, want 1", got)
 	}
 }
 
