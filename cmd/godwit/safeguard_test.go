@@ -217,6 +217,10 @@ func TestListWhosePathsAllMiss(t *testing.T) {
 	playSituations(t, []situation{
 		{name: "sync", before: before, commands: "sync a b --files-from list", code: 4, says: "none of the listed"},
 		{name: "sync run", before: before, commands: "sync create n a b; sync run n --files-from list", code: 4},
+		{
+			name: "paused sync", before: "a/x=1 list=x", commands: "sync create n a b; sync pause n; sync run n --files-from list --timeout 20s",
+			code: 1, says: "resume it first: godwit sync resume n",
+		},
 		{name: "stored list", before: before, commands: "sync create n a b --files-from list; sync run n", code: 4},
 		{name: "move", before: before, commands: move, code: 4},
 		{name: "move after another run", before: before, commands: "sync a b --include z; " + move, code: 4},
