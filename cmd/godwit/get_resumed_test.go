@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/client"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/hf/hftest"
@@ -182,6 +183,50 @@ func TestIfNewerAsksAgainForUnfinishedWork(t *testing.T) {
 		file.letter.Store('2')
 		getWithCode(t, 0, append(args, "--timeout", "25s")...)
 		expectFilled(t, "f.bin", '2', file.size)
+	})
+
+	t.Run("cannot resume", func(t *testing.T) {
+		var requests atomic.Int32
+		finish := make(chan struct{})
+		const half = 1 << 20
+		web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				requests.Add(1)
+			}
+			w.Header().Set("Content-Length", fmt.Sprint(2*half))
+			_, _ = w.Write(bytes.Repeat([]byte{'1'}, half))
+			select {
+			case <-finish:
+				_, _ = w.Write(bytes.Repeat([]byte{'1'}, half))
+			case <-r.Context().Done():
+			}
+		}))
+		t.Cleanup(web.Close)
+		defer close(finish)
+		args := []string{web.URL + "/g.bin", root + "/g.bin", "--if-newer", "--server", server, "--detach"}
+		id := strings.TrimSpace(getWithCode(t, 0, args...))
+		c, err := client.New(client.Config{Servers: []string{server}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for state, err := range c.Watch(t.Context(), id) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if state.GetResponse().GetStatusCode() == http.StatusOK {
+				break
+			}
+		}
+		before := requests.Load()
+		if out := getWithCode(t, 0, args...); !strings.Contains(out, "still downloading; the server was not asked") {
+			t.Errorf("the repeated command printed %q", out)
+		}
+		if out := getWithCode(t, 0, append(args, "-o", "json")...); !strings.Contains(out, "source.not_asked") {
+			t.Errorf("the repeated command printed %q", out)
+		}
+		if got := requests.Load(); got != before {
+			t.Errorf("the download has started over %d times", got-before)
+		}
 	})
 
 	// The first command ends while the service still has the old file open.

@@ -97,6 +97,8 @@ type acquired struct {
 	done bool
 	// unchanged reports that, according to the server, the source has not changed.
 	unchanged bool
+	// leftRunning reports that the source was not asked despite --if-newer; see [acquirer.interrupt].
+	leftRunning bool
 	// restarts is how often the transfer had restarted before this command.
 	restarts int32
 }
@@ -188,6 +190,7 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		// A transfer that waits for its start fails if its source has changed, so it may be taken for a new one.
 		waits := got.GetStatus() == pb.Transfer_QUEUED || got.GetStatus() == pb.Transfer_IDLE
 		found, err := q.reuse(ctx, got, want, same, n > last && waits)
+		found.leftRunning = same && startsOver(got) && q.mayReadOldVersion(got, want)
 		if err != nil || found.transfer != nil {
 			return found, err
 		}

@@ -43,6 +43,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 		want.IfExists = pb.ExistsPolicy_OVERWRITE
 	}
 	found, err := q.useExisting(ctx, last, want)
+	found.leftRunning = q.mayReadOldVersion(last, want)
 	if group := want.GetCompletionGroup(); err == nil && found.done && group != "" {
 		_, err = q.session.AddTransfers(ctx, group, found.transfer.GetId())
 	}
@@ -65,9 +66,10 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 
 // interrupt applies --if-newer to a running download, which may be reading an old version. It pauses the download,
 // which asks its source again when it resumes. If that is too late or would lose all bytes, interrupt waits for the
-// end instead. It returns the new state. See TestIfNewerAsksAgainForUnfinishedWork.
+// end instead. A detached command leaves a download running if that cannot resume, because it would never finish
+// if the command is repeated often. interrupt returns the new state. See TestIfNewerAsksAgainForUnfinishedWork.
 func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
-	if !q.onlyNewer || !q.start || !overwrites(t) || t.GetStatus() != pb.Transfer_RUNNING || numberInSeries(t.GetId(), want.GetId()) == 0 {
+	if !q.mayReadOldVersion(t, want) || (q.detached && startsOver(t)) {
 		return t, nil
 	}
 	pause := q.session.PauseUnattended
@@ -75,13 +77,18 @@ func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Tra
 		// The earlier command must not resume the download before it has the commit of this list.
 		pause = q.session.Pause
 	}
-	if q.detached || !startsOver(t) {
+	if !startsOver(t) {
 		if paused, err := pause(ctx, t.GetId()); client.CodeOf(err) != string(errcode.State) {
 			return paused, err
 		}
 	}
 	q.note(progress.Name(t) + " waits: an earlier command is still downloading it")
 	return followOne(ctx, q.session, acquired{transfer: t}, &progress.Silent{Notes: io.Discard, Errors: io.Discard}, false)
+}
+
+// mayReadOldVersion reports whether t is a running download of an earlier command, for which --if-newer asks again.
+func (q *acquirer) mayReadOldVersion(t, want *pb.Transfer) bool {
+	return q.onlyNewer && q.start && overwrites(t) && t.GetStatus() == pb.Transfer_RUNNING && numberInSeries(t.GetId(), want.GetId()) != 0
 }
 
 // lastDownloadTo returns the download that is writing to a destination, or else the last download

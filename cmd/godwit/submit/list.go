@@ -249,6 +249,7 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 			found, err := q.acquire(ctx, o.want.Message())
 			o.done = found.done
 			o.unchanged = found.unchanged
+			o.leftRunning = found.leftRunning
 			o.err = err
 			if found.transfer != nil {
 				l.begin(o, found.transfer)

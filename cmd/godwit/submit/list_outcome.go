@@ -44,6 +44,8 @@ type state struct {
 	done, skipped bool
 	// unchanged reports that, according to the server, the source has not changed.
 	unchanged bool
+	// leftRunning is [acquired.leftRunning].
+	leftRunning bool
 	// logged reports that the result is final, and was passed to the [resultLog].
 	// printed reports that the failure was printed.
 	logged, printed bool

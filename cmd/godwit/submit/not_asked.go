@@ -11,7 +11,12 @@ import (
 
 // A repeated get keeps its earlier download without a request. The file may be stale, so each form of output says so.
 
-const notAskedText = "the server was not asked for changes (use --if-newer)"
+const (
+	notAskedText    = "the server was not asked for changes"
+	useIfNewer      = " (use --if-newer)"
+	alreadyComplete = "already complete; " + notAskedText + useIfNewer
+	stillRunning    = "still downloading; " + notAskedText + ", because the download would start over"
+)
 
 // skipsServer reports whether the source of an earlier download may have changed unnoticed.
 func (r *Runner) skipsServer(want *pb.Transfer) bool {
@@ -25,13 +30,13 @@ func (r *Runner) notAsked(want *pb.Transfer) string {
 	if !r.skipsServer(want) {
 		return ""
 	}
-	return "; " + notAskedText
+	return "; " + notAskedText + useIfNewer
 }
 
 // noteNotAsked is for a command whose standard output has only ids.
-func (r *Runner) noteNotAsked(what string) {
+func (r *Runner) noteNotAsked(what, why string) {
 	if !r.App.Structured() {
-		r.note(what + ": already complete; " + notAskedText)
+		r.note(what + ": " + why)
 	}
 }
 
@@ -46,8 +51,13 @@ func WithNotAsked(t *pb.Transfer) *pb.Transfer {
 // reportNotAsked marks the downloads of a list that were kept without a request, in printed and in the ticket.
 func (r *Runner) reportNotAsked(s *session.Session, all []*outcome, printed *pb.ListTransfersResponse) {
 	ids := map[string]bool{}
+	running := 0
 	for _, o := range all {
-		if o.done && !o.unchanged && o.err == nil && r.skipsServer(o.want.Message()) {
+		leftRunning := o.leftRunning && o.err == nil && r.Detached()
+		if leftRunning {
+			running++
+		}
+		if leftRunning || (o.done && !o.unchanged && o.err == nil && r.skipsServer(o.want.Message())) {
 			ids[o.id] = true
 			s.KeepNotAsked(o.id)
 		}
@@ -57,7 +67,9 @@ func (r *Runner) reportNotAsked(s *session.Session, all []*outcome, printed *pb.
 			printed.Transfers[i] = WithNotAsked(t)
 		}
 	}
-	if len(ids) > 0 && (r.Detached() || r.NoStart) {
-		r.noteNotAsked(cli.Counted(len(ids), "file", "files"))
+	if running > 0 {
+		r.noteNotAsked(cli.Counted(running, "file", "files"), stillRunning)
+	} else if len(ids) > 0 && (r.Detached() || r.NoStart) {
+		r.noteNotAsked(cli.Counted(len(ids), "file", "files"), alreadyComplete)
 	}
 }

@@ -112,6 +112,11 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		r.acknowledgeMoves(ctx, s, found.transfer)
 		return r.alreadyDone(s, found, want)
 	}
+	if found.leftRunning && r.Detached() {
+		s.KeepNotAsked(found.transfer.GetId())
+		r.noteNotAsked(progress.Name(found.transfer), stillRunning)
+		return r.printID(WithNotAsked(found.transfer))
+	}
 	if r.Detached() || r.NoStart {
 		return r.printID(found.transfer)
 	}
@@ -167,7 +172,7 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 	}
 	if r.Detached() || r.NoStart {
 		if notAsked {
-			r.noteNotAsked(progress.Name(t))
+			r.noteNotAsked(progress.Name(t), alreadyComplete)
 		}
 		return r.printID(printed)
 	}
