@@ -24,6 +24,8 @@ const (
 	// attempt also includes the transfer of the request's content. [HoldLogins] extends it.
 	loginWait   = 10 * time.Second
 	requestWait = 3 * time.Second
+	// maxHold bounds that extension. A file that the server takes minutes to prepare would otherwise hold up all others.
+	maxHold = time.Minute
 	// maxRefusedFolders is in how many folders an HTTP server must refuse a login before the
 	// refusal applies to the whole server.
 	maxRefusedFolders = 3
@@ -149,7 +151,7 @@ func HoldLogins(ctx context.Context, timeout time.Duration) {
 	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
 	a.update(func(s *loginState) {
 		if a.trial != nil {
-			s.trialEnd = time.Now().Add(timeout + requestWait)
+			s.trialEnd = time.Now().Add(min(timeout, maxHold) + requestWait)
 		}
 	})
 }

@@ -82,8 +82,8 @@ func TestLoginDoesNotWaitForever(t *testing.T) {
 }
 
 func TestRequestsWaitForASlowRefusal(t *testing.T) {
-	const files, timeout = 5, time.Minute
-	for delay, want := range map[time.Duration]int32{timeout: 1, time.Hour: files} {
+	const files, timeout = 5, 15 * time.Minute
+	for delay, want := range map[time.Duration]int32{maxHold: 1, timeout / 2: files} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &loginServer{}
 			var all sync.WaitGroup
