@@ -16,8 +16,8 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 	"godwit/transfer/namespace"
+	"godwit/transfer/request"
 )
 
 // MemberCheckInterval is how often a completion group checks its members, in case a report was
