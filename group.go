@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
@@ -14,6 +16,11 @@ import (
 
 // maxAdded is how many members a node adds to a group in one call.
 const maxAdded = 10000
+
+// startTimeout is how long after the creation of a member its StartGroup may still be running, perhaps in another program.
+const startTimeout = time.Minute
+
+var errAbandoned = errors.New("the transfer was never started; repeat its StartGroup, or cancel the transfer")
 
 // Group says what happens once when all its transfers have ended, with any outcome, even if your program has exited.
 // The program of Run may be your own, which then opens the same folder and finds the members in Manager.Transfers.
@@ -136,6 +143,19 @@ func (m *Manager) discard(ctx context.Context, ids []string) {
 			_, _ = m.client.Cancel(ctx, id, "its group was refused")
 			_ = m.client.Delete(ctx, id)
 		}
+	}
+}
+
+// endIfAbandoned ends the watch of a transfer that no group will start. Otherwise a program that has crashed in
+// StartGroup would wait for ever at each later start (TestWaitEndsForAnAbandonedMember).
+func (m *Manager) endIfAbandoned(ctx context.Context, id string, end context.CancelCauseFunc) {
+	t, err := m.client.Get(ctx, id)
+	var group *pb.CompletionGroup
+	if t.GetCompletionGroup() != "" {
+		group, err = m.client.CompletionGroup(ctx, t.GetCompletionGroup())
+	}
+	if err == nil && t.GetStatus() == pb.Transfer_IDLE && !group.GetEnabled() {
+		end(errAbandoned)
 	}
 }
 

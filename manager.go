@@ -20,6 +20,7 @@ type Manager struct {
 }
 
 // New uses a service or an embedded engine. Paths are on the machine of the service, and must be absolute.
+// With a service older than version 0.7.0, Start and StartGroup fail with ErrOutdated.
 func New(c *client.Client) *Manager {
 	m := &Manager{client: c}
 	m.open, m.endWaits = context.WithCancel(context.Background())
@@ -51,7 +52,7 @@ func (m *Manager) createQueue(ctx context.Context, name string) error {
 }
 
 // Transfers yields every transfer that is not acknowledged, oldest first, including those that have ended
-// within the last year.
+// within the last year. The transfers of one StartGroup come in any order.
 func (m *Manager) Transfers(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		for t, err := range m.client.List(ctx, &pb.ListTransfersRequest{Unacknowledged: true}) {
@@ -88,11 +89,11 @@ func (m *Manager) Close() error {
 }
 
 // untilClosed returns a context that also ends with Close.
-func (m *Manager) untilClosed(ctx context.Context) (_ context.Context, release func()) {
+func (m *Manager) untilClosed(ctx context.Context) (context.Context, context.CancelCauseFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(m.open, func() { cancel(http.ErrServerClosed) })
-	return ctx, func() {
+	return ctx, func(cause error) {
 		stop()
-		cancel(nil)
+		cancel(cause)
 	}
 }

@@ -28,7 +28,7 @@ type Request struct {
 	ID           string             // optional: letters, digits and "_.-"; an equal request then finds its transfer
 	URL, Path    string             // Path is a plain path; a download to "folder/" is named after its source
 	Upload       bool               // sends Path or Form to URL
-	Method       string             // by default GET; PUT for an upload, and POST for a form
+	Method       string             // by default GET; PUT for an upload; POST, which is not repeated, for a form
 	Header       http.Header        // for the server of URL
 	Form         []Part             // a multipart body, in place of Path
 	SHA256       string             // expected, in hexadecimal; other content fails the transfer

@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
+	"time"
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
@@ -22,7 +23,7 @@ type Status string
 
 // A transfer has ended if it is Completed, Failed or Canceled.
 const (
-	Idle      Status = "IDLE"      // not started yet; after an interrupted StartGroup, repeat that call, or Cancel
+	Idle      Status = "IDLE"      // not started yet; if StartGroup has crashed, Wait fails: repeat StartGroup, or Cancel
 	Queued    Status = "QUEUED"    // waits for its turn, or for its next attempt
 	Running   Status = "RUNNING"   // moves bytes
 	Paused    Status = "PAUSED"    // by Pause, or by a status in Request.PauseOn
@@ -107,10 +108,13 @@ func (t *Transfer) Wait(ctx context.Context) (last *Transfer, err error) {
 // Watch yields the present state and then new ones, until the end. The last pair is the result of Wait.
 func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
-		ctx, release := t.m.untilClosed(ctx)
-		defer release()
+		ctx, cancel := t.m.untilClosed(ctx)
+		defer cancel(nil)
 		var last *Transfer
 		for state, err := range t.m.client.Watch(ctx, t.ID) {
+			if errors.Is(err, errAbandoned) { // its message would be "context canceled"
+				err = &client.Error{Op: "watch transfer", ID: t.ID, Code: "state.conflict", Message: errAbandoned.Error()}
+			}
 			if err != nil {
 				yield(cmp.Or(last, t), translate(err))
 				return
@@ -119,6 +123,10 @@ func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 			if client.Terminal(state.GetStatus()) {
 				yield(next, next.Err)
 				return
+			}
+			if last == nil && next.Status == Idle {
+				due := state.GetCreateTime().AsTime().Add(startTimeout)
+				defer time.AfterFunc(time.Until(due), func() { t.m.endIfAbandoned(ctx, t.ID, cancel) }).Stop()
 			}
 			// The new URL of Renew changes the record. A caller that saw the same pause again would renew twice.
 			if !reflect.DeepEqual(next, last) && !yield(next, nil) {

@@ -2,11 +2,15 @@ package godwit
 
 import (
 	"context"
+	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
@@ -26,6 +30,46 @@ func (r replay) WatchTransfers(_ context.Context, _ *connect.Request[pb.WatchTra
 		}
 	}
 	return nil
+}
+
+// idle is a service whose transfers were created an hour ago, and stay idle. Each is named after its group.
+type idle struct {
+	godwitv1connect.UnimplementedTransferServiceHandler
+	godwitv1connect.UnimplementedCompletionServiceHandler
+}
+
+func idleMember(group string) *pb.Transfer {
+	return &pb.Transfer{Id: group, CompletionGroup: group, Status: pb.Transfer_IDLE, CreateTime: timestamppb.New(time.Now().Add(-time.Hour))}
+}
+
+func (idle) GetTransfer(_ context.Context, r *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
+	return connect.NewResponse(idleMember(r.Msg.GetId())), nil
+}
+
+func (idle) GetCompletionGroup(_ context.Context, r *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
+	return connect.NewResponse(&pb.CompletionGroup{Enabled: r.Msg.GetId() == "enabled"}), nil
+}
+
+func (idle) WatchTransfers(ctx context.Context, r *connect.Request[pb.WatchTransfersRequest], stream *connect.ServerStream[pb.WatchTransfersResponse]) error {
+	err := stream.Send(&pb.WatchTransfersResponse{Transfer: idleMember(r.Msg.GetIds()[0])})
+	<-ctx.Done()
+	return err
+}
+
+func TestWaitEndsForAnAbandonedMember(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.Handle(godwitv1connect.NewTransferServiceHandler(idle{}))
+	mux.Handle(godwitv1connect.NewCompletionServiceHandler(idle{}))
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	m := New(must(client.New(client.Config{Servers: []string{server.URL}})))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	last, err := m.snapshot(idleMember("open")).Wait(ctx)
+	if last.Status != Idle || client.CodeOf(err) != "state.conflict" || !strings.Contains(err.Error(), "StartGroup") {
+		t.Errorf("Wait returns the status %s and the error %v", last.Status, err)
+	}
+	m.endIfAbandoned(ctx, "enabled", func(error) { t.Error("the member of an enabled group counts as abandoned") })
 }
 
 func TestWatchDropsEqualStates(t *testing.T) {
