@@ -62,6 +62,39 @@ func TestTransferOutlastsItsManager(t *testing.T) {
 	}
 }
 
+// TestCloseEndsUnreadContent expects the relay to exit without an error, and so before the end of its grace period.
+func TestCloseEndsUnreadContent(t *testing.T) {
+	w := newWorld(t)
+	program := w.dir + "/wrapper"
+	check(t, exec.Command("sh", "-c", `printf '#!/bin/sh\ngodwit "$@"\necho $? >"$0.code"\n' >"$0"; chmod +x "$0"`, program).Run())
+	m := must(Open(w.ctx, w.dir+"/state", &Options{Program: program}))
+	check(t, os.WriteFile(w.dir+"/large", make([]byte, 8<<20), 0o600))
+	last := must(w.run(m, Request{URL: "file://" + w.dir + "/large", Path: w.dir + "/copy"}))
+	unread := must(last.Open(w.ctx))
+	defer unread.Close()
+	must(unread.Read(make([]byte, 1)))
+	must(io.Copy(io.Discard, must(last.Open(w.ctx)))) // meanwhile the first stream fills its socket
+	check(t, m.Close())
+	if code := readFile(program + ".code"); code != "0\n" {
+		t.Errorf("the relay has exited with %q", code)
+	}
+}
+
+func TestRelayKeepsItsFolderUntilClose(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	first := filepath.Dir(m.relay.socket)
+	w.signal(syscall.SIGTERM, "--relay")
+	if err := os.Remove(first); err != nil {
+		t.Errorf("after a signal, another user could create the folder of the socket: %v", err)
+	}
+	w.unacknowledged(m)
+	check(t, m.Close())
+	if _, err := os.Stat(filepath.Dir(m.relay.socket)); err == nil {
+		t.Error("the folder of the socket outlasts Close")
+	}
+}
+
 // TestRelayForwardsUnknownFields expects the refusal of the node. A relay that dropped the field would get none.
 func TestRelayForwardsUnknownFields(t *testing.T) {
 	w := newWorld(t)

@@ -49,11 +49,11 @@ func relay(ctx context.Context, a *cli.App, dataDir string) error {
 		return cli.Usagef("only package godwit may use --relay, with the protocol %d", relayProtocol)
 	}
 	background.LeaveTerminal() // a program that handles Ctrl-C still needs its relay
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	go func() {
 		_, _ = io.Copy(io.Discard, a.Stdin) // an error ends the input too
-		cancel()
+		cancel(io.EOF)
 	}()
 	greet := func(g greeting) error {
 		g.Protocol = relayProtocol
@@ -91,7 +91,12 @@ func serveRelay(ctx context.Context, n *handover.Node, greet func(greeting) erro
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(private) }() // an empty folder does no harm
+	defer func() {
+		// After a signal the program still connects to this path, where another user could otherwise put a socket.
+		if errors.Is(context.Cause(ctx), io.EOF) {
+			_ = os.RemoveAll(private) // an empty folder does no harm
+		}
+	}()
 	socket := filepath.Join(private, "api.sock")
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", socket)
 	if err != nil {

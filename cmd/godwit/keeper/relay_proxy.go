@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -39,8 +40,12 @@ func newProxy(n *handover.Node) http.Handler {
 		ErrorLog:      slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // the client sees each broken stream
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		control := http.NewResponseController(w)
 		// Otherwise the first message of a stream would close a body that the transport still reads.
-		_ = http.NewResponseController(w).EnableFullDuplex()
+		_ = control.EnableFullDuplex()
+		// Otherwise content that the program has stopped reading would hold up its Close (TestCloseEndsUnreadContent).
+		stop := context.AfterFunc(r.Context(), func() { _ = control.SetWriteDeadline(time.Now().Add(time.Second)) })
+		defer stop()
 		forward.ServeHTTP(w, r)
 	})
 }
