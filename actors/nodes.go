@@ -90,6 +90,7 @@ func (s *System) Hosts(ctx context.Context) ([]hostlimit.Status, error) { return
 func (s *System) HostsHere(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.Here(ctx) }
 
 // FitRetention returns a retention that fits if this node has nearly most ended transfers, and otherwise 0.
+// The result is negative if too many of them outlast any retention.
 // Such a node also deletes expired transfers without the usual delay after a start.
 func (s *System) FitRetention(ctx context.Context, most int) (time.Duration, error) {
 	return message.Ask[time.Duration](ctx, s.actors.Registry, &shardactor.FitRetention{Most: most})

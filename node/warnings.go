@@ -116,6 +116,8 @@ func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	}
 	if fitting > 0 && fitting < n.cfg.Retention { // otherwise the node is deleting expired records
 		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: set --retention %s, or give the node more memory", most, fitting)
+	} else if fitting < 0 {
+		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: acknowledge those with the label godwit/keep, or give the node more memory", most)
 	}
 	n.metrics.HistoryLarge(err != nil)
 	n.warn(warnHistory, err)

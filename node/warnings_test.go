@@ -110,6 +110,12 @@ func TestLargeHistoryWarnsWithARetentionThatFits(t *testing.T) {
 		want("--retention 1h0m0s,", 1)
 		n.cfg.Retention = time.Hour
 		want("", 0)
+		for _, id := range []string{"f", "g", "h"} {
+			kept := between(id, folder+id, "s3://results/"+id)
+			kept.Labels = map[string]string{"godwit/keep": "true"}
+			s.after(api, time.Second, kept)
+		}
+		want("acknowledge those with the label godwit/keep", 1)
 	})
 }
 

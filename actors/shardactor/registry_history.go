@@ -15,7 +15,8 @@ import (
 type FitRetention struct{ Most int }
 
 // fitRetention returns 0 unless ended transfers take more than four fifths of their room. It then returns a retention
-// that keeps at most half. That is a power of two of minutes or hours, so that the advice seldom changes.
+// that keeps at most half. That is a power of two of minutes or hours, so that the advice seldom changes. It is negative
+// if no retention helps, because more than half of the room has transfers that are kept until they are acknowledged.
 //
 // Such a node also deletes some of the expired transfers that it keeps in case its clock is wrong. Otherwise it could be
 // killed although its retention fits, and each restart would keep them anew. See TestCrowdedNodeDeletesWhatIsOverdue.
@@ -25,13 +26,17 @@ func (r *registry) fitRetention(ctx actor.Context, most int) time.Duration {
 		return 0
 	}
 	var byAge [64]int // by the number of bits of the age in minutes
-	ended := 0
+	var ended, spared int
 	overdue := map[int]bool{}
 	now := time.Now()
 	r.index.Each(&index.Query{Namespace: namespace.All}, func(e *index.Entry) bool {
 		if at := e.Finished(); !at.IsZero() {
-			byAge[bits.Len(uint(max(now.Sub(at)/time.Minute, 0)))]++
 			ended++
+			if e.IsKept() {
+				spared++
+				return true
+			}
+			byAge[bits.Len(uint(max(now.Sub(at)/time.Minute, 0)))]++
 			if now.Sub(at) > r.shardConfig.Entities.Retention.Period {
 				overdue[record.ShardOf(e.ID)] = true
 			}
@@ -46,8 +51,11 @@ func (r *registry) fitRetention(ctx actor.Context, most int) time.Duration {
 			ctx.Send(r.actorOf(ctx, n, run), &sweep{crowded: true})
 		}
 	}
+	if spared > most/2 {
+		return -1
+	}
 	n := 0
-	for kept := byAge[0] + byAge[1]; kept <= most/2; kept += byAge[n+1] {
+	for kept := spared + byAge[0] + byAge[1]; kept <= most/2; kept += byAge[n+1] {
 		n++
 	}
 	if n >= 6 {
