@@ -125,6 +125,27 @@ func TestGroupOfAnEngineEndsOnce(t *testing.T) {
 	w.wantEnds("album COMPLETED\n", "2 ready\n")
 }
 
+func TestBackgroundLogTellsOfAGroup(t *testing.T) {
+	w := newWorld(t)
+	m := must(Open(w.ctx, w.dir+"/state", &Options{Commands: map[string][]string{"fail": {"false"}}}))
+	r := w.get("/file", "a")
+	r.Edit = func(t *pb.Transfer) {
+		t.Notifications = []*pb.Notification{{Channel: "log", Success: "it has arrived"}}
+	}
+	must(m.StartGroup(w.ctx, Group{ID: "album", Run: "fail"}, r))
+	m.Close()
+	w.awaitQuiet()
+	log := readFile(w.dir + "/state/background/log")
+	for _, want := range []string{"it has arrived", "the command of group album has exited with code 1"} {
+		if !strings.Contains(log, want) {
+			t.Errorf("the log lacks %q", want)
+		}
+	}
+	if lines := strings.Count(log, "\n"); lines != 2 {
+		t.Errorf("the log has %d lines", lines)
+	}
+}
+
 // TestCancelEndsAPausedGroup also covers a group with a notification alone.
 func TestCancelEndsAPausedGroup(t *testing.T) {
 	w := newWorld(t)

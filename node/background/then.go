@@ -28,7 +28,15 @@ var ErrReplaced = errors.New("the ticket was replaced")
 // ThenError reports that a shell command has failed, or could not start. It is not run again.
 type ThenError struct{ Reason string }
 
-func (e *ThenError) Error() string { return "the command of --then " + e.Reason }
+func (e *ThenError) Error() string { return "the shell command " + e.Reason }
+
+// ThenName returns what users call the shell command of a ticket.
+func (t *Ticket) ThenName() string {
+	if t.Group != nil {
+		return "the command of group " + t.Group.ID
+	}
+	return "the command of --then"
+}
 
 // BeganThen reports whether the shell command of a ticket has been started.
 func (f Folder) BeganThen(t *Ticket) bool {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"sync"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	"godwit/internal/retry"
+	"godwit/node"
 	"godwit/node/background"
 	pb "godwit/protos/godwit/v1"
 )
@@ -57,7 +59,10 @@ func keep(ctx context.Context, a *cli.App, target *session.Target, folder backgr
 	}
 	k.runner.Quiet.Quiet = true
 	target.Role = session.Ends
-	target.Configure = own.Configure
+	target.Configure = func(cfg *node.EmbedConfig) {
+		own.Configure(cfg)
+		cfg.Logger = slog.New(withNotices{cfg.Logger.Handler()})
+	}
 	stop := func() error { return own.Stop(context.WithoutCancel(ctx)) }
 	err = target.With(ctx, a, func(s *session.Session) error {
 		k.session = s
@@ -243,7 +248,7 @@ func (k *keeper) runThen(ctx context.Context, t *background.Ticket, r *result) (
 	}
 	err = k.RunThen(ctx, t, outcome)
 	if failed, ok := errors.AsType[*background.ThenError](err); ok {
-		return failed.Error(), nil
+		return t.ThenName() + " " + failed.Reason, nil
 	}
 	return "", err
 }

@@ -3,6 +3,7 @@ package keeper
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os/exec"
 	"runtime"
 	"strings"
@@ -14,6 +15,18 @@ import (
 
 // notifyTimeout bounds the program that shows a notification.
 const notifyTimeout = 10 * time.Second
+
+// withNotices also logs the notifications of the channel "log", which are below the level of a keeper's log.
+type withNotices struct{ slog.Handler }
+
+func (withNotices) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelInfo }
+
+func (h withNotices) Handle(ctx context.Context, r slog.Record) error {
+	if r.Message != "notification" && !h.Handler.Enabled(ctx, r.Level) {
+		return nil
+	}
+	return h.Handler.Handle(ctx, r)
+}
 
 // tell logs a text. It also shows it, if the ticket asks for that.
 func (k *keeper) tell(ctx context.Context, t *background.Ticket, text string) {

@@ -64,7 +64,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	followed, _ := folder.Followed() // no keeper follows a ticket that cannot be read
 	for _, t := range followed {
 		if folder.BeganThen(t) {
-			b.commands = append(b.commands, thenRow(t, pb.StatusRow_RUNNING, "the command of --then runs"))
+			b.commands = append(b.commands, thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" runs"))
 		}
 	}
 	return b
