@@ -68,7 +68,7 @@ type applier struct {
 
 func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister) *applier {
 	a := &applier{page: p, attempt: at, shown: s.Shown, learned: &s.learned, archive: s.archive, resumed: hooks.Resumed}
-	a.attributes = attributeKeeper{p}
+	a.attributes = attributeKeeper{page: p}
 	a.prover = prover{p}
 	a.preparer = preparer{page: p, backups: backupMaker{pair: s.pair, backup: s.backup}}
 	a.reader = reader{page: p, attempt: at, preparer: &a.preparer, relister: again, transferred: hooks.Transferred}
@@ -92,6 +92,7 @@ func (s *Syncer) newApplier(p *page, at *attempt, hooks *Hooks, again *relister)
 // try makes one attempt at a step.
 func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
 	copies := e.Action == syncs.Copy
+	a.attributes.refusal = nil
 	shared := ctx
 	if !a.reader.whole {
 		shared = a.attempt.item.Share(ctx, e)
@@ -104,6 +105,7 @@ func (a *applier) try(ctx context.Context, e *syncs.Entry, do step) error {
 		a.learned.hasCopied.Store(true)
 	}
 	a.copier.confirmKey(ctx, e)
+	a.attributes.reportRefusal(e)
 	return nil
 }
 

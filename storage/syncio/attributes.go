@@ -16,7 +16,11 @@ import (
 
 // attributeKeeper gives a copy the time and the mode of its source. An adopted file gets that time too, so that
 // later comparisons need not read it.
-type attributeKeeper struct{ *page }
+type attributeKeeper struct {
+	*page
+	// refusal is why a file in an outbox has not got its mode during this attempt, or nil.
+	refusal error
+}
 
 // keep gives a file that has the right content the modification time unless that is zero, and
 // the mode that the rules ask for. The file has the version v; the result is its new version.
@@ -65,23 +69,34 @@ func (a *attributeKeeper) keep(ctx context.Context, e *syncs.Entry, v content.Ve
 }
 
 // keepModeOnServer gives a file on a server the mode that the rules ask for, as far as limit has its bits.
-func (p *page) keepModeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
-	x := p.destination
+func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *syncs.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
+	x := a.destination
 	setter, ok := x.Backend.(backend.ModeSetter)
-	mode := p.rules.Mode(e.Source.Mode, v.Mode, e.Synced) & uint32(limit)
+	mode := a.rules.Mode(e.Source.Mode, v.Mode, e.Synced) & uint32(limit)
 	if !ok || mode == v.Mode {
 		return v, nil
 	}
-	if err := p.guard.check(ctx); err != nil {
+	if err := a.guard.check(ctx); err != nil {
 		return v, err
 	}
 	switch err := setter.SetMode(ctx, x.At(e.Path), fs.FileMode(mode)); {
 	case err == nil:
 		v.Mode = mode
-	case !filetree.IsMissing(err) && !p.rules.Outbox: // an outbox would deliver the file again in each run
+	case filetree.IsMissing(err):
+	case a.rules.Outbox:
+		a.refusal = err
+	default:
 		return v, err
 	}
 	return v, nil
+}
+
+// reportRefusal fails an entry whose file is in an outbox with another mode. The entry keeps the record of its
+// delivery, because each run would otherwise deliver the file again. TestOutboxReportsARefusedMode shows this.
+func (a *attributeKeeper) reportRefusal(e *syncs.Entry) {
+	if a.refusal != nil && e.IsInSync() {
+		e.Fail(errcode.Errorf(errcode.Status, "the file was delivered, but %s", backend.AsError(a.refusal).Message))
+	}
 }
 
 // keepTimeOnServer is keep for the time of a file on a server. If the server cannot set the time, the

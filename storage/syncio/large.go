@@ -41,7 +41,7 @@ func (c *copier) prepareLarge(ctx context.Context, e *syncs.Entry) error {
 	}
 	// The new file inherits the mode of the one that it replaces, and Finish corrects that only later. A file that
 	// has become a secret must not be open to others meanwhile.
-	_, err := c.keepModeOnServer(ctx, e, *e.Destination, fs.FileMode(e.Destination.Mode))
+	_, err := c.verifier.attributes.keepModeOnServer(ctx, e, *e.Destination, fs.FileMode(e.Destination.Mode))
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/syncio"
 	"godwit/transfer/errcode"
@@ -20,6 +21,17 @@ func (p *side) chmodAll(modes map[string]fs.FileMode) {
 	for name, mode := range modes {
 		must(p.T, os.Chmod(filepath.Join(p.folder, name), mode))
 	}
+}
+
+// answerChmod makes an SFTP server answer each change of attributes with a status, and change nothing.
+func (p *side) answerChmod(status sftptest.Status) {
+	p.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Type == "setstat" {
+			return status
+		}
+		serve()
+		return sftptest.OK
+	})
 }
 
 func TestPermsOverSFTP(t *testing.T) {
@@ -62,13 +74,7 @@ func TestPermsFailIfAServerIgnoresOrRefusesThem(t *testing.T) {
 	p.run("script=new")
 	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
 	for _, status := range []sftptest.Status{sftptest.OK, sftptest.Denied} {
-		p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
-			if r.Type == "setstat" {
-				return status
-			}
-			serve()
-			return sftptest.OK
-		})
+		p.to.answerChmod(status)
 		p.run("script=" + string(errcode.Status))
 	}
 }
@@ -81,15 +87,59 @@ func TestFileWhoseModeIsRefusedIsNotPublished(t *testing.T) {
 	p.spec.Perms = true
 	p.from.put("script", "x")
 	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
-	p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
-		if r.Type == "setstat" {
-			return sftptest.Denied
-		}
-		serve()
-		return sftptest.OK
-	})
+	p.to.answerChmod(sftptest.Denied)
 	p.run("script=" + string(errcode.Status))
 	p.to.expect(map[string]string{})
+}
+
+func TestRepeatedMoveNeedsTheMode(t *testing.T) {
+	for _, status := range []sftptest.Status{sftptest.OK, sftptest.Denied} {
+		p := newPair(t, "file", "sftp")
+		p.spec.Delete = ""
+		p.spec.RemoveSource = true
+		p.spec.Perms = true
+		p.spec.Template.Outgoing.InPlace = true
+		p.from.put("script", "x")
+		p.from.chmodAll(map[string]fs.FileMode{"script": 0o750})
+		p.to.answerChmod(status)
+		p.run("script=" + string(errcode.Status))
+		p.run("script=" + string(errcode.Status))
+
+		p.from.chmodAll(map[string]fs.FileMode{"script": 0o700})
+		p.to.sftp.Intercept(func(_ sftptest.Request, serve func()) sftptest.Status {
+			serve()
+			return sftptest.OK
+		})
+		p.run("script=new")
+		info, err := os.Stat(filepath.Join(p.to.folder, "script"))
+		must(t, err)
+		if info.Mode() != 0o700 {
+			t.Errorf("the copy has the mode %o, want 700", info.Mode())
+		}
+	}
+}
+
+func TestOutboxReportsARefusedMode(t *testing.T) {
+	for _, large := range []bool{false, true} {
+		p := newPair(t, "file", "sftp")
+		p.spec.Delete = ""
+		p.spec.Outbox = true
+		p.spec.Perms = true
+		p.spec.Template.Outgoing.InPlace = !large
+		p.from.put("script", "x")
+		p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+		p.to.answerChmod(sftptest.Denied)
+		entries := p.plan()
+		if large { // the caller has copied the file
+			p.to.put("script", "x")
+			must(t, p.Finish(t.Context(), &entries[0], backend.Info{Size: 1}))
+		}
+		p.finish(entries, syncio.Hooks{}, "script="+string(errcode.Status))
+		p.to.expect(map[string]string{"script": "x"})
+		p.to.remove("script")
+		p.run()
+		p.to.expect(map[string]string{})
+	}
 }
 
 func TestLargeSecretDoesNotInheritAWiderMode(t *testing.T) {

@@ -2,6 +2,7 @@ package syncio
 
 import (
 	"context"
+	"time"
 
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -110,6 +111,14 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *syncs.Entry) error {
 	}
 	if err := r.flushCopy(ctx, e.Path); err != nil {
 		return err
+	}
+	// The earlier attempt may have ended before the copy had its mode, or because the server has refused that. A move
+	// would go on to remove the only file that has the mode. TestRepeatedMoveNeedsTheMode shows this.
+	if verdict == evidence.Equal && r.rules.Perms {
+		current := syncs.Entry{Path: e.Path, Source: &c.source}
+		if *found, err = r.verifier.attributes.keep(ctx, &current, *found, time.Time{}); err != nil {
+			return err
+		}
 	}
 	e.Outcome = syncs.New
 	if planned.Destination != nil {

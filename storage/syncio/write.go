@@ -97,7 +97,7 @@ func (c *copier) published(ctx context.Context, e *syncs.Entry, read filetree.Di
 		if x.isTruncated(written, resent) {
 			return errTruncated
 		}
-		if written, err = c.keepModeOnServer(ctx, e, written, fs.ModePerm); err != nil { // --inplace ignores a refusal
+		if written, err = c.verifier.attributes.keepModeOnServer(ctx, e, written, fs.ModePerm); err != nil { // --inplace ignores a refusal
 			return err
 		}
 		c.succeed(e, read, written)
