@@ -196,6 +196,8 @@ type ListOptions struct {
 	FollowLinks, FollowOutside bool
 	// Unfollowed, if not nil, selects further links that are listed as links. It may be called concurrently.
 	Unfollowed func(path string) bool
+	// Avoided is "" or the real path of a folder on the listed server. Links into it or above it are listed as links.
+	Avoided string
 }
 
 // SplitPoints yields ascending paths after a path, each with an estimate of the number of files since the one before.

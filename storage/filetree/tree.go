@@ -6,6 +6,7 @@ package filetree
 
 import (
 	"context"
+	"iter"
 	"path/filepath"
 	"strings"
 
@@ -78,9 +79,14 @@ func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree
 	return t, nil
 }
 
-// Avoid keeps a local tree from following the links that lead into another local tree, or to a folder above that.
+// Avoid keeps a tree from following the links that lead into another tree of its machine, or to a folder above that.
 // Each run of a sync would otherwise copy the result of the last.
 func (t *Tree) Avoid(other *Tree) {
+	// Two users may have different root folders, so their paths cannot be compared.
+	sameLogin := t.Root.Host() == other.Root.Host() && t.Root.Account == other.Root.Account && t.Root.UserKey() == other.Root.UserKey()
+	if server, ok := other.Backend.(backend.LinkResolver); ok && t.FollowOutside && t.Scheme.Name == other.Scheme.Name && sameLogin {
+		t.Lister = avoidingLister{t.Lister, server, other.Root}
+	}
 	if !t.FollowOutside || t.Local == nil || other.Local == nil {
 		return
 	}
@@ -89,6 +95,24 @@ func (t *Tree) Avoid(other *Tree) {
 		target := realPath(t.Name(path)) + "/"
 		return refused(path) || strings.HasPrefix(target, other.RealPath+"/") || strings.HasPrefix(other.RealPath+"/", target)
 	}
+}
+
+// avoidingLister sets [backend.ListOptions.Avoided] before a listing occupies a connection.
+type avoidingLister struct {
+	lister  backend.Lister
+	server  backend.LinkResolver
+	avoided backend.Location
+}
+
+func (l avoidingLister) List(ctx context.Context, dir backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	if !opts.FollowOutside {
+		return l.lister.List(ctx, dir, opts)
+	}
+	var err error
+	if opts.Avoided, err = l.server.RealPath(ctx, l.avoided); err != nil {
+		return func(yield func(backend.Info, error) bool) { yield(backend.Info{}, err) }
+	}
+	return l.lister.List(ctx, dir, opts)
 }
 
 // realPath resolves the links in the part of an absolute path that exists.

@@ -44,6 +44,7 @@ func TestLinksOnRealServers(t *testing.T) {
 	speedtest.Long(t)
 	newPair(t, "vsftpd", "file").followAll()
 	newPair(t, "vsftpd", "file").skipLinkToFolder()
+	newPair(t, "vsftpd", "ftp").avoidLoopsAndTheDestination()
 
 	p := newPair(t, "vsftpd", "file")
 	p.spec.Links = syncs.LinksFollow
@@ -57,14 +58,19 @@ func TestLinksOnRealServers(t *testing.T) {
 }
 
 func TestFollowAllAvoidsLoopsAndTheDestination(t *testing.T) {
-	p := newPair(t, "file", "file")
+	newPair(t, "file", "file").avoidLoopsAndTheDestination()
+}
+
+func (p *pair) avoidLoopsAndTheDestination() {
+	p.to = p.from.beside("to")
+	p.spec.Template.Destination = p.to.End
 	p.spec.Links = syncs.LinksFollowAll
 	p.from.put("f", "x")
 	other := p.from.beside("other")
 	other.put("g", "y")
 	other.link("back", "../from")
 	p.from.link("above", "..")
-	p.from.link("copy", p.to.folder)
+	p.from.link("copy", "../to")
 	p.from.link("out", "../other")
 	p.run("above=skipped", "copy=skipped", "f=new", "out/back=skipped", "out/g=new")
 	p.run("above=skipped", "copy=skipped", "out/back=skipped")

@@ -47,12 +47,15 @@ func (w *walker) follow(ctx context.Context, dir string, link item) (item, error
 // allowsTarget reports whether a link neither forms a loop nor leads out of the listed folder unasked. Where a
 // server does not tell the target, its own rules are the only limit, and [walker.checkLoop] finds the loops.
 func (w *walker) allowsTarget(ctx context.Context, dir string, link item, isFolder bool) (bool, error) {
-	if w.opts.FollowOutside && !isFolder {
+	if w.opts.FollowOutside && !isFolder && w.opts.Avoided == "" {
 		return true, nil
 	}
 	target, err := w.realTarget(ctx, dir, link)
 	if err != nil || target == "" {
 		return err == nil, err
+	}
+	if avoided := w.opts.Avoided; avoided != "" && (contains(avoided, target) || contains(target, avoided)) {
+		return false, nil
 	}
 	for passed := ""; ; {
 		folder, err := w.Links.RealPath(ctx, passed)
