@@ -158,6 +158,19 @@ func TestLargeSecretDoesNotInheritAWiderMode(t *testing.T) {
 	}
 }
 
+func TestNarrowedCopyIsCounted(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("script", "x")
+	p.from.chmodAll(map[string]fs.FileMode{"script": 0o755})
+	p.to.answerChmod(sftptest.Denied)
+	p.run("script=new")
+	var counts syncs.Counts
+	counts.Count(&p.index[0], p.number)
+	if counts.Narrowed != 1 {
+		t.Errorf("%d copies count as narrowed, want 1", counts.Narrowed)
+	}
+}
+
 // otherModes returns the number of files of whose modes the next run would warn.
 func (p *pair) otherModes() (n int64) {
 	in := syncs.Input{

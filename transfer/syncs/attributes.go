@@ -9,6 +9,9 @@ import (
 	"godwit/transfer/place"
 )
 
+// A disk or a server that has no permissions usually reports this bit for each file.
+const allMayWrite = 0o002
+
 // hasModes reports whether the files of a kind of place have permission bits.
 func hasModes(s place.Scheme) bool { return s.IsLocal() || s.SSH }
 
@@ -23,11 +26,10 @@ func (r *Rules) watchesModes() bool {
 }
 
 // leavesOtherMode reports whether the copy of a decided entry keeps other permissions than its source has, and no
-// run has seen that yet. What a server does to each new file is in the index from the start, and so is no news.
+// run has seen that yet. What a server does to a new file is in the index from the start; see [Counts.Narrowed].
 func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bool {
 	const (
 		usualUmask  = 0o022
-		allMayWrite = 0o002
 		ownerAccess = 0o700
 	)
 	if !r.watchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
@@ -44,8 +46,16 @@ func (r *Rules) leavesOtherMode(e *Entry, s, d *content.Version, last *Entry) bo
 	if last != nil && last.Synced != nil && last.Synced.Source.Mode != 0 && last.Synced.Destination.Mode != 0 {
 		return differing != 0 && !last.Synced.hasModes(s, d)
 	}
-	// A disk or a server that has no permissions usually reports that everybody may write each file.
 	return differing != 0 && (s.Mode|d.Mode)&allMayWrite == 0
+}
+
+// isNarrowed reports whether a copy lacks permissions that the usual umask leaves, and that its users will miss.
+func (s *Synced) isNarrowed() bool {
+	const othersReadOrAnyExecute = 0o115
+	if s == nil || s.Destination.Mode == 0 || (s.Source.Mode|s.Destination.Mode)&allMayWrite != 0 {
+		return false
+	}
+	return s.Source.Mode&^s.Destination.Mode&othersReadOrAnyExecute != 0
 }
 
 func (s *Synced) hasModes(source, destination *content.Version) bool {

@@ -313,6 +313,8 @@ type Counts struct {
 	// Withheld counts the done files among the unstable entries that wait for the copies of their files.
 	// Unpaired counts the files without a done file, and the done files without a file.
 	Withheld, Unpaired int64
+	// Narrowed counts the new copies that others cannot read, or somebody cannot execute, unlike their sources.
+	Narrowed int64
 }
 
 // changing returns the number of files whose sources may still be changing.
@@ -348,6 +350,9 @@ func (c *Counts) Count(e *Entry, run int64) {
 		c.Withheld++
 	} else if e.Withheld {
 		c.Unpaired++
+	}
+	if e.IsInSync() && e.OutcomeIn(run) == New && e.Synced.isNarrowed() {
+		c.Narrowed++
 	}
 	if e.Blocked() {
 		c.Blocked++
@@ -394,6 +399,7 @@ func (c *Counts) Add(o Counts) {
 	c.Renamed.add(o.Renamed)
 	c.UnremovedBytes += o.UnremovedBytes
 	c.Misnamed += o.Misnamed
+	c.Narrowed += o.Narrowed
 }
 
 // Subtract removes counts that were added.
@@ -420,4 +426,5 @@ func (c *Counts) Subtract(o Counts) {
 	c.Renamed.add(negated(o.Renamed))
 	c.UnremovedBytes -= o.UnremovedBytes
 	c.Misnamed -= o.Misnamed
+	c.Narrowed -= o.Narrowed
 }

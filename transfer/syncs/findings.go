@@ -115,6 +115,10 @@ func warningsOf(spec *Spec, run *Run) (warnings []warning) {
 		add(errcode.ModesDiffer, "the permissions of %s differ from those at the source, such as %.200q; pass --perms to copy them",
 			files(found.OtherModes), found.FirstOtherMode)
 	}
+	if run.Counts.Narrowed > 0 && spec.Rules(run.Number, run.Started).watchesModes() {
+		add(errcode.ModesDiffer, "the destination has given %s fewer permissions to read or execute than the source has; pass --perms to copy them",
+			files(run.Counts.Narrowed))
+	}
 	if found.LeftProbe != "" {
 		add(informative, "%s; it can be deleted", errcode.LeftProbe(found.LeftProbe))
 	}

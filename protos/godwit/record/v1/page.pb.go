@@ -714,7 +714,9 @@ type Counts struct {
 	// The done files that wait for the copies of their files.
 	Withheld int64 `protobuf:"varint,90,opt,name=withheld,proto3" json:"withheld,omitempty"`
 	// The files without a done file, and the done files without a file.
-	Unpaired      int64 `protobuf:"varint,91,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
+	Unpaired int64 `protobuf:"varint,91,opt,name=unpaired,proto3" json:"unpaired,omitempty"`
+	// The new copies that others cannot read, or somebody cannot execute, unlike their sources.
+	Narrowed      int64 `protobuf:"varint,92,opt,name=narrowed,proto3" json:"narrowed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -910,6 +912,13 @@ func (x *Counts) GetUnpaired() int64 {
 	return 0
 }
 
+func (x *Counts) GetNarrowed() int64 {
+	if x != nil {
+		return x.Narrowed
+	}
+	return 0
+}
+
 var File_godwit_record_v1_page_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_page_proto_rawDesc = "" +
@@ -983,7 +992,7 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x12\x14\n" +
 	"\x05pages\x18\x03 \x01(\x03R\x05pages\x120\n" +
-	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\x9b\x06\n" +
+	"\x06counts\x18\x04 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\"\xb7\x06\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\n" +
 	"done_files\x18\x01 \x03(\x03R\tdoneFiles\x12\x1d\n" +
@@ -1010,7 +1019,8 @@ const file_godwit_record_v1_page_proto_rawDesc = "" +
 	"\rrenamed_files\x18\x1e \x01(\x03R\frenamedFiles\x12#\n" +
 	"\rrenamed_bytes\x18\x1f \x01(\x03R\frenamedBytes\x12\x1a\n" +
 	"\bwithheld\x18Z \x01(\x03R\bwithheld\x12\x1a\n" +
-	"\bunpaired\x18[ \x01(\x03R\bunpairedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\bunpaired\x18[ \x01(\x03R\bunpaired\x12\x1a\n" +
+	"\bnarrowed\x18\\ \x01(\x03R\bnarrowedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_page_proto_rawDescOnce sync.Once
