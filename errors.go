@@ -49,7 +49,7 @@ func kindOf(e *client.Error) error {
 		return ErrUnknown
 	case "node.outdated":
 		return ErrOutdated
-	case "dest.exists":
+	case "dest.exists", "name.collision":
 		return fs.ErrExist
 	case "source.not_found", "hub.not_found":
 		return fs.ErrNotExist

@@ -21,7 +21,7 @@ type Options struct {
 // Open uses a background process with its state in dir, which it creates. It resumes the work that a crash or a
 // reboot has interrupted. Without a godwit program it fails with exec.ErrNotFound. It does not work on Windows.
 // Requests may have relative paths. Several programs may open one dir at a time. The context limits only the
-// start, and opts may be nil.
+// start, and opts may be nil. Only StartGroup and RetryGroup need Options.Commands; a started group keeps its command.
 func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	if opts == nil {
 		opts = &Options{}

@@ -37,7 +37,7 @@ type Transfer struct {
 	ID, Path, Group string            // Path is absolute, or "" for a form; Group is a Group.ID, or ""
 	Labels          map[string]string // those of the request
 	Status          Status
-	Done, Total     int64      // bytes; Total is -1 if unknown
+	Done, Total     int64      // bytes; at a pause, Done falls back to Ranges; Total is -1 if unknown
 	Ranges          [][2]int64 // the stored bytes, each from its start to before its end
 	Restarts        int        // how often it has started over
 	HTTPStatus      int        // of the last response, or 0; a download may end with 206
@@ -61,7 +61,7 @@ func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
 		Done:       max(progress.GetBytesDone(), progress.GetBytesInFlight()),
 		Total:      -1,
 		Restarts:   int(progress.GetRestarts()),
-		HTTPStatus: int(state.GetResponse().GetStatusCode()),
+		HTTPStatus: httpStatus(state),
 		Attention:  errorOf("transfer", state.GetId(), state.GetAttention()),
 		m:          m,
 		queue:      state.GetGroup(),
@@ -74,12 +74,23 @@ func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
 	for _, r := range progress.GetRanges() {
 		t.Ranges = append(t.Ranges, [2]int64{r.GetOffset(), r.GetOffset() + r.GetLength()})
 	}
-	if client.Terminal(state.GetStatus()) {
-		t.Err = translate(client.ErrorOf(state))
-	} else {
+	if end, ok := errors.AsType[*client.Error](client.ErrorOf(state)); ok {
+		end.Op = "transfer"
+		t.Err = translate(end)
+	} else if t.Status != Completed {
 		t.Err = errorOf("transfer", t.ID, state.GetError())
 	}
 	return t
+}
+
+// httpStatus prefers the status of a refusal, which only the attempts have. After Renew, that refusal no longer counts.
+func httpStatus(state *pb.Transfer) int {
+	status := state.GetResponse().GetStatusCode()
+	stopped := state.GetStatus() == pb.Transfer_PAUSED || state.GetStatus() == pb.Transfer_FAILED || state.GetRetryTime() != nil
+	if attempts := state.GetAttemptHistory(); stopped && len(attempts) > 0 {
+		status = cmp.Or(attempts[len(attempts)-1].GetStatusCode(), status)
+	}
+	return int(status)
 }
 
 // pathOf returns the path of a local file, or "". Package url would not do: in the URLs of a node, "?", "#" and a

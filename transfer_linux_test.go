@@ -8,9 +8,12 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"godwit/client"
 	pb "godwit/protos/godwit/v1"
@@ -54,11 +57,21 @@ func TestErrors(t *testing.T) {
 		if last != nil && (last.Status != Failed || last.Attention == nil) {
 			t.Errorf("%s: the last state is %+v", name, last)
 		}
+		if status, notNumber := strconv.Atoi(name); notNumber == nil && last.HTTPStatus != status {
+			t.Errorf("%s: HTTPStatus is %d", name, last.HTTPStatus)
+		}
+		if last != nil && !strings.HasPrefix(last.Err.Error(), "transfer "+last.ID) {
+			t.Errorf("%s: Err is %q", name, last.Err)
+		}
 	}
+
+	must(w.run(m, w.get("/one/name", "")))
+	_, err := w.run(m, w.get("/other/name", ""))
+	wantKind(t, "two sources with one name", err, fs.ErrExist)
 
 	held := must(m.Start(w.ctx, w.get("/held", "held")))
 	check(t, held.Cancel(w.ctx))
-	_, err := held.Wait(w.ctx)
+	_, err = held.Wait(w.ctx)
 	wantKind(t, "canceled", err, ErrCanceled)
 	_, err = m.Get(w.ctx, "nobody")
 	wantKind(t, "unknown transfer", err, ErrUnknown)
@@ -136,11 +149,11 @@ func TestWatchYieldsEachRefusalOnce(t *testing.T) {
 	var last *Transfer
 	for state, err := range must(w.open().Start(w.ctx, r)).Watch(w.ctx) {
 		last = must(state, err)
-		if last.Status != Paused || !errors.Is(last.Err, fs.ErrPermission) {
+		if last.HTTPStatus != http.StatusForbidden {
 			continue
 		}
-		if len(links) == 0 {
-			t.Fatalf("Watch has yielded a third refusal: %+v", last)
+		if len(links) == 0 || last.Status != Paused || !errors.Is(last.Err, fs.ErrPermission) {
+			t.Fatalf("Watch has yielded an unexpected refusal: %+v", last)
 		}
 		check(t, last.Renew(w.ctx, w.url+links[0]))
 		links = links[1:]
@@ -148,6 +161,31 @@ func TestWatchYieldsEachRefusalOnce(t *testing.T) {
 	if last.Status != Completed {
 		t.Errorf("the last state is %+v", last)
 	}
+}
+
+// TestRefusalInMidDownload has a server that responds with at most 1 MiB, and only from the first byte.
+func TestRefusalInMidDownload(t *testing.T) {
+	w := newWorld(t)
+	server := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+		if asked := r.Header.Get("Range"); asked != "" && !strings.HasPrefix(asked, "bytes=0-") {
+			rw.WriteHeader(http.StatusForbidden)
+			return
+		}
+		r.Header.Set("Range", "bytes=0-1048575")
+		rw.Header().Set("ETag", `"a"`)
+		http.ServeContent(rw, r, "a.bin", time.Unix(1e9, 0), strings.NewReader(strings.Repeat("a", 2<<20)))
+	}))
+	defer server.Close()
+	r := Request{URL: server.URL, Path: w.dir + "/a", PauseOn: []int{403}}
+	for state, err := range must(w.open().Start(w.ctx, r)).Watch(w.ctx) {
+		if must(state, err).Status == Paused {
+			if state.HTTPStatus != http.StatusForbidden || state.Total != 2<<20 {
+				t.Errorf("the paused state is %+v", state)
+			}
+			return
+		}
+	}
+	t.Error("the download has not paused")
 }
 
 func TestCloseEndsAWait(t *testing.T) {

@@ -170,6 +170,9 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	if !m.running() {
 		return
 	}
+	if ev.Active == 0 && ev.Err.Status != 0 { // otherwise the history would end with the response before the refusal
+		m.recordAttempt(ev.Err.Status, ev.Err)
+	}
 	again := ev.Err.Code == errcode.RangeIgnored || (ev.Err.Code.Class() == errcode.Permanent && m.mayRetryRefusal(ev.Err))
 	switch {
 	case ev.Err.Code == errcode.Mismatch: // the stored bytes are wrong, and no later response would show it
