@@ -10,12 +10,15 @@
 //		err = t.Acknowledge(ctx) // only after the end
 //	}
 //
+// An ID finds its transfer until you acknowledge it, even if the file has changed. The next Start with that ID is then
+// new work. The IDs of a group and its members are free when all members are acknowledged, except in the program that
+// the group has started, which would otherwise start itself for ever.
+//
 // Transfers are patient: while a server is away or responds with 5xx, they stay Queued, and fail only after 14 days
 // without progress. A context ends a call, never a transfer. All methods are safe for concurrent use.
 //
 // With errors.Is, an error matches fs.ErrNotExist (no such source, status 404 or 410), fs.ErrPermission (status 401
 // or 403) or fs.ErrExist (the destination exists). It can come from Start or from Wait. CodeOf in package godwit/client
 // returns its code, such as "checksum.mismatch".
-//
 // docs/adr/go-package.md has the reasons for this design.
 package godwit

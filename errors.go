@@ -78,3 +78,11 @@ func errorOf(op, id string, m *pb.Error) error {
 		WebErrorStatus: m.GetWebErrorStatus(),
 	})
 }
+
+// unlessUnknown returns nil for an error that matches ErrUnknown.
+func unlessUnknown(err error) error {
+	if errors.Is(translate(err), ErrUnknown) {
+		return nil
+	}
+	return err
+}

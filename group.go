@@ -6,7 +6,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,8 +37,15 @@ type Group struct {
 // StartGroup starts all requests, or none if one is refused. It returns their transfers in the same order.
 func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) ([]*Transfer, error) {
 	g.ID = cmp.Or(g.ID, rand.Text())
+	rounds, err := m.rounds(ctx, g.ID)
+	if err == nil {
+		err = m.freeGroup(ctx, rounds)
+	}
+	if err != nil {
+		return nil, translate(err)
+	}
 	// The members join afterwards, because a node deletes no member of an open group.
-	members, err := m.createMembers(ctx, g.ID, rs)
+	members, err := m.createMembers(ctx, rounds, rs)
 	var fresh []string
 	for _, t := range members {
 		if t.Group == "" {
@@ -51,15 +60,66 @@ func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) ([]*Tr
 		m.discard(context.WithoutCancel(ctx), fresh)
 		return nil, translate(err)
 	}
+	for _, t := range members {
+		if t.Status == Idle { // the group starts its members after its response
+			t.Status = Queued
+			t.Attention = nil
+		}
+	}
 	return members, nil
 }
 
+// rounds returns the ID of a group and those of its retries. The last is the first that has not ended, or does not exist.
+func (m *Manager) rounds(ctx context.Context, id string) (ids []string, _ error) {
+	for {
+		ids = append(ids, id)
+		g, err := m.client.CompletionGroup(ctx, id)
+		if err != nil || g.GetStatus() == pb.CompletionGroup_OPEN || g.GetStatus() == pb.CompletionGroup_ENABLED {
+			return ids, unlessUnknown(err)
+		}
+		number := 0
+		if at := strings.LastIndex(id, "-r"); at > 0 && g.GetParent() != "" {
+			number, _ = strconv.Atoi(id[at+len("-r"):]) // the node has chosen the ID
+			id = id[:at]
+		}
+		id = fmt.Sprintf("%s-r%d", id, number+1)
+	}
+}
+
+// freeGroup deletes the rounds of a group and their members, if all members are acknowledged.
+func (m *Manager) freeGroup(ctx context.Context, rounds []string) error {
+	if slices.Contains(rounds, os.Getenv("GODWIT_GROUP")) {
+		return nil // this program would start itself for ever (TestStartedProgramFindsItsAcknowledgedGroup)
+	}
+	members := map[string][]string{}
+	for _, id := range rounds {
+		for t, err := range m.client.List(ctx, &pb.ListTransfersRequest{CompletionGroup: id}) {
+			if err != nil || t.GetAcknowledgeTime() == nil {
+				return err
+			}
+			members[id] = append(members[id], t.GetId())
+		}
+	}
+	var err error
+	for i, id := range slices.Backward(rounds) { // after a crash, the first round still leads to the rest
+		if err == nil && i < len(rounds)-1 {
+			err = unlessUnknown(m.client.DeleteCompletionGroup(ctx, id))
+		}
+		for _, member := range members[id] {
+			if err == nil {
+				err = m.freeID(ctx, member)
+			}
+		}
+	}
+	return err
+}
+
 // createMembers returns a transfer for each request that was accepted. The new ones are idle, and have no group.
-func (m *Manager) createMembers(ctx context.Context, group string, rs []Request) (members []*Transfer, _ error) {
+func (m *Manager) createMembers(ctx context.Context, rounds []string, rs []Request) (members []*Transfer, _ error) {
 	var wanted []*pb.Transfer
 	atOnce := max(len(rs), 1)
 	for i, r := range rs {
-		r.ID = cmp.Or(r.ID, fmt.Sprintf("%s.%d", group, i+1)) // a repeated call must find the same members
+		r.ID = cmp.Or(r.ID, fmt.Sprintf("%s.%d", rounds[0], i+1)) // a repeated call must find the same members
 		t, err := m.message(r)
 		if err == nil && r.Queue != "" {
 			atOnce = 1 // a node creates the transfers of one call in any order, which would be that of the queue
@@ -75,8 +135,8 @@ func (m *Manager) createMembers(ctx context.Context, group string, rs []Request)
 		for i, result := range results {
 			t := result.GetTransfer()
 			refusal := errorOf("create transfer", part[i].GetId(), result.GetError())
-			if client.CodeOf(refusal) == "id.conflict" {
-				t, refusal = m.findMember(ctx, group, part[i])
+			if client.CodeOf(refusal) == "id.conflict" || t.GetAcknowledgeTime() != nil {
+				t, refusal = m.findMember(ctx, rounds, part[i])
 			}
 			if refusal == nil {
 				members = append(members, m.snapshot(t))
@@ -91,15 +151,30 @@ func (m *Manager) createMembers(ctx context.Context, group string, rs []Request)
 }
 
 // findMember repeats a request whose transfer has joined the group since, or a retry of that group.
-func (m *Manager) findMember(ctx context.Context, group string, want *pb.Transfer) (*pb.Transfer, error) {
+// An acknowledged transfer outside the group gives up its ID.
+func (m *Manager) findMember(ctx context.Context, rounds []string, want *pb.Transfer) (*pb.Transfer, error) {
 	found, err := m.client.Get(ctx, want.GetId())
 	if err != nil {
 		return nil, err
 	}
-	if joined := found.GetCompletionGroup(); joined == group || strings.HasPrefix(joined, group+"-r") {
+	if joined := found.GetCompletionGroup(); slices.Contains(rounds, joined) {
+		sameEnds := isAt(found.GetSource(), want.GetSource()) && isAt(found.GetDestination(), want.GetDestination())
+		if sameEnds && found.GetAcknowledgeTime() != nil {
+			return found, nil // the application may have taken its file, which the node would call a conflict
+		}
 		want.CompletionGroup = joined
+	} else if err := m.freeID(ctx, found.GetId()); err != nil {
+		return nil, err
 	}
 	return m.client.Create(ctx, want, false) // the node compares the other settings
+}
+
+// isAt reports whether an endpoint that a node shows, without its query, is the wanted one or in the wanted folder.
+func isAt(shown, wanted *pb.Endpoint) bool {
+	url, _, _ := strings.Cut(wanted.GetUrl(), "?")
+	got := cmp.Or(pathOf(shown), shown.GetUrl())
+	want := cmp.Or(pathOf(wanted), url)
+	return got == want || (strings.HasSuffix(want, "/") && strings.HasPrefix(got, want))
 }
 
 // enable creates a group, adds the members whose IDs are fresh, and enables it.
@@ -168,8 +243,12 @@ func (g Group) message() *pb.CompletionGroup {
 }
 
 // RetryGroup repeats the failed transfers of an ended group, and then its Run and its notification. They keep their
-// IDs, and move to a new group: id+"-r1", whose own retry is id+"-r2". It fails if no transfer has failed.
+// IDs, and move to a new group: id+"-r1", at the next call id+"-r2". It fails if no transfer has failed.
 func (m *Manager) RetryGroup(ctx context.Context, id string) error {
-	_, err := m.client.RetryCompletionGroup(ctx, id)
+	rounds, err := m.rounds(ctx, id)
+	if err == nil {
+		lastEnded := rounds[max(len(rounds)-2, 0)]
+		_, err = m.client.RetryCompletionGroup(ctx, lastEnded)
+	}
 	return translate(err)
 }

@@ -192,15 +192,70 @@ func TestRetriedGroupEndsOnceMore(t *testing.T) {
 	m := w.open()
 	w.startAlbum(m, "finish", "/flaky")
 	w.awaitRuns(1)
-	w.release()
 	check(t, m.RetryGroup(w.ctx, "album"))
 	w.awaitRuns(2)
+	w.release()
 	check(t, m.RetryGroup(w.ctx, "album"))
-	if got := w.startAlbum(m, "finish", "/flaky")[1]; got.Status != Completed || got.Group != "album-r1" {
+	w.awaitRuns(3)
+	if err := m.RetryGroup(w.ctx, "album"); client.CodeOf(err) != "state.conflict" {
+		t.Errorf("a retry without a failed member got %v", err)
+	}
+	if got := w.startAlbum(m, "finish", "/flaky")[1]; got.Status != Completed || got.Group != "album-r2" {
 		t.Errorf("a repeated StartGroup finds %+v", got)
 	}
+	w.acknowledge(w.startAlbum(m, "finish", "/flaky")...)
+	w.startAlbum(m, "finish", "/flaky")
 	m.Close()
-	w.wantEnds("album FAILED\nalbum-r1 COMPLETED\n", "album lacks 1+0\n1 ready\n")
+	w.wantEnds("album FAILED\nalbum-r1 FAILED\nalbum-r2 COMPLETED\nalbum COMPLETED\n", "album lacks 1+0\nalbum-r1 lacks 1+0\n1 ready\n2 ready\n")
+}
+
+// acknowledge waits for transfers, acknowledges them, and takes their files.
+func (w *world) acknowledge(transfers ...*Transfer) {
+	w.Helper()
+	for _, t := range transfers {
+		check(w.T, must(t.Wait(w.ctx)).Acknowledge(w.ctx))
+		check(w.T, os.Remove(t.Path))
+	}
+}
+
+func TestAcknowledgedGroupRunsAgain(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	earlier := w.get("/file", "a")
+	earlier.ID = "album.1"
+	w.acknowledge(must(m.Start(w.ctx, earlier)))
+	members := w.startAlbum(m, "finish", "/file")
+	for _, member := range members {
+		if member.Status != Queued || member.Attention != nil {
+			t.Errorf("StartGroup returns %+v", member)
+		}
+	}
+	w.acknowledge(members[0])
+	if got := w.startAlbum(m, "finish", "/file")[0]; got.Status != Completed {
+		t.Errorf("while a member is not acknowledged, StartGroup finds %+v", got)
+	}
+	w.acknowledge(members[1])
+	w.acknowledge(must(m.StartGroup(w.ctx, w.group("finish"), w.get("/other", "c")))...)
+	w.startAlbum(m, "finish", "/file")
+	m.Close()
+	w.wantEnds(strings.Repeat("album COMPLETED\n", 3), "2 ready\n1 ready\n2 ready\n")
+}
+
+func TestStartedProgramFindsItsAcknowledgedGroup(t *testing.T) {
+	const id = "own" // no other test has such a group, so the variable may stay set while they run
+	check(t, os.Setenv("GODWIT_GROUP", id))
+	t.Cleanup(func() { os.Unsetenv("GODWIT_GROUP") })
+	w := newWorld(t)
+	m := w.open()
+	group := Group{ID: id, Run: "finish"}
+	w.acknowledge(must(m.StartGroup(w.ctx, group, w.get("/file", "a")))...)
+	w.awaitRuns(1)
+	must(m.StartGroup(w.ctx, group, w.get("/file", "a")))
+	if _, err := m.StartGroup(w.ctx, group, w.get("/other", "a")); client.CodeOf(err) != "id.conflict" {
+		t.Errorf("another request got %v", err)
+	}
+	m.Close()
+	w.wantEnds("own COMPLETED\n", "")
 }
 
 func TestGroupKeepsTheOrderOfAQueue(t *testing.T) {

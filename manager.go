@@ -36,7 +36,22 @@ func (m *Manager) Start(ctx context.Context, r Request) (*Transfer, error) {
 	if err := m.createQueue(ctx, r.Queue); err != nil {
 		return nil, err
 	}
+	if err := m.freeID(ctx, t.GetId()); err != nil {
+		return nil, translate(err)
+	}
 	return m.result(m.client.Create(ctx, t, true))
+}
+
+// freeID deletes the transfer with an ID if it is acknowledged.
+func (m *Manager) freeID(ctx context.Context, id string) error {
+	if id == "" {
+		return nil
+	}
+	t, err := m.client.Get(ctx, id)
+	if t.GetAcknowledgeTime() != nil {
+		err = m.client.Delete(ctx, id)
+	}
+	return unlessUnknown(err)
 }
 
 // createQueue does nothing if the name is empty. A queue that exists keeps the settings that somebody has given it.

@@ -185,7 +185,7 @@ func (t *Transfer) MakeCurrent(ctx context.Context) error {
 	return errorOnly(t.m.client.MoveTransfer(ctx, move))
 }
 
-// Acknowledge removes an ended transfer from Manager.Transfers. Its file stays.
+// Acknowledge removes an ended transfer from Manager.Transfers, and frees its ID. Its file stays.
 func (t *Transfer) Acknowledge(ctx context.Context) error {
 	return errorOnly(t.m.client.Acknowledge(ctx, t.ID))
 }

@@ -113,6 +113,32 @@ func TestTransferIsFoundUntilAcknowledged(t *testing.T) {
 	}
 }
 
+func TestAcknowledgeFreesAnID(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	backup := Request{ID: "a", Upload: true, URL: w.url + "/backup", Path: w.dir + "/backup"}
+	for _, text := range []string{"Monday", "Friday"} {
+		check(t, os.WriteFile(backup.Path, []byte(text), 0o600))
+		last := must(w.run(m, backup))
+		body := must(last.Response(w.ctx))
+		if got := string(must(io.ReadAll(body))); got != "PUT  "+text {
+			t.Errorf("on %s, the server has received %q", text, got)
+		}
+		check(t, body.Close())
+		check(t, last.Acknowledge(w.ctx))
+	}
+
+	r := w.get("/flaky", "a")
+	r.ID = "a"
+	failed, err := w.run(m, r)
+	wantKind(t, "missing source", err, fs.ErrNotExist)
+	check(t, failed.Acknowledge(w.ctx))
+	w.release()
+	for range 2 {
+		w.acknowledge(must(m.Start(w.ctx, r)))
+	}
+}
+
 func TestUploads(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()

@@ -30,6 +30,8 @@ func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) 
 		return n.closeGroup(ctx, r.GetId(), r, call)
 	case *pb.RetryCompletionGroupRequest:
 		return n.closeGroup(ctx, r.GetId(), r, call)
+	case *pb.DeleteCompletionGroupRequest:
+		n.awaitCommand(ctx, r.GetId())
 	case *pb.CancelTransferRequest, *pb.BulkTransfersRequest:
 		defer n.settleGroups(context.WithoutCancel(ctx))
 	}

@@ -144,6 +144,24 @@ func (n *Node) retryGroup(ctx context.Context, call call) (proto.Message, error)
 	return g, n.commitGroup(context.WithoutCancel(ctx), g)
 }
 
+// ticketPoll is the interval at which awaitCommand reads the tickets.
+const ticketPoll = 50 * time.Millisecond
+
+// awaitCommand waits until the keeper has begun the command of a group that has ended. A new group with the same ID would
+// otherwise replace the ticket, and that command would never run (TestAcknowledgedGroupRunsAgain).
+func (n *Node) awaitCommand(ctx context.Context, id string) {
+	if g, err := n.Client.CompletionGroup(ctx, id); err != nil || !HasFired(g) {
+		return // the node refuses the deletion, or the group has no command to run
+	}
+	isDue := func(t *background.Ticket) bool { return t.Group != nil && t.Group.ID == id && !n.folder().BeganThen(t) }
+	for tick := time.Tick(ticketPoll); ctx.Err() == nil; <-tick {
+		tickets, _ := n.folder().Followed() // no keeper runs the command of an unreadable ticket
+		if !slices.ContainsFunc(tickets, isDue) {
+			return
+		}
+	}
+}
+
 // HasFired reports whether a completion group has seen the end of all its members.
 func HasFired(g *pb.CompletionGroup) bool {
 	return g.GetStatus() != pb.CompletionGroup_OPEN && g.GetStatus() != pb.CompletionGroup_ENABLED
