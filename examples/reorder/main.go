@@ -7,6 +7,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"path/filepath"
@@ -47,7 +48,8 @@ func run(ctx context.Context, urls []string) error {
 		if i < 0 {
 			return fmt.Errorf("%s is not in the playlist", *play)
 		}
-		if err := playlist[i].MakeCurrent(ctx); err != nil {
+		err := playlist[i].MakeCurrent(ctx)
+		if err != nil && !errors.Is(err, godwit.ErrUnknown) { // a file that has ended is no longer in the queue
 			return err
 		}
 		playlist = slices.Concat(playlist[i:], playlist[:i])
