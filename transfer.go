@@ -179,8 +179,7 @@ func (t *Transfer) Renew(ctx context.Context, url string) error {
 	return t.Resume(ctx)
 }
 
-// MakeCurrent continues the transfer's queue from here. Those before it give up their turns, and run last.
-// If the transfer has ended, the error is ErrUnknown.
+// MakeCurrent continues the transfer's queue from here. Those before it give up their turns, and run last. After its end, the error is ErrUnknown.
 func (t *Transfer) MakeCurrent(ctx context.Context) error {
 	move := &pb.MoveTransferRequest{Name: t.queue, Id: t.ID, Where: pb.MoveTransferRequest_PLAY_FROM_HERE}
 	return errorOnly(t.m.client.MoveTransfer(ctx, move))

@@ -89,11 +89,10 @@ func (s *System) Hosts(ctx context.Context) ([]hostlimit.Status, error) { return
 // HostsHere is like [System.Hosts], with only this node's share and use of each host.
 func (s *System) HostsHere(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.Here(ctx) }
 
-// FitRetention returns a retention that fits if this node has nearly most ended transfers, and otherwise 0.
-// The result is negative if too many of them outlast any retention.
+// FitRetention tells whether this node has nearly most ended transfers, and which retention would then fit.
 // Such a node also deletes expired transfers without the usual delay after a start.
-func (s *System) FitRetention(ctx context.Context, most int) (time.Duration, error) {
-	return message.Ask[time.Duration](ctx, s.actors.Registry, &shardactor.FitRetention{Most: most})
+func (s *System) FitRetention(ctx context.Context, most int) (shardactor.Crowding, error) {
+	return message.Ask[shardactor.Crowding](ctx, s.actors.Registry, &shardactor.FitRetention{Most: most})
 }
 
 // Links returns the network links of this node.

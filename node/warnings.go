@@ -106,15 +106,17 @@ func (n *Node) warnOfCertificate() {
 	}
 }
 
-// warnOfHistory warns if the node has nearly the most ended transfers that fit into its memory.
+// warnOfHistory warns if the node has nearly the most ended transfers that fit into its memory. Further ones
+// take their memory from the buffers. Otherwise the next large copies would get the node killed.
 func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	ctx, cancel := context.WithTimeout(ctx, warningInterval)
 	defer cancel()
-	fitting, err := n.engine.FitRetention(ctx, most)
+	crowding, err := n.engine.FitRetention(ctx, most)
 	if err != nil {
 		return // the next check decides
 	}
-	if fitting > 0 && fitting < n.cfg.Retention { // otherwise the node is deleting expired records
+	n.buffers.SetReserve(min(int64(crowding.Surplus)*int64(config.MemoryPerEnded), n.buffers.Budget()/2))
+	if fitting := crowding.Fitting; fitting > 0 && fitting < n.cfg.Retention { // otherwise the node is deleting expired records
 		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: set --retention %s, or give the node more memory", most, fitting)
 	} else if fitting < 0 {
 		err = fmt.Errorf("the memory holds about %d ended transfers, and is filling up: acknowledge those with the label godwit/keep, or give the node more memory", most)

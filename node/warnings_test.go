@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -106,6 +107,14 @@ func TestLargeHistoryWarnsWithARetentionThatFits(t *testing.T) {
 		want("", 0)
 		end("e")
 		want("--retention 4m0s,", 1)
+		half := int(n.buffers.Budget() / 2)
+		soon, cancel := context.WithTimeout(s.Context(), time.Second)
+		defer cancel()
+		first, firstErr := n.buffers.Get(soon, half)
+		if _, err := n.buffers.Get(soon, half); firstErr != nil || err == nil {
+			s.Errorf("two halves of the budget get %v and %v, want a wait for the second", firstErr, err)
+		}
+		n.buffers.Put(first)
 		time.Sleep(time.Hour)
 		want("--retention 1h0m0s,", 1)
 		n.cfg.Retention = time.Hour

@@ -11,19 +11,27 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// FitRetention requests the result of [registry.fitRetention] for a node with room for Most ended transfers.
+// FitRetention requests the [Crowding] of a node with room for Most ended transfers.
 type FitRetention struct{ Most int }
 
-// fitRetention returns 0 unless ended transfers take more than four fifths of their room. It then returns a retention
-// that keeps at most half. That is a power of two of minutes or hours, so that the advice seldom changes. It is negative
-// if no retention helps, because more than half of the room has transfers that are kept until they are acknowledged.
+// Crowding is zero unless ended transfers take more than four fifths of their room.
+type Crowding struct {
+	// Surplus is the number of ended transfers beyond those four fifths.
+	Surplus int
+	// Fitting is a retention that keeps at most half of the room. That is a power of two of minutes or hours, so that the
+	// advice seldom changes. It is negative if no retention helps, because more than half of the room has transfers that
+	// are kept until they are acknowledged.
+	Fitting time.Duration
+}
+
+// fitRetention handles [FitRetention].
 //
-// Such a node also deletes some of the expired transfers that it keeps in case its clock is wrong. Otherwise it could be
+// A crowded node also deletes some of the expired transfers that it keeps in case its clock is wrong. Otherwise it could be
 // killed although its retention fits, and each restart would keep them anew. See TestCrowdedNodeDeletesWhatIsOverdue.
-func (r *registry) fitRetention(ctx actor.Context, most int) time.Duration {
+func (r *registry) fitRetention(ctx actor.Context, most int) Crowding {
 	large := most - most/5
 	if r.index.Len() <= large {
-		return 0
+		return Crowding{}
 	}
 	var byAge [64]int // by the number of bits of the age in minutes
 	var ended, spared int
@@ -44,7 +52,7 @@ func (r *registry) fitRetention(ctx actor.Context, most int) time.Duration {
 		return true
 	})
 	if ended <= large {
-		return 0
+		return Crowding{}
 	}
 	for n := range overdue {
 		if run := r.shards[n]; run != nil && run.state == shardReady {
@@ -52,14 +60,14 @@ func (r *registry) fitRetention(ctx actor.Context, most int) time.Duration {
 		}
 	}
 	if spared > most/2 {
-		return -1
+		return Crowding{ended - large, -1}
 	}
 	n := 0
 	for kept := spared + byAge[0] + byAge[1]; kept <= most/2; kept += byAge[n+1] {
 		n++
 	}
 	if n >= 6 {
-		return time.Hour << (n - 6)
+		return Crowding{ended - large, time.Hour << (n - 6)}
 	}
-	return time.Minute << n
+	return Crowding{ended - large, time.Minute << n}
 }

@@ -28,6 +28,8 @@ type BufferPool struct {
 	// overhead is nil or the argument of SetOverhead, and withheld the part of sem that it has; guarded by mu.
 	overhead func() int64
 	withheld int64
+	// reserve is the argument of SetReserve, guarded by mu.
+	reserve int64
 }
 
 // NewBufferPool returns a pool that lends at most budgetBytes at a time.
@@ -55,13 +57,24 @@ func (p *BufferPool) SetOverhead(size func() int64) {
 	p.overhead = size
 }
 
-// release returns bytes to the budget, except those that the overhead needs.
+// SetReserve leaves size bytes of the budget unused, in the same way as an overhead, and drops idle buffers for that.
+func (p *BufferPool) SetReserve(size int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.reserve = size
+	p.dropIdle()
+}
+
+// release returns bytes to the budget, except those that the overhead and the reserve need.
 func (p *BufferPool) release(freed int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var needed int64
-	if p.overhead != nil && p.inUse > 0 { // otherwise no Put would end a wait
-		needed = p.overhead()
+	if p.inUse > 0 { // otherwise no Put would end a wait
+		needed = p.reserve
+		if p.overhead != nil {
+			needed += p.overhead()
+		}
 	}
 	p.withheld += freed
 	if p.withheld >= needed {
@@ -132,13 +145,18 @@ func (p *BufferPool) take(size int) []byte {
 		p.idle -= int64(size)
 		return p.pop(size)
 	}
+	p.dropIdle()
+	return nil
+}
+
+// dropIdle drops idle buffers until the pool is within its budget; mu is held.
+func (p *BufferPool) dropIdle() {
 	for class := range p.free {
-		for len(p.free[class]) > 0 && p.inUse+p.idle+p.withheld > p.budget {
+		for len(p.free[class]) > 0 && p.inUse+p.idle+max(p.withheld, p.reserve) > p.budget {
 			p.pop(class)
 			p.idle -= int64(class)
 		}
 	}
-	return nil
 }
 
 // pop removes one idle buffer; mu is held.

@@ -154,3 +154,17 @@ func TestBufferBeyondTheBudgetIsLentAlone(t *testing.T) {
 		}
 	})
 }
+
+func TestReserveDropsIdleBuffers(t *testing.T) {
+	const size = 4 << 10
+	for reserve, wantReuse := range map[int64]bool{size: true, size + 1: false} {
+		p := backend.NewBufferPool(2 * size)
+		first, _ := p.Get(t.Context(), size)
+		p.Put(first)
+		p.SetReserve(reserve)
+		second, _ := p.Get(t.Context(), size)
+		if reused := &first[0] == &second[0]; reused != wantReuse {
+			t.Errorf("with a reserve of %d bytes, reuse is %v, want %v", reserve, reused, wantReuse)
+		}
+	}
+}
