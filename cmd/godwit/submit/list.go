@@ -181,7 +181,7 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 	// the list is out of date
 	l.listed = true
 	l.acquirer.last = nil
-	for i, o := range all {
+	for _, o := range all {
 		if change == nil || ctx.Err() != nil || !o.refused() {
 			continue
 		}
@@ -190,7 +190,7 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 			revised.Line = o.want.Line
 			revised.Notes = o.want.Notes
 			*o = outcome{want: revised, index: o.index, state: notBegun}
-			l.run(ctx, all[i:i+1])
+			l.run(ctx, []*outcome{o}) // run clears its argument, and the caller still needs all
 		}
 	}
 }
