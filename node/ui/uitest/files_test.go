@@ -183,7 +183,7 @@ func TestCopyKeepsEmptyFolders(t *testing.T) {
 	for _, c := range []struct{ to, items, result string }{
 		{"all", "", "1 skipped"},
 		{"one", "&item=empty/", "0 files copied"},
-		{"gone", "&item=empty/&item=missing/&item=link/", "2 vanished"},
+		{"gone", "&item=empty/&item=missing/&item=link/&item=file", "2 vanished"},
 	} {
 		t.Run(c.to, func(t *testing.T) {
 			to := name + "/" + c.to
