@@ -242,8 +242,8 @@ func TestAcknowledgedGroupRunsAgain(t *testing.T) {
 }
 
 func TestStartedProgramFindsItsAcknowledgedGroup(t *testing.T) {
-	const id = "own" // no other test has such a group, so the variable may stay set while they run
-	check(t, os.Setenv("GODWIT_GROUP", id))
+	const id = "own"                        // no other test has such a group, so the variable may stay set while they run
+	check(t, os.Setenv("GODWIT_GROUP", id)) //nolint:usetesting // t.Setenv does not allow a parallel test
 	t.Cleanup(func() { os.Unsetenv("GODWIT_GROUP") })
 	w := newWorld(t)
 	m := w.open()
