@@ -17,7 +17,7 @@ import (
 
 // An ordinary day is something that happens to healthy installations, and that a guard could mistake for a
 // fault. It takes its turn among the faults, but waits until the cluster has recovered from them, so that any harm
-// is its own. The load goes on meanwhile.
+// is its own. The load continues meanwhile.
 
 const (
 	// faultOrdinary begins the kinds of ordinary days.

@@ -77,7 +77,7 @@ func completeAfter(t *testing.T, done int, replace, noXattr bool) {
 	}
 }
 
-// A node is frozen in the middle of a part, and goes on after another node has published the file.
+// A node is frozen in the middle of a part, and resumes after another node has published the file.
 func TestLatePartLeavesNoJournal(t *testing.T) {
 	for _, number := range []int{1, 2} {
 		folder := t.TempDir()
