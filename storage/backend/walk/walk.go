@@ -109,14 +109,8 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 		if dir == "" || ctx.Err() != nil || !concernsFolder(err) {
 			return err
 		}
-		if len(w.open) > deepLevel {
-			w.deepFailures++
-		}
-		if w.deepFailures > maxDeepFailures {
-			return errcode.Errorf(errcode.ListFailed,
-				"the tree seems to have no end: more than %d folders that are over %d levels deep cannot be read; "+
-					"exclude the folders that the server generates, below %q",
-				maxDeepFailures, deepLevel, w.open[1].path)
+		if err := w.countFailure(); err != nil {
+			return err
 		}
 		w.emit(backend.Info{Path: dir, Dir: true, Size: unknownSize}, err)
 		return nil
@@ -145,6 +139,12 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 			if err := w.visit(ctx, entry.Path); err != nil {
 				return err
 			}
+		case w.mayFollow(entry):
+			// If a server does not resolve links, a loop through several of them ends only where it refuses one more.
+			if err := w.countFailure(); err != nil {
+				return err
+			}
+			w.emit(entry.Info, nil)
 		default:
 			w.emit(entry.Info, nil)
 		}
@@ -153,6 +153,20 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 		}
 	}
 	return nil
+}
+
+// countFailure notes that an entry of the current folder cannot be entered. It returns an error if the tree seems endless.
+func (w *walker) countFailure() error {
+	if len(w.open) > deepLevel {
+		w.deepFailures++
+	}
+	if w.deepFailures <= maxDeepFailures {
+		return nil
+	}
+	return errcode.Errorf(errcode.ListFailed,
+		"the tree seems to have no end: more than %d folders that are over %d levels deep cannot be read; "+
+			"exclude the links that form a loop, or the folders that the server generates, below %q",
+		maxDeepFailures, deepLevel, w.open[1].path)
 }
 
 // concernsFolder reports whether err affects only one folder, so that other folders may still be
