@@ -47,6 +47,37 @@ func TestSummaryNamesBothEnds(t *testing.T) {
 	}
 }
 
+func TestSummaryNamesTheSourcesThatDelivered(t *testing.T) {
+	const main, mirror = "http://main/a", "http://mirror/a"
+	request := func(url string, offset int64, status int32) *pb.Attempt {
+		return &pb.Attempt{Url: url, Offset: offset, StatusCode: status}
+	}
+	for name, c := range map[string]struct {
+		history []*pb.Attempt
+		want    string
+	}{
+		"no history":            {nil, main},
+		"main source delivers":  {[]*pb.Attempt{request(main, 0, 206)}, main},
+		"main source is down":   {[]*pb.Attempt{request(main, 0, 0), request(mirror, 0, 206)}, mirror},
+		"wrong content":         {[]*pb.Attempt{request(main, 0, 206), request(main, 5, 206), request(mirror, 0, 206)}, mirror},
+		"mirror continues":      {[]*pb.Attempt{request(main, 0, 206), request(mirror, 5, 206)}, main + " and " + mirror},
+		"mirror ignores ranges": {[]*pb.Attempt{request(main, 0, 206), request(mirror, 5, 200)}, mirror},
+		"mirror breaks off":     {[]*pb.Attempt{request(mirror, 0, 206), request(main, 5, 503), request(mirror, 5, 206)}, mirror},
+		"only later parts":      {[]*pb.Attempt{request(main, 0, 206), {Url: mirror, LaterBytes: new(int64(5))}}, main + " and " + mirror},
+	} {
+		last := &pb.Transfer{
+			Source:         &pb.Endpoint{Url: main},
+			Mirrors:        []*pb.Endpoint{{Url: mirror}},
+			Destination:    &pb.Endpoint{Url: "file:///a"},
+			AttemptHistory: c.history,
+		}
+		want := "/a  0 B  1.0s  downloaded from " + c.want
+		if got := Summary(&pb.Transfer{}, last, time.Second); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
 func TestObjectIsCompleteOnlyWhenTheStoreHasIt(t *testing.T) {
 	m := &pb.Transfer{
 		Destination: &pb.Endpoint{Url: "s3://b/a"},

@@ -35,7 +35,7 @@ func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	if t.GetUpload().GetMaybeDuplicate() {
 		words = append(words, "may have arrived twice")
 	}
-	words = append(words, Verb(t)+" from "+Source(t))
+	words = append(words, Verb(t)+" from "+actualSource(t))
 	return strings.Join(words, "  ")
 }
 

@@ -2,7 +2,10 @@ package progress
 
 import (
 	"fmt"
+	"math"
+	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +47,30 @@ func Source(t *pb.Transfer) string {
 		return "(stream)"
 	}
 	return cli.ShownPlace(t.GetSource().GetUrl())
+}
+
+// actualSource is like [Source] for a completed transfer. If the transfer has mirrors, its main source may have
+// been down, so the text names the sources that have delivered the content.
+func actualSource(t *pb.Transfer) string {
+	if len(t.GetMirrors()) == 0 || len(t.GetAttemptHistory()) == 0 {
+		return Source(t)
+	}
+	var sources []string
+	storedLater := int64(math.MaxInt64)
+	for _, a := range slices.Backward(t.GetAttemptHistory()) {
+		stored := a.GetOffset() + a.GetLaterBytes()
+		if stored >= storedLater { // the request has added nothing that was kept
+			continue
+		}
+		storedLater = stored
+		if source := cli.ShownPlace(a.GetUrl()); !slices.Contains(sources, source) {
+			sources = slices.Insert(sources, 0, source)
+		}
+		if a.GetStatusCode() == http.StatusOK { // the server has sent the file from its start, whatever was requested
+			break
+		}
+	}
+	return strings.Join(sources, " and ")
 }
 
 // Destination returns the file that a transfer writes, as it is shown to users.
