@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -34,6 +35,21 @@ func TestParentOfALinkedCurrentFolder(t *testing.T) {
 	w.godwit(t, 0, "mv", "../d/f", "../d/g")
 	if got := filesIn(t, root+"/real/d"); len(got) != 1 || got["g"] != "1" {
 		t.Errorf("the folder has %q", got)
+	}
+}
+
+func TestParentOfALinkInAnAbsolutePath(t *testing.T) {
+	w := newCopyWorld(t)
+	root := t.TempDir()
+	t.Chdir(root)
+	w.addState(t, strings.Fields(linkedFolder+"a=1 b=2"))
+	folder := root + "/here/link/../d/"
+	w.godwit(t, 0, "cp", "a", folder)
+	w.godwit(t, 0, "mv", "b", folder+"c")
+	w.godwit(t, 0, "put", folder+"a", "s3://one/a")
+	w.godwit(t, 0, "get", "s3://one/a", folder+"fetched")
+	if got, want := filesIn(t, root+"/real/d"), map[string]string{"a": "1", "c": "2", "fetched": "1"}; !maps.Equal(got, want) {
+		t.Errorf("the folder has %q, want %q", got, want)
 	}
 }
 

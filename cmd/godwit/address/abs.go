@@ -20,8 +20,11 @@ func Abs(path string) (string, error) {
 	return join(current, path), nil
 }
 
-// join follows a path from an absolute folder; see [Abs].
+// join follows a path from an absolute folder, or from the root if the path is absolute; see [Abs].
 func join(folder, path string) string {
+	if filepath.IsAbs(path) {
+		folder = "/"
+	}
 	for name := range strings.SplitSeq(path, "/") {
 		if name == ".." {
 			folder = followLink(folder)

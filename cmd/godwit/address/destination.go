@@ -57,9 +57,9 @@ func (f Folder) file(dest, name string) string {
 	if dest == "" {
 		return filepath.Join(f.current, name)
 	}
-	if !filepath.IsAbs(dest) {
-		// A relative path may lead out of the current folder. That is allowed, because the user
-		// typed the path.
+	if !filepath.IsAbs(dest) || strings.Contains(dest, "/..") {
+		// A node refuses "..", which scripts use as in "$DIR/../data/". It is allowed here, because
+		// the user typed the path.
 		slash := strings.HasSuffix(dest, "/")
 		dest = join(f.current, dest)
 		if slash {
