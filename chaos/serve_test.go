@@ -111,7 +111,7 @@ func TestServeRefuses(t *testing.T) {
 		{"port that is taken", []string{"--api-addr", taken.Addr().String()}, "api-addr"},
 		{"data folder in use", []string{"--data-dir", running.data}, "another process"},
 		{"root that is missing", []string{"--file-root", filepath.Join(folder, "none")}, "file-root"},
-		{"relative root", []string{"--file-root", "here"}, "file-root"},
+		{"empty root", []string{"--file-root", ""}, "file-root"},
 		{"root that is a file", []string{"--file-root", token}, "file-root"},
 		{"egress that is no network", []string{"--egress-allow", "everywhere"}, "egress-allow"},
 		{"short secrets key", []string{"--secrets-key-file", write("key", canary, 0o600)}, "secrets-key-file"},

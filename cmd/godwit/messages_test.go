@@ -121,6 +121,31 @@ func TestHangupDoesNotStopANodeWithoutFiles(t *testing.T) {
 	}
 }
 
+func TestServeLogsTheAddressOfItsPage(t *testing.T) {
+	for flag, want := range map[string]bool{"--no-ui=false": true, "--no-ui": false} {
+		ctx, stop := context.WithCancel(t.Context())
+		var stdout strings.Builder
+		stderr, written := io.Pipe()
+		args := []string{"serve", flag, "--data-dir", t.TempDir(), "--api-addr", "127.0.0.1:0", "--remote-addr", "127.0.0.1:0", "--gossip-addr", "127.0.0.1:0"}
+		go func() {
+			run(ctx, args, nil, &stdout, written)
+			written.Close()
+		}()
+		var log strings.Builder
+		for lines := bufio.NewScanner(stderr); lines.Scan(); {
+			log.WriteString(lines.Text())
+			if strings.Contains(lines.Text(), "node is ready") {
+				stop()
+			}
+		}
+		stop()
+		page := strings.TrimSpace(stdout.String()) + "/ui/"
+		if got := strings.Contains(log.String(), page); got != want {
+			t.Errorf("with %s, the log has %s: %t, want %t\n%s", flag, page, got, want, log.String())
+		}
+	}
+}
+
 func TestSyncPrintsTheSecretOfItsWebhookOnce(t *testing.T) {
 	w := newCopyWorld(t)
 	hook := site(t, func(http.ResponseWriter, *http.Request) {})

@@ -12,12 +12,13 @@ import (
 var everydayCommands = helpGroups{
 	{"Move files", "get put cp mv sync check ls rm"},
 	{"Manage transfers and logins", "status transfer background remote"},
+	{"Run a service", "serve"},
 	{"Other commands", ""},
 }
 
 // serviceCommands are the groups of the remaining top-level commands. The short page only names them.
 var serviceCommands = helpGroups{
-	{"Run a service", "serve health doctor node link state certs"},
+	{"Operate a service", "health doctor node link state certs"},
 	{"Organize its work", "group completion task warm"},
 	{"Control access", "namespace token binding whoami"},
 }

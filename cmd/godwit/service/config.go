@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/node/config"
 )
@@ -82,6 +83,12 @@ func (n *nodeFlags) config(a *cli.App, given *pflag.FlagSet) (config.Config, err
 		}
 	}
 	cfg := n.cfg
+	if given.Changed("file-root") {
+		var err error
+		if cfg.FileRoots, err = absoluteRoots(cfg.FileRoots); err != nil {
+			return config.Config{}, err
+		}
+	}
 	if n.file != "" {
 		cfg.File = n.file
 		cfg.Reload = func() (config.Config, error) { return n.config(a, given) }
@@ -89,6 +96,23 @@ func (n *nodeFlags) config(a *cli.App, given *pflag.FlagSet) (config.Config, err
 	cfg.Version = a.Version
 	cfg.Logger = cli.NewLogger(a.Stderr, cfg.LogLevel)
 	return cfg, nil
+}
+
+// absoluteRoots resolves the file roots of a flag or a variable from the current folder. Those of a
+// configuration file must be absolute, because the same file would open other folders if the node
+// were started elsewhere.
+func absoluteRoots(roots []string) ([]string, error) {
+	absolute := make([]string, len(roots))
+	for i, root := range roots {
+		if root == "" { // an unset variable in a script must not open the current folder
+			return nil, config.Errorf("file-root", "is empty; the current folder is written as a dot")
+		}
+		var err error
+		if absolute[i], err = address.Abs(root); err != nil {
+			return nil, cli.Unreadable("the current folder", err)
+		}
+	}
+	return absolute, nil
 }
 
 // keepSetFlags calls load, which overwrites the variables of the flags, and then restores the

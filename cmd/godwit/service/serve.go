@@ -18,6 +18,7 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/node"
 	"godwit/node/config"
+	"godwit/node/ui"
 )
 
 // NewServe makes the command that runs a node.
@@ -25,7 +26,7 @@ func NewServe(a *cli.App) *cobra.Command {
 	var flags nodeFlags
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Run a node of the service",
+		Short: "Run a node of the service, with its API and web page",
 		Long: `Run a node, which serves the API and the web page and runs transfers.
 
 Flags take precedence over GODWIT_… variables, and those over the --config file. The keys of that file
@@ -59,7 +60,11 @@ same shared folders as --file-root.`,
 			if cfg.TLSCert != "" || cfg.KeysDir != "" {
 				scheme = "https"
 			}
-			fmt.Fprintf(a.Stdout, "%s://%s\n", scheme, n.Addr())
+			url := scheme + "://" + n.Addr()
+			fmt.Fprintln(a.Stdout, url)
+			if !cfg.NoUI { // scripts expect nothing but the address on standard output
+				cfg.Logger.InfoContext(cmd.Context(), "serving the web page", slog.String("url", url+ui.Path))
+			}
 			err = n.Run(cmd.Context())
 			if cmd.Context().Err() != nil && cli.StoppedWaiting(err) {
 				return nil // stopped by a signal
