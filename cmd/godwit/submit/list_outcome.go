@@ -117,6 +117,9 @@ func (o *outcome) path() string {
 // message returns the transfer for -o json, or nil. A line of an input file that has failed always has one.
 func (o *outcome) message() *pb.Transfer {
 	t := o.last
+	if o.done && o.err == nil {
+		t = asSkipped(t)
+	}
 	if o.want.Line == 0 {
 		return t
 	}

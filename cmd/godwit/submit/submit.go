@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/progress"
@@ -164,10 +165,10 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 	if found.unchanged {
 		why = "unchanged on the server"
 	}
-	printed := t
+	printed := asSkipped(t)
 	notAsked := !found.unchanged && r.skipsServer(want)
 	if notAsked {
-		printed = WithNotAsked(t)
+		printed = WithNotAsked(printed)
 		s.KeepNotAsked(t.GetId())
 	}
 	if r.Detached() || r.NoStart {
@@ -183,6 +184,18 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 			r.printAnswerHint(w, t)
 		}
 	})
+}
+
+// asSkipped returns a transfer that was complete before this command, as the command prints it. Without the field
+// skipped, a script could not tell it from one that has just written its file. A move is left as it is, because
+// there the field says that the source was not moved.
+func asSkipped(t *pb.Transfer) *pb.Transfer {
+	if t.GetRemoveSource() {
+		return t
+	}
+	t = proto.CloneOf(t)
+	t.Skipped = true
+	return t
 }
 
 func (r *Runner) printHint(t *pb.Transfer) {
