@@ -17,8 +17,10 @@ const (
 
 // Causes of storage.ErrInvalid in a file system.
 var (
-	// ErrOutside means that the name, or a link in its path, leads out of the allowed folders.
+	// ErrOutside means that the name is not in an allowed folder.
 	ErrOutside = errors.New("outside of every allowed folder")
+	// ErrLinkOutside means that the name is in an allowed folder, but a link in its path leads out of it.
+	ErrLinkOutside = errors.New("a symbolic link leads out of the allowed folder")
 	// ErrNotFile means that the name belongs to a folder, a pipe or a device.
 	ErrNotFile = errors.New("not a regular file")
 )

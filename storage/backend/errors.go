@@ -53,6 +53,9 @@ func StoreError(err error) *errcode.Error {
 		switch {
 		case errors.Is(err, ErrOutside):
 			e.Code = errcode.PathDenied
+			e.Message = se.Name + " is outside the allowed folders"
+		case errors.Is(err, ErrLinkOutside):
+			e.Code = errcode.PathDenied
 			e.Message = "a symbolic link in " + se.Name + " leads outside the allowed folders; use the real path"
 		case errors.Is(err, ErrPathTaken):
 			e.Reason = errcode.PathTaken

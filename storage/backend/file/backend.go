@@ -371,7 +371,10 @@ func (o *Backend) fail(op, name string, err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists, Err: err}
 	}
-	if errors.Is(err, backend.ErrOutside) || isEscape(err) {
+	if errors.Is(err, backend.ErrLinkOutside) || isEscape(err) {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrLinkOutside}
+	}
+	if errors.Is(err, backend.ErrOutside) {
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrOutside}
 	}
 	return disk.Error(op, name, storage.ErrUnavailable, err)

@@ -19,6 +19,7 @@ import (
 	"godwit/storage/backend/file"
 	"godwit/storage/storagetest"
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 )
 
 // put builds a whole object of one part.
@@ -50,6 +51,22 @@ func put(t *testing.T, objects backend.PartWriter, name, content string, opts ba
 	opts.CRC64 = crc64nvme.Checksum([]byte(content))
 	_, err = objects.Complete(t.Context(), up, []backend.Part{part}, opts)
 	return err
+}
+
+func TestRefusalNamesALinkOnlyIfThereIsOne(t *testing.T) {
+	root := t.TempDir()
+	outside := t.TempDir()
+	link(t, outside, filepath.Join(root, "link"))
+	objects := openObjects(t, root)
+	for name, want := range map[string]string{
+		outside + "/a":   outside + "/a is outside the allowed folders",
+		root + "/link/a": "a symbolic link in " + root + "/link/a leads outside the allowed folders; use the real path",
+	} {
+		err := put(t, objects, name, "content", backend.CompleteOptions{})
+		if got := backend.AsError(err); got.Code != errcode.PathDenied || got.Message != want {
+			t.Errorf("got %v, want path.denied with the message %q", err, want)
+		}
+	}
 }
 
 // Neither paths nor links lead out of a root.
