@@ -118,7 +118,7 @@ var ErrFolder = errors.New("is a folder")
 func IsFolder() *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Status,
-		Message: "the URL names a folder; name a file in it, or download all its files with get -r",
+		Message: "the URL names a folder; name a file in it, or repeat the command with -r for all its files",
 		Err:     ErrFolder,
 	}
 }

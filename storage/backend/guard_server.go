@@ -20,12 +20,31 @@ func (g Guard) login(r *remote.Remote, headers []place.Header, n place.Network) 
 	if r == nil {
 		return headers, n
 	}
-	if r.HasLogin() && !g.personal {
+	if g.dropsRouting(r) {
 		// Drop the caller's network settings. A caller could otherwise capture the secret by
 		// setting a proxy or a CA.
 		n = n.WithoutRouting()
 	}
 	return r.Apply(headers, n)
+}
+
+// dropsRouting reports whether only the network settings of a remote apply, and not those of the caller.
+func (g Guard) dropsRouting(r *remote.Remote) bool { return r != nil && r.HasLogin() && !g.personal }
+
+// adviseOfHostKey returns another error for an unknown host key if only the remote can accept that key, or else nil.
+// The original advises --host-key, which would be dropped.
+func (g Guard) adviseOfHostKey(r *remote.Remote, err error) *errcode.Error {
+	unknown, ok := errors.AsType[*UnknownHostError](err)
+	if !ok || !g.dropsRouting(r) {
+		return nil
+	}
+	command := "godwit remote set " + r.Name + " --host-key " + unknown.Fingerprint
+	if r.Secret != (remote.Secret{}) { // a new host key needs the secret again
+		command += " --secret-file FILE"
+	}
+	e := *AsError(err)
+	e.Message = "the server's host key is not known. If its operator confirms the fingerprint " + unknown.Fingerprint + ", run '" + command + "'"
+	return &e
 }
 
 // renewed reports whether the server refused a login that has since been replaced in the remote.
@@ -52,6 +71,9 @@ func call[T any](ctx context.Context, g Guard, use Use, at Location, do func(con
 		own := at
 		own.Headers, own.Network = g.login(r, at.Headers, at.Network)
 		result, err := do(permitted, own)
+		if e := g.adviseOfHostKey(r, err); e != nil {
+			return result, e
+		}
 		if repeated || !g.renewed(ctx, r, err) {
 			return result, err
 		}
@@ -168,7 +190,13 @@ func step[T any](ctx context.Context, g Guard, use Use, u *upload.Upload, do fun
 	own := *u
 	own.Headers, own.Network = g.login(r, u.Headers, u.Network)
 	result, f := do(permitted, &own)
-	if f != nil && f.Err != nil && g.renewed(ctx, r, f.Err) {
+	if f == nil || f.Err == nil {
+		return result, f
+	}
+	if e := g.adviseOfHostKey(r, f.Err); e != nil {
+		f.Err = e
+	}
+	if g.renewed(ctx, r, f.Err) {
 		e := errcode.Errorf(errcode.RemoteRenewed, "remote %s has new credentials", r.Name)
 		f = &upload.Failure{Err: e, Unknown: f.Unknown, Sent: f.Sent}
 	}

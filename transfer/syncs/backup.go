@@ -50,7 +50,7 @@ func CheckNoTime(destination string) *errcode.Error {
 		return nil
 	}
 	return errcode.Invalid(errcode.DestInvalid, "template.destination", "{time} is replaced only in --backup-suffix, not in a destination; "+
-		"let the shell insert a date, as in $(date +%%F), or keep earlier versions with --backup-suffix '.{time}'")
+		"let the shell insert a date, as in $(date +%%F), or keep earlier versions with 'godwit sync --backup-suffix .{time}'")
 }
 
 // BackupPath returns the path that the backup of a file gets in this run, in the backup folder or else

@@ -87,6 +87,8 @@ var flagHints = []flagHint{
 	{"b cookie", likeCurl, "use --load-cookies FILE, or --header 'Cookie: NAME=VALUE'"},
 	{"cookie-jar", "", "use --save-cookies FILE"},
 	{"request", "", "use --method METHOD"},
+	{"password", "", "use --secret-file FILE, with the password in that file"},
+	{"password http-password http-passwd ftp-password ftp-passwd", anyPlaces, "put it after the name, with --user USER:PASSWORD"},
 	{"password http-user http-password http-passwd ftp-user ftp-password ftp-passwd", "", "use --user USER:PASSWORD"},
 	{"netrc", anyPlaces, "omit it: ~/.netrc is read by default"},
 	{"all-proxy", "", "use --proxy URL"},

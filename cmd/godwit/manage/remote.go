@@ -98,6 +98,9 @@ An empty value removes a setting, and 0 removes a limit.
 			return cli.Usagef("there is nothing to change; see 'godwit remote set --help'")
 		}
 		changed, err := s.UpdateRemote(ctx, wanted, fields...)
+		if err != nil && cli.Describe(err).GetField() == "secret" && f.secretFile == "" {
+			return cli.WithAdvice(err, "Repeat the command with --secret-file FILE.")
+		}
 		if err != nil {
 			return err
 		}
